@@ -34,6 +34,8 @@ pub mod report;
 
 pub mod fetch;
 
+mod github_sync;
+
 pub mod ide;
 
 pub mod graph;

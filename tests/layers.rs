@@ -4,8 +4,26 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 const LAYERS: &[&str] = &[
-    "text", "syntax", "eval", "identity", "state", "config", "settings", "github", "project",
-    "plan", "claims", "analysis", "checks", "report", "fetch", "ide", "graph", "lsp", "cli",
+    "text",
+    "syntax",
+    "eval",
+    "identity",
+    "state",
+    "config",
+    "settings",
+    "github",
+    "project",
+    "plan",
+    "claims",
+    "analysis",
+    "checks",
+    "report",
+    "fetch",
+    "github_sync",
+    "ide",
+    "graph",
+    "lsp",
+    "cli",
 ];
 
 /// Pairs that must not depend on each other, although their order would allow it.
@@ -59,7 +77,10 @@ fn each_layer_uses_only_those_before_it() {
         };
         seen += 1;
         // tests may use everything
-        if path.ends_with("tests.rs") {
+        if below
+            .iter()
+            .any(|part| part == "tests" || part == "tests.rs")
+        {
             continue;
         }
         let text = fs::read_to_string(&path).unwrap();
@@ -102,7 +123,7 @@ fn only_the_command_line_sends_requests_to_github() {
     let client = regex::Regex::new(r"\bapi::|::api\b|\bureq\b").unwrap();
     files.retain(|path| client.is_match(&fs::read_to_string(path).unwrap()));
     assert!(!files.is_empty());
-    let allowed = ["github/api", "cli/github"].map(|folder| root.join(folder));
+    let allowed = ["github_sync/api", "cli/github"].map(|folder| root.join(folder));
     files.retain(|path| !allowed.iter().any(|folder| path.starts_with(folder)));
     assert!(files.is_empty(), "{files:#?}");
 }

@@ -1,53 +1,27 @@
-//! The checks and their findings: one file for each check, with its help text, quick fixes and
-//! tests.
+//! Turns a snapshot into findings. A check reports only what is certain.
 //!
-//! A check reads a snapshot and reports only what is certain. The doc comment of its file becomes
-//! its help page in `docs/checks` (see `help_pages.rs`).
+//! [`rules`] has the checks, and [`fixes`] the quick fixes that they share. The other files run the
+//! checks, and update their findings after an edit.
 
-mod bare_null;
-mod declaration_does_not_reach;
-mod dependency_cycle;
-mod duplicate;
-mod duplicate_identity;
-mod duplicate_in_stack;
-mod emulator_without_realm;
 mod finding_store;
 mod findings;
-mod fix;
-mod github_settings;
-mod identity_in_default_tags;
-mod ignored_tags;
-mod lonely_realm;
-mod malformed_ignore;
-mod malformed_realm;
-mod misplaced_ignore;
-mod object_editor;
-mod sensitive_declaration;
+mod fixes;
+mod rules;
 mod settings;
 mod shared_files;
 mod stack_findings;
 mod state_age;
-mod syntax;
-mod tag_fix;
-mod tag_keys;
-mod unknown_gantrycd_tag;
-mod unreadable_state;
-mod unsupported_provider;
-mod untaggable_type;
-mod unused_ignore;
 #[cfg(test)]
-mod user_reports;
-mod workspace_file;
+mod tests;
 
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-pub use declaration_does_not_reach::{UnreachedTag, unreached_tag};
-pub use dependency_cycle::find_cycles;
 pub use finding_store::FindingsByFile;
 pub use findings::Findings;
-pub use fix::{Edit, Fix, ignore_comment_fix};
+pub use fixes::{Edit, Fix, ignore_comment_fix};
+pub use rules::{ALL, UnreachedTag, find_cycles, unreached_tag};
 pub use settings::CHECK_CODES;
 pub use state_age::format_age;
 
@@ -59,31 +33,6 @@ use crate::settings::Settings;
 use crate::text::Span;
 
 use stack_findings::StackFindings;
-
-/// All checks, in the order of `docs/checks.md`.
-pub const ALL: &[Check] = &[
-    malformed_realm::CHECK,
-    duplicate_identity::CHECK,
-    duplicate_in_stack::CHECK,
-    untaggable_type::CHECK,
-    declaration_does_not_reach::CHECK,
-    identity_in_default_tags::CHECK,
-    bare_null::CHECK,
-    sensitive_declaration::CHECK,
-    unknown_gantrycd_tag::CHECK,
-    ignored_tags::CHECK,
-    unsupported_provider::CHECK,
-    malformed_ignore::CHECK,
-    misplaced_ignore::CHECK,
-    unused_ignore::CHECK,
-    lonely_realm::CHECK,
-    emulator_without_realm::CHECK,
-    dependency_cycle::CHECK,
-    unreadable_state::CHECK,
-    syntax::CHECK,
-    workspace_file::CHECK,
-    github_settings::CHECK,
-];
 
 /// One kind of finding.
 pub struct Check {
@@ -144,7 +93,7 @@ impl Check {
     /// The default severity in an editor. Syntax errors are only hints there, because Terraform's
     /// own language server reports them too.
     pub fn severity_in_editor(&self) -> Severity {
-        if self.code == syntax::CHECK.code {
+        if self.code == rules::syntax::CHECK.code {
             Severity::Hint
         } else {
             self.severity
@@ -335,10 +284,3 @@ fn join_names(count: usize, names: impl IntoIterator<Item = String>) -> String {
         (names, _) => names.concat(),
     }
 }
-
-#[cfg(test)]
-mod help_pages;
-#[cfg(test)]
-mod incremental;
-#[cfg(test)]
-mod provider_tests;

@@ -12,7 +12,7 @@ use crate::support::simulated_aws::SimulatedAws;
 use crate::support::terraform;
 
 const SHARED_OBJECTS: &str = include_str!("shared_objects.tf");
-const DATA_SOURCES: &str = include_str!("../../src/checks/duplicate/aws-data-sources.json");
+const DATA_SOURCES: &str = include_str!("../../src/checks/fixes/aws-data-sources.json");
 
 /// The stacks `a` and `b`, which are applied and manage the same objects.
 fn apply_twice(aws: &SimulatedAws, files: &str) -> Example {

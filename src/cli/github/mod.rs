@@ -6,10 +6,10 @@ mod output;
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 
-use crate::github::api::GithubClient;
 use crate::github::file::{SettingsFile, SettingsFormat};
-use crate::github::kinds::{KindId, Prune};
-use crate::github::plan::{self, SettingsPlan};
+use crate::github_sync::api::GithubClient;
+use crate::github_sync::kinds::{KindId, Prune};
+use crate::github_sync::plan::{self, SettingsPlan};
 
 use super::{OutputFormat, print, print_json};
 use checkout::Checkout;

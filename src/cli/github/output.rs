@@ -5,10 +5,10 @@ use std::cmp::Ordering;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 use serde_json::{Value, json};
 
-use crate::github::change::{ChangeAction, FieldDiff, SettingChange};
-use crate::github::file::{DeclarationProblem, SettingsFile, SettingsFormat};
-use crate::github::kinds::KindId;
-use crate::github::plan::{FailedChange, SettingsPlan};
+use crate::github::file::{DeclarationProblem, FieldDiff, SettingsFile, SettingsFormat};
+use crate::github_sync::change::{ChangeAction, SettingChange};
+use crate::github_sync::kinds::KindId;
+use crate::github_sync::plan::{FailedChange, SettingsPlan};
 use crate::report::count_noun;
 use crate::report::json::{FORMAT_VERSION, range_json};
 use crate::text::Span;

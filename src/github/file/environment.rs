@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use hcl::Value;
 
-use crate::github::change::FieldDiff;
+use crate::github::file::FieldDiff;
 use crate::github::scope::SettingScope;
 
 use super::Variable;

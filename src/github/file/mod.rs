@@ -3,6 +3,7 @@
 
 mod edit;
 mod environment;
+mod field_diff;
 mod format;
 pub mod keys;
 mod limits;
@@ -23,6 +24,7 @@ use crate::text::Span;
 use super::scope::SettingScope;
 
 pub use environment::{BranchPolicy, Environment, Reviewer};
+pub use field_diff::FieldDiff;
 pub use format::SettingsFormat;
 pub use path::SettingPath;
 

@@ -1,0 +1,133 @@
+//! The quick fix that makes a stack forget an object instead of destroying it.
+
+use crate::analysis::Snapshot;
+use crate::checks::fixes::tag_fix::append_to_body;
+use crate::checks::{Edit, Fix};
+use crate::claims::RowRef;
+use crate::config::{BlockRef, ConfigFile, is_override};
+use crate::eval::{Location, constant};
+use crate::plan::{ApplyEffect, Stack};
+use crate::project::{ResourceId, StackTool, is_editable};
+use crate::text::Span;
+
+/// Keeps the object of a row with a `removed` block. `None` where Terraform refuses such a block.
+pub(crate) fn forget_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
+    let (stack, row) = (snapshot.stack(at), snapshot.row(at));
+    if row.apply_effect != ApplyEffect::Destroys || !can_forget(stack) {
+        return None;
+    }
+    // A `removed` block cannot name single instances.
+    let address = snapshot.planned_address(at);
+    let modules = address.module.steps().iter();
+    let modules: String = modules.map(|(name, _)| format!("module.{name}.")).collect();
+    let resource = format!("{}.{}", address.resource_type, address.name);
+    let edit = match (row.resource_id, &row.refactoring_block) {
+        (Some(id), _) => replace_unused_block(snapshot, at, id, &removed_block(&resource)),
+        (None, Some(removed)) => turn_off_destroy(removed),
+        (None, None) => append_to_stack(
+            snapshot,
+            stack,
+            &removed_block(&format!("{modules}{resource}")),
+        ),
+    };
+    Some(Fix {
+        title: format!(
+            "Keep the object: remove {modules}{resource} from {} with destroy = false",
+            stack.name
+        ),
+        edits: vec![edit?],
+        is_safe: false,
+    })
+}
+
+/// Whether the tool of a stack accepts [`removed_block`], as far as is known.
+pub(crate) fn can_forget(stack: &Stack) -> bool {
+    let mut required = stack
+        .module()
+        .into_iter()
+        .flat_map(|it| it.required_versions());
+    stack.tool().is_none_or(StackTool::can_forget)
+        && required.all(|constraint| StackTool::may_forget_with(stack.tool(), &constraint))
+}
+
+pub(crate) fn removed_block(from: &str) -> String {
+    format!("removed {{\n  from = {from}\n  lifecycle {{\n    destroy = false\n  }}\n}}")
+}
+
+/// Whether a fix may write blocks into a file. A linked file also belongs to other modules.
+pub(crate) fn takes_blocks(snapshot: &Snapshot, file: &ConfigFile) -> bool {
+    let name = file.path.file_name().unwrap_or_default().to_string_lossy();
+    file.syntax().is_some()
+        && is_editable(&file.path)
+        && !is_override(&name)
+        && snapshot.generator(&file.path).is_none()
+        && !snapshot.has_other_names(&file.path)
+}
+
+/// Replaces a span with lines, which get the line ends of the file.
+pub(crate) fn write_lines(file: &ConfigFile, span: Span, lines: &str) -> Edit {
+    let text = lines
+        .replace("\r\n", "\n")
+        .replace('\n', file.source().line_ending());
+    Edit::new(Location::new(&file.path, span), text)
+}
+
+/// Replaces a resource block whose `count` is 0 in all stacks, if nothing refers to it.
+fn replace_unused_block(
+    snapshot: &Snapshot,
+    at: RowRef,
+    id: ResourceId,
+    text: &str,
+) -> Option<Edit> {
+    let stack = snapshot.stack(at);
+    let resource = stack.resource(id);
+    let (block, module) = (
+        resource.base(),
+        &stack.tree.as_ref()?.nodes()[id.module_node].module,
+    );
+    let count = resource.attribute("count")?;
+    let is_zero = constant(&count.value, &count.file.path).as_integer() == Some(0)
+        // In a called module, other callers may pass other values.
+        || id.module_node == 0 && snapshot.nodes_of_file(&block.file).len() == 1 && snapshot.instance_count(block)? == 0;
+    // Terraform refuses an import into a resource that is not declared.
+    let import = stack
+        .module()?
+        .imports_of(snapshot.planned_address(at))
+        .next();
+    let is_replaceable = is_zero
+        && import.is_none()
+        && !resource.has_overrides()
+        && takes_blocks(snapshot, &block.file);
+    (is_replaceable && module.references_to(block)?.is_empty())
+        .then(|| write_lines(&block.file, block.block().span, text))
+}
+
+fn turn_off_destroy(removed: &BlockRef) -> Option<Edit> {
+    let (path, body) = (&removed.file.path, removed.body());
+    let edit = match body.blocks("lifecycle").next() {
+        Some(lifecycle) => Edit::new(
+            Location::new(path, lifecycle.body.attribute("destroy")?.span),
+            "false",
+        ),
+        None => append_to_body(removed, "lifecycle {\n  destroy = false\n}")?,
+    };
+    is_editable(path).then_some(edit)
+}
+
+/// Adds a block at the end of the file with the finding, or else of another file of the root module.
+fn append_to_stack(snapshot: &Snapshot, stack: &Stack, block: &str) -> Option<Edit> {
+    let with_finding = snapshot.file(&stack.backend_location()?.path);
+    let mut files = with_finding.into_iter().chain(&stack.module()?.files);
+    let file = files.find(|file| takes_blocks(snapshot, file))?;
+    let text = file.source().text();
+    // The last line end stays, because Neovim adds an empty line after an edit behind it.
+    let before_last = text.strip_suffix(file.source().line_ending());
+    let blank = Span::new(text.trim_end().len(), before_last.unwrap_or(text).len());
+    let separator = if blank.start == 0 { "" } else { "\n\n" };
+    let end = if before_last.is_some() { "" } else { "\n" };
+    Some(write_lines(
+        file,
+        blank,
+        &format!("{separator}{block}{end}"),
+    ))
+}

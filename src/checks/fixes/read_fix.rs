@@ -1,0 +1,370 @@
+//! The quick fix "Read it here, manage it in STACK": it turns a resource into a data source.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+
+use crate::analysis::Snapshot;
+use crate::checks::{Edit, Finding, Fix, unreached_tag};
+use crate::claims::{ObjectKey, RowRef};
+use crate::config::{BlockRef, MergedBlock, Module, ReferencedPart};
+use crate::eval::Location;
+use crate::identity::{Arn, IdOrigin, InstanceKey};
+use crate::plan::PlannedChange;
+use crate::syntax::string_literal;
+use crate::text::Span;
+
+use super::forget_fix::{can_forget, removed_block, takes_blocks, write_lines};
+
+/// The data sources of the most used resource types.
+static DATA_SOURCES: LazyLock<HashMap<String, DataSourceType>> = LazyLock::new(|| {
+    serde_json::from_str(include_str!("aws-data-sources.json"))
+        .expect("the table ships with the build")
+});
+
+/// If more stacks manage the object, only the first ones are offered.
+const MAX_OWNERS: usize = 5;
+
+/// The data source that has the same name as a resource type.
+#[derive(Deserialize)]
+struct DataSourceType {
+    /// The arguments that find the object, each with the argument of the resource that has its value.
+    #[serde(default)]
+    lookup: BTreeMap<String, String>,
+    /// An argument that finds the object by its recorded ARN, if the resource lacks those of `lookup`.
+    fallback: Option<(String, ArnPart)>,
+    /// The attributes that have the same value as those of the resource, separated by spaces. An
+    /// equal name is not enough: the `id` of an IAM user differs between the resource and the data
+    /// source.
+    attributes: String,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum ArnPart {
+    Arn,
+    /// The text after the last `/` or `:`.
+    Id,
+}
+
+/// The names of arguments, with their values as source text.
+type Arguments<'a> = Vec<(&'a str, String)>;
+
+/// One fix for each other stack that manages all instances of the block with the finding.
+pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    let Some(resource) = ReadableResource::at(snapshot, &finding.location) else {
+        return Vec::new();
+    };
+    let owners = resource.owners();
+    let Some(edits) = owners.first().and_then(|_| resource.edits()) else {
+        return Vec::new();
+    };
+    let fixes = owners.into_iter().take(MAX_OWNERS).map(|owner| Fix {
+        title: format!("Read it here, manage it in {}", snapshot.stacks[owner].name),
+        edits: edits.clone(),
+        is_safe: false,
+    });
+    fixes.collect()
+}
+
+/// A resource block whose type has a data source.
+struct ReadableResource<'a> {
+    snapshot: &'a Snapshot,
+    module: &'a Module,
+    resource: &'a MergedBlock,
+    data_source: &'static DataSourceType,
+    /// Its rows after the next apply, in all stacks.
+    rows: Vec<RowRef>,
+    /// Whether a state may have the resource. Without a `removed` block, the fix would destroy it.
+    may_be_recorded: bool,
+}
+
+impl<'a> ReadableResource<'a> {
+    fn at(snapshot: &'a Snapshot, location: &Location) -> Option<Self> {
+        let block = snapshot.block_at(location)?;
+        let data_source = DATA_SOURCES.get(block.block().resource()?.1)?;
+        let mut rows = snapshot.rows_of(&block.file, block.id());
+        let may_be_recorded = rows.iter().any(|at| {
+            let stack = snapshot.stack(*at);
+            stack.record(at.row).is_some() || stack.may_have_unseen_rows()
+        });
+        rows.retain(|row| snapshot.row(*row).planned != PlannedChange::Gone);
+        let first = *rows.first()?;
+        let (stack, id) = (snapshot.stack(first), snapshot.row(first).resource_id?);
+        Some(Self {
+            snapshot,
+            module: stack.node_module(id.module_node),
+            resource: stack.resource(id),
+            data_source,
+            rows,
+            may_be_recorded,
+        })
+    }
+
+    /// The stacks that manage the objects of all rows, and that the fix does not change.
+    fn owners(&self) -> BTreeSet<usize> {
+        let users = self.snapshot.stacks_of(&self.resource.base().file);
+        let mut owners = &self.owners_of(self.rows[0]).unwrap_or_default() - &users;
+        for row in &self.rows[1..] {
+            if !owners.is_empty() {
+                owners = &owners & &self.owners_of(*row).unwrap_or_default();
+            }
+        }
+        owners
+    }
+
+    fn owners_of(&self, at: RowRef) -> Option<BTreeSet<usize>> {
+        let snapshot = self.snapshot;
+        let claim = snapshot.row(at).planned_claim()?;
+        let group = snapshot.duplicate_group(&ObjectKey {
+            id: claim.id.clone(),
+            realm: claim.realm.clone(),
+            resource_type: snapshot.address(at).resource_type.clone(),
+        })?;
+        // The user set a realm that misses this resource, so the objects probably differ.
+        if group
+            .planned
+            .rows
+            .iter()
+            .any(|row| unreached_tag(snapshot, *row).is_some())
+        {
+            return None;
+        }
+        // A stack that wants to create an existing object does not manage it.
+        let manages = |row: &&RowRef| {
+            group.recorded.rows.is_empty() || snapshot.row(**row).on_conflict.is_none()
+        };
+        Some(
+            group
+                .planned
+                .rows
+                .iter()
+                .filter(manages)
+                .map(|row| row.stack)
+                .collect(),
+        )
+    }
+
+    fn edits(&self) -> Option<Vec<Edit>> {
+        let (snapshot, module, block) = (self.snapshot, self.module, self.resource.base());
+        let (_, resource_type, name) = block.block().resource()?;
+        let nodes = snapshot.nodes_of_file(&block.file);
+        if !takes_blocks(snapshot, &block.file)
+            || self.resource.has_overrides()
+            || self.resource.lifecycle("enabled").is_some()
+            || module.has_data_source(resource_type, name)
+            || self.may_delay_data_sources()
+            || snapshot.instance_count(block)? != self.rows.len()
+            || self.may_be_recorded
+                && !nodes
+                    .iter()
+                    .all(|it| can_forget(&snapshot.stacks[it.stack]))
+        {
+            return None;
+        }
+        let mut text = format!(
+            "data {resource_type:?} {name:?} {{\n{}}}",
+            self.data_body()?
+        );
+        if self.may_be_recorded {
+            text += &format!("\n\n{}", removed_block(&format!("{resource_type}.{name}")));
+        }
+        let mut edits = vec![write_lines(&block.file, block.block().span, &text)];
+        for reference in module.references_to(block)? {
+            let Location { path, span } = &reference.location;
+            if !self.data_source.has(&reference.part) || snapshot.has_other_names(path) {
+                return None;
+            }
+            edits.push(Edit::new(
+                Location::new(path, Span::empty_at(span.range().start)),
+                "data.",
+            ));
+        }
+        // Terraform refuses an import into a resource that is not declared.
+        for import in self.imports().values() {
+            edits.push(takes_blocks(snapshot, &import.file).then(|| delete_block(import))?);
+        }
+        Some(edits)
+    }
+
+    /// Whether the fix may delay the read of a data source until the apply. Its values are then
+    /// unknown in the plan, so Terraform may replace the resources that use them.
+    fn may_delay_data_sources(&self) -> bool {
+        let mut nodes = self
+            .snapshot
+            .nodes_of_file(&self.resource.base().file)
+            .iter();
+        ["count", "for_each", "region"]
+            .iter()
+            .any(|it| self.waits_for_resource(it))
+            || nodes.any(|at| {
+                let tree = self.snapshot.stacks[at.stack].tree.as_ref();
+                tree.is_some_and(|it| it.has_depends_on_above(at.node))
+            })
+    }
+
+    /// Whether a data source with this argument would wait for the changes of a managed resource.
+    fn waits_for_resource(&self, argument: &str) -> bool {
+        let argument = self.resource.attribute(argument);
+        argument.is_some_and(|it| self.module.refers_to_resource(&it.value))
+    }
+
+    /// The `import` blocks of all rows.
+    fn imports(&self) -> BTreeMap<Location, &'a BlockRef> {
+        let mut imports = BTreeMap::new();
+        for row in &self.rows {
+            let root = self.snapshot.stack(*row).module();
+            let address = self.snapshot.planned_address(*row);
+            let blocks = root.into_iter().flat_map(|root| root.imports_of(address));
+            imports.extend(blocks.map(|block| (block.header_location(), block)));
+        }
+        imports
+    }
+
+    fn data_body(&self) -> Option<String> {
+        let kept = |names: &[&'static str]| -> Arguments {
+            names
+                .iter()
+                .filter_map(|name| Some((*name, self.source_text(name)?)))
+                .collect()
+        };
+        let mut lookup = self
+            .lookup_by_arguments()
+            .or_else(|| self.lookup_by_arn())?;
+        lookup.extend(kept(&["region"]));
+        let paragraphs = [kept(&["provider", "count", "for_each"]), lookup];
+        let paragraphs = paragraphs.iter().filter(|it| !it.is_empty());
+        Some(
+            paragraphs
+                .map(format_arguments)
+                .collect::<Vec<_>>()
+                .join("\n"),
+        )
+    }
+
+    fn source_text(&self, name: &str) -> Option<String> {
+        let argument = self.resource.attribute(name)?;
+        Some(
+            argument
+                .file
+                .source()
+                .slice(argument.value.span)
+                .trim_end()
+                .to_owned(),
+        )
+    }
+
+    fn lookup_by_arguments(&self) -> Option<Arguments<'static>> {
+        let copy = |(name, source): (&'static String, &String)| {
+            // If the block has `name_prefix`, an unknown `name` may be null.
+            let has_prefix = self
+                .resource
+                .attribute(&format!("{source}_prefix"))
+                .is_some();
+            let may_be_null = |row: &RowRef| {
+                let value = self.snapshot.argument_value(
+                    row.stack,
+                    self.snapshot.planned_address(*row),
+                    source,
+                );
+                value.is_none_or(|value| value.is_null() || has_prefix && !value.is_known())
+            };
+            // With `ignore_changes`, the object may have another name than the argument says.
+            let is_ignored =
+                self.may_be_recorded && self.resource.may_ignore_changes(&|it, _| it == source);
+            let text = self
+                .source_text(source)
+                .filter(|_| !self.waits_for_resource(source))?;
+            (!is_ignored && !self.rows.iter().any(may_be_null)).then_some((&**name, text))
+        };
+        let lookup: Arguments = self
+            .data_source
+            .lookup
+            .iter()
+            .map(copy)
+            .collect::<Option<_>>()?;
+        (!lookup.is_empty()).then_some(lookup)
+    }
+
+    /// Finds the objects by literals. `None` if an instance has different objects in two modules.
+    fn lookup_by_arn(&self) -> Option<Arguments<'static>> {
+        let (name, part) = self.data_source.fallback.as_ref()?;
+        let mut literals = BTreeMap::new();
+        for row in &self.rows {
+            let arn = self.planned_arn(*row)?;
+            let literal = string_literal(match part {
+                ArnPart::Arn => arn,
+                ArnPart::Id => arn.rsplit(['/', ':']).next()?,
+            });
+            let key = &self.snapshot.planned_address(*row).key;
+            if *literals.entry(key).or_insert_with(|| literal.clone()) != literal {
+                return None;
+            }
+        }
+        let entries = literals.iter().map(|(key, literal)| match key {
+            Some(InstanceKey::Name(key)) => format!("{} = {literal}", string_literal(key)),
+            _ => literal.clone(),
+        });
+        let entries = entries.collect::<Vec<_>>().join(", ");
+        let value = match literals.keys().next()? {
+            None => entries,
+            Some(InstanceKey::Index(_)) => format!("[{entries}][count.index]"),
+            Some(InstanceKey::Name(_)) => format!("{{ {entries} }}[each.key]"),
+        };
+        Some(vec![(name, value)])
+    }
+
+    fn planned_arn(&self, at: RowRef) -> Option<&'a str> {
+        let row = self.snapshot.row(at);
+        let arn = match row.planned_claim()? {
+            claim if claim.origin != IdOrigin::Declared => &claim.id,
+            _ => self
+                .snapshot
+                .stack(at)
+                .record(at.row)?
+                .row
+                .attributes
+                .arn
+                .as_ref()?,
+        };
+        Arn::parse(arn).is_ok().then_some(arn)
+    }
+}
+
+impl DataSourceType {
+    fn has(&self, part: &ReferencedPart) -> bool {
+        match part {
+            ReferencedPart::Nothing => true,
+            ReferencedPart::Attribute(name) => self.attributes.split(' ').any(|it| *it == **name),
+            ReferencedPart::Everything => false,
+        }
+    }
+}
+
+/// Writes arguments like `terraform fmt`, which aligns neighbouring values of one line.
+fn format_arguments(arguments: &Arguments) -> String {
+    let mut text = String::new();
+    for aligned in arguments.chunk_by(|(_, a), (_, b)| !a.contains('\n') && !b.contains('\n')) {
+        let width = aligned
+            .iter()
+            .map(|(name, _)| name.len())
+            .max()
+            .unwrap_or(0);
+        for (name, value) in aligned {
+            text += &format!("  {name:width$} = {value}\n");
+        }
+    }
+    text
+}
+
+/// Deletes a block and the blank lines after it.
+fn delete_block(block: &BlockRef) -> Edit {
+    let (text, span) = (block.file.source().text(), block.block().span.range());
+    let rest = text[span.end..].trim_start_matches(['\r', '\n']);
+    write_lines(
+        &block.file,
+        Span::new(span.start, text.len() - rest.len()),
+        "",
+    )
+}

@@ -1,0 +1,10 @@
+//! Makes the settings of a GitHub repository equal to its settings file. Only `cli` uses this.
+//!
+//! [`plan`] compares the file with GitHub, for each of the [`kinds`] of settings. They reach GitHub
+//! through the trait in [`service`], which [`api`] implements with HTTP.
+
+pub(crate) mod api;
+pub(crate) mod change;
+pub(crate) mod kinds;
+pub(crate) mod plan;
+pub(crate) mod service;
