@@ -3,6 +3,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::claims::ObjectKey;
+use crate::project::StackId;
 
 /// The differences between two successive snapshots.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -11,7 +12,7 @@ pub struct SnapshotDiff {
     /// have another meaning.
     pub stacks_reindexed: bool,
     /// Stacks that were planned again.
-    pub stacks: BTreeSet<usize>,
+    pub stacks: BTreeSet<StackId>,
     /// Configuration and data files that were added, changed or removed.
     pub files: BTreeSet<Arc<Path>>,
     /// Duplicates that were added, changed or removed. A duplicate also counts as changed if the

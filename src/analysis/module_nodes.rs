@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use imbl::HashMap as ImHashMap;
 
-use crate::plan::Stack;
+use crate::plan::{Stack, Stacks};
+use crate::project::StackId;
 
 use super::snapshot::ModuleNodeRef;
 
@@ -19,14 +20,15 @@ fn nodes_by_directory(stack: &Stack) -> Vec<(Arc<Path>, usize)> {
 }
 
 /// Builds the index from all stacks. The nodes of a module are sorted by stack.
-pub(super) fn index_module_nodes(
-    stacks: &[Arc<Stack>],
-) -> ImHashMap<Arc<Path>, Arc<[ModuleNodeRef]>> {
+pub(super) fn index_module_nodes(stacks: &Stacks) -> ImHashMap<Arc<Path>, Arc<[ModuleNodeRef]>> {
     let mut module_nodes: HashMap<Arc<Path>, Vec<ModuleNodeRef>> = HashMap::new();
-    for (at, stack) in stacks.iter().enumerate() {
+    for stack in stacks {
         for (directory, node) in nodes_by_directory(stack) {
             let here = module_nodes.entry(directory).or_default();
-            here.push(ModuleNodeRef { stack: at, node });
+            here.push(ModuleNodeRef {
+                stack: stack.id,
+                node,
+            });
         }
     }
     module_nodes
@@ -38,7 +40,7 @@ pub(super) fn index_module_nodes(
 /// Updates the index after the stack at position `at` changed.
 pub(super) fn update_module_nodes(
     module_nodes: &mut ImHashMap<Arc<Path>, Arc<[ModuleNodeRef]>>,
-    at: usize,
+    at: StackId,
     before: &Stack,
     after: &Stack,
 ) {

@@ -14,9 +14,9 @@ use crate::config::{BlockRef, ConfigFile, Generator};
 use crate::eval::{Location, Value};
 use crate::github::repository::GithubRepositories;
 use crate::identity::{Address, Identity, IdentityRegistry, Realm, Trace};
-use crate::plan::{DataFiles, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, rows};
+use crate::plan::{DataFiles, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows};
 use crate::project::{
-    ModuleNode, ResourceId, StateAddress, VariableSources, is_editable, relative,
+    ModuleNode, ResourceId, StackId, StateAddress, VariableSources, is_editable, relative,
 };
 use crate::syntax::BlockId;
 use crate::text::{Source, Span};
@@ -24,8 +24,7 @@ use crate::text::{Source, Span};
 /// A module node of a stack.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ModuleNodeRef {
-    /// Position in [`Snapshot::stacks`].
-    pub stack: usize,
+    pub stack: StackId,
     /// Position in the stack's module tree.
     pub node: usize,
 }
@@ -38,7 +37,7 @@ pub struct Snapshot {
     pub root: Arc<Path>,
     pub registry: Arc<IdentityRegistry>,
     /// All stacks, sorted by name.
-    pub stacks: Vec<Arc<Stack>>,
+    pub stacks: Stacks,
     pub(super) claims: ClaimIndex,
     pub(crate) files: OrdMap<Arc<Path>, Arc<ConfigFile>>,
     /// The data files of all stacks.
@@ -85,7 +84,7 @@ impl Snapshot {
     }
 
     /// The dependencies of the data sources of one stack.
-    pub fn dependencies_of(&self, stack: usize) -> &[StackDependency] {
+    pub fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
         self.claims.dependencies_of(stack)
     }
 
@@ -106,13 +105,13 @@ impl Snapshot {
     }
 
     /// The dependencies on the objects and on the state of a stack, sorted by reader.
-    pub fn dependencies_on_stack(&self, stack: usize) -> impl Iterator<Item = &StackDependency> {
+    pub fn dependencies_on_stack(&self, stack: StackId) -> impl Iterator<Item = &StackDependency> {
         self.dependencies()
             .filter(move |dependency| dependency.owner.stack == stack)
     }
 
     /// The stacks that store their state at this address.
-    pub fn state_owners(&self, address: &StateAddress) -> &[usize] {
+    pub fn state_owners(&self, address: &StateAddress) -> &[StackId] {
         self.claims.state_owners.get(address)
     }
 
@@ -121,7 +120,7 @@ impl Snapshot {
     pub fn object_of(&self, dependency: &StackDependency) -> Option<&Identity> {
         let owner = self.row(dependency.owner.row()?);
         if dependency.timing.is_recorded() {
-            owner.claim.as_ref().ok()
+            owner.recorded_claim()
         } else {
             owner.planned_claim()
         }
@@ -221,7 +220,7 @@ impl Snapshot {
     }
 
     /// The stacks that use the text of a file, also through symbolic links.
-    pub fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<usize> {
+    pub fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
         let real = self.resolve_symlink(&file.path);
         let links = self
             .symlinks
@@ -235,7 +234,7 @@ impl Snapshot {
 
     /// The stacks that a change of a file may affect: those that contain it or take values of
     /// variables from it.
-    pub fn stacks_affected_by(&self, path: &Path) -> BTreeSet<usize> {
+    pub fn stacks_affected_by(&self, path: &Path) -> BTreeSet<StackId> {
         let is_for_all = self
             .workspace_file()
             .is_some_and(|file| *file.path == *path);
@@ -245,13 +244,15 @@ impl Snapshot {
                 stacks.extend(self.stacks_passed(path));
                 stacks
             }
-            _ => (0..self.stacks.len()).collect(),
+            _ => self.stacks.ids().collect(),
         }
     }
 
     /// The stacks that have a file among their `var_files` or backend files.
-    pub(super) fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = usize> {
-        (0..self.stacks.len()).filter(|at| self.stacks[*at].is_passed(path))
+    pub(super) fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = StackId> {
+        self.stacks
+            .ids()
+            .filter(|at| self.stacks[*at].is_passed(path))
     }
 
     pub fn module_node(&self, at: ModuleNodeRef) -> &ModuleNode {
@@ -317,10 +318,14 @@ impl Snapshot {
             .unwrap_or(self.address(row))
     }
 
-    /// The position of the stack with this name.
-    pub fn stack_index(&self, name: &str) -> Option<usize> {
-        let position = self.stacks.binary_search_by(|it| (*it.name).cmp(name));
-        position.ok()
+    /// The first stack with this name.
+    pub fn stack_id(&self, name: &str) -> Option<StackId> {
+        let position = self.stacks.partition_point(|stack| stack.id.name() < name);
+        self.stacks
+            .iter()
+            .nth(position)
+            .map(|stack| stack.id)
+            .filter(|id| id.name() == name)
     }
 
     pub fn stack(&self, row: RowRef) -> &Stack {
@@ -336,7 +341,7 @@ impl Snapshot {
     }
 
     /// The configured value of an argument of a resource. `None` if the resource does not have it.
-    pub fn argument_value(&self, stack: usize, address: &Address, name: &str) -> Option<Value> {
+    pub fn argument_value(&self, stack: StackId, address: &Address, name: &str) -> Option<Value> {
         let stack = &self.stacks[stack];
         rows::argument_value(stack, address, name)
     }
@@ -361,7 +366,7 @@ impl Snapshot {
     }
 
     /// The configuration of a resource instance without a row. `None` if no block declares it.
-    pub fn declared_config(&self, stack: usize, address: &Address) -> Option<ResourceConfig> {
+    pub fn declared_config(&self, stack: StackId, address: &Address) -> Option<ResourceConfig> {
         let stack = &self.stacks[stack];
         rows::declared_config(stack, &self.registry, address)
     }
@@ -376,7 +381,7 @@ impl Snapshot {
     }
 
     /// Whether two stacks have the same state.
-    pub fn is_same_state(&self, a: usize, b: usize) -> bool {
+    pub fn is_same_state(&self, a: StackId, b: StackId) -> bool {
         claims::is_same_state(&self.stacks, a, b)
     }
 

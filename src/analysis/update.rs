@@ -10,13 +10,14 @@ use std::sync::Arc;
 
 use imbl::HashMap as ImHashMap;
 use rayon::prelude::*;
+use rustc_hash::FxHashSet;
 
 use crate::claims::ClaimIndex;
 use crate::config::Module;
 use crate::github::paths::owning_directory;
-use crate::plan::{DataFiles, Stack, plan_stack};
+use crate::plan::{DataFiles, Stack, Stacks, plan_stack};
 use crate::project::{
-    ModuleTree, PendingChanges, RootEvidence, StackInput, VariableSources, WORKSPACE_FILE,
+    ModuleTree, PendingChanges, RootEvidence, StackId, StackInput, VariableSources, WORKSPACE_FILE,
     Workspace, discover, is_module_file, is_variables_file, local_directories,
 };
 use crate::settings::Tool;
@@ -155,7 +156,7 @@ impl AnalysisCache {
             snapshot: Snapshot {
                 root: workspace.root.clone(),
                 registry: workspace.registry.clone(),
-                stacks: Vec::new(),
+                stacks: Stacks::default(),
                 claims: ClaimIndex::default(),
                 files: Default::default(),
                 data_files: Arc::default(),
@@ -233,7 +234,7 @@ impl AnalysisCache {
         let registry = workspace.registry.without(|it| settings.is_off(it));
         if registry != *self.snapshot.registry {
             self.snapshot.registry = Arc::new(registry);
-            self.snapshot.stacks.clear();
+            self.snapshot.stacks = Stacks::default();
             self.is_new = true;
         }
     }
@@ -355,11 +356,14 @@ impl AnalysisCache {
         let nodes = directories
             .iter()
             .flat_map(|it| self.snapshot.nodes_of_directory(it));
-        let affected: BTreeSet<usize> = nodes.map(|it| it.stack).collect();
+        let affected: FxHashSet<StackId> = nodes.map(|it| it.stack).collect();
         // The stacks of one directory share their tree.
         let mut trees: HashMap<Arc<Path>, Arc<ModuleTree>> = HashMap::new();
-        for at in affected {
-            let stack = stacks[at].input();
+        for update in stacks {
+            let stack = update.input();
+            if !affected.contains(&stack.id) {
+                continue;
+            }
             let tree = trees.entry(stack.directory.clone()).or_insert_with(|| {
                 let module = &self.modules[&stack.directory];
                 Arc::new(discover::build_tree(
@@ -369,7 +373,7 @@ impl AnalysisCache {
                     Tool::Tofu,
                 ))
             });
-            stacks[at] = StackUpdate::Recompute(Box::new(StackInput {
+            *update = StackUpdate::Recompute(Box::new(StackInput {
                 tree: Some(tree.clone()),
                 ..stack.clone()
             }));
@@ -389,16 +393,11 @@ impl AnalysisCache {
     }
 
     /// Plans the stacks whose inputs changed. Returns the stacks of the last snapshot.
-    fn plan_stacks(&mut self, workspace: &Workspace, stacks: Vec<StackUpdate>) -> Vec<Arc<Stack>> {
+    fn plan_stacks(&mut self, workspace: &Workspace, stacks: Vec<StackUpdate>) -> Stacks {
         let snapshot = &self.snapshot;
         let is_recomputed = |update: &&StackUpdate| matches!(update, StackUpdate::Recompute(_));
         let recompute_count = stacks.iter().filter(is_recomputed).count();
-        let previous: HashMap<&str, &Arc<Stack>> = if recompute_count == 0 {
-            HashMap::new()
-        } else {
-            let stacks = snapshot.stacks.iter();
-            stacks.map(|stack| (&*stack.name, stack)).collect()
-        };
+
         let plan = |update: StackUpdate| {
             let mut input = match update {
                 StackUpdate::Unchanged(stack) => return stack,
@@ -413,11 +412,11 @@ impl AnalysisCache {
             input.backend = snapshot.variables.backend(&input);
             let schemas = &workspace.schemas;
             input.schemas = schemas.for_directory(&workspace.root, &input.directory);
-            let previous = previous.get(&*input.name);
+            let previous = snapshot.stacks.get(input.id);
             if let Some(previous) = previous.filter(|it| it.has_same_inputs(&input)) {
                 return Arc::clone(previous);
             }
-            let stack = plan_stack(input, &snapshot.registry, previous.map(|it| &***it));
+            let stack = plan_stack(input, &snapshot.registry, previous.map(|it| &**it));
             if recompute_count > MAX_ACTIVE_STACKS {
                 stack.drop_root_bodies();
             }
@@ -429,11 +428,11 @@ impl AnalysisCache {
         } else {
             stacks.into_par_iter().map(plan).collect()
         };
-        std::mem::replace(&mut self.snapshot.stacks, planned)
+        std::mem::replace(&mut self.snapshot.stacks, Stacks::new(planned))
     }
 
     /// Updates the indexes over all stacks. Returns how the snapshot differs from the last one.
-    fn update_claims(&mut self, previous: &[Arc<Stack>]) -> SnapshotDiff {
+    fn update_claims(&mut self, previous: &Stacks) -> SnapshotDiff {
         let snapshot = &mut self.snapshot;
         let stacks = &snapshot.stacks;
         let is_new = std::mem::take(&mut self.is_new);
@@ -443,14 +442,14 @@ impl AnalysisCache {
             snapshot.module_nodes = index_module_nodes(stacks);
             return SnapshotDiff {
                 stacks_reindexed: true,
-                stacks: (0..stacks.len()).collect(),
+                stacks: stacks.ids().collect(),
                 dependencies_changed: true,
                 ..SnapshotDiff::default()
             };
         }
-        let pairs = stacks.iter().zip(previous).enumerate();
-        let changed = pairs.filter(|(_, (new, old))| !Arc::ptr_eq(new, old));
-        let changed: BTreeSet<usize> = changed.map(|(at, _)| at).collect();
+        let pairs = stacks.iter().zip(previous);
+        let changed = pairs.filter(|(new, old)| !Arc::ptr_eq(new, old));
+        let changed: BTreeSet<StackId> = changed.map(|(new, _)| new.id).collect();
         for at in &changed {
             update_module_nodes(
                 &mut snapshot.module_nodes,
@@ -469,10 +468,10 @@ impl AnalysisCache {
     }
 
     /// Collects the data files of all stacks, and adds those with a new text to the diff.
-    fn update_data_files(&mut self, previous: &[Arc<Stack>], diff: &mut SnapshotDiff) {
+    fn update_data_files(&mut self, previous: &Stacks, diff: &mut SnapshotDiff) {
         let stacks = &self.snapshot.stacks;
         let has_none =
-            |at: &usize| previous[*at].data_files.is_empty() && stacks[*at].data_files.is_empty();
+            |at: &StackId| previous[*at].data_files.is_empty() && stacks[*at].data_files.is_empty();
         if !diff.stacks_reindexed && diff.stacks.iter().all(has_none) {
             return;
         }
@@ -612,7 +611,7 @@ resource "aws_vpc" "v" {}
         );
         let fixture = Fixture::new(&text);
         let owners = |snapshot: &super::Snapshot| -> Vec<String> {
-            let edges = snapshot.dependencies_of(1).iter();
+            let edges = snapshot.dependencies_of(snapshot.stacks[1].id).iter();
             edges
                 .map(|dependency| {
                     snapshot
@@ -632,7 +631,7 @@ resource "aws_vpc" "v" {}
         std::fs::write(&path, state).unwrap();
         workspace.reload_paths(&BTreeSet::from([path]));
         let (snapshot, diff) = analyzer.update(&mut workspace);
-        assert_eq!(diff.stacks, BTreeSet::from([0]));
+        assert_eq!(diff.stacks, BTreeSet::from([snapshot.stacks[0].id]));
         assert!(diff.dependencies_changed);
         assert_eq!(owners(&snapshot), ["aws_sqs_queue.b", "aws_sqs_queue.z"]);
     }

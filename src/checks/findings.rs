@@ -11,7 +11,7 @@ use rayon::prelude::*;
 
 use crate::analysis::{MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff};
 use crate::claims::ObjectKey;
-use crate::project::is_editable;
+use crate::project::{StackId, is_editable};
 use crate::settings::Settings;
 
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
@@ -44,7 +44,7 @@ impl Findings {
         let files = snapshot.editable_files().map(|it| it.path.clone());
         let unread = snapshot.unread_workspace_file();
         findings.check_files(snapshot, files.chain(unread.map(|(path, _)| path.clone())));
-        findings.check_stacks(snapshot, (0..snapshot.stacks.len()).collect());
+        findings.check_stacks(snapshot, snapshot.stacks.ids().collect());
         findings.update_cross_stack(snapshot);
         findings
     }
@@ -136,9 +136,9 @@ impl Findings {
         self.merge_and_store(snapshot, by_file);
     }
 
-    fn check_stacks(&mut self, snapshot: &Snapshot, stacks: Vec<usize>) {
+    fn check_stacks(&mut self, snapshot: &Snapshot, stacks: Vec<StackId>) {
         let is_bulk_change = stacks.len() > MAX_ACTIVE_STACKS;
-        let check_stack = |stack: usize| {
+        let check_stack = |stack: StackId| {
             let mut findings = StackFindings::new(Some(&snapshot.stacks[stack].name));
             for check in enabled_checks(&self.settings) {
                 if let CheckScope::Stack(run) | CheckScope::StackOrFile(run, _) = check.scope {

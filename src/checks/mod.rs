@@ -29,6 +29,7 @@ use crate::analysis::Snapshot;
 use crate::claims::{DuplicateGroup, ObjectKey, RowRef};
 use crate::config::ConfigFile;
 use crate::eval::Location;
+use crate::project::StackId;
 use crate::settings::Settings;
 use crate::text::Span;
 
@@ -51,11 +52,11 @@ pub struct Check {
 enum CheckScope {
     /// One file.
     File(fn(&Snapshot, &Arc<Path>) -> Vec<Finding>),
-    /// One stack, by its index. Findings of several stacks at one location are merged.
-    Stack(fn(&Snapshot, usize, &mut StackFindings)),
+    /// One stack. Findings of several stacks at one location are merged.
+    Stack(fn(&Snapshot, StackId, &mut StackFindings)),
     /// Like `Stack`. The second function checks one file alone, for code that no stack evaluates.
     StackOrFile(
-        fn(&Snapshot, usize, &mut StackFindings),
+        fn(&Snapshot, StackId, &mut StackFindings),
         fn(&Snapshot, &ConfigFile) -> Vec<Finding>,
     ),
     /// One group of duplicates.
@@ -161,8 +162,8 @@ pub struct Finding {
     pub object: Option<ObjectKey>,
     /// Other locations that explain the problem.
     pub related: Vec<RelatedLocation>,
-    /// The stacks whose states prove the problem, by index.
-    source_stacks: Vec<usize>,
+    /// The stacks whose states prove the problem.
+    source_stacks: Vec<StackId>,
     /// Whether the underlined text has no effect, so that editors may fade it.
     pub is_unnecessary: bool,
     /// Whether the severity comes from the settings.

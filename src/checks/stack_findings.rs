@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::eval::Location;
+use crate::project::StackId;
 
 use super::{Finding, limit_related};
 
@@ -39,8 +40,8 @@ enum Verdict {
 /// The part of the workspace that gave a verdict.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Reporter {
-    /// A stack, by its index.
-    Stack(usize),
+    /// A stack.
+    Stack(StackId),
     /// A file alone. Its verdict counts only if no stack has one.
     File(Arc<Path>),
 }

@@ -1,10 +1,10 @@
 //! Finds the data sources that read a resource or the state of another stack.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use crate::identity::Identity;
-use crate::plan::{PlannedChange, Stack};
+use crate::plan::{IdentityAfter, Stack, Stacks};
+use crate::project::StackId;
 
 use super::entries::{claimed_identities, entry_key, object_hash, object_key, reader_stacks};
 use super::table::ClaimRole;
@@ -37,14 +37,14 @@ impl ClaimIndex {
     }
 
     /// The dependencies of one stack, sorted by reader.
-    pub(in super::super) fn dependencies_of(&self, stack: usize) -> &[StackDependency] {
+    pub(in super::super) fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
         self.dependencies.get(&stack).map_or(&[], |it| it)
     }
 
     /// The dependencies on one resource.
     pub(in super::super) fn dependencies_on(
         &self,
-        stacks: &[Arc<Stack>],
+        stacks: &Stacks,
         owner: RowRef,
     ) -> Vec<StackDependency> {
         let resource_type = &stacks[owner.stack].address(owner.row).resource_type;
@@ -52,7 +52,7 @@ impl ClaimIndex {
         let keys = claims.map(|identity| object_hash(object_key(identity, resource_type)));
         let readers = keys.flat_map(|hash| reader_stacks(self.entries.with_hash(hash)));
         // Removes repeated stacks, and sorts them.
-        let readers: BTreeSet<usize> = readers.collect();
+        let readers: BTreeSet<StackId> = readers.collect();
         let dependencies = readers.into_iter().flat_map(|it| self.dependencies_of(it));
         dependencies
             .filter(|dependency| dependency.owner.row() == Some(owner))
@@ -61,8 +61,9 @@ impl ClaimIndex {
     }
 
     /// Recomputes the recorded and planned dependencies of one stack.
-    pub(super) fn update_dependencies(&mut self, stacks: &[Arc<Stack>], reader: usize) {
-        let mut found: BTreeMap<(String, usize, Option<String>), StackDependency> = BTreeMap::new();
+    pub(super) fn update_dependencies(&mut self, stacks: &Stacks, reader: StackId) {
+        let mut found: BTreeMap<(String, StackId, Option<String>), StackDependency> =
+            BTreeMap::new();
         let address = |row: RowRef| stacks[row.stack].address(row.row).to_string();
         let rows = (0..stacks[reader].rows.len()).map(|row| RowRef { stack: reader, row });
         let inferred = rows.flat_map(|row| self.find_owners(stacks, row));
@@ -87,7 +88,7 @@ impl ClaimIndex {
     }
 
     /// The dependencies of one data source: for each owner, a recorded one, a planned one, or both.
-    fn find_owners(&self, stacks: &[Arc<Stack>], reader: RowRef) -> Vec<StackDependency> {
+    fn find_owners(&self, stacks: &Stacks, reader: RowRef) -> Vec<StackDependency> {
         let stack = &stacks[reader.stack];
         let row = &stack.rows[reader.row];
         let resource_type = &stack.address(reader.row).resource_type;
@@ -104,11 +105,12 @@ impl ClaimIndex {
         let mut dependencies = Vec::new();
         for (owner, role) in row.lookup.as_deref().map(claimed).unwrap_or_default() {
             let is_planned = match role {
-                ClaimRole::Claims => matches!(row.planned, PlannedChange::Unchanged),
+                ClaimRole::Claims => matches!(row.change.identity_after, IdentityAfter::Unchanged),
                 ClaimRole::ClaimsUntilApply => false,
                 // After the next apply, the data source reads the owner's new tags.
                 ClaimRole::ChangesIdentity => {
-                    matches!(row.planned, PlannedChange::Unchanged) && records_tags(stack, reader)
+                    matches!(row.change.identity_after, IdentityAfter::Unchanged)
+                        && records_tags(stack, reader)
                 }
                 ClaimRole::ClaimsAfterApply | ClaimRole::Reads | ClaimRole::ReadsAfterApply => {
                     continue;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 
 use crate::identity::{IdOrigin, Realm};
-use crate::plan::{ApplyEffect, Stack};
+use crate::plan::{Action, Stacks};
 
 use super::entries::{ObjectKeyRef, entry_key, to_object_key};
 use super::table::{ClaimEntry, ClaimRole};
@@ -74,7 +74,7 @@ impl Claimants {
 
 /// The duplicates among entries with one hash. There is hardly ever more than one.
 pub(super) fn find_duplicates(
-    stacks: &[Arc<Stack>],
+    stacks: &Stacks,
     same: &[ClaimEntry],
 ) -> Vec<(ObjectKey, Arc<DuplicateGroup>)> {
     if same.len() < 2 {
@@ -127,7 +127,7 @@ impl ClaimingRows {
         }
     }
 
-    pub(super) fn claimants(&self, stacks: &[Arc<Stack>]) -> [Claimants; 2] {
+    pub(super) fn claimants(&self, stacks: &Stacks) -> [Claimants; 2] {
         [&self.recorded, &self.planned].map(|it| claimants(stacks, it))
     }
 }
@@ -135,11 +135,11 @@ impl ClaimingRows {
 /// Builds the duplicate of an object. `None` if its claims never overlap, unless an apply destroys
 /// the object while another row keeps or imports it.
 fn duplicate_group(
-    stacks: &[Arc<Stack>],
+    stacks: &Stacks,
     key: ObjectKey,
     claims: &ClaimingRows,
 ) -> Option<DuplicateGroup> {
-    let is_imported = |at: &RowRef| stacks[at.stack].rows[at.row].is_imported;
+    let is_imported = |at: &RowRef| stacks[at.stack].rows[at.row].change.action == Action::Import;
     let mut existing = claims.recorded.clone();
     existing.extend(claims.planned.iter().copied().filter(is_imported));
     if existing.len() < 2 && claims.planned.len() < 2 {
@@ -161,13 +161,13 @@ fn duplicate_group(
 }
 
 /// The rows whose next apply destroys the object. Empty if no other row keeps the object.
-fn find_destroyers(stacks: &[Arc<Stack>], rows: &[RowRef]) -> Vec<RowRef> {
+fn find_destroyers(stacks: &Stacks, rows: &[RowRef]) -> Vec<RowRef> {
     let resolved = |row: &RowRef| &stacks[row.stack].rows[row.row];
     let is_kept = rows.iter().any(|row| resolved(row).keeps_object());
     let destroys = |row: &RowRef| {
         matches!(
-            resolved(row).apply_effect,
-            ApplyEffect::Destroys | ApplyEffect::Replaces
+            resolved(row).change.action,
+            Action::Destroy | Action::Replace
         )
     };
     rows.iter()
@@ -177,13 +177,13 @@ fn find_destroyers(stacks: &[Arc<Stack>], rows: &[RowRef]) -> Vec<RowRef> {
 }
 
 /// Whether a resource that is in no state yet may be one of the other rows.
-fn may_repeat_claim(stacks: &[Arc<Stack>], new: RowRef, rows: &[RowRef]) -> bool {
+fn may_repeat_claim(stacks: &Stacks, new: RowRef, rows: &[RowRef]) -> bool {
     let stack = &stacks[new.stack];
     let may_be_same = |other: &RowRef| {
         let other_stack = &stacks[other.stack];
         if other.stack == new.stack {
             // The apply may move the recorded row to the new address, or destroy it.
-            return stack.rows[other.row].apply_effect == ApplyEffect::Unknown;
+            return stack.rows[other.row].change.action == Action::Unknown;
         }
         if may_be_applied_as(stacks, new, *other) {
             return true;
@@ -205,7 +205,7 @@ fn may_repeat_claim(stacks: &[Arc<Stack>], new: RowRef, rows: &[RowRef]) -> bool
 
 /// Whether a stack without recorded rows may be the stack of `other` under another name, or a part of
 /// it. Its predicted object is then not a second claim.
-fn may_be_applied_as(stacks: &[Arc<Stack>], new: RowRef, other: RowRef) -> bool {
+fn may_be_applied_as(stacks: &Stacks, new: RowRef, other: RowRef) -> bool {
     let (stack, other_stack) = (&stacks[new.stack], &stacks[other.stack]);
     let claim = stack.rows[new.row].planned_claim();
     if stack.records().len() > 0 || claim.is_none_or(|it| it.origin != IdOrigin::Discovered) {
@@ -244,7 +244,7 @@ fn may_be_applied_as(stacks: &[Arc<Stack>], new: RowRef, other: RowRef) -> bool 
     is_called || is_checkout && has_same_address()
 }
 
-fn claimants(stacks: &[Arc<Stack>], all_rows: &[RowRef]) -> Claimants {
+fn claimants(stacks: &Stacks, all_rows: &[RowRef]) -> Claimants {
     let mut rows = dedup_by_address(stacks, all_rows);
     rows.retain(|row| !may_repeat_claim(stacks, *row, all_rows));
     let first = rows.first().map(|it| it.stack);
@@ -258,7 +258,7 @@ fn claimants(stacks: &[Arc<Stack>], all_rows: &[RowRef]) -> Claimants {
 /// One row for each address. A deposed and a current object at one address count once. If stacks
 /// share a state, only the first one with the most addresses counts. The others may have the same
 /// rows at renamed addresses.
-fn dedup_by_address(stacks: &[Arc<Stack>], rows: &[RowRef]) -> Vec<RowRef> {
+fn dedup_by_address(stacks: &Stacks, rows: &[RowRef]) -> Vec<RowRef> {
     let mut rows: Vec<_> = rows
         .iter()
         .map(|row| {

@@ -1,13 +1,13 @@
 //! Turns the rows of a stack into entries of the claim index.
 
 use std::hash::{Hash, Hasher};
-use std::sync::Arc;
 
 use arcstr::ArcStr;
 use rustc_hash::FxHasher;
 
 use crate::identity::{Identity, Realm};
-use crate::plan::{PlannedChange, ResolvedRow, Stack};
+use crate::plan::{IdentityAfter, ResolvedRow, Stack, Stacks};
+use crate::project::StackId;
 
 use super::table::{ClaimEntry, ClaimRole};
 use super::{ObjectKey, RowRef};
@@ -51,19 +51,19 @@ pub(super) fn to_object_key((id, realm, resource_type): ObjectKeyRef) -> ObjectK
 
 /// The identities that a row claims, recorded and planned.
 pub(super) fn claimed_identities(row: &ResolvedRow) -> impl Iterator<Item = &Identity> {
-    [row.claim.as_ref().ok(), row.planned_claim()]
+    [row.recorded_claim(), row.planned_claim()]
         .into_iter()
         .flatten()
 }
 
 /// The entries of one stack.
-pub(super) fn stack_entries(at: usize, stack: &Stack) -> Vec<ClaimEntry> {
+pub(super) fn stack_entries(at: StackId, stack: &Stack) -> Vec<ClaimEntry> {
     row_entries(at, stack, 0..stack.rows.len())
 }
 
 /// The entries of some rows of a stack.
 pub(super) fn row_entries(
-    at: usize,
+    at: StackId,
     stack: &Stack,
     rows: impl ExactSizeIterator<Item = usize>,
 ) -> Vec<ClaimEntry> {
@@ -77,7 +77,7 @@ pub(super) fn row_entries(
         let same = |a: &Identity, b: &Identity| {
             object_key(a, resource_type) == object_key(b, resource_type)
         };
-        match (resolved.claim.as_ref().ok(), resolved.planned_claim()) {
+        match (resolved.recorded_claim(), resolved.planned_claim()) {
             (Some(recorded), Some(planned)) if same(recorded, planned) => {
                 add(recorded, ClaimRole::Claims)
             }
@@ -126,25 +126,21 @@ fn has_same_objects(a: &ResolvedRow, b: &ResolvedRow) -> bool {
         let objects = row.objects();
         objects.map(|object| object.map(|identity| (&identity.id, identity.realm.as_ref())))
     }
-    let stays = |row: &ResolvedRow| matches!(row.planned, PlannedChange::Unchanged);
+    let stays = |row: &ResolvedRow| matches!(row.change.identity_after, IdentityAfter::Unchanged);
     stays(a) == stays(b)
         && a.keeps_object() == b.keeps_object()
-        && a.is_imported == b.is_imported
-        && a.apply_effect == b.apply_effect
+        && a.change.action == b.change.action
         && object_parts(a) == object_parts(b)
 }
 
 /// The object of an entry.
-pub(super) fn entry_key<'a>(
-    stacks: &'a [Arc<Stack>],
-    entry: &ClaimEntry,
-) -> Option<ObjectKeyRef<'a>> {
+pub(super) fn entry_key<'a>(stacks: &'a Stacks, entry: &ClaimEntry) -> Option<ObjectKeyRef<'a>> {
     let at = entry.row_ref();
     let stack = &stacks[at.stack];
     let row = &stack.rows[at.row];
     let identity = match entry.role() {
         ClaimRole::ClaimsUntilApply | ClaimRole::ChangesIdentity | ClaimRole::Claims => {
-            row.claim.as_ref().ok()
+            row.recorded_claim()
         }
         ClaimRole::ClaimsAfterApply => row.planned_claim(),
         ClaimRole::Reads => row.lookup.as_deref(),
@@ -154,7 +150,7 @@ pub(super) fn entry_key<'a>(
 }
 
 /// The stacks with a data source among these entries.
-pub(super) fn reader_stacks(same: &[ClaimEntry]) -> impl Iterator<Item = usize> {
+pub(super) fn reader_stacks(same: &[ClaimEntry]) -> impl Iterator<Item = StackId> {
     let reads =
         |entry: &&ClaimEntry| matches!(entry.role(), ClaimRole::Reads | ClaimRole::ReadsAfterApply);
     let readers = same.iter().filter(reads);

@@ -12,6 +12,7 @@ mod dependencies;
 mod duplicates;
 mod entries;
 mod families;
+mod harm;
 mod state_owners;
 mod table;
 
@@ -26,8 +27,8 @@ use rustc_hash::FxHashSet;
 
 use crate::config::BackendConfig;
 use crate::identity::Realm;
-use crate::plan::Stack;
-use crate::project::StateAddress;
+use crate::plan::Stacks;
+use crate::project::{StackId, StateAddress};
 
 use duplicates::find_duplicates;
 use entries::{
@@ -39,12 +40,12 @@ use table::{ClaimRole, ClaimTable};
 
 pub use dependencies::StackDependency;
 pub use duplicates::{Claimants, DuplicateGroup};
+pub use harm::Harm;
 
 /// A row of a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct RowRef {
-    /// Position in [`Snapshot::stacks`](crate::analysis::Snapshot::stacks).
-    pub stack: usize,
+    pub stack: StackId,
     /// Position in [`Stack::rows`].
     pub row: usize,
 }
@@ -52,8 +53,7 @@ pub struct RowRef {
 /// A row, or a whole stack.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct RowOrStack {
-    /// Position in [`Snapshot::stacks`](crate::analysis::Snapshot::stacks).
-    pub stack: usize,
+    pub stack: StackId,
     row: Option<usize>,
 }
 
@@ -137,7 +137,7 @@ pub(super) struct ClaimIndex {
     pub(super) duplicates: OrdMap<ObjectKey, Arc<DuplicateGroup>>,
     families: families::Families,
     /// By the stack of the reader, sorted by address.
-    dependencies: OrdMap<usize, Arc<[StackDependency]>>,
+    dependencies: OrdMap<StackId, Arc<[StackDependency]>>,
 }
 
 /// The changes of an index update.
@@ -149,15 +149,15 @@ pub(super) struct ClaimIndexDiff {
 
 impl ClaimIndex {
     /// Builds the index from all stacks.
-    pub(crate) fn new(stacks: &[Arc<Stack>]) -> Self {
-        let all = stacks.par_iter().enumerate();
-        let all = all.flat_map_iter(|(at, stack)| stack_entries(at, stack));
+    pub(crate) fn new(stacks: &Stacks) -> Self {
+        let all = stacks.par_iter();
+        let all = all.flat_map_iter(|stack| stack_entries(stack.id, stack));
         let mut index = Self {
             entries: ClaimTable::new(all.collect()),
             state_owners: StateOwners::new(stacks),
             ..Self::default()
         };
-        let mut readers: BTreeSet<usize> = state_readers(stacks).collect();
+        let mut readers: BTreeSet<StackId> = state_readers(stacks).collect();
         let mut groups = Vec::new();
         for same in index.entries.by_hash().filter(|entries| entries.len() > 1) {
             groups.extend(find_duplicates(stacks, same));
@@ -174,9 +174,9 @@ impl ClaimIndex {
     /// Updates the index after some stacks changed. Their positions must stay the same.
     pub(super) fn update_stacks(
         &mut self,
-        before: &[Arc<Stack>],
-        stacks: &[Arc<Stack>],
-        changed: &BTreeSet<usize>,
+        before: &Stacks,
+        stacks: &Stacks,
+        changed: &BTreeSet<StackId>,
     ) -> ClaimIndexDiff {
         let mut diff = ClaimIndexDiff::default();
         // Report known duplicates of these stacks as changed, because the locations of their blocks
@@ -203,7 +203,8 @@ impl ClaimIndex {
         }
         self.entries.replace(&old, &new);
         let hashes: FxHashSet<u64> = old.iter().chain(&new).map(|it| it.hash).collect();
-        let mut readers: BTreeSet<usize> = reader_stacks(&old).chain(reader_stacks(&new)).collect();
+        let mut readers: BTreeSet<StackId> =
+            reader_stacks(&old).chain(reader_stacks(&new)).collect();
         readers.extend(self.state_owners.update(before, stacks, changed));
         for hash in hashes {
             let same = self.entries.with_hash(hash);
@@ -225,7 +226,7 @@ impl ClaimIndex {
     }
 
     /// Finds the rows that claim or read an id.
-    pub(super) fn identity_matches(&self, stacks: &[Arc<Stack>], id: &str) -> IdentityMatches {
+    pub(super) fn identity_matches(&self, stacks: &Stacks, id: &str) -> IdentityMatches {
         let mut matches = IdentityMatches::default();
         let first = id_hash(id);
         for entry in self
@@ -260,10 +261,7 @@ impl ClaimIndex {
     }
 
     /// The objects that a row claims, recorded and planned.
-    pub(super) fn object_keys(
-        stacks: &[Arc<Stack>],
-        at: RowRef,
-    ) -> impl Iterator<Item = ObjectKey> {
+    pub(super) fn object_keys(stacks: &Stacks, at: RowRef) -> impl Iterator<Item = ObjectKey> {
         let row = &stacks[at.stack].rows[at.row];
         let resource_type = &stacks[at.stack].address(at.row).resource_type;
         claimed_identities(row)
@@ -288,10 +286,10 @@ enum StateKey<'a> {
         workspace: &'a str,
     },
     /// The stack has no state.
-    NoState(usize),
+    NoState(StackId),
 }
 
-fn state_key(stacks: &[Arc<Stack>], at: usize) -> StateKey<'_> {
+fn state_key(stacks: &Stacks, at: StackId) -> StateKey<'_> {
     let stack = &stacks[at];
     let Some(state) = &stack.state else {
         return StateKey::NoState(at);
@@ -312,7 +310,7 @@ fn state_key(stacks: &[Arc<Stack>], at: usize) -> StateKey<'_> {
     }
 }
 
-pub(super) fn is_same_state(stacks: &[Arc<Stack>], a: usize, b: usize) -> bool {
+pub(super) fn is_same_state(stacks: &Stacks, a: StackId, b: StackId) -> bool {
     a == b || state_key(stacks, a) == state_key(stacks, b)
 }
 

@@ -3,21 +3,21 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use crate::plan::{PlannedChange, Stack};
-use crate::project::StateAddress;
+use crate::plan::{IdentityAfter, Stack, Stacks};
+use crate::project::{StackId, StateAddress};
 
 use super::{RowOrStack, RowRef, StackDependency, Timing};
 
 /// The stacks by the address of their state. Cheap to clone.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct StateOwners(Arc<HashMap<StateAddress, Vec<usize>>>);
+pub(crate) struct StateOwners(Arc<HashMap<StateAddress, Vec<StackId>>>);
 
 impl StateOwners {
-    pub(super) fn new(stacks: &[Arc<Stack>]) -> Self {
-        let mut owners: HashMap<_, Vec<usize>> = HashMap::new();
-        for (at, stack) in stacks.iter().enumerate() {
+    pub(super) fn new(stacks: &Stacks) -> Self {
+        let mut owners: HashMap<_, Vec<StackId>> = HashMap::new();
+        for stack in stacks {
             if let Some(address) = &stack.state_address {
-                owners.entry(address.clone()).or_default().push(at);
+                owners.entry(address.clone()).or_default().push(stack.id);
             }
         }
         Self(Arc::new(owners))
@@ -27,11 +27,11 @@ impl StateOwners {
     /// differ now.
     pub(super) fn update(
         &mut self,
-        before: &[Arc<Stack>],
-        stacks: &[Arc<Stack>],
-        changed: &BTreeSet<usize>,
-    ) -> Vec<usize> {
-        let is_reader = |at: &usize| reads_states(&before[*at]) || reads_states(&stacks[*at]);
+        before: &Stacks,
+        stacks: &Stacks,
+        changed: &BTreeSet<StackId>,
+    ) -> Vec<StackId> {
+        let is_reader = |at: &StackId| reads_states(&before[*at]) || reads_states(&stacks[*at]);
         let mut readers: Vec<_> = changed.iter().copied().filter(is_reader).collect();
         if changed
             .iter()
@@ -44,16 +44,12 @@ impl StateOwners {
     }
 
     /// The stacks with this state. There are several if they share it.
-    pub(crate) fn get(&self, address: &StateAddress) -> &[usize] {
+    pub(crate) fn get(&self, address: &StateAddress) -> &[StackId] {
         self.0.get(address).map_or(&[], |it| it)
     }
 
     /// The dependencies of one stack on the states of others.
-    pub(super) fn dependencies(
-        &self,
-        stacks: &[Arc<Stack>],
-        reader: usize,
-    ) -> Vec<StackDependency> {
+    pub(super) fn dependencies(&self, stacks: &Stacks, reader: StackId) -> Vec<StackDependency> {
         let stack = &stacks[reader];
         let mut dependencies = Vec::new();
         for read in &stack.remote_states {
@@ -63,7 +59,7 @@ impl StateOwners {
             };
             // Only a state can show that the data source is new.
             let is_recorded = stack.state.is_none() || stack.record(row).is_some();
-            let is_planned = stack.rows[row].planned != PlannedChange::Gone;
+            let is_planned = stack.rows[row].change.identity_after != IdentityAfter::Gone;
             dependencies.extend(
                 self.get(&read.address)
                     .iter()
@@ -79,8 +75,8 @@ impl StateOwners {
 }
 
 /// The stacks that read a state.
-pub(super) fn state_readers(stacks: &[Arc<Stack>]) -> impl Iterator<Item = usize> {
-    (0..stacks.len()).filter(|at| reads_states(&stacks[*at]))
+pub(super) fn state_readers(stacks: &Stacks) -> impl Iterator<Item = StackId> {
+    stacks.ids().filter(|at| reads_states(&stacks[*at]))
 }
 
 fn reads_states(stack: &Stack) -> bool {

@@ -2,6 +2,7 @@
 //!
 //! It consists of shards, and an update copies only the shards that change.
 
+use crate::project::StackId;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -43,7 +44,7 @@ const ROLES: [ClaimRole; 6] = [
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(super) struct ClaimEntry {
     pub(super) hash: u64,
-    stack: u32,
+    stack: StackId,
     /// The role is in the last three bits, to save memory: there may be a million entries.
     row: u32,
 }
@@ -52,14 +53,14 @@ impl ClaimEntry {
     pub(crate) fn new(hash: u64, at: RowRef, role: ClaimRole) -> Self {
         Self {
             hash,
-            stack: at.stack as u32,
+            stack: at.stack,
             row: (at.row as u32) << 3 | role as u32,
         }
     }
 
     pub(super) fn row_ref(&self) -> RowRef {
         RowRef {
-            stack: self.stack as usize,
+            stack: self.stack,
             row: (self.row >> 3) as usize,
         }
     }
@@ -150,7 +151,10 @@ mod tests {
     fn entry(hash: u64, row: usize) -> ClaimEntry {
         ClaimEntry::new(
             hash << 50,
-            RowRef { stack: 7, row },
+            RowRef {
+                stack: StackId::new("a"),
+                row,
+            },
             ClaimRole::ClaimsAfterApply,
         )
     }
@@ -178,7 +182,7 @@ mod tests {
     fn an_entry_keeps_its_row_and_role() {
         for role in ROLES {
             let at = RowRef {
-                stack: 3,
+                stack: StackId::new("a"),
                 row: 70_000_000,
             };
             let entry = ClaimEntry::new(1, at, role);

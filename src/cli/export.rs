@@ -60,10 +60,11 @@ fn export_json(snapshot: &Snapshot) -> Value {
 fn stack_json(snapshot: &Snapshot, stack: &Stack) -> Value {
     let mut records: Vec<_> = stack.records().map(|it| &it.row).zip(&stack.rows).collect();
     records.sort_by_cached_key(|(record, _)| resource_order(record));
-    let resources = records.into_iter().map(|(record, row)| {
+    let resources = records.into_iter().filter_map(|(record, row)| {
         let block = row.resource_id.map(|id| stack.resource(id).base());
         let source = block.map(|block| location_json(snapshot, &block.header_location()));
-        resource_json(record, row.claim.as_ref(), row.lookup.as_deref(), source)
+        let claim = row.claim.as_ref()?.as_ref();
+        Some(resource_json(record, claim, row.lookup.as_deref(), source))
     });
     json!({
         "name": stack.name,
@@ -90,10 +91,13 @@ fn exported_dependencies(snapshot: &Snapshot) -> impl Iterator<Item = &StackDepe
 fn render_text(snapshot: &Snapshot) -> String {
     let mut out = String::new();
     let mut write_line = |text: String| _ = writeln!(out, "{}", escape_control_characters(&text));
-    for (index, stack) in snapshot.stacks.iter().enumerate() {
+    for stack in &snapshot.stacks {
         write_line(stack.name.to_string());
         for row in 0..stack.records().len() {
-            let row = RowRef { stack: index, row };
+            let row = RowRef {
+                stack: stack.id,
+                row,
+            };
             let status = ResourceReport::new(snapshot, row).recorded;
             let identity = status.describe(Markup::Plain);
             write_line(format!("  {}  {identity}", snapshot.address(row)));

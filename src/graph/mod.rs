@@ -19,6 +19,7 @@ use crate::analysis::Snapshot;
 use crate::checks;
 use crate::claims::{DuplicateGroup, StackDependency, Timing};
 use crate::plan::Stack;
+use crate::project::StackId;
 use crate::report;
 
 /// The formats of a graph. The comments of the variants are help texts of the command line.
@@ -75,8 +76,7 @@ pub struct Graph<'a> {
 /// A stack of the graph.
 #[derive(Debug)]
 pub struct GraphNode {
-    /// An index in [`Snapshot::stacks`].
-    pub stack: usize,
+    pub stack: StackId,
     /// How many rows of its state claim an object.
     pub claims: usize,
     /// An index in [`Graph::cycles`].
@@ -111,7 +111,7 @@ impl<'a> Graph<'a> {
     /// # Errors
     /// If the selection matches nothing.
     pub fn new(snapshot: &'a Snapshot, selection: &Selection) -> Result<Self, SelectionError> {
-        let mut reads: BTreeMap<(usize, usize), Vec<StackDependency>> = BTreeMap::new();
+        let mut reads: BTreeMap<(StackId, StackId), Vec<StackDependency>> = BTreeMap::new();
         for read in snapshot.dependencies() {
             let realm = snapshot
                 .object_of(read)
@@ -161,13 +161,13 @@ impl<'a> Graph<'a> {
         }
     }
 
-    fn position(&self, stack: usize) -> Option<usize> {
+    fn position(&self, stack: StackId) -> Option<usize> {
         self.stacks
             .binary_search_by_key(&stack, |node| node.stack)
             .ok()
     }
 
-    fn add_dependencies(&mut self, reads: BTreeMap<(usize, usize), Vec<StackDependency>>) {
+    fn add_dependencies(&mut self, reads: BTreeMap<(StackId, StackId), Vec<StackDependency>>) {
         for ((reader, owner), mut reads) in reads {
             if let (Some(reader), Some(owner)) = (self.position(reader), self.position(owner)) {
                 reads.sort_by_cached_key(|read| {
@@ -185,7 +185,7 @@ impl<'a> Graph<'a> {
         }
     }
 
-    fn add_duplicates(&mut self, groups: Vec<(&'a DuplicateGroup, Vec<usize>)>) {
+    fn add_duplicates(&mut self, groups: Vec<(&'a DuplicateGroup, Vec<StackId>)>) {
         let mut lines: BTreeMap<[usize; 2], Vec<usize>> = BTreeMap::new();
         for (group, stacks) in groups {
             let stacks: Vec<_> = stacks.iter().filter_map(|it| self.position(*it)).collect();
@@ -202,7 +202,7 @@ impl<'a> Graph<'a> {
         self.duplicate_lines = lines.collect();
     }
 
-    fn mark_cycle(&mut self, cycle: &[usize]) {
+    fn mark_cycle(&mut self, cycle: &[StackId]) {
         let positions: Vec<_> = cycle.iter().filter_map(|it| self.position(*it)).collect();
         if positions.is_empty() {
             return;
@@ -240,12 +240,12 @@ fn timing_name(timing: Timing) -> &'static str {
     }
 }
 
-fn stacks_of(read: &StackDependency) -> (usize, usize) {
+fn stacks_of(read: &StackDependency) -> (StackId, StackId) {
     (read.reader.stack, read.owner.stack)
 }
 
 /// The cycles of stacks that read from each other, recorded or planned.
-fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<usize>> {
+fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<StackId>> {
     // a dependency that ends with the next apply and one that starts then are no cycle
     let mut in_cycles = Vec::new();
     for is_active in [Timing::is_recorded, Timing::is_planned] {
@@ -263,7 +263,7 @@ fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<usize>> {
 }
 
 /// The stacks that claim a duplicate, sorted.
-fn member_stacks(group: &DuplicateGroup) -> Vec<usize> {
+fn member_stacks(group: &DuplicateGroup) -> Vec<StackId> {
     let rows = group.claimants().rows.iter();
     let mut stacks: Vec<_> = rows.map(|row| row.stack).collect();
     stacks.sort_unstable();
@@ -285,12 +285,14 @@ fn joined_pairs(stacks: &[usize]) -> Vec<[usize; 2]> {
     pairs
 }
 
-fn node(snapshot: &Snapshot, at: usize) -> GraphNode {
+fn node(snapshot: &Snapshot, at: StackId) -> GraphNode {
     let stack = &snapshot.stacks[at];
     let recorded = stack.rows.iter().take(stack.records().len());
     GraphNode {
         stack: at,
-        claims: recorded.filter(|row| row.claim.is_ok()).count(),
+        claims: recorded
+            .filter(|row| row.recorded_claim().is_some())
+            .count(),
         cycle: None,
     }
 }

@@ -7,6 +7,7 @@ use globset::GlobMatcher;
 
 use crate::analysis::Snapshot;
 use crate::identity::Realm;
+use crate::project::StackId;
 use crate::settings::compile_glob;
 
 /// The default of `depth`.
@@ -74,8 +75,8 @@ impl Selection {
     pub(super) fn select_stacks(
         &self,
         snapshot: &Snapshot,
-        lines: &[Vec<usize>],
-    ) -> Result<BTreeSet<usize>, SelectionError> {
+        lines: &[Vec<StackId>],
+    ) -> Result<BTreeSet<StackId>, SelectionError> {
         if let Some(realm) = self.realm.as_deref()
             && !has_realm(snapshot, realm)
         {
@@ -84,7 +85,7 @@ impl Selection {
         if self.stacks.is_empty() {
             return Ok(match self.realm {
                 Some(_) => lines.iter().flatten().copied().collect(),
-                None => (0..snapshot.stacks.len()).collect(),
+                None => snapshot.stacks.ids().collect(),
             });
         }
         let mut selected = self.matching_stacks(snapshot)?;
@@ -105,12 +106,12 @@ impl Selection {
         Ok(selected)
     }
 
-    fn matching_stacks(&self, snapshot: &Snapshot) -> Result<BTreeSet<usize>, SelectionError> {
+    fn matching_stacks(&self, snapshot: &Snapshot) -> Result<BTreeSet<StackId>, SelectionError> {
         let mut selected = BTreeSet::new();
         for glob in &self.stacks {
-            let stacks = snapshot.stacks.iter().enumerate();
-            let matching = stacks.filter(|(_, stack)| glob.is_match(&*stack.name));
-            let matching: Vec<_> = matching.map(|(at, _)| at).collect();
+            let stacks = snapshot.stacks.ids();
+            let matching = stacks.filter(|stack| glob.is_match(stack.name()));
+            let matching: Vec<_> = matching.collect();
             if matching.is_empty() {
                 return Err(SelectionError::NoStack(glob.glob().glob().to_owned()));
             }

@@ -12,7 +12,7 @@ use crate::text::{Encoding, Span};
 
 /// An action that the editor offers.
 #[derive(Debug)]
-pub struct Action<'a> {
+pub struct OfferedFix<'a> {
     /// Its title and edits.
     pub fix: Fix,
     /// The finding that it fixes; `None` for an action that opts a resource out.
@@ -26,13 +26,13 @@ pub fn actions<'a>(
     findings: &'a [Finding],
     path: &Path,
     span: Span,
-) -> Vec<Action<'a>> {
+) -> Vec<OfferedFix<'a>> {
     let touches = |other: Span| other.start <= span.end && span.start <= other.end;
-    let mut actions: Vec<Action> = Vec::new();
+    let mut actions: Vec<OfferedFix> = Vec::new();
     let mut offer = |fix: Fix, finding| {
         let is_new = !actions.iter().any(|action| action.fix.edits == fix.edits);
         if is_new && fix.is_lasting(snapshot) {
-            actions.push(Action { fix, finding });
+            actions.push(OfferedFix { fix, finding });
         }
     };
     let touching = findings
@@ -62,12 +62,12 @@ pub fn actions<'a>(
 }
 
 /// Adds line and column to titles that occur twice.
-fn make_titles_unique(snapshot: &Snapshot, actions: &mut Vec<Action>) {
+fn make_titles_unique(snapshot: &Snapshot, actions: &mut Vec<OfferedFix>) {
     let mut title_counts: HashMap<String, usize> = HashMap::new();
     for action in &*actions {
         *title_counts.entry(action.fix.title.clone()).or_default() += 1;
     }
-    for Action { fix, finding } in &mut *actions {
+    for OfferedFix { fix, finding } in &mut *actions {
         let first = fix.edits.first().map(|it| &it.location);
         let location = finding.map(|it| &it.location).or(first);
         let source = location

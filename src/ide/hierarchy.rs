@@ -6,6 +6,7 @@ use std::path::Path;
 use crate::analysis::Snapshot;
 use crate::claims::{RowOrStack, RowRef};
 use crate::eval::Location;
+use crate::project::StackId;
 use crate::text::Span;
 
 use super::target::{NavigationTarget, block_at_header, targets};
@@ -14,7 +15,7 @@ use super::target::{NavigationTarget, block_at_header, targets};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RelatedStack {
     /// Position of the other stack in [`Snapshot::stacks`].
-    pub stack: usize,
+    pub stack: StackId,
     /// Where the editor shows it.
     pub target: NavigationTarget,
     /// The headers of the data sources, sorted. They are in the file where the reader is shown.
@@ -26,11 +27,11 @@ pub fn stacks_at(
     snapshot: &Snapshot,
     path: &Path,
     offset: u32,
-) -> Option<(Vec<usize>, NavigationTarget)> {
+) -> Option<(Vec<StackId>, NavigationTarget)> {
     let file = snapshot.file(path)?;
     let block = block_at_header(file, offset)?;
     let nodes = snapshot.nodes_of_file(file).iter();
-    let mut stacks: Vec<usize> = nodes.map(|it| it.stack).collect();
+    let mut stacks: Vec<StackId> = nodes.map(|it| it.stack).collect();
     stacks.dedup();
     let location = Location::new(&file.path, block.header);
     Some((stacks, NavigationTarget::new(snapshot, location)))
@@ -38,8 +39,8 @@ pub fn stacks_at(
 
 /// The stacks that read from a stack, sorted. A stack appears once for each file with such data
 /// sources, because the protocol allows only calls in the file of the caller.
-pub fn reader_stacks(snapshot: &Snapshot, stack: usize) -> Vec<RelatedStack> {
-    let mut readers: BTreeMap<(usize, Location), Vec<RowRef>> = BTreeMap::new();
+pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
+    let mut readers: BTreeMap<(StackId, Location), Vec<RowRef>> = BTreeMap::new();
     for dependency in snapshot.dependencies_on_stack(stack) {
         let Some(target) = targets(snapshot, [dependency.reader]).pop() else {
             continue;
@@ -68,11 +69,11 @@ pub fn reader_stacks(snapshot: &Snapshot, stack: usize) -> Vec<RelatedStack> {
 /// `fallback_span` takes their place.
 pub fn owner_stacks(
     snapshot: &Snapshot,
-    stack: usize,
+    stack: StackId,
     path: &Path,
     fallback_span: Span,
 ) -> Vec<RelatedStack> {
-    let mut owners: BTreeMap<usize, (Vec<RowOrStack>, Vec<RowRef>)> = BTreeMap::new();
+    let mut owners: BTreeMap<StackId, (Vec<RowOrStack>, Vec<RowRef>)> = BTreeMap::new();
     for dependency in snapshot.dependencies_of(stack) {
         let (owned, readers) = owners.entry(dependency.owner.stack).or_default();
         owned.push(dependency.owner);
@@ -154,8 +155,8 @@ locals {}
         assert_eq!(names.collect::<Vec<_>>(), ["a", "b"]);
         let header = "m/main.tf:1 resource \"aws_sqs_queue\" \"q\"";
         assert_eq!(describe_targets(&snapshot, &[target]), [header]);
-        assert_eq!(snapshot.stack_index("b"), Some(stacks[1]));
-        assert_eq!(snapshot.stack_index("c"), None);
+        assert_eq!(snapshot.stack_id("b"), Some(stacks[1]));
+        assert_eq!(snapshot.stack_id("c"), None);
         let behind = snapshot.source(&path).unwrap().text().find('{').unwrap();
         assert_eq!(stacks_at(&snapshot, &path, behind as u32), None);
     }
@@ -165,7 +166,7 @@ locals {}
         let fixture = Fixture::new(WORKSPACE);
         let snapshot = fixture.snapshot();
         let readers = |name| {
-            let stack = snapshot.stack_index(name).unwrap();
+            let stack = snapshot.stack_id(name).unwrap();
             describe(&snapshot, None, &reader_stacks(&snapshot, stack))
         };
         assert_eq!(
@@ -186,7 +187,7 @@ locals {}
     fn those_that_a_stack_reads_from() {
         let fixture = Fixture::new(WORKSPACE);
         let snapshot = fixture.snapshot();
-        let web = snapshot.stack_index("web").unwrap();
+        let web = snapshot.stack_id("web").unwrap();
         let path = fixture.path("web/data.tf");
         let owners = owner_stacks(&snapshot, web, &path, Span::new(0, 4));
         assert_eq!(
@@ -198,7 +199,7 @@ locals {}
                 "network/only network/only.tfstate: data",
             ]
         );
-        let account = snapshot.stack_index("account").unwrap();
+        let account = snapshot.stack_id("account").unwrap();
         assert_eq!(
             owner_stacks(&snapshot, account, &path, Span::empty_at(0)),
             []

@@ -14,6 +14,7 @@ use crate::eval::Location;
 use crate::identity::comment::IgnoreDirective;
 use crate::identity::{DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
 use crate::plan::{ProviderConfig, REMOTE_STATE, Tag};
+use crate::project::StackId;
 use crate::report::{ReadStates, count_noun, join_names};
 use crate::settings::{Settings, StateSettings};
 use crate::syntax::BlockId;
@@ -138,7 +139,7 @@ fn find_hover(
 /// The keys and values of the gantrycd tags of some stacks.
 fn tag_locations<'a>(
     snapshot: &'a Snapshot,
-    stacks: &[usize],
+    stacks: &[StackId],
 ) -> impl Iterator<Item = &'a Location> {
     let sections = stacks.iter().flat_map(|index| {
         let stack = &snapshot.stacks[*index];
@@ -242,7 +243,7 @@ impl HoverPrinter<'_> {
     /// A gantrycd tag outside of resource and provider blocks, for example in `locals`.
     fn shared_tag(
         &self,
-        stacks: &[usize],
+        stacks: &[StackId],
         is_at_cursor: &dyn Fn(&Location) -> bool,
     ) -> Option<String> {
         let is_tag_at_cursor = |tag: &Tag| {
@@ -289,7 +290,7 @@ impl HoverPrinter<'_> {
         let mut stacks: Vec<_> = nodes.iter().map(|it| it.stack).collect();
         stacks.dedup();
         if !stacks.is_empty() {
-            let name = |stack: &usize| format!("`{}`", self.snapshot.stacks[*stack].name);
+            let name = |stack: &StackId| format!("`{}`", self.snapshot.stacks[*stack].name);
             let names = stacks.iter().map(name);
             lines.push(format!("Part of {}", join_names(names, ", ")));
         }

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use crate::analysis::Snapshot;
 use crate::claims::RowRef;
+use crate::project::StackId;
 use crate::report::{ReadStates, RelatedRow, RowRelation, count_noun, related_rows, timing_prefix};
 use crate::text::Span;
 
@@ -101,8 +102,8 @@ fn title(
         RowRelation::Claimant if related.iter().any(|it| own.contains(&it.row)) => "claimed by",
         _ => relation.phrase(),
     };
-    let own_stacks: BTreeSet<usize> = own.iter().map(|it| it.stack).collect();
-    let stacks: BTreeSet<usize> = related.iter().map(|it| it.row.stack).collect();
+    let own_stacks: BTreeSet<StackId> = own.iter().map(|it| it.stack).collect();
+    let stacks: BTreeSet<StackId> = related.iter().map(|it| it.row.stack).collect();
     let other_stacks = stacks.difference(&own_stacks).count();
     let who = match related {
         [owner] if relation == RowRelation::Owner => {

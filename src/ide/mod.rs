@@ -17,7 +17,7 @@ mod symbols;
 mod target;
 pub mod tree;
 
-pub use action::{Action, actions, fix_all};
+pub use action::{OfferedFix, actions, fix_all};
 pub use completion::{Completion, CompletionKind, completion};
 pub use definition::{Definition, definition};
 pub use hierarchy::{RelatedStack, owner_stacks, reader_stacks, stacks_at};

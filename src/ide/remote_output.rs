@@ -7,7 +7,7 @@ use crate::analysis::Snapshot;
 use crate::config::ConfigFile;
 use crate::identity::{InstanceKey, Mode};
 use crate::plan::{REMOTE_STATE, RemoteState};
-use crate::project::ResourceId;
+use crate::project::{ResourceId, StackId};
 use crate::syntax::{Body, Expression, ExpressionKind};
 use crate::text::Span;
 
@@ -32,7 +32,7 @@ pub(super) fn output_definition(
 ) -> Option<Definition> {
     let body = file.parse_body_uncached(file.block_at(offset)?.id);
     let reference = find_reference(argument_at(&body, offset)?, offset)?;
-    let mut owners = BTreeSet::<usize>::new();
+    let mut owners = BTreeSet::<StackId>::new();
     for node in snapshot.nodes_of_file(file) {
         let module = &snapshot.module_node(*node).module;
         let resource_id = ResourceId {
@@ -212,7 +212,10 @@ data "terraform_remote_state" "optional" {
                 "reads the state of a; after the next apply: reads the state of b"
             ]
         );
-        let readers = ide::reader_stacks(&snapshot, 0);
-        assert_eq!((readers[0].stack, readers[0].data_sources.len()), (2, 2));
+        let readers = ide::reader_stacks(&snapshot, snapshot.stacks[0].id);
+        assert_eq!(
+            (readers[0].stack, readers[0].data_sources.len()),
+            (snapshot.stacks[2].id, 2)
+        );
     }
 }

@@ -17,6 +17,7 @@ use crate::claims::{DuplicateGroup, ObjectKey, RowRef};
 use crate::eval::Location;
 use crate::identity::{Mode, Realm};
 use crate::plan::ResolvedRow;
+use crate::project::StackId;
 
 use item::{
     line_of_claimant, line_of_dependency, line_of_directory, line_of_duplicate, line_of_duplicates,
@@ -144,7 +145,7 @@ pub fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
 /// All lines below a node. `None` if the node does not exist any more.
 fn lines_below(snapshot: &Snapshot, node: &TreeNode) -> Option<Vec<TreeLine>> {
     let rows = |name, is_included| -> Option<Vec<TreeLine>> {
-        let rows = managed_rows(snapshot, snapshot.stack_index(name)?, is_included);
+        let rows = managed_rows(snapshot, snapshot.stack_id(name)?, is_included);
         Some(rows.map(|row| line_of_row(snapshot, row)).collect())
     };
     Some(match node {
@@ -167,23 +168,23 @@ fn lines_below(snapshot: &Snapshot, node: &TreeNode) -> Option<Vec<TreeLine>> {
             rows.map(|it| line_of_claimant(snapshot, *it)).collect()
         }
         TreeNode::Stacks(prefix) => stacks::lines_with_prefix(snapshot, prefix),
-        TreeNode::Stack(name) => stack_lists(snapshot, name, snapshot.stack_index(name)?),
+        TreeNode::Stack(name) => stack_lists(snapshot, name, snapshot.stack_id(name)?),
         TreeNode::DuplicatesOf(name) => {
-            let groups = duplicates_of_stack(snapshot, snapshot.stack_index(name)?);
+            let groups = duplicates_of_stack(snapshot, snapshot.stack_id(name)?);
             let groups = groups.into_values();
             groups.map(|it| line_of_duplicate(snapshot, it)).collect()
         }
         TreeNode::Claims(name) => rows(name, has_claim)?,
         TreeNode::Others(name) => rows(name, has_no_claim)?,
         TreeNode::ReadsFrom(name) => {
-            let owners = count_by_owner(snapshot, snapshot.stack_index(name)?).into_iter();
+            let owners = count_by_owner(snapshot, snapshot.stack_id(name)?).into_iter();
             let owners = owners.map(|(owner, count)| (&*snapshot.stacks[owner].name, count));
             owners
                 .map(|(owner, count)| line_of_neighbour(name, owner, true, count))
                 .collect()
         }
         TreeNode::ReadBy(name) => {
-            let readers = count_by_reader(snapshot, snapshot.stack_index(name)?).into_iter();
+            let readers = count_by_reader(snapshot, snapshot.stack_id(name)?).into_iter();
             let readers = readers.map(|(reader, count)| (&*snapshot.stacks[reader].name, count));
             readers
                 .map(|(reader, count)| line_of_neighbour(reader, name, false, count))
@@ -194,8 +195,8 @@ fn lines_below(snapshot: &Snapshot, node: &TreeNode) -> Option<Vec<TreeLine>> {
             owner,
             from_reader,
         } => {
-            let owner = snapshot.stack_index(owner)?;
-            let dependencies = snapshot.dependencies_of(snapshot.stack_index(reader)?);
+            let owner = snapshot.stack_id(owner)?;
+            let dependencies = snapshot.dependencies_of(snapshot.stack_id(reader)?);
             let dependencies = dependencies.iter().filter(|it| it.owner.stack == owner);
             dependencies
                 .map(|dependency| line_of_dependency(snapshot, dependency, *from_reader))
@@ -207,7 +208,7 @@ fn lines_below(snapshot: &Snapshot, node: &TreeNode) -> Option<Vec<TreeLine>> {
 }
 
 /// The lists of a stack that are not empty.
-fn stack_lists(snapshot: &Snapshot, name: &str, stack: usize) -> Vec<TreeLine> {
+fn stack_lists(snapshot: &Snapshot, name: &str, stack: StackId) -> Vec<TreeLine> {
     use TreeLineKind as Kind;
     let duplicates = duplicates_of_stack(snapshot, stack).len();
     let claims = managed_rows(snapshot, stack, has_claim).count();
@@ -231,7 +232,7 @@ fn stack_lists(snapshot: &Snapshot, name: &str, stack: usize) -> Vec<TreeLine> {
 /// The managed rows of a stack that `is_included` selects.
 fn managed_rows(
     snapshot: &Snapshot,
-    stack: usize,
+    stack: StackId,
     is_included: fn(&ResolvedRow) -> bool,
 ) -> impl Iterator<Item = RowRef> {
     let stack_data = &snapshot.stacks[stack];
@@ -243,7 +244,7 @@ fn managed_rows(
 }
 
 fn has_claim(row: &ResolvedRow) -> bool {
-    row.claim.is_ok() || row.planned_claim().is_some()
+    row.recorded_claim().is_some() || row.planned_claim().is_some()
 }
 
 fn has_no_claim(row: &ResolvedRow) -> bool {
@@ -251,25 +252,28 @@ fn has_no_claim(row: &ResolvedRow) -> bool {
 }
 
 /// The duplicates of a stack, sorted.
-fn duplicates_of_stack(snapshot: &Snapshot, stack: usize) -> BTreeMap<ObjectKey, &DuplicateGroup> {
+fn duplicates_of_stack(
+    snapshot: &Snapshot,
+    stack: StackId,
+) -> BTreeMap<ObjectKey, &DuplicateGroup> {
     let groups =
         managed_rows(snapshot, stack, has_claim).filter_map(|it| snapshot.duplicate_of(it));
     groups.map(|group| (group.key(), group)).collect()
 }
 
 /// The stacks that a stack reads from, with the number of dependencies.
-fn count_by_owner(snapshot: &Snapshot, stack: usize) -> BTreeMap<usize, usize> {
+fn count_by_owner(snapshot: &Snapshot, stack: StackId) -> BTreeMap<StackId, usize> {
     let dependencies = snapshot.dependencies_of(stack).iter();
     count_by_stack(dependencies.map(|it| it.owner.stack))
 }
 
 /// The stacks that read from a stack, with the number of dependencies.
-fn count_by_reader(snapshot: &Snapshot, stack: usize) -> BTreeMap<usize, usize> {
+fn count_by_reader(snapshot: &Snapshot, stack: StackId) -> BTreeMap<StackId, usize> {
     let dependencies = snapshot.dependencies_on_stack(stack);
     count_by_stack(dependencies.map(|it| it.reader.stack))
 }
 
-fn count_by_stack(stacks: impl Iterator<Item = usize>) -> BTreeMap<usize, usize> {
+fn count_by_stack(stacks: impl Iterator<Item = StackId>) -> BTreeMap<StackId, usize> {
     let mut counts = BTreeMap::new();
     stacks.for_each(|stack| *counts.entry(stack).or_default() += 1);
     counts

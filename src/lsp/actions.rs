@@ -10,7 +10,7 @@ use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
 use crate::analysis::Snapshot;
 use crate::checks::{Finding, Fix};
-use crate::ide::{self, Action};
+use crate::ide::{self, OfferedFix};
 use crate::text::{Source, Span};
 
 use super::convert;
@@ -39,7 +39,7 @@ pub(super) fn code_actions(
     let file = OpenFile::new(session, view, uri)?;
     let span = file.span(params.range);
     let actions = offered_actions(&file, span, params.context.only.as_deref()).into_iter();
-    let to_action = |(kind, action): (CodeActionKind, Action)| {
+    let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if session.capabilities().resolves_edits {
             let data = CodeActionData {
                 uri: uri.clone(),
@@ -93,7 +93,7 @@ fn offered_actions<'a>(
     file: &OpenFile<'a>,
     span: Span,
     only: Option<&[CodeActionKind]>,
-) -> Vec<(CodeActionKind, Action<'a>)> {
+) -> Vec<(CodeActionKind, OfferedFix<'a>)> {
     let is_requested = |kind: &CodeActionKind| {
         only.is_some_and(|only| only.iter().any(|requested| includes_kind(requested, kind)))
     };
@@ -108,7 +108,7 @@ fn offered_actions<'a>(
         .collect();
     if is_requested(&FIX_ALL) {
         let fix = ide::fix_all(file.snapshot, findings, &file.path);
-        offered.extend(fix.map(|fix| (FIX_ALL, Action { fix, finding: None })));
+        offered.extend(fix.map(|fix| (FIX_ALL, OfferedFix { fix, finding: None })));
     }
     offered
 }

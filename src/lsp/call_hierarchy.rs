@@ -8,6 +8,7 @@ use tower_lsp::ls_types as lsp;
 use crate::analysis::Snapshot;
 use crate::eval::Location;
 use crate::ide::{self, NavigationTarget, RelatedStack};
+use crate::project::StackId;
 use crate::text::Span;
 
 use super::convert::{location, range};
@@ -77,18 +78,18 @@ pub(super) fn outgoing_calls(
 fn find_stack<'a>(
     view: &'a AnalysisView,
     item: &lsp::CallHierarchyItem,
-) -> Option<(&'a Snapshot, usize)> {
+) -> Option<(&'a Snapshot, StackId)> {
     let data = HierarchyItemData::deserialize(item.data.as_ref()?).ok()?;
     let snapshot = view
         .snapshots()
         .find(|snapshot| *snapshot.root == *data.root)?;
-    Some((snapshot, snapshot.stack_index(&data.stack)?))
+    Some((snapshot, snapshot.stack_id(&data.stack)?))
 }
 
 fn to_hierarchy_item(
     session: &Session,
     snapshot: &Snapshot,
-    stack: usize,
+    stack: StackId,
     target: &NavigationTarget,
 ) -> Option<lsp::CallHierarchyItem> {
     let stack = &snapshot.stacks[stack];

@@ -59,7 +59,7 @@ impl UnsentChanges {
 fn has_same_identities(a: &Stack, b: &Stack) -> bool {
     let mut rows = a.rows.iter().zip(&b.rows);
     a.rows.len() == b.rows.len()
-        && rows.all(|(a, b)| (&a.claim, &a.lookup, &a.planned) == (&b.claim, &b.lookup, &b.planned))
+        && rows.all(|(a, b)| (&a.claim, &a.lookup, &a.change) == (&b.claim, &b.lookup, &b.change))
 }
 
 #[cfg(test)]

@@ -474,16 +474,18 @@ data "aws_lb" "web" {
              data \"aws_lb\" \"web\" {{\n  arn = \"{LB}\"\n}}\n"
         );
         let snapshot = Fixture::new(&text).snapshot();
-        let [dependency] = snapshot.dependencies_of(1) else {
+        let [dependency] = snapshot.dependencies_of(snapshot.stacks[1].id) else {
             panic!("one edge")
         };
         assert_eq!(
             snapshot.dependencies_on(dependency.owner.row().unwrap()),
             [*dependency]
         );
-        assert_eq!(snapshot.dependencies_of(0), []);
+        assert_eq!(snapshot.dependencies_of(snapshot.stacks[0].id), []);
         let row = snapshot.row(dependency.reader);
-        assert!(row.claim.is_err() && row.lookup.is_none() && row.planned_claim().is_none());
+        assert!(
+            row.recorded_claim().is_none() && row.lookup.is_none() && row.planned_claim().is_none()
+        );
         assert_eq!(&*row.planned_lookup().unwrap().id, LB);
         assert!(snapshot.location(dependency.reader).is_some());
     }

@@ -239,7 +239,7 @@ mod tests {
         let fixture = Fixture::new(fixture);
         let snapshot = fixture.snapshot();
         let address = Address::parse(address).unwrap();
-        let value = snapshot.argument_value(0, &address, argument)?;
+        let value = snapshot.argument_value(snapshot.stacks[0].id, &address, argument)?;
         value.as_text().map(str::to_owned)
     }
 

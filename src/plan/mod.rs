@@ -5,6 +5,7 @@
 //! configuration, and applies the rules of [`identity`](crate::identity) to both.
 
 mod arn_form;
+mod change;
 mod data_files;
 mod data_sources;
 mod evaluation;
@@ -18,10 +19,12 @@ mod reuse;
 pub(crate) mod rows;
 mod search_index;
 mod stack;
+mod stacks;
 pub mod tag_support;
 mod tags;
 
 pub use arn_form::{OnConflict, object_noun};
+pub use change::{Action, Change, ChangeEvidence, IdentityAfter};
 pub(crate) use data_files::DataFiles;
 pub(crate) use evaluation::find_read_files;
 pub(crate) use evaluation::{BlockInstances, Evaluation, Repetition};
@@ -31,8 +34,9 @@ pub use outcome::{PlanReason, PlannedOutcome};
 pub use planner::{REMOTE_STATE, RemoteState, may_ignore_tag_changes};
 pub use resource_config::{ProviderConfig, ResourceConfig};
 pub(crate) use rows::plan_stack;
-pub use rows::{ApplyEffect, PlannedChange, PlannedRow, ResolvedRow};
+pub use rows::{PlannedRow, ResolvedRow};
 pub use search_index::{IndexedName, IndexedNameKind, SearchIndex};
 pub use stack::Stack;
+pub use stacks::Stacks;
 pub use tag_support::{Evidence, find_support, missing_support, takes_tags};
 pub use tags::{ResolvedTagValue, SectionTags, Tag, UnrecognizedKey};

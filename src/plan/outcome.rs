@@ -2,15 +2,15 @@
 
 use crate::identity;
 
+use super::change::{Action, IdentityAfter};
 use super::resource_config::ResourceConfig;
-use super::rows::{ApplyEffect, PlannedChange};
 
 /// The identity that a resource will have after the next apply, and the reason.
 #[derive(Debug)]
 pub struct PlannedOutcome {
-    pub planned: PlannedChange,
+    pub planned: IdentityAfter,
     pub reason: PlanReason,
-    pub(super) apply_effect: ApplyEffect,
+    pub(super) action: Action,
     /// The configuration of the resource, if it was needed.
     pub config: Option<ResourceConfig>,
     /// The row with its planned tags, if these decide its identity.
@@ -107,6 +107,20 @@ impl PlanReason {
         }
     }
 
+    /// See [`ChangeEvidence::describe_cause`](super::ChangeEvidence::describe_cause).
+    pub(super) fn describe_cause(self) -> Option<String> {
+        let cause = match self {
+            PlanReason::Deposed => "it is deposed",
+            PlanReason::InstanceExcluded => "count or for_each excludes it",
+            PlanReason::Removed => "a removed block covers it",
+            PlanReason::Undeclared => "its block is gone",
+            PlanReason::Tainted => "it is tainted",
+            PlanReason::Replaced | PlanReason::Renamed => "its name changes",
+            _ => return None,
+        };
+        Some(cause.to_owned())
+    }
+
     /// A sentence without its full stop.
     pub fn describe(self, scheme: &identity::TagScheme) -> String {
         scheme.reword(match self {
@@ -155,11 +169,11 @@ impl PlanReason {
 }
 
 impl PlannedOutcome {
-    pub(crate) fn new(planned: PlannedChange, reason: PlanReason) -> Self {
+    pub(crate) fn new(planned: IdentityAfter, reason: PlanReason) -> Self {
         Self {
             planned,
             reason,
-            apply_effect: ApplyEffect::Unknown,
+            action: Action::Unknown,
             config: None,
             planned_row: None,
         }
@@ -176,7 +190,10 @@ mod tests {
         let text = format!("#- a/main.tf\n{configuration}\n#- a/terraform.tfstate\n{row}\n");
         let snapshot = Fixture::new(&text).snapshot();
         snapshot
-            .planned_outcome(RowRef { stack: 0, row: 0 })
+            .planned_outcome(RowRef {
+                stack: snapshot.stacks[0].id,
+                row: 0,
+            })
             .reason
             .name()
     }

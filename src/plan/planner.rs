@@ -20,6 +20,7 @@ use crate::identity::{Address, IdOrigin, IdentityRegistry, Mode, ModulePath};
 use crate::project::{FileStamp, InputVariables, ModuleTree, ResourceId};
 use crate::state::RecordedRow;
 
+use super::change::{Action, Change, IdentityAfter};
 use super::data_files::DataFiles;
 use super::data_sources;
 use super::evaluation::Evaluation;
@@ -27,7 +28,7 @@ use super::moves::Moves;
 use super::outcome::{PlanReason, PlannedOutcome};
 use super::resource_config::{ProviderConfig, ResourceConfig, StackConfigReader};
 use super::reuse::ReusableResults;
-use super::rows::{ApplyEffect, PlannedChange, PlannedRow, ResolvedRow, resolve_row};
+use super::rows::{PlannedRow, ResolvedRow, resolve_row};
 use super::stack::Stack;
 
 use declarations::ModuleContext;
@@ -143,10 +144,9 @@ impl<'a> Planner<'a> {
                 row.refactoring_block = self.removed_block(address).map(Box::new);
             }
             let outcome = self.planned_outcome(at, record, &row, address);
-            row.apply_effect = outcome.apply_effect;
-            row.planned = outcome.planned;
+            row.change = Change::predicted(outcome.action, outcome.planned, outcome.reason);
             if matches!(outcome.reason, PlanReason::Replaced | PlanReason::Renamed) {
-                row.on_conflict = self.on_conflict(address);
+                row.change.on_conflict = self.on_conflict(address);
             }
             plan.resource_configs.extend(outcome.config);
             addresses.insert(address.clone());
@@ -230,15 +230,15 @@ impl<'a> Planner<'a> {
             .and_then(|id| self.instance_presence(address, id));
         let mut outcome = match row.resource_id {
             Some(resource_id) if self.tree.nodes()[resource_id.module_node].is_outdated => {
-                PlannedOutcome::new(PlannedChange::Unchanged, PlanReason::OutdatedModule)
+                PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::OutdatedModule)
             }
             Some(resource_id) if presence == Some(false) => {
                 if self.tree.has_unread_files_above(resource_id.module_node) {
-                    PlannedOutcome::new(PlannedChange::Unchanged, PlanReason::UnreadFiles)
+                    PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::UnreadFiles)
                 } else if self.may_move_with_module(address) {
-                    PlannedOutcome::new(PlannedChange::Unchanged, PlanReason::UnknownTool)
+                    PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::UnknownTool)
                 } else {
-                    PlannedOutcome::new(PlannedChange::Gone, PlanReason::InstanceExcluded)
+                    PlannedOutcome::new(IdentityAfter::Gone, PlanReason::InstanceExcluded)
                 }
             }
             Some(resource_id) if address.mode == Mode::Data => {
@@ -252,21 +252,21 @@ impl<'a> Planner<'a> {
                 resource_id,
             }),
             None if row.refactoring_block.is_some() => {
-                PlannedOutcome::new(PlannedChange::Gone, PlanReason::Removed)
+                PlannedOutcome::new(IdentityAfter::Gone, PlanReason::Removed)
             }
             None if self.is_undeclared(address) => {
-                PlannedOutcome::new(PlannedChange::Gone, PlanReason::Undeclared)
+                PlannedOutcome::new(IdentityAfter::Gone, PlanReason::Undeclared)
             }
-            None => PlannedOutcome::new(PlannedChange::Unchanged, PlanReason::BlockNotFound),
+            None => PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::BlockNotFound),
         };
         if record.row.deposed.is_some() {
-            outcome.planned = PlannedChange::Gone;
+            outcome.planned = IdentityAfter::Gone;
             outcome.reason = PlanReason::Deposed;
             outcome.planned_row = None;
         }
-        outcome.apply_effect = match self.apply_effect(record, row, outcome.reason) {
+        outcome.action = match self.apply_effect(record, row, outcome.reason) {
             // An unknown `count` or `for_each` may exclude the instance.
-            ApplyEffect::Keeps if presence.is_none() => ApplyEffect::Unknown,
+            Action::Keep if presence.is_none() => Action::Unknown,
             effect => effect,
         };
         outcome
@@ -285,12 +285,14 @@ impl<'a> Planner<'a> {
                     IdOrigin::Discovered => PlanReason::Named,
                     IdOrigin::Declared | IdOrigin::Inventory => PlanReason::Declared,
                 };
-                PlannedOutcome::new(row.planned.clone(), reason)
+                PlannedOutcome::new(row.change.identity_after.clone(), reason)
             }
             (None, None) if address.resource_type == REMOTE_STATE => {
-                PlannedOutcome::new(row.planned.clone(), PlanReason::DataSource)
+                PlannedOutcome::new(row.change.identity_after.clone(), PlanReason::DataSource)
             }
-            (None, None) => PlannedOutcome::new(row.planned.clone(), PlanReason::ArnArgument),
+            (None, None) => {
+                PlannedOutcome::new(row.change.identity_after.clone(), PlanReason::ArnArgument)
+            }
         };
         if let (None, Some(resource_id)) = (&outcome.config, row.resource_id) {
             outcome.config = Some(self.reader.resource_config(resource_id, address, Some(at)));
@@ -318,7 +320,7 @@ impl<'a> Planner<'a> {
         address: &Address,
         resource_id: ResourceId,
     ) -> PlannedOutcome {
-        let mut outcome = PlannedOutcome::new(PlannedChange::Unchanged, PlanReason::DataSource);
+        let mut outcome = PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::DataSource);
         let recorded_lookup = record
             .inventory_verdict
             .as_ref()
@@ -355,7 +357,7 @@ impl<'a> Planner<'a> {
                 &configured,
                 (&arn, shows_tags),
             );
-            outcome.planned = PlannedChange::Reads(identity);
+            outcome.planned = IdentityAfter::Reads(identity);
             outcome.reason = PlanReason::ArnArgument;
         }
         outcome

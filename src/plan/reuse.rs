@@ -245,7 +245,12 @@ output "name" {
                 .refactoring_block
                 .as_ref()
                 .map(|block| block.block().header);
-            let identities = (&row.claim, &row.planned, &row.lookup, row.config_index);
+            let identities = (
+                &row.claim,
+                &row.change.identity_after,
+                &row.lookup,
+                row.config_index,
+            );
             let declaration = (&row.moved_to, row.resource_id, refactoring);
             _ = writeln!(out, "{} {identities:?} {declaration:?}", stack.address(at));
         }

@@ -6,7 +6,7 @@ use crate::identity::{Address, Identity, IdentityRegistry, Mode, NoIdentity, Rul
 use crate::project::{ResourceId, StackInput};
 use crate::state::RecordedRow;
 
-use super::arn_form::OnConflict;
+use super::change::{Action, Change, IdentityAfter};
 use super::evaluation::{BlockInstances, Evaluation};
 use super::outcome::{PlanReason, PlannedOutcome};
 use super::planner::Planner;
@@ -18,16 +18,9 @@ use super::tag_support::ObservedTypes;
 /// A resource with its recorded and its planned identity.
 #[derive(Clone, Debug)]
 pub struct ResolvedRow {
-    /// The recorded identity, or why there is none. [`NoIdentity::NoArn`] for a resource that does
-    /// not exist yet.
-    pub claim: Result<Identity, NoIdentity>,
-    /// The change in the next apply.
-    pub planned: PlannedChange,
-    pub apply_effect: ApplyEffect,
-    /// The result of the next apply if it creates an object that already exists.
-    pub on_conflict: Option<OnConflict>,
-    /// Whether an `import` block adds it to the state in the next apply.
-    pub is_imported: bool,
+    /// The recorded identity, or why there is none. `None` for a resource that does not exist yet.
+    pub claim: Option<Result<Identity, NoIdentity>>,
+    pub change: Change,
     /// For a data source: the identity of the object that it reads.
     pub lookup: Option<Box<Identity>>,
     /// The new address, if a `moved` block changes it.
@@ -46,68 +39,45 @@ pub struct PlannedRow {
     pub address: Address,
 }
 
-/// The effect of the next apply on the object that a row records.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ApplyEffect {
-    /// The object stays, and the stack still manages it. Also if `prevent_destroy` makes the apply
-    /// fail.
-    Keeps,
-    /// The object is destroyed.
-    Destroys,
-    /// The object is destroyed, and the stack creates a new one at the same address.
-    Replaces,
-    /// The object stays, but the stack no longer manages it.
-    Forgets,
-    /// The configuration or the tool that applies it is not known well enough.
-    Unknown,
-}
-
-/// The identity of a resource after the next apply.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum PlannedChange {
-    /// As recorded, or no change is certain.
-    Unchanged,
-    Changed(Result<Identity, NoIdentity>),
-    /// The resource will get another id, which is unknown before the apply.
-    UnknownId,
-    /// For a data source: it will read another object. `None` if that object is unknown.
-    Reads(Option<Identity>),
-    /// The resource will not exist, or no longer belong to this stack.
-    Gone,
-}
-
 impl ResolvedRow {
+    /// The identity that it claims in the state.
+    pub fn recorded_claim(&self) -> Option<&Identity> {
+        self.claim.as_ref()?.as_ref().ok()
+    }
+
     /// The identity that it claims after the next apply.
     pub fn planned_claim(&self) -> Option<&Identity> {
-        match &self.planned {
-            PlannedChange::Unchanged => self.claim.as_ref().ok(),
-            PlannedChange::Changed(claim) => claim.as_ref().ok(),
-            PlannedChange::UnknownId | PlannedChange::Reads(_) | PlannedChange::Gone => None,
+        match &self.change.identity_after {
+            IdentityAfter::Unchanged => self.recorded_claim(),
+            IdentityAfter::Changed(claim) => claim.as_ref().ok(),
+            IdentityAfter::UnknownId | IdentityAfter::Reads(_) | IdentityAfter::Gone => None,
         }
     }
 
     /// Whether its stack still manages the recorded object after the next apply, as far as is known.
     pub fn keeps_object(&self) -> bool {
-        match self.apply_effect {
-            ApplyEffect::Keeps => true,
-            ApplyEffect::Unknown => self.planned != PlannedChange::Gone,
-            ApplyEffect::Destroys | ApplyEffect::Replaces | ApplyEffect::Forgets => false,
+        match self.change.action {
+            Action::Keep | Action::Update | Action::Rename | Action::Create | Action::Import => {
+                true
+            }
+            Action::Unknown => self.change.identity_after != IdentityAfter::Gone,
+            Action::Destroy | Action::Replace | Action::Forget => false,
         }
     }
 
     /// For a data source: the identity that it reads after the next apply.
     pub fn planned_lookup(&self) -> Option<&Identity> {
-        match &self.planned {
-            PlannedChange::Unchanged => self.lookup.as_deref(),
-            PlannedChange::Reads(identity) => identity.as_ref(),
-            PlannedChange::Changed(_) | PlannedChange::UnknownId | PlannedChange::Gone => None,
+        match &self.change.identity_after {
+            IdentityAfter::Unchanged => self.lookup.as_deref(),
+            IdentityAfter::Reads(identity) => identity.as_ref(),
+            IdentityAfter::Changed(_) | IdentityAfter::UnknownId | IdentityAfter::Gone => None,
         }
     }
 
     /// All objects that it claims or reads, recorded and planned.
     pub fn objects(&self) -> [Option<&Identity>; 4] {
         [
-            self.claim.as_ref().ok(),
+            self.recorded_claim(),
             self.planned_claim(),
             self.lookup.as_deref(),
             self.planned_lookup(),
@@ -210,7 +180,7 @@ pub(crate) fn planned_outcome(
 ) -> PlannedOutcome {
     let outcome = with_planner(stack, registry, |mut it| it.explain_outcome(at));
     outcome.unwrap_or_else(|| {
-        PlannedOutcome::new(PlannedChange::Unchanged, PlanReason::NoConfiguration)
+        PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::NoConfiguration)
     })
 }
 
@@ -288,11 +258,12 @@ pub(super) fn resolve_row(
         (_, claim) => (claim, None),
     };
     ResolvedRow {
-        claim,
-        planned: PlannedChange::Unchanged,
-        apply_effect: ApplyEffect::Unknown,
-        on_conflict: None,
-        is_imported: false,
+        claim: Some(claim),
+        change: Change::predicted(
+            Action::Unknown,
+            IdentityAfter::Unchanged,
+            PlanReason::NoConfiguration,
+        ),
         lookup: looks_up,
         moved_to: None,
         resource_id,

@@ -96,7 +96,7 @@ fn write_names(stack: &Stack) -> (String, Vec<IndexedName>) {
         address.clear();
         _ = write!(address, "{}", stack.address(at));
         add(at, IndexedNameKind::Address, &address);
-        let recorded = row.claim.as_ref().ok();
+        let recorded = row.recorded_claim();
         let planned = row.planned_claim().filter(|claim| Some(*claim) != recorded);
         for identity in recorded.into_iter().chain(planned) {
             add(at, IndexedNameKind::Id, &identity.id);

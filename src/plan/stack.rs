@@ -181,10 +181,7 @@ resource "aws_vpc" "v" {{
 "#
             );
             let snapshot = Fixture::new(&text).snapshot();
-            let at = snapshot
-                .stacks
-                .iter()
-                .position(|stack| *stack.name == *name);
+            let at = snapshot.stack_id(name);
             let address = Address::parse("aws_vpc.v").unwrap();
             let value = snapshot.argument_value(at.unwrap(), &address, "cidr_block");
             value.unwrap().is_wholly_known()

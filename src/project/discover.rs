@@ -147,7 +147,12 @@ pub(crate) fn discover(
     attach_passed_files(workspace, &mut stacks);
     remove_former_names(&mut stacks);
     external::add_external_stacks(workspace, &mut stacks);
-    stacks.sort_by(|a, b| a.name.cmp(&b.name));
+    stacks.sort_by_key(|stack| stack.id);
+    for at in 1..stacks.len() {
+        if stacks[at].name == stacks[at - 1].name {
+            stacks[at].id = stacks[at - 1].id.next_namesake();
+        }
+    }
     stacks
 }
 

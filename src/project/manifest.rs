@@ -192,7 +192,7 @@ fn version_numbers(version: &str) -> Option<Vec<u64>> {
 #[cfg(test)]
 mod tests {
     use crate::fixture::Fixture;
-    use crate::plan::PlannedChange;
+    use crate::plan::IdentityAfter;
 
     use super::*;
 
@@ -227,9 +227,9 @@ module.m.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
             fs::write(fixture.path(path), manifest(version)).unwrap();
             workspace.reload();
             let snapshot = crate::analysis::analyze(&mut workspace);
-            let planned = &snapshot.stacks[0].rows[0].planned;
+            let planned = &snapshot.stacks[0].rows[0].change.identity_after;
             assert_eq!(
-                matches!(planned, PlannedChange::Changed(_)),
+                matches!(planned, IdentityAfter::Changed(_)),
                 changes,
                 "{version}"
             );

@@ -14,6 +14,7 @@ mod progress;
 mod reload;
 mod root_modules;
 mod schemas;
+mod stack_id;
 mod stack_input;
 mod stamp;
 mod state_address;
@@ -45,6 +46,7 @@ pub use schemas::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
     locked_providers,
 };
+pub use stack_id::StackId;
 pub use stack_input::{StackInput, StackState, UnreadableState};
 pub(crate) use stamp::FileStamp;
 pub use state_address::StateAddress;

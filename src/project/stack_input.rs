@@ -14,6 +14,7 @@ use crate::text::Span;
 
 use super::is_same_arc;
 use super::schemas::ProviderSchema;
+use super::stack_id::StackId;
 use super::tool::{StackTool, tool_files};
 use super::tree::{ModuleTree, ResourceId};
 use super::variables::InputVariables;
@@ -21,6 +22,7 @@ use super::variables::InputVariables;
 /// The inputs from which a [`Stack`](crate::plan::Stack) is planned.
 #[derive(Clone, Debug)]
 pub struct StackInput {
+    pub id: StackId,
     /// The directory below the workspace root. A backend file or a workspace other than `default`
     /// adds `@NAME`. A state without configuration is named after its file.
     pub name: Box<str>,
@@ -100,6 +102,7 @@ impl StackInput {
         (state, unreadable): (Option<StackState>, Vec<UnreadableState>),
     ) -> Self {
         Self {
+            id: StackId::new(&name),
             name,
             directory,
             workspace: workspace.into(),

@@ -14,16 +14,15 @@ use crate::eval::Location;
 use crate::identity::comment::IgnoreDirective;
 use crate::identity::{Address, Mode, NoIdentity, Section, TagScheme, Trace};
 use crate::plan::{
-    Evidence, PlanReason, PlannedChange, PlannedOutcome, ResourceConfig, Tag, find_support,
+    Evidence, IdentityAfter, PlanReason, PlannedOutcome, ResourceConfig, Tag, find_support,
     may_ignore_tag_changes,
 };
-use crate::project::TagSupport;
+use crate::project::{StackId, TagSupport};
 use crate::state::RecordedRow;
 
 /// Everything known about a resource, for `explain`.
 pub struct Explanation<'a> {
-    /// Position in [`Snapshot::stacks`].
-    pub stack: usize,
+    pub stack: StackId,
     /// Its address; without keys if no state has an instance of its block.
     pub address: Address,
     /// How it is related to the query.
@@ -120,7 +119,7 @@ impl<'a> Explanation<'a> {
         let has_tags = tag_support
             .as_ref()
             .is_none_or(|(support, _)| *support == TagSupport::Map);
-        let is_gone = row.is_some_and(|it| matches!(it.planned, PlannedChange::Gone));
+        let is_gone = row.is_some_and(|it| matches!(it.change.identity_after, IdentityAfter::Gone));
         let tags = config
             .filter(|_| is_managed && !is_gone)
             .map(|config| ConfiguredTags::new(snapshot, target.stack, &config, has_tags));
@@ -193,8 +192,8 @@ impl<'a> Explanation<'a> {
         let named_stack = finding
             .stack
             .as_deref()
-            .and_then(|it| snapshot.stack_index(it));
-        let is_named = |stack: usize, address: &Address| {
+            .and_then(|it| snapshot.stack_id(it));
+        let is_named = |stack: StackId, address: &Address| {
             named_stack.is_some_and(|it| snapshot.is_same_state(it, stack))
                 && finding.address.as_ref() == Some(&address.to_string())
         };
@@ -225,11 +224,15 @@ impl<'a> Explanation<'a> {
         let Some(row) = self.report.as_ref().map(|it| snapshot.row(it.row)) else {
             return true;
         };
-        let planned = match &row.planned {
-            PlannedChange::Changed(Err(reason)) => Some(reason.name()),
+        let planned = match &row.change.identity_after {
+            IdentityAfter::Changed(Err(reason)) => Some(reason.name()),
             _ => None,
         };
-        let recorded = row.claim.as_ref().err().map(NoIdentity::name);
+        let recorded = row
+            .claim
+            .as_ref()
+            .and_then(|claim| claim.as_ref().err())
+            .map(NoIdentity::name);
         NoIdentity::from_name(finding.code, None, self.scheme()).is_none()
             || [recorded, planned].contains(&Some(finding.code))
     }
@@ -260,7 +263,7 @@ fn find_ignore_comment(block: &BlockRef) -> Option<Location> {
 
 impl ConfiguredTags {
     /// Reads the tags of a resource. No tag is effective if its type has no tags.
-    fn new(snapshot: &Snapshot, stack: usize, config: &ResourceConfig, has_tags: bool) -> Self {
+    fn new(snapshot: &Snapshot, stack: StackId, config: &ResourceConfig, has_tags: bool) -> Self {
         let [identity_key, realm_key] = config.scheme.keys();
         let (own, default) = (&config.own_tags, &config.default_tags);
         let tag = |section, key, tag: &Tag, overriding: Option<&Tag>| ConfiguredTag {

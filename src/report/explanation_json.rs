@@ -6,7 +6,7 @@ use crate::analysis::Snapshot;
 use crate::claims::Timing;
 use crate::eval::Location;
 use crate::identity::{IdOrigin, IdentityResult, Section, SectionValue, Trace};
-use crate::plan::{PlannedChange, ResolvedTagValue};
+use crate::plan::{IdentityAfter, ResolvedTagValue};
 use crate::project::TagSupport;
 use crate::state::{identity_json, merge_objects, no_identity_json};
 
@@ -28,7 +28,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
     let report = explanation.report.as_ref();
     let row = report.map(|it| snapshot.row(it.row));
     let recorded = row.filter(|_| record.is_some());
-    let claim = recorded.map(|it| &it.claim);
+    let claim = recorded.and_then(|row| row.claim.as_ref());
     let origin = claim
         .and_then(|claim| claim.as_ref().ok())
         .map(|claim| claim.origin);
@@ -139,12 +139,12 @@ fn steps_json(snapshot: &Snapshot, explanation: &Explanation, trace: &Trace) -> 
 
 fn planned_json(snapshot: &Snapshot, explanation: &Explanation) -> Option<Value> {
     let row = snapshot.row(explanation.report.as_ref()?.row);
-    let (outcome, result, looks_up) = match &row.planned {
-        PlannedChange::Unchanged => ("same", None, None),
-        PlannedChange::Changed(result) => ("changed", Some(result), None),
-        PlannedChange::Reads(identity) => ("changed", None, identity.as_ref()),
-        PlannedChange::UnknownId => ("changed", None, None),
-        PlannedChange::Gone => ("gone", None, None),
+    let (outcome, result, looks_up) = match &row.change.identity_after {
+        IdentityAfter::Unchanged => ("same", None, None),
+        IdentityAfter::Changed(result) => ("changed", Some(result), None),
+        IdentityAfter::Reads(identity) => ("changed", None, identity.as_ref()),
+        IdentityAfter::UnknownId => ("changed", None, None),
+        IdentityAfter::Gone => ("gone", None, None),
     };
     let trace = explanation.planned_trace.as_ref();
     let steps = trace.map(|it| steps_json(snapshot, explanation, it));

@@ -28,7 +28,7 @@ pub use text::render_text;
 use crate::analysis::Snapshot;
 use crate::claims::RowRef;
 use crate::identity::{Identity, NoIdentity};
-use crate::plan::PlannedChange;
+use crate::plan::IdentityAfter;
 
 /// The identity of a resource, recorded and planned.
 pub struct ResourceReport<'a> {
@@ -63,19 +63,19 @@ impl<'a> ResourceReport<'a> {
     pub fn new(snapshot: &'a Snapshot, row: RowRef) -> Self {
         let resolved = snapshot.row(row);
         let recorded = match (&resolved.claim, resolved.lookup.as_deref()) {
-            _ if snapshot.stack(row).record(row.row).is_none() => IdentityStatus::NotInState,
-            (Ok(identity), _) => IdentityStatus::Claims(identity),
-            (Err(_), Some(identity)) => IdentityStatus::Reads(identity),
-            (Err(reason), None) => IdentityStatus::NoIdentity(reason),
+            (None, _) => IdentityStatus::NotInState,
+            (Some(Ok(identity)), _) => IdentityStatus::Claims(identity),
+            (Some(Err(_)), Some(identity)) => IdentityStatus::Reads(identity),
+            (Some(Err(reason)), None) => IdentityStatus::NoIdentity(reason),
         };
-        let planned = match &resolved.planned {
-            PlannedChange::Unchanged => None,
-            PlannedChange::Changed(Ok(identity)) => Some(IdentityStatus::Claims(identity)),
-            PlannedChange::Changed(Err(reason)) => Some(IdentityStatus::NoIdentity(reason)),
-            PlannedChange::Reads(Some(identity)) => Some(IdentityStatus::Reads(identity)),
-            PlannedChange::Reads(None) => Some(IdentityStatus::ReadsUnknown),
-            PlannedChange::UnknownId => Some(IdentityStatus::UnknownId),
-            PlannedChange::Gone => Some(IdentityStatus::NotInState),
+        let planned = match &resolved.change.identity_after {
+            IdentityAfter::Unchanged => None,
+            IdentityAfter::Changed(Ok(identity)) => Some(IdentityStatus::Claims(identity)),
+            IdentityAfter::Changed(Err(reason)) => Some(IdentityStatus::NoIdentity(reason)),
+            IdentityAfter::Reads(Some(identity)) => Some(IdentityStatus::Reads(identity)),
+            IdentityAfter::Reads(None) => Some(IdentityStatus::ReadsUnknown),
+            IdentityAfter::UnknownId => Some(IdentityStatus::UnknownId),
+            IdentityAfter::Gone => Some(IdentityStatus::NotInState),
         };
         Self {
             snapshot,

@@ -8,7 +8,7 @@ use crate::claims::RowRef;
 use crate::config::{BlockHeader, BlockRef, ConfigFile, MoveEndpoint};
 use crate::identity::{Address, Identity, ModulePath, Realm, normalize_azure_id};
 use crate::plan::Stack;
-use crate::project::normalize;
+use crate::project::{StackId, normalize};
 use crate::text::{Encoding, Position, Span};
 
 /// How a query was understood.
@@ -79,8 +79,7 @@ pub struct ResourceMatches {
 /// A resource that matches a query.
 #[derive(Clone, Debug)]
 pub struct ResourceMatch {
-    /// Position in [`Snapshot::stacks`].
-    pub stack: usize,
+    pub stack: StackId,
     /// Its address; without keys if its block has no row.
     pub address: Address,
     /// Its row; `None` if it is neither recorded nor planned.
@@ -106,7 +105,7 @@ pub fn find_resources(
     stack: Option<&str>,
 ) -> Result<ResourceMatches, String> {
     if let Some(wanted) = stack
-        && snapshot.stack_index(wanted).is_none()
+        && snapshot.stack_id(wanted).is_none()
     {
         let names = snapshot.stacks.iter().map(|it| it.name.to_string());
         return Err(match find_nearest(wanted, None, names) {
@@ -160,9 +159,13 @@ impl<'a> ResourceQuery<'a> {
     }
 
     /// The stacks to search.
-    fn stacks(&self) -> impl Iterator<Item = (usize, &'a Stack)> + Clone {
+    fn stacks(&self) -> impl Iterator<Item = (StackId, &'a Stack)> + Clone {
         let wanted = self.stack;
-        let stacks = self.snapshot.stacks.iter().map(|it| &**it).enumerate();
+        let stacks = self
+            .snapshot
+            .stacks
+            .iter()
+            .map(|stack| (stack.id, &**stack));
         stacks.filter(move |(_, stack)| wanted.is_none_or(|name| *stack.name == *name))
     }
 
@@ -190,7 +193,7 @@ impl<'a> ResourceQuery<'a> {
     /// The rows of a stack whose recorded or planned address is wanted.
     fn rows_with_address(
         &self,
-        stack: usize,
+        stack: StackId,
         is_wanted: impl Fn(&Address) -> bool,
     ) -> Vec<ResourceMatch> {
         let stack_data = &self.snapshot.stacks[stack];
@@ -211,7 +214,7 @@ impl<'a> ResourceQuery<'a> {
     }
 
     /// A resource that a stack declares, but its state does not have.
-    fn declared_match(&self, stack: usize, address: &Address) -> Option<ResourceMatch> {
+    fn declared_match(&self, stack: StackId, address: &Address) -> Option<ResourceMatch> {
         self.snapshot.declared_config(stack, address)?;
         Some(ResourceMatch {
             stack,
@@ -238,7 +241,7 @@ impl<'a> ResourceQuery<'a> {
                 let arn = stack_data
                     .record(row)
                     .and_then(|it| it.row.attributes.arn.as_ref());
-                let relation = if resolved.claim.as_ref().is_ok_and(is_wanted) {
+                let relation = if resolved.recorded_claim().is_some_and(is_wanted) {
                     Relation::Claims
                 } else if resolved.planned_claim().is_some_and(is_wanted) {
                     Relation::WillClaim

@@ -71,7 +71,7 @@ pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
                 resource_type: snapshot.address(*at).resource_type.clone(),
             })
         };
-        let recorded = row.claim.as_ref().ok().and_then(group);
+        let recorded = row.recorded_claim().and_then(group);
         let planned = row.planned_claim().and_then(group);
         // If one row destroys what another imports, they claim it at different times.
         let is_handover =
@@ -231,7 +231,8 @@ mod tests {
                     .map(|related| (related.row.stack, related.timing)),
             )
         };
-        assert_eq!(related(0), [(1, Timing::AfterApply)]);
-        assert_eq!(related(1), [(0, Timing::UntilApply)]);
+        let [a, b] = [0, 1].map(|at| snapshot.stacks[at].id);
+        assert_eq!(related(a), [(b, Timing::AfterApply)]);
+        assert_eq!(related(b), [(a, Timing::UntilApply)]);
     }
 }

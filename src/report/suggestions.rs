@@ -25,7 +25,7 @@ pub(super) fn not_found_message<'a>(
     let mut found = find_nearest(text, resource_type, addresses);
     if address.is_none() {
         let ids = stacks.flat_map(|it| &it.rows).filter_map(|row| {
-            let recorded = row.claim.as_ref().ok().or(row.lookup.as_deref());
+            let recorded = row.recorded_claim().or(row.lookup.as_deref());
             recorded.or(row.planned_claim()).map(Identity::to_string)
         });
         let found_id = find_nearest(text, None, ids);

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use gantrycd_ls::analysis::Snapshot;
 use gantrycd_ls::checks;
 use gantrycd_ls::identity::{IdOrigin, Identity, IdentityRegistry, NoIdentity};
-use gantrycd_ls::plan::PlannedChange;
+use gantrycd_ls::plan::IdentityAfter;
 use gantrycd_ls::plan::ResolvedRow;
 use gantrycd_ls::project::Workspace;
 use serde_json::{Map, Value as Json, json};
@@ -253,22 +253,22 @@ fn check(grid: &str, key: &str, more: Option<&str>, word: Word) {
         let place = format!("own {} over default {}", cell.own, cell.default);
         // a state has no unknown values
         if cell.own != "unknown" && cell.default != "unknown" {
-            let found = word(cell, &recorded[&*cell.name].claim);
+            let found = word(cell, recorded[&*cell.name].claim.as_ref().unwrap());
             if found != cell.expected {
                 wrong.push(format!("recorded, {place}: {found}, not {}", cell.expected));
             }
         }
         let row = planned[&*cell.name];
-        let found = match &row.planned {
-            PlannedChange::Changed(claim) => word(cell, claim),
+        let found = match &row.change.identity_after {
+            IdentityAfter::Changed(claim) => word(cell, claim),
             // unknown, or the same as in the state without tags
-            PlannedChange::Unchanged => match cell.expected {
+            IdentityAfter::Unchanged => match cell.expected {
                 "?" => "?",
-                _ => word(cell, &row.claim),
+                _ => word(cell, row.claim.as_ref().unwrap()),
             },
-            PlannedChange::Reads(_) => "reads",
-            PlannedChange::UnknownId => "new id",
-            PlannedChange::Gone => "gone",
+            IdentityAfter::Reads(_) => "reads",
+            IdentityAfter::UnknownId => "new id",
+            IdentityAfter::Gone => "gone",
         };
         if found != cell.expected {
             wrong.push(format!("planned, {place}: {found}, not {}", cell.expected));

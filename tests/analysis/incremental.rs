@@ -93,11 +93,11 @@ impl Run {
         if change.stacks_reindexed {
             return;
         }
-        for (at, (old, new)) in self.before.stacks.iter().zip(&now.stacks).enumerate() {
+        for (old, new) in self.before.stacks.iter().zip(&now.stacks) {
             let same = Arc::ptr_eq(old, new);
             assert_eq!(
                 same,
-                !change.stacks.contains(&at),
+                !change.stacks.contains(&new.id),
                 "{context}: {}",
                 new.name
             );
@@ -243,8 +243,8 @@ fn is_state(path: &Path) -> bool {
 /// A snapshot as text.
 fn dump(snapshot: &Snapshot) -> String {
     let mut out = String::new();
-    for (at, stack) in snapshot.stacks.iter().enumerate() {
-        dump_stack(&mut out, snapshot, at, stack);
+    for stack in &snapshot.stacks {
+        dump_stack(&mut out, snapshot, stack);
     }
     for group in snapshot.duplicates() {
         _ = writeln!(out, "{group:?}");
@@ -266,18 +266,21 @@ fn dump(snapshot: &Snapshot) -> String {
     out
 }
 
-fn dump_stack(out: &mut String, snapshot: &Snapshot, at: usize, stack: &Stack) {
+fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
     _ = writeln!(
         out,
         "{} {} {:?}",
         stack.name, stack.is_confirmed_root, stack.unreadable
     );
     for (row, it) in stack.rows.iter().enumerate() {
-        let row = RowRef { stack: at, row };
+        let row = RowRef {
+            stack: stack.id,
+            row,
+        };
         let instead = it.refactoring_block.as_ref().map(|it| it.block().header);
         let claims = (
             &it.claim,
-            &it.planned,
+            &it.change,
             &it.lookup,
             &it.moved_to,
             it.resource_id,

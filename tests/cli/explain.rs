@@ -7,7 +7,7 @@ use crate::support::example::Example;
 use gantrycd_ls::analysis::Snapshot;
 use gantrycd_ls::claims::RowRef;
 use gantrycd_ls::identity::{Address, IdentityRegistry, InstanceKey, Mode};
-use gantrycd_ls::plan::PlannedChange;
+use gantrycd_ls::plan::IdentityAfter;
 use gantrycd_ls::project::Workspace;
 use serde_json::{Value, json};
 
@@ -153,15 +153,15 @@ fn open(root: &Path) -> Snapshot {
 /// after the next apply. Returns the number of rows.
 fn check_explanations(snapshot: &Snapshot) -> usize {
     let mut rows = 0;
-    for (stack, it) in snapshot.stacks.iter().enumerate() {
+    for it in &snapshot.stacks {
         for (row, deciding_step) in it.rows.iter().enumerate() {
-            let at = RowRef { stack, row };
+            let at = RowRef { stack: it.id, row };
             let outlook = snapshot.planned_outcome(at);
-            let planned = |it: &PlannedChange| format!("{it:?}");
+            let planned = |it: &IdentityAfter| format!("{it:?}");
             let name = format!("{} of {}", snapshot.address(at), it.name);
             assert_eq!(
                 planned(&outlook.planned),
-                planned(&deciding_step.planned),
+                planned(&deciding_step.change.identity_after),
                 "{name}"
             );
             let Some(trace) = snapshot.trace(at) else {
@@ -170,7 +170,7 @@ fn check_explanations(snapshot: &Snapshot) -> usize {
             rows += 1;
             let expected = match (snapshot.address(at).mode, deciding_step.lookup.as_deref()) {
                 (Mode::Data, Some(looked_up)) => Ok(looked_up),
-                _ => deciding_step.claim.as_ref(),
+                _ => deciding_step.claim.as_ref().unwrap().as_ref(),
             };
             assert_eq!(
                 format!("{:?}", trace.result),

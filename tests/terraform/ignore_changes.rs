@@ -8,7 +8,7 @@ use std::fs;
 
 use gantrycd_ls::claims::RowRef;
 use gantrycd_ls::identity::REALM_TAG;
-use gantrycd_ls::plan::PlannedChange;
+use gantrycd_ls::plan::IdentityAfter;
 use serde_json::{Value as Json, json};
 
 use crate::analyse;
@@ -123,9 +123,15 @@ fn analyse_realms() -> Vec<Option<String>> {
     let stack = &snapshot.stacks[0];
     let mut realms = vec![None; cases().len()];
     for (row, it) in stack.rows.iter().enumerate() {
-        let claim = match snapshot.planned_outcome(RowRef { stack: 0, row }).planned {
-            PlannedChange::Changed(claim) => claim,
-            PlannedChange::Unchanged => it.claim.clone(),
+        let claim = match snapshot
+            .planned_outcome(RowRef {
+                stack: snapshot.stacks[0].id,
+                row,
+            })
+            .planned
+        {
+            IdentityAfter::Changed(claim) => claim,
+            IdentityAfter::Unchanged => it.claim.clone().unwrap(),
             other => panic!("{other:?}"),
         };
         let index: usize = stack.address(row).name[1..].parse().unwrap();

@@ -108,7 +108,11 @@ impl Comparison {
                 unknown,
                 applied,
             } = input;
-            let ours = snapshot.argument_value(stack, &Address::parse(address).unwrap(), "input");
+            let ours = snapshot.argument_value(
+                snapshot.stacks[stack].id,
+                &Address::parse(address).unwrap(),
+                "input",
+            );
             if let Json::Object(unknown_entries) = unknown {
                 let entries = planned.as_object().unwrap();
                 let names: BTreeSet<_> = entries.keys().chain(unknown_entries.keys()).collect();

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use gantrycd_ls::plan::PlannedChange;
+use gantrycd_ls::plan::IdentityAfter;
 
 use crate::support::terraform::{self, write_files};
 use crate::{analyse, write_state};
@@ -52,8 +52,8 @@ fn resources_move_to_the_addresses_that_terraform_plans() {
     let (mut unknown, mut wrong) = (Vec::new(), Vec::new());
     for (at, row) in stack.rows.iter().enumerate() {
         let before = stack.address(at).to_string();
-        let after = match (&row.planned, &row.moved_to) {
-            (PlannedChange::Gone, _) => None,
+        let after = match (&row.change.identity_after, &row.moved_to) {
+            (IdentityAfter::Gone, _) => None,
             (_, Some(moved)) => Some(moved.to_string()),
             (_, None) => Some(before.clone()),
         };

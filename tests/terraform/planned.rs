@@ -7,7 +7,7 @@ use std::path::Path;
 use gantrycd_ls::analysis::Snapshot;
 use gantrycd_ls::claims::RowRef;
 use gantrycd_ls::identity::{Address, IdentityResult};
-use gantrycd_ls::plan::{ApplyEffect, PlanReason, PlannedChange};
+use gantrycd_ls::plan::{Action, IdentityAfter, PlanReason};
 
 use crate::analyse;
 use crate::support::terraform;
@@ -36,25 +36,28 @@ fn describe_id(realm: Option<&str>, id: &str) -> String {
 }
 
 /// What the analysis predicts for each row of the first stack, by its address after the apply.
-pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, ApplyEffect)> {
+pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
     let stack = &snapshot.stacks[0];
     let rows = stack.rows.iter().enumerate();
     rows.map(|(at, row)| {
         let reason = snapshot
-            .planned_outcome(RowRef { stack: 0, row: at })
+            .planned_outcome(RowRef {
+                stack: snapshot.stacks[0].id,
+                row: at,
+            })
             .reason;
         let is_unknown = matches!(reason, PlanReason::UnknownTags | PlanReason::IgnoresTags);
-        let identity = match (&row.planned, row.apply_effect) {
-            (PlannedChange::Gone, ApplyEffect::Destroys) => "destroyed".to_owned(),
-            (PlannedChange::Gone, ApplyEffect::Forgets) => "forgotten".to_owned(),
-            (PlannedChange::Changed(identity), _) => describe(identity),
-            (PlannedChange::Unchanged, effect) if effect != ApplyEffect::Unknown && !is_unknown => {
-                describe(&row.claim)
+        let identity = match (&row.change.identity_after, row.change.action) {
+            (IdentityAfter::Gone, Action::Destroy) => "destroyed".to_owned(),
+            (IdentityAfter::Gone, Action::Forget) => "forgotten".to_owned(),
+            (IdentityAfter::Changed(identity), _) => describe(identity),
+            (IdentityAfter::Unchanged, effect) if effect != Action::Unknown && !is_unknown => {
+                describe(row.claim.as_ref().unwrap())
             }
             _ => "unknown".to_owned(),
         };
         let address = row.moved_to.as_deref().unwrap_or(stack.address(at));
-        (address.to_string(), (identity, row.apply_effect))
+        (address.to_string(), (identity, row.change.action))
     })
     .collect()
 }
@@ -80,7 +83,8 @@ fn planned_identities_equal_the_recorded_plans() {
             if UNKNOWN.contains(&(&name[..2], address)) {
                 theirs = "unknown";
             } else if ours == "unknown" {
-                let config = snapshot.declared_config(0, &Address::parse(address).unwrap());
+                let config = snapshot
+                    .declared_config(snapshot.stacks[0].id, &Address::parse(address).unwrap());
                 ours = describe_id(config.unwrap().realm_tag().text(), "unknown");
             }
             if ours != theirs {

@@ -11,7 +11,7 @@ use std::path::Path;
 
 use gantrycd_ls::analysis::Snapshot;
 use gantrycd_ls::identity::{IDENTITY_TAG, REALM_TAG};
-use gantrycd_ls::plan::ApplyEffect;
+use gantrycd_ls::plan::Action;
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
@@ -195,7 +195,12 @@ fn compare(program: &'static str, configurations: usize) -> (usize, usize) {
         let files = format!("{files}#- gantrycd.hcl\nstates {{\n  tool = {program:?}\n}}\n");
         let applied = &analyse_stack(directory.path(), &files, &run.after).stacks[0];
         let identities: HashMap<_, _> = (applied.records().zip(&applied.rows))
-            .map(|(record, row)| (record.row.address.to_string(), describe(&row.claim)))
+            .map(|(record, row)| {
+                (
+                    record.row.address.to_string(),
+                    describe(row.claim.as_ref().unwrap()),
+                )
+            })
             .collect();
         let predictions = predictions(&analyse_stack(directory.path(), &files, &run.before));
         // A new resource has a row only if it will claim a known object.
@@ -208,15 +213,15 @@ fn compare(program: &'static str, configurations: usize) -> (usize, usize) {
         for (address, (identity, effect)) in predictions {
             let action = run.actions.get(&address).map(String::as_str);
             let real = match (identities.get(&address), action) {
-                (Some(identity), None) => (&**identity, ApplyEffect::Keeps),
-                (Some(identity), Some("delete")) => (&**identity, ApplyEffect::Replaces),
-                (Some(identity), Some(_)) => (&**identity, ApplyEffect::Forgets),
-                (None, Some("delete")) => ("destroyed", ApplyEffect::Destroys),
-                (None, Some(_)) => ("forgotten", ApplyEffect::Forgets),
-                (None, None) => ("at another address", ApplyEffect::Keeps),
+                (Some(identity), None) => (&**identity, Action::Keep),
+                (Some(identity), Some("delete")) => (&**identity, Action::Replace),
+                (Some(identity), Some(_)) => (&**identity, Action::Forget),
+                (None, Some("delete")) => ("destroyed", Action::Destroy),
+                (None, Some(_)) => ("forgotten", Action::Forget),
+                (None, None) => ("at another address", Action::Keep),
             };
             if ![real.0, "unknown"].contains(&&*identity)
-                || ![real.1, ApplyEffect::Unknown].contains(&effect)
+                || ![real.1, Action::Unknown].contains(&effect)
             {
                 wrong.push(format!(
                     "seed {seed}: {address} is {real:?}, not {identity}, {effect:?}\n{}\n{files}",

@@ -6,14 +6,14 @@ use crate::checks::{Edit, Fix};
 use crate::claims::RowRef;
 use crate::config::{BlockRef, ConfigFile, is_override};
 use crate::eval::{Location, constant};
-use crate::plan::{ApplyEffect, Stack};
+use crate::plan::{Action, Stack};
 use crate::project::{ResourceId, StackTool, is_editable};
 use crate::text::Span;
 
 /// Keeps the object of a row with a `removed` block. `None` where Terraform refuses such a block.
 pub(crate) fn forget_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     let (stack, row) = (snapshot.stack(at), snapshot.row(at));
-    if row.apply_effect != ApplyEffect::Destroys || !can_forget(stack) {
+    if row.change.action != Action::Destroy || !can_forget(stack) {
         return None;
     }
     // A `removed` block cannot name single instances.

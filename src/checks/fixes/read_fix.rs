@@ -11,7 +11,8 @@ use crate::claims::{ObjectKey, RowRef};
 use crate::config::{BlockRef, MergedBlock, Module, ReferencedPart};
 use crate::eval::Location;
 use crate::identity::{Arn, IdOrigin, InstanceKey};
-use crate::plan::PlannedChange;
+use crate::plan::IdentityAfter;
+use crate::project::StackId;
 use crate::syntax::string_literal;
 use crate::text::Span;
 
@@ -89,7 +90,7 @@ impl<'a> ReadableResource<'a> {
             let stack = snapshot.stack(*at);
             stack.record(at.row).is_some() || stack.may_have_unseen_rows()
         });
-        rows.retain(|row| snapshot.row(*row).planned != PlannedChange::Gone);
+        rows.retain(|row| snapshot.row(*row).change.identity_after != IdentityAfter::Gone);
         let first = *rows.first()?;
         let (stack, id) = (snapshot.stack(first), snapshot.row(first).resource_id?);
         Some(Self {
@@ -103,7 +104,7 @@ impl<'a> ReadableResource<'a> {
     }
 
     /// The stacks that manage the objects of all rows, and that the fix does not change.
-    fn owners(&self) -> BTreeSet<usize> {
+    fn owners(&self) -> BTreeSet<StackId> {
         let users = self.snapshot.stacks_of(&self.resource.base().file);
         let mut owners = &self.owners_of(self.rows[0]).unwrap_or_default() - &users;
         for row in &self.rows[1..] {
@@ -114,7 +115,7 @@ impl<'a> ReadableResource<'a> {
         owners
     }
 
-    fn owners_of(&self, at: RowRef) -> Option<BTreeSet<usize>> {
+    fn owners_of(&self, at: RowRef) -> Option<BTreeSet<StackId>> {
         let snapshot = self.snapshot;
         let claim = snapshot.row(at).planned_claim()?;
         let group = snapshot.duplicate_group(&ObjectKey {
@@ -133,7 +134,7 @@ impl<'a> ReadableResource<'a> {
         }
         // A stack that wants to create an existing object does not manage it.
         let manages = |row: &&RowRef| {
-            group.recorded.rows.is_empty() || snapshot.row(**row).on_conflict.is_none()
+            group.recorded.rows.is_empty() || snapshot.row(**row).change.on_conflict.is_none()
         };
         Some(
             group

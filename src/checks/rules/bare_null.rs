@@ -32,7 +32,7 @@ use crate::checks::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindin
 use crate::eval::Location;
 use crate::identity::TagScheme;
 use crate::plan::{IgnoredTags, SectionTags};
-use crate::project::is_editable;
+use crate::project::{StackId, is_editable};
 use crate::syntax::{ExpressionKind, string_literal};
 
 use super::tag_keys;
@@ -45,7 +45,7 @@ pub(super) const CHECK: Check = Check {
     fixes: |snapshot, finding| Vec::from_iter(fix(snapshot, finding)),
 };
 
-fn check(snapshot: &Snapshot, stack: usize, findings: &mut StackFindings) {
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     let mut counts = tag_keys::ResourceCounts::default();
     let mut check_tags = |tags: &SectionTags, scheme, ignored: &IgnoredTags| {

@@ -54,7 +54,7 @@ use crate::config::BlockRef;
 use crate::eval::Location;
 use crate::identity::{IdOrigin, TagScheme, opts_out};
 use crate::plan::{Evidence, missing_support};
-use crate::project::TagSupport;
+use crate::project::{StackId, TagSupport};
 
 use super::tag_keys;
 
@@ -66,12 +66,12 @@ pub(super) const CHECK: Check = Check {
     fixes,
 };
 
-fn check(snapshot: &Snapshot, stack_index: usize, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack_index];
+fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
+    let stack = &snapshot.stacks[stack_id];
     let effective: BTreeSet<_> = tag_keys::effective_keys(snapshot, stack).collect();
     for (index, resolved) in stack.rows.iter().enumerate() {
         let row = RowRef {
-            stack: stack_index,
+            stack: stack_id,
             row: index,
         };
         if let Some(tag) = find_unreached_tag(snapshot, row)
@@ -136,7 +136,7 @@ pub fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<UnreachedTag> {
 /// Like [`unreached_tag`], but also for a shared map that has no effect anywhere.
 fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option<UnreachedTag> {
     let row = snapshot.row(row_ref);
-    let identity = row.claim.as_ref().ok()?;
+    let identity = row.recorded_claim()?;
     if identity.origin != IdOrigin::Discovered || identity.realm.is_some() {
         return None;
     }
@@ -199,7 +199,7 @@ fn finding(snapshot: &Snapshot, row_ref: RowRef, tag: &UnreachedTag) -> Option<F
         address.resource_type,
         tag.tagging.describe(&address.resource_type),
         tag.evidence,
-        snapshot.row(row_ref).claim.as_ref().ok()?.id
+        snapshot.row(row_ref).recorded_claim()?.id
     );
     let mut finding = CHECK.finding(snapshot.location(row_ref)?, message);
     finding.source_stacks = vec![row_ref.stack];
@@ -557,13 +557,19 @@ module "tags" { source = "../tags" }
             let queue = format!("resource \"aws_sqs_queue\" \"q\" {{ tags = {tags} }}\n");
             workspace.open_document(&fixture.path("b/queue.tf"), Source::new(&queue));
             let (snapshot, diff) = analyzer.update(&mut workspace);
-            assert_eq!(diff.stacks, [1].into());
+            assert_eq!(diff.stacks, [snapshot.stacks[1].id].into());
             findings.update_single_stack(&snapshot, &diff, &settings);
             assert_eq!(
                 Vec::from_iter(findings.by_file().all().map(|it| it.code)),
                 [code]
             );
-            let in_hover = super::unreached_tag(&snapshot, RowRef { stack: 0, row: 0 });
+            let in_hover = super::unreached_tag(
+                &snapshot,
+                RowRef {
+                    stack: snapshot.stacks[0].id,
+                    row: 0,
+                },
+            );
             assert_eq!(in_hover.is_some(), code == super::CHECK.code);
         }
     }

@@ -63,6 +63,7 @@ use crate::checks::{
 };
 use crate::claims::{StackDependency, Timing};
 use crate::eval::Location;
+use crate::project::StackId;
 
 pub(super) const CHECK: Check = Check {
     code: "dependency-cycle",
@@ -75,11 +76,11 @@ pub(super) const CHECK: Check = Check {
 /// More stacks of a cycle than these are only counted.
 const MAX_NAMED: usize = 8;
 
-/// The indices of two stacks: the reader and the owner.
-type StackPair = (usize, usize);
+/// The reader and the owner.
+type StackPair = (StackId, StackId);
 
 /// For each dependency on a cycle, the path from the owner back to the reader.
-type ReturnPaths = BTreeMap<StackPair, Vec<usize>>;
+type ReturnPaths = BTreeMap<StackPair, Vec<StackId>>;
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let planned = return_paths(snapshot, Timing::is_planned);
@@ -92,7 +93,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         .collect();
     // Of several dependencies at one location, report one that the next apply does not remove.
     dependencies.sort_by_key(|dependency| !dependency.timing.is_planned());
-    let mut reported: BTreeSet<(Location, usize)> = BTreeSet::new();
+    let mut reported: BTreeSet<(Location, StackId)> = BTreeSet::new();
     let mut findings = Vec::new();
     for dependency in dependencies {
         let pair = stack_pair(dependency);
@@ -122,7 +123,7 @@ fn return_paths(snapshot: &Snapshot, is_included: fn(Timing) -> bool) -> ReturnP
     }
     let cycles = find_cycles(&Vec::from_iter(pairs.keys().copied()));
     let cycles = cycles.into_iter().enumerate();
-    let cycle_of: BTreeMap<usize, usize> = cycles
+    let cycle_of: BTreeMap<StackId, usize> = cycles
         .flat_map(|(index, stacks)| stacks.into_iter().map(move |stack| (stack, index)))
         .collect();
     pairs.retain(|(reader, owner), _| {
@@ -134,7 +135,7 @@ fn return_paths(snapshot: &Snapshot, is_included: fn(Timing) -> bool) -> ReturnP
     let edges = pairs.iter().map(|((reader, owner), is_always)| {
         (*reader, *owner, if *is_always { 1 } else { max_weight })
     });
-    let graph: DiGraphMap<usize, usize> = edges.collect();
+    let graph: DiGraphMap<StackId, usize> = edges.collect();
     let find_path = |(reader, owner): &StackPair| {
         let is_end = |stack| stack == *reader;
         let (_, path) = astar(&graph, *owner, is_end, |(_, _, weight)| *weight, |_| 0)?;
@@ -145,8 +146,8 @@ fn return_paths(snapshot: &Snapshot, is_included: fn(Timing) -> bool) -> ReturnP
 
 /// Finds the stacks that depend on each other, by pairs of reader and owner. Cycles that share a
 /// stack are one. The cycles and their stacks are sorted.
-pub fn find_cycles(dependencies: &[(usize, usize)]) -> Vec<Vec<usize>> {
-    let graph: DiGraphMap<usize, ()> = dependencies.iter().copied().collect();
+pub fn find_cycles(dependencies: &[(StackId, StackId)]) -> Vec<Vec<StackId>> {
+    let graph: DiGraphMap<StackId, ()> = dependencies.iter().copied().collect();
     let mut cycles = tarjan_scc(&graph);
     cycles.retain(|cycle| cycle.len() > 1);
     cycles.iter_mut().for_each(|it| it.sort_unstable());
@@ -169,10 +170,10 @@ fn finding(
     snapshot: &Snapshot,
     dependency: &StackDependency,
     location: Location,
-    return_path: &[usize],
+    return_path: &[StackId],
     is_planned: bool,
 ) -> Finding {
-    let name = |stack: usize| &*snapshot.stacks[stack].name;
+    let name = |stack: StackId| &*snapshot.stacks[stack].name;
     let reader = dependency.reader.stack;
     let mut cycle = vec![name(reader)];
     cycle.extend(return_path.iter().map(|it| name(*it)));

@@ -50,7 +50,7 @@ use crate::claims::RowRef;
 use crate::eval::Location;
 use crate::identity::{Arn, IdOrigin};
 use crate::plan::{ProviderConfig, SectionTags, Stack};
-use crate::project::{ProviderLookup, is_editable};
+use crate::project::{ProviderLookup, StackId, is_editable};
 
 use super::tag_keys;
 
@@ -65,14 +65,14 @@ pub(super) const CHECK: Check = Check {
 /// The account in the ARNs of emulators. AWS has no such account.
 const EMULATOR_ACCOUNT: &str = "000000000000";
 
-fn check(snapshot: &Snapshot, stack_index: usize, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack_index];
+fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
+    let stack = &snapshot.stacks[stack_id];
     let providers = tag_keys::supported_providers(snapshot, stack);
     let endpoints: Vec<_> = providers
         .filter_map(|it| endpoint_finding(stack, it))
         .collect();
     if endpoints.is_empty()
-        && let Some(finding) = account_finding(snapshot, stack_index)
+        && let Some(finding) = account_finding(snapshot, stack_id)
     {
         findings.report(finding);
     }
@@ -151,7 +151,7 @@ fn is_local_endpoint(endpoint: &str) -> bool {
 }
 
 /// Reports the first resource of a stack that is in the account of emulators and has no realm.
-fn account_finding(snapshot: &Snapshot, stack: usize) -> Option<Finding> {
+fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
     let rows = 0..snapshot.stacks[stack].records().len();
     let rows = rows.map(|row| RowRef { stack, row });
     let mut rows: Vec<_> = rows.filter(|it| is_emulated(snapshot, *it)).collect();
@@ -169,7 +169,7 @@ fn account_finding(snapshot: &Snapshot, stack: usize) -> Option<Finding> {
 fn is_emulated(snapshot: &Snapshot, row_ref: RowRef) -> bool {
     let row = snapshot.row(row_ref);
     let stack = snapshot.stack(row_ref);
-    let (Ok(recorded), Some(planned)) = (&row.claim, row.planned_claim()) else {
+    let (Some(recorded), Some(planned)) = (row.recorded_claim(), row.planned_claim()) else {
         return false;
     };
     let configured = row.config_index.map(|index| &stack.resource_configs[index]);

@@ -39,6 +39,7 @@
 use crate::analysis::Snapshot;
 use crate::checks::{Check, CheckScope, Severity, StackFindings, no_fixes};
 use crate::identity::opts_out;
+use crate::project::StackId;
 
 use super::tag_keys;
 
@@ -50,7 +51,7 @@ pub(super) const CHECK: Check = Check {
     fixes: no_fixes,
 };
 
-fn check(snapshot: &Snapshot, stack: usize, findings: &mut StackFindings) {
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     for provider in tag_keys::supported_providers(snapshot, &snapshot.stacks[stack]) {
         let tag = &provider.default_tags.identity;
         if let Some(id) = tag.text().filter(|id| !opts_out(id))

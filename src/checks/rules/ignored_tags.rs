@@ -52,6 +52,7 @@ use crate::checks::{
 use crate::eval::Location;
 use crate::identity::TagScheme;
 use crate::plan::{IgnoredTags, ResourceConfig, Stack};
+use crate::project::StackId;
 
 use super::tag_keys;
 
@@ -63,7 +64,7 @@ pub(super) const CHECK: Check = Check {
     fixes: no_fixes,
 };
 
-fn check(snapshot: &Snapshot, stack: usize, findings: &mut StackFindings) {
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     let check_key = |configured: &ResourceConfig, key: &str, location: Location| {
         tag_keys::check_tags_read(snapshot, stack, configured).ok()?;

@@ -64,7 +64,7 @@ use crate::claims::RowRef;
 use crate::eval::Location;
 use crate::identity::{Realm, TagScheme};
 use crate::plan::{Stack, Tag};
-use crate::project::is_editable;
+use crate::project::{StackId, is_editable};
 
 use super::tag_keys;
 
@@ -80,14 +80,14 @@ pub(super) const CHECK: Check = Check {
 const MIN_LENGTH: usize = 3;
 
 /// The stacks that use a realm.
-type RealmUsage = BTreeSet<usize>;
+type RealmUsage = BTreeSet<StackId>;
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut usages: BTreeMap<&str, RealmUsage> = BTreeMap::new();
-    for (index, stack) in snapshot.stacks.iter().enumerate() {
+    for stack in &snapshot.stacks {
         let without_row = realms_without_row(snapshot, stack).map(|(realm, _)| realm);
         for realm in stack.realms.iter().map(Realm::as_str).chain(without_row) {
-            usages.entry(realm).or_default().insert(index);
+            usages.entry(realm).or_default().insert(stack.id);
         }
     }
     usages.retain(|realm, _| realm.len() >= MIN_LENGTH);
@@ -126,10 +126,10 @@ fn similar_realm<'a>(
 fn finding(
     snapshot: &Snapshot,
     location: &Location,
-    (stack, realm): (usize, &str),
+    (stack, realm): (StackId, &str),
     (similar, others): (&str, &RealmUsage),
 ) -> Finding {
-    let name = |stack: usize| &snapshot.stacks[stack].name;
+    let name = |stack: StackId| &snapshot.stacks[stack].name;
     let names = others.iter().map(|stack| name(*stack).to_string());
     let message = format!(
         "Only this stack uses the realm {realm:?}, but {} use {similar:?}. gantrycd finds no duplicates \
@@ -138,7 +138,7 @@ fn finding(
     );
     let mut finding = CHECK.finding(location.clone(), message);
     finding.stack = Some(name(stack).clone());
-    let first_use = |stack: &usize| realm_locations(snapshot, *stack, similar).pop_first();
+    let first_use = |stack: &StackId| realm_locations(snapshot, *stack, similar).pop_first();
     if let Some(example) = others.iter().find_map(first_use) {
         let message = format!("{similar:?} is used here");
         finding.related.push(RelatedLocation::new(message, example));
@@ -155,8 +155,8 @@ fn finding(
 }
 
 /// The locations of a realm in a stack: where it is written, or else the blocks that have it.
-fn realm_locations(snapshot: &Snapshot, index: usize, realm: &str) -> BTreeSet<Location> {
-    let stack = &snapshot.stacks[index];
+fn realm_locations(snapshot: &Snapshot, id: StackId, realm: &str) -> BTreeSet<Location> {
+    let stack = &snapshot.stacks[id];
     let of_rows = stack.rows.iter().enumerate().filter_map(|(row, resolved)| {
         if resolved.planned_claim()?.realm.as_ref()?.as_str() != realm {
             return None;
@@ -164,7 +164,7 @@ fn realm_locations(snapshot: &Snapshot, index: usize, realm: &str) -> BTreeSet<L
         let config = resolved.config_index.map(|at| &stack.resource_configs[at]);
         match config.and_then(|config| realm_of_tag(config.realm_tag(), config.scheme)) {
             Some((written, Some(location))) if written == realm => Some(location),
-            _ => snapshot.location(RowRef { stack: index, row }),
+            _ => snapshot.location(RowRef { stack: id, row }),
         }
     });
     let others = realms_without_row(snapshot, stack).filter(|(other, _)| *other == realm);

@@ -59,7 +59,7 @@ use crate::identity::{REALM_TAG, Realm, TagScheme};
 use crate::plan::{
     IgnoredTags, ProviderConfig, ResolvedTagValue, ResourceConfig, Stack, Tag, missing_support,
 };
-use crate::project::is_editable;
+use crate::project::{StackId, is_editable};
 use crate::syntax::string_literal;
 use crate::text::capitalize;
 
@@ -82,7 +82,7 @@ enum RealmUse {
     Read,
 }
 
-fn check(snapshot: &Snapshot, stack: usize, findings: &mut StackFindings) {
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     for configured in &stack.resource_configs {
         for location in configured

@@ -48,7 +48,7 @@ use crate::config::{BlockRef, ConfigFile};
 use crate::eval::Location;
 use crate::identity::{SENSITIVE, TagScheme};
 use crate::plan::{IgnoredTags, ResolvedTagValue, SectionTags, Stack, Tag};
-use crate::project::is_editable;
+use crate::project::{StackId, is_editable};
 use crate::syntax::{Expression, ExpressionKind};
 use crate::text::Span;
 
@@ -65,7 +65,7 @@ pub(super) const CHECK: Check = Check {
 /// The search for the sensitive variable stops after this many references.
 const MAX_DEPTH: usize = 16;
 
-fn check(snapshot: &Snapshot, stack: usize, findings: &mut StackFindings) {
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     for configured in &stack.resource_configs {
         for (key, tag) in sensitive_tags(

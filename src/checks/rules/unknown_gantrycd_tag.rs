@@ -37,7 +37,7 @@ use crate::checks::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindin
 use crate::eval::Location;
 use crate::identity::{LookalikeKey, TagScheme};
 use crate::plan::UnrecognizedKey;
-use crate::project::is_editable;
+use crate::project::{StackId, is_editable};
 use crate::syntax::{EntryExpression, string_literal};
 
 use super::tag_keys;
@@ -50,7 +50,7 @@ pub(super) const CHECK: Check = Check {
     fixes: |snapshot, finding| Vec::from_iter(fix(snapshot, finding)),
 };
 
-fn check(snapshot: &Snapshot, stack: usize, findings: &mut StackFindings) {
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     let mut counts = tag_keys::ResourceCounts::default();
     for (tags, scheme, source) in tag_keys::sections(stack) {

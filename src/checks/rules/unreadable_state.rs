@@ -34,6 +34,7 @@
 use crate::analysis::Snapshot;
 use crate::checks::{Check, CheckScope, Severity, StackFindings, no_fixes};
 use crate::eval::Location;
+use crate::project::StackId;
 use crate::text::Span;
 
 pub(super) const CHECK: Check = Check {
@@ -44,7 +45,7 @@ pub(super) const CHECK: Check = Check {
     fixes: no_fixes,
 };
 
-fn check(snapshot: &Snapshot, stack: usize, findings: &mut StackFindings) {
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     for unreadable in &stack.unreadable {
         let consequence = match &stack.state {
@@ -198,10 +199,10 @@ terraform {
                 state("l", 7, "old")
             ));
             let snapshot = fixture.snapshot();
-            let [stack] = &snapshot.stacks[..] else {
+            let [stack] = &*snapshot.stacks else {
                 panic!("one stack");
             };
-            assert_eq!(&*stack.rows[0].claim.as_ref().unwrap().id, expected);
+            assert_eq!(&*stack.rows[0].recorded_claim().unwrap().id, expected);
             assert_eq!(stack.unreadable.len(), unreadable);
         }
     }

@@ -49,6 +49,7 @@ use crate::checks::{Check, CheckScope, Finding, Severity, StackFindings, no_fixe
 use crate::eval::Location;
 use crate::identity::{IdentityRegistry, NoIdentity};
 use crate::plan::ResourceConfig;
+use crate::project::StackId;
 
 use super::tag_keys::{self, UnreadTags};
 
@@ -60,7 +61,7 @@ pub(super) const CHECK: Check = Check {
     fixes: no_fixes,
 };
 
-fn check(snapshot: &Snapshot, stack: usize, findings: &mut StackFindings) {
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     let check_key =
         |configured: &ResourceConfig, key: &str, location| match tag_keys::check_tags_read(

@@ -45,7 +45,7 @@ use crate::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings, fi
 use crate::claims::RowRef;
 use crate::eval::Location;
 use crate::identity::NoIdentity;
-use crate::project::{ResourceId, is_editable};
+use crate::project::{ResourceId, StackId, is_editable};
 
 use super::tag_keys::{self, UnreadTags};
 use super::unused_ignore;
@@ -58,8 +58,8 @@ pub(super) const CHECK: Check = Check {
     fixes,
 };
 
-fn check(snapshot: &Snapshot, stack_index: usize, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack_index];
+fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
+    let stack = &snapshot.stacks[stack_id];
     // A block can have thousands of instances: check their rows once.
     let mut refusals: FxHashMap<ResourceId, Option<NoIdentity>> = FxHashMap::default();
     for configured in &stack.resource_configs {
@@ -81,7 +81,7 @@ fn check(snapshot: &Snapshot, stack_index: usize, findings: &mut StackFindings) 
         };
         let refusal = refusals.entry(id).or_insert_with(|| {
             let rows = stack.rows_of_resource(id).map(|row| RowRef {
-                stack: stack_index,
+                stack: stack_id,
                 row,
             });
             unused_ignore::refusal_of_all_rows(snapshot, rows)

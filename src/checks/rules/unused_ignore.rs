@@ -32,7 +32,7 @@ use crate::config::{BlockRef, IgnoreComment};
 use crate::eval::Location;
 use crate::identity::comment::IgnoreDirective;
 use crate::identity::{IdSource, NoIdentity};
-use crate::project::is_editable;
+use crate::project::{StackId, is_editable};
 
 pub(super) const CHECK: Check = Check {
     code: "unused-ignore",
@@ -44,7 +44,7 @@ pub(super) const CHECK: Check = Check {
     },
 };
 
-fn check(snapshot: &Snapshot, stack: usize, findings: &mut StackFindings) {
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     for (row, resolved) in snapshot.stacks[stack].rows.iter().enumerate() {
         let row = RowRef { stack, row };
         let Some(resource_id) = resolved.resource_id else {

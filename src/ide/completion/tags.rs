@@ -160,9 +160,8 @@ impl TagCompleter<'_> {
         let readers = snapshot.stacks_affected_by(self.path);
         let is_only_typed = |realm: &str| {
             realm == typed && {
-                let mut stacks = snapshot.stacks.iter().enumerate();
-                stacks.all(|(at, stack)| {
-                    readers.contains(&at)
+                snapshot.stacks.iter().all(|stack| {
+                    readers.contains(&stack.id)
                         || !stack.realms.iter().any(|known| known.as_str() == realm)
                 })
             }

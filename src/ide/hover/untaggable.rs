@@ -3,13 +3,14 @@
 use crate::analysis::Snapshot;
 use crate::eval::Location;
 use crate::plan::{Tag, missing_support};
+use crate::project::StackId;
 
 use super::Hover;
 
 /// `None` if no tag is at the cursor, or if it may have an effect in one of the stacks.
 pub(super) fn hover(
     snapshot: &Snapshot,
-    stacks: &[usize],
+    stacks: &[StackId],
     is_at_cursor: &dyn Fn(&Location) -> bool,
 ) -> Option<Hover> {
     let span_at_cursor = |(_, tag): (&str, &Tag)| {

@@ -62,7 +62,7 @@ pub fn symbols(
     } else {
         let hits = id_matches.iter().take(MAX_SYMBOLS).map(|at| SearchHit {
             rank: (SymbolMatch::Id, query.len() as u32),
-            stack: at.stack as u32,
+            stack: snapshot.stacks.position(at.stack) as u32,
             row: Some(at.row as u32),
         });
         hits.collect()
@@ -83,7 +83,7 @@ fn to_symbol(snapshot: &Snapshot, hit: SearchHit) -> Option<FoundSymbol> {
         });
     };
     let at = RowRef {
-        stack: hit.stack as usize,
+        stack: stack.id,
         row: row as usize,
     };
     let address = snapshot.address(at);

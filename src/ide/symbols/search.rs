@@ -286,7 +286,7 @@ mod tests {
             for (row, resolved) in stack_data.rows.iter().enumerate() {
                 let (address, claim) = (
                     stack_data.address(row).to_string(),
-                    resolved.claim.as_ref().unwrap(),
+                    resolved.recorded_claim().unwrap(),
                 );
                 let realm = claim.realm.as_ref().map_or("", |it| it.as_str());
                 let fields = [&*address, &claim.id, realm].into_iter().enumerate();

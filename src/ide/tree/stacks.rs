@@ -40,7 +40,7 @@ pub(super) fn lines_with_prefix(snapshot: &Snapshot, prefix: &str) -> Vec<TreeLi
 
 /// The stacks whose names start with `prefix`.
 fn stacks_with_prefix(snapshot: &Snapshot, prefix: &str) -> Range<usize> {
-    let stacks = &snapshot.stacks;
+    let stacks = &*snapshot.stacks;
     let start = stacks.partition_point(|stack| *stack.name < *prefix);
     let rest = stacks[start..].partition_point(|it| it.name.starts_with(prefix));
     start..start + rest

@@ -205,7 +205,9 @@ output "tags" {
         let fixture = Fixture::new(&WORKSPACE.replace("TAGS", tags));
         let snapshot = fixture.snapshot();
         let address = Address::parse("aws_x.r").unwrap();
-        let config = snapshot.declared_config(0, &address).unwrap();
+        let config = snapshot
+            .declared_config(snapshot.stacks[0].id, &address)
+            .unwrap();
         let references = config.own_tags.realm.unknown_references();
         references
             .unwrap_or_default()

@@ -3,8 +3,9 @@
 use crate::config::BlockRef;
 use crate::eval::constant;
 use crate::identity::{Address, Mode};
+use crate::plan::change::Action;
 use crate::plan::outcome::PlanReason;
-use crate::plan::rows::{ApplyEffect, ResolvedRow};
+use crate::plan::rows::ResolvedRow;
 use crate::project::ResourceId;
 use crate::settings::Tool;
 use crate::state::RecordedRow;
@@ -19,22 +20,23 @@ impl Planner<'_> {
         record: &RecordedRow,
         row: &ResolvedRow,
         reason: PlanReason,
-    ) -> ApplyEffect {
+    ) -> Action {
         let removal = match reason {
-            _ if record.row.address.mode == Mode::Data => return ApplyEffect::Keeps,
+            _ if record.row.address.mode == Mode::Data => return Action::Keep,
             PlanReason::Deposed
             | PlanReason::InstanceExcluded
             | PlanReason::Removed
-            | PlanReason::Undeclared => ApplyEffect::Destroys,
+            | PlanReason::Undeclared => Action::Destroy,
             PlanReason::BlockNotFound
             | PlanReason::OutdatedModule
             | PlanReason::UnknownTool
             | PlanReason::UnreadFiles => {
-                return ApplyEffect::Unknown;
+                return Action::Unknown;
             }
-            PlanReason::OtherRegionOrAccount => return ApplyEffect::Forgets,
-            PlanReason::Tainted | PlanReason::Replaced => ApplyEffect::Replaces,
-            _ => return ApplyEffect::Keeps,
+            PlanReason::OtherRegionOrAccount => return Action::Forget,
+            PlanReason::Tainted | PlanReason::Replaced => Action::Replace,
+            PlanReason::Renamed => return Action::Rename,
+            _ => return Action::Keep,
         };
         // A `removed` block wins over everything that was declared before.
         let is_destroyed = match &row.refactoring_block {
@@ -42,21 +44,19 @@ impl Planner<'_> {
             None => self.is_destruction_allowed(record, row.resource_id, removal),
         };
         match is_destroyed {
-            None => return ApplyEffect::Unknown,
-            Some(false) => return ApplyEffect::Forgets,
+            None => return Action::Unknown,
+            Some(false) => return Action::Forget,
             Some(true) if may_survive_destruction(&record.row.address.resource_type) => {
-                return ApplyEffect::Unknown;
+                return Action::Unknown;
             }
             Some(true) => {}
         }
         let block = row.resource_id.filter(|_| record.row.deposed.is_none());
         match block.map(|it| self.lifecycle_flag(it, ("prevent_destroy", false))) {
-            None | Some(Some(false)) if record.row.attributes.survives_destroy => {
-                ApplyEffect::Forgets
-            }
+            None | Some(Some(false)) if record.row.attributes.survives_destroy => Action::Forget,
             None | Some(Some(false)) => removal,
-            Some(Some(true)) => ApplyEffect::Keeps,
-            Some(None) => ApplyEffect::Unknown,
+            Some(Some(true)) => Action::Keep,
+            Some(None) => Action::Unknown,
         }
     }
 
@@ -89,14 +89,14 @@ impl Planner<'_> {
         &self,
         record: &RecordedRow,
         block: Option<ResourceId>,
-        removal: ApplyEffect,
+        removal: Action,
     ) -> Option<bool> {
         if let Some(block) = block
             && !self.lifecycle_flag(block, ("destroy", true))?
         {
             return Some(false);
         }
-        if record.row.skip_destroy && removal != ApplyEffect::Replaces {
+        if record.row.skip_destroy && removal != Action::Replace {
             // Terraform ignores it.
             return Some(self.tool()? == Tool::Terraform);
         }
@@ -123,19 +123,19 @@ fn may_survive_destruction(resource_type: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use crate::fixture::Fixture;
-    use crate::plan::rows::ApplyEffect::{self, Destroys, Forgets, Keeps, Replaces, Unknown};
+    use crate::plan::Action::{self, Destroy, Forget, Keep, Replace, Unknown};
 
     const TOFU: &str = "#- .opentofu-version\n1.12.6\n";
     const TERRAFORM: &str = "#- .terraform-version\n1.11.4\n";
     const QUEUE: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
 
     /// The effect on the first row of a stack, if OpenTofu, Terraform or an unknown tool applies it.
-    fn effects(configuration: &str, row: &str) -> [ApplyEffect; 3] {
+    fn effects(configuration: &str, row: &str) -> [Action; 3] {
         [TOFU, TERRAFORM, ""].map(|tool| {
             let stack = format!("#- main.tf\n{configuration}\n#- terraform.tfstate\n{row}\n");
             let module = "#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {}\n";
             let snapshot = Fixture::new(&[tool, &stack, module].concat()).snapshot();
-            snapshot.stacks[0].rows[0].apply_effect
+            snapshot.stacks[0].rows[0].change.action
         })
     }
 
@@ -155,12 +155,12 @@ mod tests {
     fn declared_resources_are_kept_or_replaced() {
         let tainted = format!("{QUEUE} tainted");
         for (configuration, row, expected) in [
-            (queue(""), QUEUE, Keeps),
-            (queue(""), &tainted, Replaces),
-            (queue(PREVENT), &tainted, Keeps),
-            (queue(KEEP), &tainted, Forgets),
+            (queue(""), QUEUE, Keep),
+            (queue(""), &tainted, Replace),
+            (queue(PREVENT), &tainted, Keep),
+            (queue(KEEP), &tainted, Forget),
             // The block no longer has `destroy = false`.
-            (queue(""), &format!("{tainted} skip_destroy"), Replaces),
+            (queue(""), &format!("{tainted} skip_destroy"), Replace),
         ] {
             assert_eq!(
                 effects(&configuration, row),
@@ -175,18 +175,18 @@ mod tests {
         let keyed = r#"aws_sqs_queue.q["b"] arn=arn:aws:sqs:eu-west-1:111122223333:q"#;
         let in_module = format!("module.m.{QUEUE}");
         for (configuration, row, expected) in [
-            ("locals {}".to_owned(), QUEUE, Destroys),
-            ("locals {}".to_owned(), &in_module, Destroys),
+            ("locals {}".to_owned(), QUEUE, Destroy),
+            ("locals {}".to_owned(), &in_module, Destroy),
             (
                 "module \"m\" {\n  source = \"./m\"\n  count = 0\n}".to_owned(),
                 &in_module,
-                Destroys,
+                Destroy,
             ),
-            (queue("count = 0"), QUEUE, Destroys),
-            (queue("for_each = toset([\"a\"])"), keyed, Destroys),
+            (queue("count = 0"), QUEUE, Destroy),
+            (queue("for_each = toset([\"a\"])"), keyed, Destroy),
             (queue("for_each = var.unknown"), keyed, Unknown),
-            (queue(&format!("count = 0\n  {PREVENT}")), QUEUE, Keeps),
-            (queue(&format!("count = 0\n  {KEEP}")), QUEUE, Forgets),
+            (queue(&format!("count = 0\n  {PREVENT}")), QUEUE, Keep),
+            (queue(&format!("count = 0\n  {KEEP}")), QUEUE, Forget),
             ("resource \"aws_sqs_queue\" {".to_owned(), QUEUE, Unknown),
         ] {
             assert_eq!(
@@ -202,13 +202,10 @@ mod tests {
         let module = removed(DESTROY).replace("aws_sqs_queue.q", "module.m");
         let resource = removed(KEEP).replace("aws_", "module.m.aws_");
         let row = format!("module.m.{QUEUE}");
-        assert_eq!(
-            effects(&format!("{module}\n{resource}"), &row),
-            [Forgets; 3]
-        );
+        assert_eq!(effects(&format!("{module}\n{resource}"), &row), [Forget; 3]);
         assert_eq!(
             effects(&format!("{resource}\n{module}"), &row),
-            [Destroys, Forgets, Forgets]
+            [Destroy, Forget, Forget]
         );
     }
 
@@ -217,22 +214,24 @@ mod tests {
         let stack = queue("name = var.name")
             + "\nvariable \"name\" {}\n#- a/terraform.tfvars\nname = \"new\"";
         for (more, expected) in [
-            ("other = 1", Replaces),
-            ("name = 1", Keeps),
+            ("other = 1", Replace),
+            ("name = 1", Keep),
             (
                 "name = 1\n#- gantrycd.hcl\nvariables = { name = \"new\" }",
-                Replaces,
+                Replace,
             ),
             (
                 "name = 1\n#- gantrycd.hcl\nstack \"a\" { var_files = [] }",
-                Replaces,
+                Replace,
             ),
         ] {
             let files = format!(
                 "#- a/main.tf\n{stack}\n#- a/terraform.tfstate\n{QUEUE}\n#- prod.tfvars\n{more}\n"
             );
             assert_eq!(
-                Fixture::new(&files).snapshot().stacks[0].rows[0].apply_effect,
+                Fixture::new(&files).snapshot().stacks[0].rows[0]
+                    .change
+                    .action,
                 expected,
                 "{more}"
             );
@@ -241,7 +240,7 @@ mod tests {
 
     #[test]
     fn the_provider_may_turn_a_tag_into_text() {
-        for (tag, expected) in [("true", Unknown), ("\"no\"", Destroys)] {
+        for (tag, expected) in [("true", Unknown), ("\"no\"", Destroy)] {
             let vpc = format!("\nresource \"aws_vpc\" \"v\" {{ tags = {{ on = {tag} }} }}");
             let configuration = queue("count = aws_vpc.v.tags.on == \"true\" ? 1 : 0") + &vpc;
             assert_eq!(effects(&configuration, QUEUE), [expected; 3]);
@@ -251,7 +250,7 @@ mod tests {
     #[test]
     fn an_arn_of_another_form_proves_no_new_name() {
         let trail = "resource \"aws_cloudtrail\" \"t\" {\n  name = \"new\"\n}";
-        for (name, expected) in [("trail/old", Replaces), ("cloudtrail/new", Keeps)] {
+        for (name, expected) in [("trail/old", Replace), ("cloudtrail/new", Keep)] {
             let row =
                 format!("aws_cloudtrail.t arn=arn:aws:cloudtrail:eu-west-1:111122223333:{name}");
             assert_eq!(effects(trail, &row), [expected; 3]);
@@ -261,12 +260,12 @@ mod tests {
     #[test]
     fn a_recorded_argument_can_make_the_provider_keep_the_object() {
         for (argument, expected) in [
-            ("skip_destroy=true", Forgets),
-            ("skip_destroy=false", Destroys),
-            ("deletion_policy=ABANDON", Forgets),
-            ("deletion_policy=DELETE", Destroys),
-            ("disable_on_destroy=false", Forgets),
-            ("disable_on_destroy=true", Destroys),
+            ("skip_destroy=true", Forget),
+            ("skip_destroy=false", Destroy),
+            ("deletion_policy=ABANDON", Forget),
+            ("deletion_policy=DELETE", Destroy),
+            ("disable_on_destroy=false", Forget),
+            ("disable_on_destroy=true", Destroy),
         ] {
             assert_eq!(
                 effects("", &format!("{QUEUE} .{argument}")),
@@ -288,10 +287,10 @@ mod tests {
     #[cfg(unix)]
     fn the_missing_target_of_a_link_may_declare_the_resource() {
         // Emacs locks a file with a link, which Terraform ignores.
-        for (link, expected) in [("shared.tf", Unknown), (".#main.tf", Destroys)] {
+        for (link, expected) in [("shared.tf", Unknown), (".#main.tf", Destroy)] {
             let fixture = Fixture::new(&format!("#- main.tf\n#- terraform.tfstate\n{QUEUE}\n"));
             std::os::unix::fs::symlink("submodule/shared.tf", fixture.path(link)).unwrap();
-            assert_eq!(fixture.snapshot().stacks[0].rows[0].apply_effect, expected);
+            assert_eq!(fixture.snapshot().stacks[0].rows[0].change.action, expected);
         }
     }
 
@@ -300,20 +299,20 @@ mod tests {
         let calls = "module \"outer\" {\n  source = \"./outer\"\n  count = 1\n}\n\
                      #- outer/main.tf\nmodule \"m\" {\n  source = \"../m\"\n}";
         let inner = format!("module.outer.module.m.{QUEUE}");
-        assert_eq!(effects(calls, &inner), [Destroys; 3]);
+        assert_eq!(effects(calls, &inner), [Destroy; 3]);
         let with_own_row = format!("{inner}\nmodule.outer.data.aws_region.r");
-        assert_eq!(effects(calls, &with_own_row), [Keeps, Destroys, Unknown]);
+        assert_eq!(effects(calls, &with_own_row), [Keep, Destroy, Unknown]);
     }
 
     #[test]
     fn deposed_objects_are_destroyed_even_with_prevent_destroy() {
         let deposed = format!("{QUEUE} deposed=abcd1234");
         for (configuration, expected) in [
-            (queue(""), Destroys),
-            (queue(PREVENT), Destroys),
-            (queue(KEEP), Forgets),
-            (removed(KEEP), Forgets),
-            ("locals {}".to_owned(), Destroys),
+            (queue(""), Destroy),
+            (queue(PREVENT), Destroy),
+            (queue(KEEP), Forget),
+            (removed(KEEP), Forget),
+            ("locals {}".to_owned(), Destroy),
         ] {
             assert_eq!(
                 effects(&configuration, &deposed),
@@ -327,16 +326,16 @@ mod tests {
     fn removed_blocks_and_recorded_protection_depend_on_the_tool() {
         let protected = format!("{QUEUE} skip_destroy");
         for (configuration, row, expected) in [
-            (removed(""), QUEUE, [Forgets, Destroys, Unknown]),
-            (removed(KEEP), QUEUE, [Forgets; 3]),
-            (removed(DESTROY), QUEUE, [Destroys; 3]),
-            (removed(DESTROY), &protected, [Destroys; 3]),
+            (removed(""), QUEUE, [Forget, Destroy, Unknown]),
+            (removed(KEEP), QUEUE, [Forget; 3]),
+            (removed(DESTROY), QUEUE, [Destroy; 3]),
+            (removed(DESTROY), &protected, [Destroy; 3]),
             (
                 "locals {}".to_owned(),
                 &protected,
-                [Forgets, Destroys, Unknown],
+                [Forget, Destroy, Unknown],
             ),
-            (queue("count = 0"), &protected, [Forgets, Destroys, Unknown]),
+            (queue("count = 0"), &protected, [Forget, Destroy, Unknown]),
         ] {
             assert_eq!(
                 effects(&configuration, row),
@@ -353,18 +352,18 @@ mod tests {
             removed("")
         );
         for (file, expected) in [
-            ("#- gantrycd.hcl\nstates {\n  tool = \"tofu\"\n}\n", Forgets),
+            ("#- gantrycd.hcl\nstates {\n  tool = \"tofu\"\n}\n", Forget),
             (
                 "#- gantrycd.hcl\nstack \".\" {\n  tool = \"terraform\"\n}\n",
-                Destroys,
+                Destroy,
             ),
             (
                 "#- .terraform.lock.hcl\nprovider \"registry.opentofu.org/hashicorp/aws\" {\n}\n",
-                Forgets,
+                Forget,
             ),
         ] {
             let snapshot = Fixture::new(&[file, &stack].concat()).snapshot();
-            assert_eq!(snapshot.stacks[0].rows[0].apply_effect, expected, "{file}");
+            assert_eq!(snapshot.stacks[0].rows[0].change.action, expected, "{file}");
         }
     }
 }

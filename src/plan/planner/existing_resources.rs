@@ -2,11 +2,12 @@
 
 use crate::eval::Value;
 use crate::identity::{Address, DefaultTagsSyntax, IdentityResult, NoIdentity, RowTags, StateRow};
+use crate::plan::change::IdentityAfter;
 use crate::plan::evaluation::ServingBlock;
 use crate::plan::outcome::{PlanReason, PlannedOutcome};
 use crate::plan::planned_tags::{PlannedTags, UpdatedObject};
 use crate::plan::resource_config::ResourceConfig;
-use crate::plan::rows::{PlannedChange, ResolvedRow};
+use crate::plan::rows::ResolvedRow;
 use crate::project::ResourceId;
 use crate::state::RecordedRow;
 
@@ -35,7 +36,7 @@ impl Planner<'_> {
         } = resource;
         let new_id = self.reason_for_new_id(resource);
         if new_id.is_none() && !self.mentions_gantrycd && !has_gantrycd_tag(record) {
-            return PlannedOutcome::new(PlannedChange::Unchanged, PlanReason::NoGantrycdTags);
+            return PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::NoGantrycdTags);
         }
         let plan = |planner: &Self, configured: &ResourceConfig| match new_id {
             Some(reason) => planner.outcome_with_new_id(resource, configured, reason),
@@ -46,7 +47,7 @@ impl Planner<'_> {
         let changes_tags = outcome.planned_row.as_ref().is_some_and(|planned| {
             new_id.is_none() || planned.attributes.tags_all != record.row.attributes.tags_all
         });
-        if matches!(outcome.planned, PlannedChange::Changed(_))
+        if matches!(outcome.planned, IdentityAfter::Changed(_))
             && changes_tags
             && has_gantrycd_tag(record)
         {
@@ -79,7 +80,7 @@ impl Planner<'_> {
         configured: &ResourceConfig,
     ) -> PlannedOutcome {
         let record = resource.record;
-        let keeps = |reason| PlannedOutcome::new(PlannedChange::Unchanged, reason);
+        let keeps = |reason| PlannedOutcome::new(IdentityAfter::Unchanged, reason);
         if record.inventory_verdict().is_some() {
             return keeps(PlanReason::Inventory);
         }
@@ -93,7 +94,7 @@ impl Planner<'_> {
         }
         let (after, planned) = match self.updated_tags(resource, configured) {
             Ok((own, all)) if record.row.has_tags(&own, &all) => {
-                (record.row.clone(), PlannedChange::Unchanged)
+                (record.row.clone(), IdentityAfter::Unchanged)
             }
             Ok((own, all)) => {
                 let after = record.row.with_tags(own, all);
@@ -104,7 +105,7 @@ impl Planner<'_> {
             }
             Err(reason) => return keeps(reason),
         };
-        if planned == PlannedChange::Unchanged && ignores_changes {
+        if planned == IdentityAfter::Unchanged && ignores_changes {
             return keeps(PlanReason::IgnoresChanges);
         }
         PlannedOutcome {
@@ -121,7 +122,7 @@ impl Planner<'_> {
         reason: PlanReason,
     ) -> PlannedOutcome {
         let recorded = &resource.record.row;
-        let unknown = PlannedOutcome::new(PlannedChange::UnknownId, reason);
+        let unknown = PlannedOutcome::new(IdentityAfter::UnknownId, reason);
         let attributes = self
             .predict_attributes(resource.address)
             .filter(|_| reason != PlanReason::OtherRegionOrAccount);
@@ -146,7 +147,7 @@ impl Planner<'_> {
             .registry
             .claim(&after, self.is_ignored(resource.row.resource_id));
         match change_to(claim, resource.row) {
-            PlannedChange::Changed(Err(refusal)) if !is_independent_of_id(&refusal) => unknown,
+            IdentityAfter::Changed(Err(refusal)) if !is_independent_of_id(&refusal) => unknown,
             planned => PlannedOutcome {
                 planned_row: Some(after),
                 ..PlannedOutcome::new(planned, reason)
@@ -191,16 +192,18 @@ impl Planner<'_> {
 }
 
 /// The change from the recorded identity of a row to a planned one.
-fn change_to(planned: IdentityResult, row: &ResolvedRow) -> PlannedChange {
+fn change_to(planned: IdentityResult, row: &ResolvedRow) -> IdentityAfter {
     let is_same = match (&planned, &row.claim) {
-        (Ok(after), Ok(recorded)) => (&after.id, &after.realm) == (&recorded.id, &recorded.realm),
-        (Err(after), Err(recorded)) => after == recorded,
+        (Ok(after), Some(Ok(recorded))) => {
+            (&after.id, &after.realm) == (&recorded.id, &recorded.realm)
+        }
+        (Err(after), Some(Err(recorded))) => after == recorded,
         _ => false,
     };
     if is_same {
-        PlannedChange::Unchanged
+        IdentityAfter::Unchanged
     } else {
-        PlannedChange::Changed(planned)
+        IdentityAfter::Changed(planned)
     }
 }
 

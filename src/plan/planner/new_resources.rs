@@ -10,14 +10,16 @@ use crate::config::{Argument, BlockRef, MergedBlock, MoveEndpoint, ProviderRef};
 use crate::eval::{Value, ValueData};
 use crate::identity;
 use crate::identity::{
-    Address, IdSource, Identity, InstanceKey, Mode, ModulePath, NoIdentity, RowAttributes,
+    Address, IdOrigin, IdSource, Identity, InstanceKey, Mode, ModulePath, RowAttributes,
 };
 use crate::plan::arn_form::ArnForm;
+use crate::plan::change::{Action, Change, IdentityAfter};
 use crate::plan::data_sources;
 use crate::plan::evaluation::{BlockInstances, Repetition, is_repeated};
+use crate::plan::outcome::PlanReason;
 use crate::plan::resource_config::ResourceConfig;
 use crate::plan::reuse::ReusableResults;
-use crate::plan::rows::{ApplyEffect, PlannedChange, PlannedRow, ResolvedRow};
+use crate::plan::rows::{PlannedRow, ResolvedRow};
 use crate::plan::tag_support::{shows_tags, takes_tags};
 use crate::plan::tags::SectionTags;
 use crate::project::{ModuleNode, ResourceId};
@@ -65,9 +67,8 @@ impl Planner<'_> {
                         continue;
                     }
                     if let Some(identity) = self.new_data_source_identity(resource_id, &instance) {
-                        let planned = PlannedChange::Reads(Some(identity));
-                        let claim = (Err(NoIdentity::DataSource), planned);
-                        push_planned(plan, instance.address, claim, Some(resource_id), None);
+                        let planned = IdentityAfter::Reads(Some(identity));
+                        push_planned(plan, instance.address, planned, Some(resource_id), None);
                     }
                 }
             }
@@ -208,8 +209,14 @@ impl Planner<'_> {
         let claim = self.declared_claim(&instance.address, &configured, attributes);
         if let Some(claim) = claim.filter(|_| self.stack.is_confirmed_root) {
             let (row, on_conflict) = (plan.rows.len(), self.on_conflict(&instance.address));
-            push_planned(plan, instance.address, new_claim(claim), Some(id), None);
-            plan.rows[row].on_conflict = on_conflict;
+            push_planned(
+                plan,
+                instance.address,
+                IdentityAfter::Changed(Ok(claim)),
+                Some(id),
+                None,
+            );
+            plan.rows[row].change.on_conflict = on_conflict;
             configured.row = Some(row);
         }
         plan.resource_configs.push(configured);
@@ -285,7 +292,7 @@ impl Planner<'_> {
             push_planned(
                 plan,
                 address,
-                new_claim(claim),
+                IdentityAfter::Changed(Ok(claim)),
                 resource_id,
                 Some(import.clone()),
             );
@@ -370,8 +377,8 @@ impl Planner<'_> {
 fn count_kept_rows(rows: &[ResolvedRow]) -> FxHashMap<ResourceId, usize> {
     let mut counts = FxHashMap::default();
     for row in rows {
-        let is_kept =
-            row.apply_effect == ApplyEffect::Keeps && row.planned == PlannedChange::Unchanged;
+        let is_kept = row.change.action == Action::Keep
+            && row.change.identity_after == IdentityAfter::Unchanged;
         if let Some(id) = row.resource_id {
             *counts.entry(id).or_default() += usize::from(is_kept);
         }
@@ -431,24 +438,27 @@ fn supported_tags(
     }
 }
 
-/// A row that claims nothing now, and this identity after the next apply.
-fn new_claim(claim: Identity) -> (Result<Identity, NoIdentity>, PlannedChange) {
-    (Err(NoIdentity::NoArn), PlannedChange::Changed(Ok(claim)))
-}
-
 pub(super) fn push_planned(
     plan: &mut StackPlan,
     address: Address,
-    (claim, planned): (Result<Identity, NoIdentity>, PlannedChange),
+    identity_after: IdentityAfter,
     resource_id: Option<ResourceId>,
     import: Option<BlockRef>,
 ) {
+    let is_imported = plan.imported.contains(&address);
+    let (action, reason) = match &identity_after {
+        IdentityAfter::Changed(Ok(claim)) => match (is_imported, claim.origin) {
+            (true, IdOrigin::Discovered) => (Action::Import, PlanReason::Imported),
+            (true, _) => (Action::Import, PlanReason::Declared),
+            (false, IdOrigin::Discovered) => (Action::Create, PlanReason::Named),
+            (false, _) => (Action::Create, PlanReason::Declared),
+        },
+        IdentityAfter::Reads(_) => (Action::Keep, PlanReason::ArnArgument),
+        _ => (Action::Keep, PlanReason::DataSource),
+    };
     plan.rows.push(ResolvedRow {
-        claim,
-        planned,
-        apply_effect: ApplyEffect::Keeps,
-        on_conflict: None,
-        is_imported: plan.imported.contains(&address),
+        claim: None,
+        change: Change::predicted(action, identity_after, reason),
         lookup: None,
         moved_to: None,
         refactoring_block: import.filter(|_| resource_id.is_none()).map(Box::new),

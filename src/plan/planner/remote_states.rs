@@ -4,9 +4,9 @@ use rustc_hash::FxHashMap;
 
 use crate::config::{BackendConfig, MergedBlock};
 use crate::eval::{Value, value_to_json};
-use crate::identity::{Address, NoIdentity};
+use crate::identity::Address;
+use crate::plan::change::IdentityAfter;
 use crate::plan::evaluation::Repetition;
-use crate::plan::rows::PlannedChange;
 use crate::project::{ResourceId, StateAddress};
 
 use super::new_resources::push_planned;
@@ -58,8 +58,13 @@ impl Planner<'_> {
             {
                 found.push((row.or(Some(plan.rows.len())), state));
                 if row.is_none() {
-                    let claim = (Err(NoIdentity::DataSource), PlannedChange::Unchanged);
-                    push_planned(plan, instance.address, claim, Some(resource_id), None);
+                    push_planned(
+                        plan,
+                        instance.address,
+                        IdentityAfter::Unchanged,
+                        Some(resource_id),
+                        None,
+                    );
                 }
             }
         }

@@ -5,7 +5,7 @@ use crate::checks::fixes::forget_fix::forget_fix;
 use crate::checks::join_names;
 use crate::claims::{DuplicateGroup, RowRef, Timing};
 use crate::identity::{IdOrigin, Identity, Realm};
-use crate::plan::{OnConflict, ResolvedRow, object_noun};
+use crate::plan::{Action, OnConflict, ResolvedRow, object_noun};
 
 /// The sentences after the first one in the findings of a group.
 pub(super) struct Consequence<'a> {
@@ -22,8 +22,7 @@ pub(super) struct Consequence<'a> {
 impl<'a> Consequence<'a> {
     pub(super) fn new(snapshot: &'a Snapshot, group: &'a DuplicateGroup, advice: &str) -> Self {
         let rows = &group.claimants().rows;
-        let changes_only_realm =
-            || have_one_identity(snapshot, group, |row| row.claim.as_ref().ok());
+        let changes_only_realm = || have_one_identity(snapshot, group, |row| row.recorded_claim());
         let general = match group.timing() {
             _ if !group.destroyers.is_empty() => describe_destruction(snapshot, group),
             Timing::UntilApply => "The next apply resolves this.".to_owned(),
@@ -35,15 +34,14 @@ impl<'a> Consequence<'a> {
         let has_object = |row: &RowRef| {
             snapshot
                 .row(*row)
-                .claim
-                .as_ref()
-                .is_ok_and(|it| it.id == group.id)
+                .recorded_claim()
+                .is_some_and(|it| it.id == group.id)
         };
         let creators = rows.iter().filter(|row| !has_object(row)).filter_map(|at| {
             let row = snapshot.row(*at);
             // Only equal ARNs conflict in AWS. Equal ids in tags do not.
             let is_arn = row.planned_claim()?.origin == IdOrigin::Discovered;
-            Some((*at, row.on_conflict.filter(|_| is_arn)?))
+            Some((*at, row.change.on_conflict.filter(|_| is_arn)?))
         });
         Self {
             snapshot,
@@ -118,7 +116,7 @@ fn describe_destruction(snapshot: &Snapshot, group: &DuplicateGroup) -> String {
     others.retain(|row| snapshot.row(*row).keeps_object());
     let (importers, managers): (Vec<_>, Vec<_>) = others
         .into_iter()
-        .partition(|row| snapshot.row(*row).is_imported);
+        .partition(|row| snapshot.row(*row).change.action == Action::Import);
     let (others, verb) = if managers.is_empty() {
         (importers, "import")
     } else {

@@ -499,7 +499,15 @@ resource "aws_s3_bucket" "b" {{
 fn a_removed_block_does_not_go_into_a_generated_file() {
     let main = format!("locals {{}}\n#- a/backend.tf\n# generated, do not edit\n{BACKEND}");
     let fixture = Fixture::new(&workspace(&main, BUCKET));
-    let fix = super::forget_fix(&fixture.snapshot(), RowRef { stack: 0, row: 0 }).unwrap();
+    let snapshot = fixture.snapshot();
+    let fix = super::forget_fix(
+        &snapshot,
+        RowRef {
+            stack: snapshot.stacks[0].id,
+            row: 0,
+        },
+    )
+    .unwrap();
     assert_eq!(*fix.edits[0].location.path, fixture.path("a/main.tf"));
 }
 

@@ -1,0 +1,84 @@
+//! The change that the next apply makes to one resource.
+
+use serde::{Deserialize, Serialize};
+
+use crate::identity::{Identity, NoIdentity};
+
+use super::arn_form::OnConflict;
+use super::outcome::PlanReason;
+
+/// The change that the next apply makes to one resource.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Change {
+    pub action: Action,
+    pub identity_after: IdentityAfter,
+    /// The result if the apply creates an object, and an object with `identity_after` exists.
+    pub on_conflict: Option<OnConflict>,
+    pub evidence: ChangeEvidence,
+}
+
+/// The action of the next apply on the object of a resource, or on an output.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Action {
+    /// The object stays in the stack, and no change is known.
+    Keep,
+    /// The object stays in the stack, and gets other settings.
+    Update,
+    /// The object stays in the stack, and gets another name.
+    Rename,
+    Create,
+    /// The stack starts to manage an object that exists.
+    Import,
+    /// The object is destroyed, and the stack creates a new one at the same address.
+    Replace,
+    Destroy,
+    /// The object stays, but the stack no longer manages it.
+    Forget,
+    /// The configuration or the tool that applies it is not known well enough.
+    Unknown,
+}
+
+/// The identity of a resource after the next apply.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum IdentityAfter {
+    /// As recorded, or no change is certain.
+    Unchanged,
+    Changed(Result<Identity, NoIdentity>),
+    /// The resource will get another id, which is unknown before the apply.
+    UnknownId,
+    /// For a data source: it will read another object. `None` if that object is unknown.
+    Reads(Option<Identity>),
+    /// The resource will not exist, or no longer belong to this stack.
+    Gone,
+}
+
+/// The source of a change.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum ChangeEvidence {
+    /// It is predicted from the configuration and the state.
+    Prediction(PlanReason),
+}
+
+impl Change {
+    pub(super) fn predicted(
+        action: Action,
+        identity_after: IdentityAfter,
+        reason: PlanReason,
+    ) -> Self {
+        Self {
+            action,
+            identity_after,
+            on_conflict: None,
+            evidence: ChangeEvidence::Prediction(reason),
+        }
+    }
+}
+
+impl ChangeEvidence {
+    /// The cause of a destruction, a replacement or a new name, as a clause after "because".
+    pub fn describe_cause(&self) -> Option<String> {
+        match self {
+            ChangeEvidence::Prediction(reason) => reason.describe_cause(),
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! The id of a stack.
+
+use std::cmp::Ordering;
+use std::fmt;
+
+use internment::Intern;
+use serde::{Deserialize, Serialize};
+
+/// Identifies a stack. It stays the same when other stacks are added or removed, and in another
+/// process. Ids are ordered by name.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct StackId(Intern<NumberedName>);
+
+#[derive(PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+struct NumberedName {
+    name: Box<str>,
+    /// Keeps stacks with one name apart, such as the directory `a` and the file `a.tfstate`.
+    number: u32,
+}
+
+impl StackId {
+    /// The id of the first stack with this name.
+    pub fn new(name: &str) -> Self {
+        Self::numbered(name, 0)
+    }
+
+    /// The id of the next stack with the same name.
+    pub(super) fn next_namesake(self) -> Self {
+        Self::numbered(self.name(), self.0.number + 1)
+    }
+
+    fn numbered(name: &str, number: u32) -> Self {
+        let name = name.into();
+        Self(Intern::new(NumberedName { name, number }))
+    }
+
+    pub fn name(self) -> &'static str {
+        &self.0.as_ref().name
+    }
+}
+
+impl Ord for StackId {
+    fn cmp(&self, other: &Self) -> Ordering {
+        // Equal ids have equal pointers, which saves the comparison of their names.
+        if self == other {
+            return Ordering::Equal;
+        }
+        self.0.cmp(&other.0)
+    }
+}
+
+impl PartialOrd for StackId {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl fmt::Display for StackId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.name())
+    }
+}
+
+impl fmt::Debug for StackId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}#{}", self.0.number)
+    }
+}
