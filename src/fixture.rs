@@ -8,6 +8,7 @@
 //! (own tags), `all-id=…` and `all-realm=…` (only in `tags_all`), `catalog=…`, `provider=…`,
 //! `deposed=…`, `tainted`, `skip_destroy`, or `untaggable` for a row without tags. `.NAME=…` is any
 //! other attribute, `@KEY=…` a key of the Terraform identity, and `␣` a space in a value.
+//! A line `output.NAME` is an output.
 //!
 //! A `main.tf` with a `provider` block and no resources gets a lock file, so that it is a stack.
 
@@ -188,9 +189,11 @@ impl Fixture {
 
 /// A state in format 4 with these rows.
 pub(crate) fn state_json(path: &str, rows: &str) -> String {
+    let outputs = rows.lines().filter_map(|line| line.strip_prefix("output."));
+    let outputs: Value = outputs.map(|name| (name, json!({"value": ""}))).collect();
     let resources: Vec<Value> = rows
         .lines()
-        .filter(|line| !line.trim().is_empty())
+        .filter(|line| !line.trim().is_empty() && !line.starts_with("output."))
         .map(|line| {
             let mut words = line.split_whitespace();
             let address = words.next().unwrap();
@@ -255,7 +258,8 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
             })
         })
         .collect();
-    json!({"version": 4, "serial": 1, "lineage": path, "resources": resources}).to_string()
+    json!({"version": 4, "serial": 1, "lineage": path, "outputs": outputs, "resources": resources})
+        .to_string()
 }
 
 /// Checks a table of lines `ROW => IDENTITY` and `ROW => REASON by RULE`.

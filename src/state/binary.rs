@@ -11,7 +11,7 @@ use super::{RecordedRow, State, StateFormat};
 use crate::identity::{Address, InstanceKey, Mode, NamedTexts, RowAttributes, RowTags, StateRow};
 
 /// Changes with every change of the binary form.
-pub const BINARY_VERSION: u32 = 5;
+pub const BINARY_VERSION: u32 = 6;
 
 #[derive(Serialize, Deserialize)]
 struct BinaryState<'a> {
@@ -20,6 +20,8 @@ struct BinaryState<'a> {
     lineage: Option<&'a str>,
     #[serde(borrow)]
     rows: Vec<BinaryRow<'a>>,
+    #[serde(borrow)]
+    outputs: Option<Vec<&'a str>>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -63,11 +65,13 @@ pub fn is_storable(state: &State) -> bool {
 
 /// The binary form of a state.
 pub fn encode(state: &State) -> Option<Vec<u8>> {
+    let outputs = state.outputs.as_deref();
     let binary = BinaryState {
         format: state.format,
         serial: state.serial,
         lineage: state.lineage.as_deref(),
         rows: state.rows.iter().map(|row| encode_row(&row.row)).collect(),
+        outputs: outputs.map(|names| names.iter().map(ArcStr::as_str).collect()),
     };
     is_storable(state).then(|| postcard::to_allocvec(&binary).ok())?
 }
@@ -113,6 +117,9 @@ pub fn decode(bytes: &[u8]) -> Option<State> {
     Some(State {
         serial: binary.serial,
         lineage: binary.lineage.map(Into::into),
+        outputs: binary
+            .outputs
+            .map(|names| names.into_iter().map(ArcStr::from).collect()),
         ..State::new(binary.format, rows.collect::<Option<_>>()?)
     })
 }
@@ -163,7 +170,8 @@ mod tests {
     use super::super::read;
     use super::*;
 
-    const STATE: &str = r#"{"version": 4, "serial": 7, "lineage": "l", "resources": [
+    const STATE: &str = r#"{"version": 4, "serial": 7, "lineage": "l",
+        "outputs": {"password": {"value": "not-a-real-secret"}}, "resources": [
         {"module": "module.net[\"a.b\"].module.sub[0]", "mode": "managed", "type": "aws_s3_bucket",
          "name": "b", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [
             {"index_key": "b.c\"d", "attributes": {"arn": "arn:é", "skip_destroy": true, "catalog_id": "1", "acl": null,

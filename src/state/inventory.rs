@@ -12,6 +12,7 @@ use arcstr::ArcStr;
 use super::attributes::{CandidateAttributes, TerraformIdentity};
 use super::interner::Interner;
 use super::json::{Field, json_object};
+use super::output_names::OutputNames;
 use super::v4::deposed_key;
 use super::{Problem, RecordedRow, State, StateFormat};
 use crate::identity::{Address, IdOrigin, Identity, Mode, NoIdentity, Realm, StateRow, TagScheme};
@@ -33,6 +34,7 @@ json_object! {
         cached_at: Field<u64> = "cached_at",
         state: Field<InventorySource> = "state",
         resources: Field<Vec<Field<InventoryRow>>> = "resources",
+        outputs: Field<OutputNames> = "outputs",
     }
 }
 
@@ -91,6 +93,7 @@ impl Inventory {
             lineage: source.lineage.get(),
             name: self.name.get(),
             cached_at: cached_at.and_then(|since_epoch| UNIX_EPOCH.checked_add(since_epoch)),
+            outputs: self.outputs.get().map(OutputNames::into_sorted),
             ..State::new(StateFormat::Inventory, rows.collect())
         })
     }

@@ -86,6 +86,7 @@ impl InventoryWriter<'_> {
         rows.sort_by_cached_key(|(row, _)| resource_order(row));
         let resources = rows.iter().map(|(row, verdict)| cached_row(row, verdict));
         let since_epoch = self.cached_at.duration_since(UNIX_EPOCH);
+        let outputs = self.state.outputs.as_deref();
         let inventory = json!({
             "version": 1,
             "name": self.name,
@@ -98,6 +99,7 @@ impl InventoryWriter<'_> {
                 "serial": self.state.serial,
                 "lineage": self.state.lineage,
             },
+            "outputs": outputs.map(|names| names.iter().map(ArcStr::as_str).collect::<Value>()),
             "resources": resources.collect::<Vec<_>>(),
         });
         Ok(serde_json::to_writer(to, &inventory)?)
@@ -156,7 +158,8 @@ mod tests {
     use super::*;
     use crate::identity::IdentityRegistry;
 
-    const STATE: &str = r#"{"version": 4, "serial": 7, "lineage": "l", "resources": [
+    const STATE: &str = r#"{"version": 4, "serial": 7, "lineage": "l",
+        "outputs": {"password": {"value": "not-a-real-secret"}}, "resources": [
         {"module": "module.net[\"a.b\"]", "mode": "managed", "type": "aws_s3_bucket", "name": "b",
          "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [
             {"index_key": "b.c\"d", "attributes": {"arn": "arn:aws:s3:::é", "acl": null,
@@ -214,6 +217,7 @@ mod tests {
             (again.serial, again.lineage),
             (state.serial, state.lineage.clone())
         );
+        assert_eq!(*again.outputs.unwrap(), ["password"]);
         assert_eq!(again.name.as_deref(), Some("live/net@blue"));
         let cached_at = UNIX_EPOCH + Duration::from_secs(1_700_000_000);
         assert_eq!(again.cached_at, Some(cached_at));

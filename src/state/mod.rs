@@ -11,6 +11,7 @@ mod interner;
 mod inventory;
 mod inventory_writer;
 mod json;
+mod output_names;
 mod sensitive;
 mod show_json;
 mod v4;
@@ -33,6 +34,7 @@ use crate::identity::StateRow;
 use crate::text;
 use inventory::Inventory;
 use json::{Field, FromJson, json_object};
+use output_names::OutputNames;
 
 /// The state of one stack.
 #[derive(Clone, Debug)]
@@ -49,6 +51,8 @@ pub struct State {
     pub cached_at: Option<SystemTime>,
     /// In the order of the file.
     pub rows: Vec<RecordedRow>,
+    /// The sorted names of the root module's outputs. `None` if the file does not list them.
+    pub outputs: Option<Box<[ArcStr]>>,
 }
 
 impl State {
@@ -61,6 +65,7 @@ impl State {
             name: None,
             cached_at: None,
             rows,
+            outputs: None,
         }
     }
 }
@@ -185,6 +190,7 @@ json_object! {
         serial: Field<u64> = "serial",
         lineage: Field<Box<str>> = "lineage",
         resources: Field<v4::V4Resources> = "resources",
+        outputs: Field<OutputNames> = "outputs",
         modules: Option<IgnoredAny> = "modules",
         encryption_version: Option<IgnoredAny> = "encryption_version",
         encrypted_data: Option<IgnoredAny> = "encrypted_data",
@@ -201,8 +207,15 @@ json_object! {
 
 impl TopLevelKeys {
     /// `None` for an inventory, whose rows have other keys.
-    fn into_state(self) -> Result<Option<State>, Problem> {
+    fn into_state(mut self) -> Result<Option<State>, Problem> {
         let format = self.format()?;
+        let outputs = match (format, &mut self.values) {
+            (StateFormat::StateV4, _) => self.outputs.or_default(),
+            (StateFormat::ShowState, Field::Value(values)) => values.take_outputs(),
+            (StateFormat::ShowState, _) => Some(OutputNames::default()),
+            // The `prior_state` of a plan already has the outputs of the new configuration.
+            (StateFormat::ShowPlan | StateFormat::Inventory, _) => None,
+        };
         let rows = match format {
             StateFormat::StateV4 => self.resources.or_default().map(|resources| Ok(resources.0)),
             StateFormat::ShowState => self.values.or_default().map(|values| values.into_rows()),
@@ -210,6 +223,7 @@ impl TopLevelKeys {
             StateFormat::Inventory => return Ok(None),
         };
         let mut state = State::new(format, rows.ok_or(Problem::NotAState)??);
+        state.outputs = outputs.map(OutputNames::into_sorted);
         if format == StateFormat::StateV4 {
             state.serial = self.serial.get();
             state.lineage = self.lineage.get();

@@ -5,6 +5,7 @@ use arcstr::ArcStr;
 use super::attributes::{CandidateAttributes, TerraformIdentity};
 use super::interner::Interner;
 use super::json::{Field, json_object};
+use super::output_names::OutputNames;
 use super::sensitive::SensitivityMarks;
 use super::v4::{deposed_key, required_text};
 use super::{Problem, RecordedRow};
@@ -14,6 +15,7 @@ json_object! {
     /// `values` of a state.
     pub(super) struct ShowValues {
         root_module: Field<ShowModule> = "root_module",
+        outputs: Field<OutputNames> = "outputs",
     }
 }
 
@@ -60,6 +62,11 @@ impl PriorState {
 }
 
 impl ShowValues {
+    /// `None` if they are malformed.
+    pub fn take_outputs(&mut self) -> Option<OutputNames> {
+        std::mem::take(&mut self.outputs).or_default()
+    }
+
     pub fn into_rows(self) -> Result<Vec<RecordedRow>, Problem> {
         let mut interner = Interner::default();
         let mut rows = Vec::new();

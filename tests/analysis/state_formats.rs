@@ -1083,7 +1083,7 @@ fn secrets_are_not_kept() {
     });
     let path = |name: &str| json!([{"type": "get_attr", "value": name}]);
     let mut state = json!({
-        "version": 4, "outputs": {secret: {"value": secret}}, secret: secret,
+        "version": 4, "outputs": {"o": {"value": {secret: secret}}}, secret: secret,
         "resources": [bucket(json!({
             "attributes": attributes, "private": secret, "dependencies": [secret],
             "sensitive_attributes":
