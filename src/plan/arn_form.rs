@@ -30,13 +30,15 @@ pub(super) struct ArnForm {
 }
 
 /// The result of an apply that creates an object that already exists.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum OnConflict {
     /// AWS refuses.
     Fails,
     /// The apply succeeds, and both stacks manage the object.
     Adopts,
+    /// The apply adopts the object if its settings are equal, and may fail otherwise.
+    AdoptsIfEqual,
 }
 
 /// The fields of an ARN, with placeholders.

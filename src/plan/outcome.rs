@@ -72,6 +72,8 @@ pub enum PlanReason {
     UnknownTool,
     /// Its block excludes it, but a file that could not be read may move it.
     UnreadFiles,
+    /// The configuration asks to destroy its object, but `prevent_destroy` makes the plan fail.
+    PreventDestroy,
 }
 
 impl PlanReason {
@@ -104,6 +106,7 @@ impl PlanReason {
             PlanReason::OtherRegionOrAccount => "other-region-or-account",
             PlanReason::UnknownTool => "unknown-tool",
             PlanReason::UnreadFiles => "unread-files",
+            PlanReason::PreventDestroy => "prevent-destroy",
         }
     }
 
@@ -159,6 +162,7 @@ impl PlanReason {
             PlanReason::Named => "its arguments decide its ARN",
             PlanReason::Tainted => "its object is tainted, so the apply replaces it",
             PlanReason::Replaced => "its arguments give another ARN, so the apply replaces its object",
+            PlanReason::PreventDestroy => "the plan fails, because prevent_destroy protects its object",
             PlanReason::Renamed => "the apply renames its object",
             PlanReason::OtherRegionOrAccount => "its provider has another region or account than its object",
             PlanReason::UnknownTool => {

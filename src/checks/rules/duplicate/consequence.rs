@@ -78,7 +78,7 @@ impl<'a> Consequence<'a> {
             (Some(owner), OnConflict::Fails) => {
                 format!("{apply} fails, because {owner} already manages this {noun}.")
             }
-            (Some(owner), OnConflict::Adopts) => {
+            (Some(owner), OnConflict::Adopts | OnConflict::AdoptsIfEqual) => {
                 format!("{apply} takes over this {noun} from {owner}.")
             }
             (None, _)
@@ -92,7 +92,9 @@ impl<'a> Consequence<'a> {
             (None, OnConflict::Fails) => {
                 format!("The second apply fails, because the first one creates this {noun}.")
             }
-            (None, OnConflict::Adopts) => format!("The second apply takes over this {noun}."),
+            (None, OnConflict::Adopts | OnConflict::AdoptsIfEqual) => {
+                format!("The second apply takes over this {noun}.")
+            }
         };
         Some(format!(
             "{effect} Choose another name, or manage the {noun} only once."
