@@ -323,7 +323,7 @@ fn assert_findings(fixture: Fixture, editor: &Settings, is_counted: impl Fn(&Fin
             let severity = expected.severity.as_deref();
             **location == expected.location
                 && severity.is_none_or(|wanted| wanted == finding.severity.as_str())
-                && finding.message.contains(&expected.text)
+                && finding.message().contains(&expected.text)
         });
         match at {
             Some(at) => _ = unmatched.remove(at),
@@ -336,7 +336,7 @@ fn assert_findings(fixture: Fixture, editor: &Settings, is_counted: impl Fn(&Fin
                     .map(|finding| (
                         finding.severity,
                         describe_finding(&snapshot, finding),
-                        &finding.message
+                        finding.message()
                     ))
                     .collect::<Vec<_>>()
             ),
@@ -347,7 +347,7 @@ fn assert_findings(fixture: Fixture, editor: &Settings, is_counted: impl Fn(&Fin
         "not expected: {:#?}",
         unmatched
             .iter()
-            .map(|(location, finding)| (location, &finding.message))
+            .map(|(location, finding)| (location, finding.message()))
             .collect::<Vec<_>>()
     );
 }

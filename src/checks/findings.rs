@@ -214,7 +214,7 @@ impl Findings {
             self.settings.apply_severity(finding);
             state_age::append_state_age(snapshot, &self.settings.states, finding);
             if let Some(generator) = snapshot.generator(&finding.location.path) {
-                finding.message += &format!(" {}", generator.describe());
+                finding.notes.push(generator.describe());
             }
         }
         findings

@@ -3,6 +3,7 @@
 //! [`rules`] has the checks, and [`fixes`] the quick fixes that they share. The other files run the
 //! checks, and update their findings after an edit.
 
+mod finding;
 mod finding_store;
 mod findings;
 mod fixes;
@@ -18,6 +19,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
+pub use finding::{Finding, RelatedLocation, Severity};
 pub use finding_store::FindingsByFile;
 pub use findings::Findings;
 pub use fixes::{Edit, Fix, ignore_comment_fix};
@@ -26,12 +28,10 @@ pub use settings::CHECK_CODES;
 pub use state_age::format_age;
 
 use crate::analysis::Snapshot;
-use crate::claims::{DuplicateGroup, ObjectKey, RowRef};
+use crate::claims::DuplicateGroup;
 use crate::config::ConfigFile;
-use crate::eval::Location;
 use crate::project::StackId;
 use crate::settings::Settings;
-use crate::text::Span;
 
 use stack_findings::StackFindings;
 
@@ -100,94 +100,6 @@ impl Check {
             self.severity
         }
     }
-
-    /// A finding of this check.
-    fn finding(&self, location: Location, message: String) -> Finding {
-        Finding {
-            code: self.code,
-            severity: self.severity,
-            message,
-            location,
-            stack: None,
-            address: None,
-            object: None,
-            related: Vec::new(),
-            source_stacks: Vec::new(),
-            is_unnecessary: false,
-            has_custom_severity: false,
-            prepared_fix: None,
-            link: None,
-        }
-    }
-}
-
-/// How serious a finding is.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[allow(missing_docs)] // the four severities of the language server protocol
-pub enum Severity {
-    Hint,
-    Information,
-    Warning,
-    Error,
-}
-
-impl Severity {
-    /// The name in settings and in the output.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Severity::Hint => "hint",
-            Severity::Information => "information",
-            Severity::Warning => "warning",
-            Severity::Error => "error",
-        }
-    }
-}
-
-/// A problem that a check reports.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Finding {
-    /// The code of the check.
-    pub code: &'static str,
-    /// How serious it is.
-    pub severity: Severity,
-    /// What is wrong, what happens because of it, and what to do.
-    pub message: String,
-    /// The text to underline.
-    pub location: Location,
-    /// The stack with the problem; of several, the first by name.
-    pub stack: Option<Box<str>>,
-    /// The address of the resource with the problem; of several, the first.
-    pub address: Option<String>,
-    /// The object of a duplicate. All findings with the same object are one problem.
-    pub object: Option<ObjectKey>,
-    /// Other locations that explain the problem.
-    pub related: Vec<RelatedLocation>,
-    /// The stacks whose states prove the problem.
-    source_stacks: Vec<StackId>,
-    /// Whether the underlined text has no effect, so that editors may fade it.
-    pub is_unnecessary: bool,
-    /// Whether the severity comes from the settings.
-    has_custom_severity: bool,
-    /// A quick fix that the check already knows when it reports the problem.
-    prepared_fix: Option<Fix>,
-    /// The symbolic link through which a stack uses the file, if the finding has its real name.
-    link: Option<Arc<Path>>,
-}
-
-/// A location that explains a finding.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct RelatedLocation {
-    /// How the location is related to the finding.
-    pub message: String,
-    /// The location.
-    pub location: Location,
-}
-
-impl RelatedLocation {
-    fn new(message: impl Into<String>, location: Location) -> Self {
-        let message = message.into();
-        Self { message, location }
-    }
 }
 
 /// Runs all checks. Returns the findings sorted by file and location. `editor` are the settings of
@@ -214,42 +126,6 @@ pub fn dedup_symlinks(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
         }
     }
     findings.retain(|finding| paths.get(&key(finding)) == Some(&finding.location.path));
-}
-
-impl Finding {
-    /// The quick fixes, the most likely first. `snapshot` is the one with the finding.
-    pub fn fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
-        if let Some(link) = &self.link {
-            return self.fixes_through_link(snapshot, link);
-        }
-        let check = Check::by_code(self.code);
-        let fixes = check.map_or_else(Vec::new, |check| (check.fixes)(snapshot, self));
-        let fixes = self.prepared_fix.iter().cloned().chain(fixes);
-        let fixes = fixes.filter(|it| it.is_lasting(snapshot));
-        fixes.map(|it| it.with_stack_count(snapshot)).collect()
-    }
-
-    /// The severity in an editor.
-    pub fn severity_in_editor(&self) -> Severity {
-        match Check::by_code(self.code) {
-            Some(check) if !self.has_custom_severity => {
-                self.severity.min(check.severity_in_editor())
-            }
-            _ => self.severity,
-        }
-    }
-
-    /// Adds the stack and the address of a row.
-    fn with_row(mut self, snapshot: &Snapshot, row: RowRef) -> Self {
-        self.stack = Some(snapshot.stack(row).name.clone());
-        self.address = Some(snapshot.address(row).to_string());
-        self
-    }
-
-    /// The order of findings in a file.
-    fn sort_key(&self) -> (Span, &str, &str) {
-        (self.location.span, self.code, &self.message)
-    }
 }
 
 /// For checks without quick fixes, and for those with a prepared fix.

@@ -222,8 +222,8 @@ impl MergedFindings {
         others.iter().for_each(|it| merged.merge(it));
         if resources > 1 {
             let plural = if stacks == 1 { "" } else { "s" };
-            merged.message +=
-                &format!(" This affects {resources} resources in {stacks} stack{plural}.");
+            let note = format!("this affects {resources} resources in {stacks} stack{plural}");
+            merged.notes.push(note);
         }
         let mut seen = HashSet::new();
         let related = merged.related.into_iter();

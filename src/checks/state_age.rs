@@ -22,7 +22,7 @@ pub fn format_age(age: Duration) -> String {
     }
 }
 
-/// Adds a sentence if states that prove the finding are older than the settings allow.
+/// Adds a note if states that prove the finding are older than the settings allow.
 pub(super) fn append_state_age(
     snapshot: &Snapshot,
     settings: &StateSettings,
@@ -50,11 +50,11 @@ pub(super) fn append_state_age(
     };
     let age = format_age(age);
     let names = join_names(old.len(), old.iter().map(|it| it.name.to_string()));
-    finding.message += &if old.len() == 1 {
-        format!(" The cached state of {names} is {age} old.")
+    finding.notes.push(if old.len() == 1 {
+        format!("the cached state of {names} is {age} old")
     } else {
-        format!(" The cached states of {names} are up to {age} old.")
-    };
+        format!("the cached states of {names} are up to {age} old")
+    });
 }
 
 #[cfg(test)]
@@ -93,11 +93,8 @@ mod tests {
         let findings = run(&Fixture::new(&text).snapshot(), &editor);
         assert_eq!(findings.len(), 2, "{findings:#?}");
         let notes = findings.iter().map(|finding| {
-            let (_, note) = finding
-                .message
-                .split_once("Manage the object in only one stack.")
-                .unwrap();
-            note.trim_start()
+            let note = finding.notes.iter().find(|note| note.ends_with(" old"));
+            note.map_or("", String::as_str)
         });
         let notes: Vec<_> = notes.collect();
         assert_eq!(notes[0], notes[1]);
@@ -112,11 +109,11 @@ mod tests {
         assert_eq!(age_note([0, 7 * DAY - 60], WEEK, &none), "");
         assert_eq!(
             age_note([0, 8 * DAY + 60], WEEK, &none),
-            "The cached state of b is 8 days old."
+            "the cached state of b is 8 days old"
         );
         assert_eq!(
             age_note([9 * DAY + 60, 8 * DAY], WEEK, &none),
-            "The cached states of a and b are up to 9 days old."
+            "the cached states of a and b are up to 9 days old"
         );
         assert_eq!(age_note([9 * DAY, 8 * DAY], "", &none), "");
         let month = "states {\n  max_age_days = 30\n}";
@@ -128,7 +125,7 @@ mod tests {
         let editor = |days: u64| json!({ "states": { "max_age_days": days } });
         assert_eq!(
             age_note([0, 2 * DAY + 60], WEEK, &editor(1)),
-            "The cached state of b is 2 days old."
+            "the cached state of b is 2 days old"
         );
         assert_eq!(age_note([0, 20 * DAY], WEEK, &editor(30)), "");
     }
@@ -148,7 +145,7 @@ mod tests {
         );
         assert_eq!(findings.len(), 1, "{findings:#?}");
         assert_eq!(findings[0].code, "malformed-realm");
-        assert!(!findings[0].message.contains(" old"), "{findings:#?}");
+        assert!(!findings[0].message().contains(" old"), "{findings:#?}");
     }
 
     #[test]

@@ -34,7 +34,7 @@ fn finding_json(snapshot: &Snapshot, finding: &Finding) -> Value {
     let fields = json!({
         "code": finding.code,
         "severity": finding.severity.as_str(),
-        "message": finding.message,
+        "message": finding.message(),
         "stack": finding.stack,
         "address": finding.address,
         "related": related.collect::<Vec<_>>(),

@@ -83,7 +83,7 @@ fn test_case(
     }
     let mut failure = TestCaseStatus::non_success(NonSuccessKind::Failure);
     failure.set_type(finding.code);
-    failure.set_message(replace_controls(&finding.message));
+    failure.set_message(replace_controls(&finding.message()));
     failure.set_description(replace_controls(&details));
     TestCase::new(replace_controls(&name), failure)
 }

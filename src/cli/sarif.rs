@@ -101,7 +101,7 @@ fn result(
         "ruleId": finding.code,
         "ruleIndex": rule,
         "level": level(finding.severity),
-        "message": { "text": finding.message },
+        "message": { "text": finding.message() },
         "locations": [location],
         "relatedLocations": related.collect::<Vec<_>>(),
         "fixes": fixes.iter().map(|it| fix(paths, it)).collect::<Vec<_>>(),

@@ -71,7 +71,7 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec
     let underline = |location| snippet(snapshot, location, AnnotationKind::Primary);
     let title = level
         .clone()
-        .primary_title(&*finding.message)
+        .primary_title(finding.message())
         .id(finding.code);
     let others = locations
         .keys()

@@ -79,7 +79,7 @@ pub(super) fn diagnostic(
         code: Some(lsp::NumberOrString::String(finding.code.into())),
         source: Some("gantrycd".into()),
         code_description: help_page.map(|uri| lsp::CodeDescription { href: uri.clone() }),
-        message: finding.message.clone(),
+        message: finding.multiline_message(),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
         related_information: capabilities.related_information.then(|| related.collect()),
         ..Default::default()

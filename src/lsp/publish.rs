@@ -73,7 +73,7 @@ impl Publisher {
         }
         let findings = view
             .findings_without_source()
-            .map(|finding| finding.message.clone());
+            .map(|finding| finding.message());
         log_new(session, &mut self.logged_findings, findings.collect());
         if let Some(warnings) = &result.warnings {
             log_new(session, &mut self.logged_warnings, warnings.clone());

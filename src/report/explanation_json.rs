@@ -44,7 +44,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         let fields = json!({
             "code": finding.code,
             "severity": finding.severity.as_str(),
-            "message": finding.message,
+            "message": finding.message(),
         });
         merge_objects([fields, location(&finding.location)])
     });

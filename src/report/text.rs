@@ -169,7 +169,7 @@ impl ReportPrinter<'_> {
                 let location = self.describe_location(&finding.location);
                 let severity = finding.severity.as_str();
                 self.write_line(&format!("    {severity}[{}] {location}", finding.code));
-                self.write_wrapped("      ", &escape_control_characters(&finding.message));
+                self.write_wrapped("      ", &escape_control_characters(&finding.message()));
             }
         }
     }

@@ -201,7 +201,7 @@ mod tests {
             panic!("{findings:#?}");
         };
         assert!(
-            finding.message.starts_with("Syntax error: "),
+            finding.message().starts_with("Syntax error: "),
             "{finding:#?}"
         );
     }

@@ -108,7 +108,7 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let path = &finding.location.path;
     let file = snapshot.file(path)?;
     let found = file.entry_at(finding.location.span)?;
-    let (name, _) = finding.message.split_once(' ')?;
+    let (name, _) = finding.title.split_once(' ')?;
     if name.ends_with("-realm") {
         return Some(Fix {
             title: format!("Remove {name} = null"),

@@ -364,7 +364,7 @@ data.aws_sqs_queue.q {a}
         let findings = crate::checks::run(&Fixture::new(text).snapshot(), &Default::default());
         let findings = findings.iter();
         findings
-            .map(|finding| format!("{}: {}", finding.severity.as_str(), finding.message))
+            .map(|finding| format!("{}: {}", finding.severity.as_str(), finding.message()))
             .collect()
     }
 
@@ -470,9 +470,9 @@ data.aws_sqs_queue.q {a}
         let findings = crate::checks::run(&Fixture::new(&text).snapshot(), &Default::default());
         assert_eq!(findings.len(), 30);
         assert!(
-            findings[0].message.contains("s05 → s06 → 23 more → s00."),
+            findings[0].message().contains("s05 → s06 → 23 more → s00."),
             "{}",
-            findings[0].message
+            findings[0].message()
         );
         assert_eq!(findings[0].related.len(), 20);
     }

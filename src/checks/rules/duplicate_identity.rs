@@ -115,7 +115,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
 {files}"#
             ));
             let findings = crate::checks::run(&fixture.snapshot(), &Default::default());
-            let (_, ending) = findings[0].message.split_once("only one stack.").unwrap();
+            let (_, ending) = findings[0].title.split_once("only one stack.").unwrap();
             ending.to_owned()
         };
         let advice = " The module is not installed, so ignore comments in it were not read. Run `tofu init`.";

@@ -973,7 +973,7 @@ resource "acme_zone" "unsupported" {
             ));
             let findings = crate::checks::run(&fixture.snapshot(), &Default::default());
             findings[0]
-                .message
+                .message()
                 .split_once("not found.")
                 .unwrap()
                 .1

@@ -118,10 +118,10 @@ terraform {
         assert_eq!(codes, ["duplicate-identity", "unreadable-state"]);
         assert!(
             findings[1]
-                .message
+                .message()
                 .contains("The last state that could be read"),
             "{}",
-            findings[1].message
+            findings[1].message()
         );
         std::fs::write(&state, whole).unwrap();
         workspace.reload();
@@ -157,7 +157,7 @@ terraform {
                 "#- a/main.tf\nlocals {{}}\n#- a/terraform.tfstate\n{encrypted}\n#- {copy_path}\n{copy}\n"
             ));
             let findings = crate::checks::run(&fixture.snapshot(), &Default::default());
-            let messages: Vec<_> = findings.iter().map(|it| &*it.message).collect();
+            let messages: Vec<_> = findings.iter().map(|it| it.message()).collect();
             assert_eq!(
                 messages.len(),
                 usize::from(expected.is_some()),

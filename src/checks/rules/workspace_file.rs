@@ -444,7 +444,7 @@ locals {
         let findings = crate::checks::run(&fixture.snapshot(), &Default::default());
         let messages: Vec<_> = findings
             .iter()
-            .map(|finding| (finding.code, &*finding.message))
+            .map(|finding| (finding.code, &*finding.title))
             .collect();
         let expected = "The file is UTF-16; save it as UTF-8. All settings in it are ignored.";
         assert_eq!(messages, [("workspace-file", expected)]);

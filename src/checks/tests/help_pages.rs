@@ -134,7 +134,7 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
             .iter()
             .filter(|finding| &*snapshot.relative(&finding.location.path) == path);
         let quote = |finding: &Finding| {
-            let message = finding.message.replace('<', "\\<");
+            let message = finding.message().replace('<', "\\<");
             format!(
                 "> `{}[{}]`: {message}",
                 finding.severity.as_str(),

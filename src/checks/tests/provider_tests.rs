@@ -314,7 +314,7 @@ fn messages_after_edits<const N: usize>(
         std::fs::write(fixture.path(file), edit).unwrap();
         let fresh = run(&fixture.snapshot(), &editor);
         assert!(findings.by_file().all().eq(&fresh), "{edit}");
-        fresh.into_iter().map(|it| it.message).collect()
+        fresh.into_iter().map(|it| it.message()).collect()
     })
 }
 

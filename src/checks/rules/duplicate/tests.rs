@@ -51,7 +51,7 @@ fn findings(fixture: &Fixture) -> Vec<Finding> {
 /// A line for each finding: its severity and the sentences after the first one.
 fn consequences(main: &str, rows: &str) -> String {
     let describe = |finding: &Finding| {
-        let (_, consequence) = finding.message.split_once("). ").expect(&finding.message);
+        let (_, consequence) = finding.title.split_once("). ").expect(&finding.title);
         format!("{}: {consequence}", finding.severity.as_str())
     };
     let findings = findings(&Fixture::new(&workspace(main, rows)));
@@ -100,7 +100,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
              which b imports. Add a `removed` block with `destroy = false` to keep it."
         )
     };
-    let messages = Vec::from_iter(found.into_iter().map(|it| it.message));
+    let messages = Vec::from_iter(found.into_iter().map(|it| it.message()));
     assert_eq!(messages, [expected("a", "b"), expected("b", "a")]);
 
     check_action(

@@ -11,7 +11,11 @@ fn findings(files: &str) -> Vec<String> {
             .source(&finding.location.path)
             .unwrap()
             .slice(finding.location.span);
-        format!("{} {text}: {}", finding.severity.as_str(), finding.message)
+        format!(
+            "{} {text}: {}",
+            finding.severity.as_str(),
+            finding.message()
+        )
     });
     findings.collect()
 }

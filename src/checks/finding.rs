@@ -1,0 +1,230 @@
+//! A finding, its builder and its texts.
+
+use std::iter::once;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::analysis::Snapshot;
+use crate::claims::{Harm, ObjectKey, RowRef};
+use crate::eval::Location;
+use crate::project::StackId;
+
+use super::{Check, Fix};
+
+/// How serious a finding is.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[allow(missing_docs)] // the four severities of the language server protocol
+pub enum Severity {
+    Hint,
+    Information,
+    Warning,
+    Error,
+}
+
+impl Severity {
+    /// The name in settings and in the output.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Severity::Hint => "hint",
+            Severity::Information => "information",
+            Severity::Warning => "warning",
+            Severity::Error => "error",
+        }
+    }
+}
+
+/// A problem that a check reports.
+///
+/// The title starts like a sentence. Labels, notes and help start in lower case, as in `rustc`.
+/// None of them ends with a full stop.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Finding {
+    /// The code of the check.
+    pub code: &'static str,
+    /// How serious it is.
+    pub severity: Severity,
+    /// The result of the next apply for another stack.
+    pub(crate) harm: Option<Harm>,
+    /// Whether `stack` does the harm. Among the findings of one object, this one is shown first.
+    pub(crate) is_cause: bool,
+    /// The problem, with the harm and the other stack first. At most 60 characters without names.
+    pub title: String,
+    /// Describes the underlined text.
+    pub(crate) label: Option<String>,
+    /// Consequences and further facts.
+    pub(crate) notes: Vec<String>,
+    /// Tells the user what to do.
+    pub(crate) help: Option<String>,
+    /// The text to underline.
+    pub location: Location,
+    /// The stack with the problem; of several, the first by name.
+    pub stack: Option<Box<str>>,
+    /// The address of the resource with the problem; of several, the first.
+    pub address: Option<String>,
+    /// The object of a duplicate. All findings with the same object are one problem.
+    pub object: Option<ObjectKey>,
+    /// Other locations that explain the problem.
+    pub related: Vec<RelatedLocation>,
+    /// The stacks whose states prove the problem.
+    pub(super) source_stacks: Vec<StackId>,
+    /// Whether the underlined text has no effect, so that editors may fade it.
+    pub is_unnecessary: bool,
+    /// Whether the severity comes from the settings.
+    pub(super) has_custom_severity: bool,
+    /// A quick fix that the check already knows when it reports the problem.
+    pub(super) prepared_fix: Option<Fix>,
+    /// The symbolic link through which a stack uses the file, if the finding has its real name.
+    pub(super) link: Option<Arc<Path>>,
+}
+
+/// A location that explains a finding.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RelatedLocation {
+    /// How the location is related to the finding.
+    pub message: String,
+    /// The location.
+    pub location: Location,
+}
+
+impl RelatedLocation {
+    pub(super) fn new(message: impl Into<String>, location: Location) -> Self {
+        let message = message.into();
+        Self { message, location }
+    }
+}
+
+impl Check {
+    /// A finding of this check.
+    pub(super) fn finding(&self, location: Location, title: impl Into<String>) -> Finding {
+        Finding {
+            code: self.code,
+            severity: self.severity,
+            harm: None,
+            is_cause: false,
+            title: title.into(),
+            label: None,
+            notes: Vec::new(),
+            help: None,
+            location,
+            stack: None,
+            address: None,
+            object: None,
+            related: Vec::new(),
+            source_stacks: Vec::new(),
+            is_unnecessary: false,
+            has_custom_severity: false,
+            prepared_fix: None,
+            link: None,
+        }
+    }
+}
+
+impl Finding {
+    /// The title, label, notes and help on one line.
+    pub fn message(&self) -> String {
+        let headline = match &self.label {
+            Some(label) => format!("{}: {label}", self.title),
+            None => self.title.clone(),
+        };
+        let notes = self.notes.iter().map(|note| format!("Note: {note}"));
+        let help = self.help.iter().map(|help| format!("Help: {help}"));
+        let parts = once(headline).chain(notes).chain(help);
+        parts.map(end_sentence).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The title, label, notes and help, each on its own line.
+    pub(crate) fn multiline_message(&self) -> String {
+        let headline = once(&self.title).chain(&self.label).cloned();
+        let notes = self.notes.iter().map(|note| format!("note: {note}"));
+        let help = self.help.iter().map(|help| format!("help: {help}"));
+        let lines: Vec<_> = headline.chain(notes).chain(help).collect();
+        lines.join("\n")
+    }
+
+    /// The quick fixes, the most likely first. `snapshot` is the one with the finding.
+    pub fn fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
+        if let Some(link) = &self.link {
+            return self.fixes_through_link(snapshot, link);
+        }
+        let check = Check::by_code(self.code);
+        let fixes = check.map_or_else(Vec::new, |check| (check.fixes)(snapshot, self));
+        let fixes = self.prepared_fix.iter().cloned().chain(fixes);
+        let fixes = fixes.filter(|it| it.is_lasting(snapshot));
+        fixes.map(|it| it.with_stack_count(snapshot)).collect()
+    }
+
+    /// The severity in an editor.
+    pub fn severity_in_editor(&self) -> Severity {
+        match Check::by_code(self.code) {
+            Some(check) if !self.has_custom_severity => {
+                self.severity.min(check.severity_in_editor())
+            }
+            _ => self.severity,
+        }
+    }
+
+    pub(super) fn with_harm(mut self, harm: impl Into<Option<Harm>>) -> Self {
+        self.harm = harm.into();
+        self
+    }
+
+    pub(super) fn with_severity(mut self, severity: Severity) -> Self {
+        self.severity = severity;
+        self
+    }
+
+    pub(super) fn with_label(mut self, label: impl Into<String>) -> Self {
+        self.label = Some(label.into());
+        self
+    }
+
+    pub(super) fn with_note(self, note: impl Into<String>) -> Self {
+        self.with_notes([note])
+    }
+
+    pub(super) fn with_notes(mut self, notes: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.notes.extend(notes.into_iter().map(Into::into));
+        self
+    }
+
+    pub(super) fn with_help(mut self, help: impl Into<String>) -> Self {
+        self.help = Some(help.into());
+        self
+    }
+
+    pub(super) fn with_related(mut self, label: impl Into<String>, location: Location) -> Self {
+        self.related.push(RelatedLocation::new(label, location));
+        self
+    }
+
+    /// Adds a quick fix that the check already knows.
+    pub(super) fn with_fix(mut self, fix: impl Into<Option<Fix>>) -> Self {
+        self.prepared_fix = fix.into();
+        self
+    }
+
+    /// Adds the stack and the address of a row.
+    pub(super) fn with_row(mut self, snapshot: &Snapshot, row: RowRef) -> Self {
+        self.stack = Some(snapshot.stack(row).name.clone());
+        self.address = Some(snapshot.address(row).to_string());
+        self
+    }
+
+    /// The order of findings in a file.
+    pub(super) fn sort_key(&self) -> impl Ord {
+        (
+            self.location.span,
+            self.code,
+            &self.title,
+            &self.label,
+            &self.notes,
+        )
+    }
+}
+
+fn end_sentence(mut text: String) -> String {
+    if !text.ends_with(['.', '?']) {
+        text.push('.');
+    }
+    text
+}
