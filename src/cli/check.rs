@@ -7,16 +7,15 @@ use std::time::{Duration, Instant};
 
 use clap::builder::PossibleValuesParser;
 use clap::{ColorChoice, ValueEnum};
-use serde::Serialize;
 
 use crate::analysis::Snapshot;
 use crate::checks::{self, Finding, Severity};
 use crate::report::count_noun;
 use crate::text::escape_control_characters;
 
+use super::apply;
 use super::baseline::Baseline;
-use super::finding_group::{FindingGroup, group_findings};
-use super::{LoadedWorkspace, apply, github_annotations, json, junit, sarif, text};
+use super::output::{self, CheckFormat, CheckReport, OutputOptions};
 
 /// Arguments of `check`.
 #[derive(clap::Args)]
@@ -57,20 +56,6 @@ pub(super) struct CheckArgs {
     stats: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum CheckFormat {
-    /// Text with the source code
-    Text,
-    /// One JSON document with a version
-    Json,
-    /// SARIF 2.1.0, for code scanning and editors
-    Sarif,
-    /// Annotations for a GitHub workflow
-    Github,
-    /// A JUnit test report
-    Junit,
-}
-
 #[derive(Clone, Copy, ValueEnum)]
 enum FailOn {
     Error,
@@ -96,15 +81,6 @@ impl FailOn {
 /// Accepts the codes of all checks. For an unknown code, clap suggests a similar one.
 fn code_parser() -> PossibleValuesParser {
     PossibleValuesParser::new(checks::ALL.iter().map(|it| it.code))
-}
-
-/// The result of a check.
-pub(super) struct CheckReport<'a> {
-    pub(super) snapshot: &'a Snapshot,
-    pub(super) findings: &'a [Finding],
-    /// The same findings, joined by object.
-    pub(super) problems: &'a [FindingGroup<'a>],
-    pub(super) summary: CheckSummary,
 }
 
 /// Checks the workspace and prints the findings.
@@ -158,17 +134,10 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     } else {
         find(&read.snapshot)
     };
-    let problems = group_findings(&findings);
-    let checked = CheckReport {
-        snapshot: &read.snapshot,
-        findings: &findings,
-        problems: &problems,
-        summary: CheckSummary::new(&read, &problems),
-    };
-    arguments.print(&checked)?;
-    if arguments.format == CheckFormat::Text && !arguments.quiet {
-        super::print(&super::closing_notes::render(&read))?;
-    }
+    output::print(
+        &CheckReport::new(&read, &findings),
+        &arguments.output_options(),
+    )?;
     if arguments.stats {
         eprint!("{}", read.stats.with_phase("checks", duration.get()));
     }
@@ -195,25 +164,23 @@ fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String
     let findings = find_all(&read.snapshot);
     Baseline::new(&read.snapshot, &findings).write(file)?;
     if !arguments.quiet {
-        let problems = count_noun(group_findings(&findings).len(), "problem");
+        let problems = count_noun(
+            CheckReport::new(&read, &findings).problem_count(),
+            "problem",
+        );
         eprintln!("wrote {problems} to {}", file.display());
     }
     Ok(ExitCode::SUCCESS)
 }
 
 impl CheckArgs {
-    fn print(&self, checked: &CheckReport) -> Result<(), String> {
-        match self.format {
-            CheckFormat::Text if self.quiet => super::print(&text::render_summary(checked)),
-            CheckFormat::Text => super::print(&text::render(checked, self.is_coloured())),
-            CheckFormat::Json => super::print_json(&json::report_json(checked)),
-            CheckFormat::Sarif => super::print_json(&sarif::log(checked)),
-            CheckFormat::Github => super::print(&github_annotations::render(checked)),
-            CheckFormat::Junit => {
-                // with `--fail-on never`, the report still shows failures
-                let failing = self.fail_on.severity().unwrap_or(Severity::Warning);
-                super::print(&junit::render(checked, failing)?)
-            }
+    fn output_options(&self) -> OutputOptions {
+        OutputOptions {
+            format: self.format,
+            is_quiet: self.quiet,
+            is_coloured: self.is_coloured(),
+            // with `--fail-on never`, a test report still shows failures
+            failing: self.fail_on.severity().unwrap_or(Severity::Warning),
         }
     }
 
@@ -245,34 +212,5 @@ fn resolve_paths(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
             paths[0].display(),
             root.display()
         )),
-    }
-}
-
-/// The numbers in the last line of the output.
-#[derive(Serialize)]
-pub(super) struct CheckSummary {
-    pub(super) stacks: usize,
-    pub(super) files: usize,
-    pub(super) rows: usize,
-    pub(super) errors: usize,
-    pub(super) warnings: usize,
-}
-
-impl CheckSummary {
-    fn new(read: &LoadedWorkspace, problems: &[FindingGroup]) -> Self {
-        let count = |severity| {
-            problems
-                .iter()
-                .filter(|problem| problem.main.severity == severity)
-                .count()
-        };
-        let stacks = &read.snapshot.stacks;
-        Self {
-            stacks: stacks.len(),
-            files: read.files,
-            rows: stacks.iter().map(|stack| stack.records().len()).sum(),
-            errors: count(Severity::Error),
-            warnings: count(Severity::Warning),
-        }
     }
 }

@@ -1,24 +1,17 @@
-//! The command line: one file for each command or output format.
+//! The command line: one file for each command.
 
 mod affected;
 mod apply;
 mod baseline;
 mod check;
-mod closing_notes;
 mod explain;
 mod export;
-mod finding_group;
 mod github;
-mod github_annotations;
 mod graph;
-mod json;
-mod junit;
+mod output;
 mod progress;
 mod refresh;
-mod repository_paths;
-mod sarif;
 mod stats;
-mod text;
 
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};

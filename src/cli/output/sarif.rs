@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
 use crate::checks::{self, Check, Finding, Fix, Severity};
+use crate::cli::baseline::fingerprints;
 use crate::eval::Location;
 
-use super::baseline::fingerprints;
-use super::check::CheckReport;
+use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 
 /// Stands for the root of the repository. Readers of the file replace it by their own path.

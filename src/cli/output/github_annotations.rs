@@ -7,7 +7,7 @@ use std::fmt::Write;
 
 use crate::checks::Severity;
 
-use super::check::CheckReport;
+use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 
 /// Renders the findings; without any, the text is empty.

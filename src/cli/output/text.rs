@@ -10,8 +10,8 @@ use crate::eval::Location;
 use crate::report::{count_noun, join_names};
 use crate::text::escape_control_characters;
 
-use super::check::CheckReport;
 use super::finding_group::FindingGroup;
+use super::report::CheckReport;
 
 /// The output shows at most this many locations of one object, and counts the rest.
 const MAX_LOCATIONS: usize = 10;
@@ -24,7 +24,7 @@ pub(super) fn render(checked: &CheckReport, coloured: bool) -> String {
         Renderer::plain()
     };
     let mut out = String::new();
-    for problem in checked.problems {
+    for problem in &checked.problems {
         out += &renderer.render(&snippet_groups(checked.snapshot, problem));
         out += "\n\n";
     }

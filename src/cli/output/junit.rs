@@ -11,7 +11,7 @@ use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 use crate::checks::{Finding, Severity};
 
-use super::check::CheckReport;
+use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 
 /// Renders the report. Findings of severity `failing` or worse are failures.

@@ -1,10 +1,10 @@
 //! The lines after the summary of `check`, which say what it could not check.
 
-use super::LoadedWorkspace;
+use super::report::CheckReport;
 
-pub(super) fn render(workspace: &LoadedWorkspace) -> String {
+pub(super) fn render(report: &CheckReport) -> String {
     let mut notes = String::new();
-    let stacks = &workspace.snapshot.stacks;
+    let stacks = &report.snapshot.stacks;
     if !stacks.is_empty() && stacks.iter().all(|stack| stack.state.is_none()) {
         let mut rows = stacks.iter().flat_map(|stack| &stack.rows);
         let compared = if rows.any(|row| row.planned_claim().is_some()) {
@@ -17,7 +17,7 @@ pub(super) fn render(workspace: &LoadedWorkspace) -> String {
              `gantrycd-ls refresh --all`.\n"
         );
     }
-    let (subject, pronoun) = match workspace.encrypted_files {
+    let (subject, pronoun) = match report.encrypted_files {
         0 => return notes,
         1 => ("1 file is".to_owned(), "it"),
         count => (format!("{count} files are"), "them"),

@@ -8,7 +8,7 @@ use crate::eval::Location;
 use crate::report::json::{FORMAT_VERSION, location_json};
 use crate::state::merge_objects;
 
-use super::check::CheckReport;
+use super::report::CheckReport;
 
 /// The document of one check.
 pub(super) fn report_json(checked: &CheckReport) -> Value {

@@ -1,0 +1,54 @@
+//! The output formats of `check`, one in each file.
+
+mod closing_notes;
+mod finding_group;
+mod github_annotations;
+mod json;
+mod junit;
+mod report;
+mod repository_paths;
+mod sarif;
+mod text;
+
+use clap::ValueEnum;
+
+use crate::checks::Severity;
+
+pub(super) use report::CheckReport;
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum CheckFormat {
+    /// Text with the source code
+    Text,
+    /// One JSON document with a version
+    Json,
+    /// SARIF 2.1.0, for code scanning and editors
+    Sarif,
+    /// Annotations for a GitHub workflow
+    Github,
+    /// A JUnit test report
+    Junit,
+}
+
+pub(super) struct OutputOptions {
+    pub(super) format: CheckFormat,
+    pub(super) is_quiet: bool,
+    pub(super) is_coloured: bool,
+    /// Findings of this severity or worse are failures in a test report.
+    pub(super) failing: Severity,
+}
+
+/// Prints the report on standard output.
+pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(), String> {
+    match options.format {
+        CheckFormat::Text if options.is_quiet => super::print(&text::render_summary(report)),
+        CheckFormat::Text => {
+            super::print(&text::render(report, options.is_coloured))?;
+            super::print(&closing_notes::render(report))
+        }
+        CheckFormat::Json => super::print_json(&json::report_json(report)),
+        CheckFormat::Sarif => super::print_json(&sarif::log(report)),
+        CheckFormat::Github => super::print(&github_annotations::render(report)),
+        CheckFormat::Junit => super::print(&junit::render(report, options.failing)?),
+    }
+}

@@ -1,0 +1,65 @@
+//! The result of `check`, which every output format reads.
+
+use serde::Serialize;
+
+use crate::analysis::Snapshot;
+use crate::checks::{Finding, Severity};
+use crate::cli::LoadedWorkspace;
+
+use super::finding_group::{FindingGroup, group_findings};
+
+/// The result of a check.
+pub(in crate::cli) struct CheckReport<'a> {
+    pub(super) snapshot: &'a Snapshot,
+    pub(super) findings: &'a [Finding],
+    /// The same findings, joined by object.
+    pub(super) problems: Vec<FindingGroup<'a>>,
+    pub(super) summary: CheckSummary,
+    pub(super) encrypted_files: usize,
+}
+
+impl<'a> CheckReport<'a> {
+    pub(in crate::cli) fn new(workspace: &'a LoadedWorkspace, findings: &'a [Finding]) -> Self {
+        let problems = group_findings(findings);
+        Self {
+            snapshot: &workspace.snapshot,
+            findings,
+            summary: CheckSummary::new(workspace, &problems),
+            problems,
+            encrypted_files: workspace.encrypted_files,
+        }
+    }
+
+    pub(in crate::cli) fn problem_count(&self) -> usize {
+        self.problems.len()
+    }
+}
+
+/// The numbers in the last line of the output.
+#[derive(Serialize)]
+pub(super) struct CheckSummary {
+    pub(super) stacks: usize,
+    pub(super) files: usize,
+    pub(super) rows: usize,
+    pub(super) errors: usize,
+    pub(super) warnings: usize,
+}
+
+impl CheckSummary {
+    fn new(read: &LoadedWorkspace, problems: &[FindingGroup]) -> Self {
+        let count = |severity| {
+            problems
+                .iter()
+                .filter(|problem| problem.main.severity == severity)
+                .count()
+        };
+        let stacks = &read.snapshot.stacks;
+        Self {
+            stacks: stacks.len(),
+            files: read.files,
+            rows: stacks.iter().map(|stack| stack.records().len()).sum(),
+            errors: count(Severity::Error),
+            warnings: count(Severity::Warning),
+        }
+    }
+}
