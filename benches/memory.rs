@@ -84,7 +84,7 @@ fn measure(name: &str, root: &Path) {
     let modules: Vec<Module> = paths
         .keys()
         .zip(&files)
-        .map(|(directory, files)| Module::new(directory.as_path().into(), files.clone(), false))
+        .map(|(directory, files)| Module::new(directory.as_path().into(), files.clone(), None))
         .collect();
     print_usage("modules", from, start);
     let (from, start) = (MEMORY.current_usage(), Instant::now());

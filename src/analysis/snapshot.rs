@@ -16,8 +16,9 @@ use crate::github::repository::GithubRepositories;
 use crate::identity::{Address, Identity, IdentityRegistry, Realm, Trace};
 use crate::plan::{DataFiles, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows};
 use crate::project::{
-    ModuleNode, ResourceId, StackId, StateAddress, VariableSources, is_editable, relative,
+    InputSources, ModuleNode, ResourceId, StackId, StateAddress, is_editable, relative,
 };
+use crate::settings::Settings;
 use crate::syntax::BlockId;
 use crate::text::{Source, Span};
 
@@ -46,7 +47,7 @@ pub struct Snapshot {
     pub(crate) symlinks: Arc<HashMap<Arc<Path>, Arc<Path>>>,
     /// The nodes of each module, by directory, sorted by stack.
     pub(super) module_nodes: ImHashMap<Arc<Path>, Arc<[ModuleNodeRef]>>,
-    pub(super) variables: Arc<VariableSources>,
+    pub(super) sources: Arc<InputSources>,
 }
 
 impl Snapshot {
@@ -138,16 +139,21 @@ impl Snapshot {
 
     /// The path of an unreadable workspace file, and the reason.
     pub fn unread_workspace_file(&self) -> Option<&(Arc<Path>, String)> {
-        self.variables.unread_workspace_file.as_ref()
+        self.sources.workspace_file.problem.as_ref()
     }
 
     /// The settings files for GitHub, and the workflows.
     pub fn github(&self) -> &GithubRepositories {
-        &self.variables.github
+        &self.sources.github
     }
 
     pub fn workspace_file(&self) -> Option<&Arc<ConfigFile>> {
-        self.variables.workspace_file.as_ref()
+        self.sources.workspace_file.file.as_ref()
+    }
+
+    /// The settings of `gantrycd.hcl`.
+    pub(crate) fn settings(&self) -> &Settings {
+        &self.sources.workspace_file.settings
     }
 
     /// The text of the configuration or data file with an absolute path.

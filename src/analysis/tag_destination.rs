@@ -95,7 +95,7 @@ impl Snapshot {
     ) -> Vec<(&Stack, Arc<ModuleTree>, InputVariables)> {
         let directory = file.path.parent().unwrap_or(Path::new(""));
         if !is_module_file(&file.path) {
-            let variables = self.variables.with_file(file);
+            let sources = self.sources.with_file(file);
             let beside = self.nodes_of_directory(directory).iter().map(|it| it.stack);
             let stacks = self
                 .stacks_passed(&file.path)
@@ -103,7 +103,8 @@ impl Snapshot {
                 .take(MAX_STACKS);
             let stacks = stacks.filter_map(|at| {
                 let stack = &*self.stacks[at];
-                Some((stack, stack.tree.clone()?, variables.for_stack(stack)))
+                let variables = sources.variables(stack, stack.module()?, stack.backend.as_deref());
+                Some((stack, stack.tree.clone()?, variables))
             });
             return stacks.collect();
         }
@@ -116,7 +117,7 @@ impl Snapshot {
             let tree = stack.tree.as_ref()?;
             let module = module.get_or_insert_with(|| Arc::new(self.module_with_file(at, file)));
             let tree = Arc::new(tree.with_module(module));
-            Some((stack, tree, self.variables.for_stack(stack)))
+            Some((stack, tree, InputVariables::clone(&stack.input_variables)))
         });
         stacks.collect()
     }
@@ -134,7 +135,7 @@ impl Snapshot {
         Module::new(
             module.directory.clone(),
             files.collect(),
-            module.has_unread_files,
+            module.missing_files,
         )
     }
 

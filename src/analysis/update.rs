@@ -13,14 +13,14 @@ use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
 use crate::claims::ClaimIndex;
-use crate::config::Module;
+use crate::config::{MissingFiles, Module};
 use crate::github::paths::owning_directory;
 use crate::plan::{DataFiles, Stack, Stacks, plan_stack};
 use crate::project::{
-    ModuleTree, PendingChanges, RootEvidence, StackId, StackInput, VariableSources, WORKSPACE_FILE,
-    Workspace, discover, is_module_file, is_variables_file, local_directories,
+    InputSources, ModuleTree, PendingChanges, RootEvidence, StackDefinition, StackId, StackInput,
+    StackTrees, WORKSPACE_FILE, Workspace, discover, is_module_file, is_variables_file,
+    local_directories, local_state_path, workspace_dir,
 };
-use crate::settings::Tool;
 
 use super::diff::SnapshotDiff;
 use super::module_nodes::{index_module_nodes, update_module_nodes};
@@ -127,8 +127,8 @@ impl DiscoveryKey {
         Self {
             root_evidence: RootEvidence::new(module),
             backend_kind: backend.map(|it| it.config.kind.clone()),
-            local_path: local.map(|it| discover::local_state_path(&module.directory, it)),
-            workspace_dir: backend.and_then(|it| discover::workspace_dir(&module.directory, it)),
+            local_path: local.map(|it| local_state_path(&module.directory, it)),
+            workspace_dir: backend.and_then(|it| workspace_dir(&module.directory, it)),
             calls: local_directories(module).into_values().collect(),
         }
     }
@@ -138,16 +138,7 @@ impl DiscoveryKey {
 enum StackUpdate {
     Unchanged(Arc<Stack>),
     /// Its inputs may have changed.
-    Recompute(Box<StackInput>),
-}
-
-impl StackUpdate {
-    fn input(&self) -> &StackInput {
-        match self {
-            StackUpdate::Unchanged(stack) => stack,
-            StackUpdate::Recompute(input) => input,
-        }
-    }
+    Recompute(Arc<StackDefinition>, Option<Arc<ModuleTree>>),
 }
 
 impl AnalysisCache {
@@ -162,7 +153,7 @@ impl AnalysisCache {
                 data_files: Arc::default(),
                 symlinks: Arc::default(),
                 module_nodes: ImHashMap::new(),
-                variables: Arc::default(),
+                sources: Arc::default(),
             },
             modules: HashMap::new(),
             files_by_module: HashMap::new(),
@@ -212,13 +203,12 @@ impl AnalysisCache {
             }
         }
         if self.is_new || changes_variables(workspace, changes) {
-            let mut github = self.snapshot.variables.github.clone();
+            let mut github = self.snapshot.sources.github.clone();
             if changes.github {
                 let files = changes.files.iter().filter_map(|it| self.snapshot.file(it));
                 github = Arc::new(github.updated(files, workspace.github_cache.as_ref()));
             }
-            let files = self.snapshot.files.values();
-            self.snapshot.variables = Arc::new(VariableSources::new(workspace, files, github));
+            self.snapshot.sources = Arc::new(InputSources::new(workspace, github));
         }
         if self.is_new || changes.states_or_listing {
             let links = workspace.listing.symlinks.iter();
@@ -230,7 +220,7 @@ impl AnalysisCache {
 
     /// Turns providers on or off. After such a change, no stack can be reused.
     fn update_registry(&mut self, workspace: &Workspace) {
-        let settings = &self.snapshot.variables.identity;
+        let settings = &workspace.settings().identity;
         let registry = workspace.registry.without(|it| settings.is_off(it));
         if registry != *self.snapshot.registry {
             self.snapshot.registry = Arc::new(registry);
@@ -272,12 +262,17 @@ impl AnalysisCache {
         let paths = self.files_by_module.get(directory)?;
         let file = |path: &Arc<Path>| workspace.config_files.get(path)?.file().cloned();
         let files: Vec<_> = paths.iter().filter_map(file).collect();
-        let has_unread_files =
-            files.len() < paths.len() || self.terragrunt_modules.contains(directory);
+        let missing_files = if files.len() < paths.len() {
+            Some(MissingFiles::Unreadable)
+        } else {
+            self.terragrunt_modules
+                .contains(directory)
+                .then_some(MissingFiles::Terragrunt)
+        };
         Some(Arc::new(Module::new(
             directory.clone(),
             files,
-            has_unread_files,
+            missing_files,
         )))
     }
 
@@ -299,22 +294,37 @@ impl AnalysisCache {
             let reuse_trees = !module_changes.is_set_changed && !changes.manifests;
             return self.rediscover_stacks(workspace, reuse_trees);
         }
+        self.find_changed_stacks(workspace, changes, &module_changes.directories)
+    }
+
+    /// Lists the stacks of the last snapshot. `changed_modules` are directories.
+    fn find_changed_stacks(
+        &self,
+        workspace: &Workspace,
+        changes: &PendingChanges,
+        changed_modules: &BTreeSet<Arc<Path>>,
+    ) -> Vec<StackUpdate> {
+        let nodes = changed_modules
+            .iter()
+            .flat_map(|it| self.snapshot.nodes_of_directory(it));
+        let with_changed_module: FxHashSet<StackId> = nodes.map(|it| it.stack).collect();
         let github = self.snapshot.github();
         let affects_variables = changes_variables(workspace, changes);
+        let mut trees = StackTrees::new(workspace, &self.modules);
         let stacks = self.snapshot.stacks.iter().map(|stack| {
-            if affects_variables
-                && (may_change_variables(changes, stack)
-                    || github.passes_any(&stack.directory, &changes.files))
-                || changes.file_dependencies && !stack.file_dependencies_unchanged()
-            {
-                StackUpdate::Recompute(Box::new(stack.input.clone()))
-            } else {
-                StackUpdate::Unchanged(stack.clone())
+            if !with_changed_module.contains(&stack.id) {
+                let may_have_other_inputs = affects_variables
+                    && (may_change_variables(changes, stack)
+                        || github.passes_any(&stack.directory, &changes.files))
+                    || changes.file_dependencies && !stack.file_dependencies_unchanged();
+                if !may_have_other_inputs {
+                    return StackUpdate::Unchanged(stack.clone());
+                }
+                trees.reuse(stack);
             }
+            StackUpdate::Recompute(stack.definition.clone(), trees.get(stack))
         });
-        let mut stacks: Vec<_> = stacks.collect();
-        self.replace_trees(workspace, &module_changes.directories, &mut stacks);
-        stacks
+        stacks.collect()
     }
 
     /// Finds the modules to which Terragrunt may add files. Rebuilds each module that joins or leaves
@@ -331,87 +341,40 @@ impl AnalysisCache {
     }
 
     fn rediscover_stacks(&self, workspace: &Workspace, reuse_trees: bool) -> Vec<StackUpdate> {
-        let stacks = self.snapshot.stacks.iter().filter(|_| reuse_trees);
-        let current_trees = stacks.filter_map(|stack| {
-            let tree = stack.tree.as_ref()?;
-            let is_current = tree.is_current(&self.modules);
-            is_current.then(|| (stack.directory.clone(), tree.clone()))
-        });
-        let mut stacks = discover::discover(workspace, &self.modules, &current_trees.collect());
-        StackInput::find_siblings(&mut stacks);
+        let mut trees = StackTrees::new(workspace, &self.modules);
+        for stack in self.snapshot.stacks.iter().filter(|_| reuse_trees) {
+            if stack
+                .tree
+                .as_ref()
+                .is_some_and(|it| it.is_current(&self.modules))
+            {
+                trees.reuse(stack);
+            }
+        }
+        let mut stacks = discover::discover(workspace, &self.modules);
         if self.is_partial {
             stacks.retain(|stack| workspace.priority_directories.contains(&*stack.directory));
         }
-        let stacks = stacks.into_iter().map(Box::new);
-        stacks.map(StackUpdate::Recompute).collect()
-    }
-
-    /// Gives each stack that uses a changed module a new module tree.
-    fn replace_trees(
-        &self,
-        workspace: &Workspace,
-        directories: &BTreeSet<Arc<Path>>,
-        stacks: &mut [StackUpdate],
-    ) {
-        let nodes = directories
-            .iter()
-            .flat_map(|it| self.snapshot.nodes_of_directory(it));
-        let affected: FxHashSet<StackId> = nodes.map(|it| it.stack).collect();
-        // The stacks of one directory share their tree.
-        let mut trees: HashMap<Arc<Path>, Arc<ModuleTree>> = HashMap::new();
-        for update in stacks {
-            let stack = update.input();
-            if !affected.contains(&stack.id) {
-                continue;
-            }
-            let tree = trees.entry(stack.directory.clone()).or_insert_with(|| {
-                let module = &self.modules[&stack.directory];
-                Arc::new(discover::build_tree(
-                    workspace,
-                    module,
-                    &self.modules,
-                    Tool::Tofu,
-                ))
-            });
-            *update = StackUpdate::Recompute(Box::new(StackInput {
-                tree: Some(tree.clone()),
-                ..stack.clone()
-            }));
-        }
-    }
-
-    /// Leaves out the `.tofu` files of a stack if Terraform applies it.
-    fn adapt_tree_to_tool(&self, workspace: &Workspace, input: &mut StackInput) {
-        let Some(tree) = input.tree.as_ref().filter(|tree| tree.has_tofu_files) else {
-            return;
-        };
-        let tool = input.read_tool().map_or(Tool::Tofu, |it| it.tool);
-        if tool != tree.tool {
-            let root = &self.modules[&input.directory];
-            input.tree = Some(discover::build_tree(workspace, root, &self.modules, tool).into());
-        }
+        let updates = stacks.into_iter().map(|stack| {
+            let tree = trees.get(&stack);
+            StackUpdate::Recompute(Arc::new(stack), tree)
+        });
+        updates.collect()
     }
 
     /// Plans the stacks whose inputs changed. Returns the stacks of the last snapshot.
     fn plan_stacks(&mut self, workspace: &Workspace, stacks: Vec<StackUpdate>) -> Stacks {
         let snapshot = &self.snapshot;
-        let is_recomputed = |update: &&StackUpdate| matches!(update, StackUpdate::Recompute(_));
+        let is_recomputed = |update: &&StackUpdate| matches!(update, StackUpdate::Recompute(..));
         let recompute_count = stacks.iter().filter(is_recomputed).count();
 
         let plan = |update: StackUpdate| {
-            let mut input = match update {
+            let input = match update {
                 StackUpdate::Unchanged(stack) => return stack,
-                StackUpdate::Recompute(input) => *input,
+                StackUpdate::Recompute(stack, tree) => {
+                    snapshot.sources.resolve(workspace, stack, tree)
+                }
             };
-            input.root = snapshot.root.clone();
-            input.tool_setting = snapshot.variables.tool(&input.name);
-            self.adapt_tree_to_tool(workspace, &mut input);
-            input.is_confirmed_root =
-                input.is_applied() || snapshot.variables.mentions_stack(&input);
-            input.input_variables = Arc::new(snapshot.variables.for_stack(&input));
-            input.backend = snapshot.variables.backend(&input);
-            let schemas = &workspace.schemas;
-            input.schemas = schemas.for_directory(&workspace.root, &input.directory);
             let previous = snapshot.stacks.get(input.id);
             if let Some(previous) = previous.filter(|it| it.has_same_inputs(&input)) {
                 return Arc::clone(previous);
@@ -521,7 +484,7 @@ fn changes_variables(workspace: &Workspace, changes: &PendingChanges) -> bool {
 fn may_change_variables(changes: &PendingChanges, stack: &StackInput) -> bool {
     changes.github
         || changes.editor_variables
-        // Any such file can change `InputVariables::set_elsewhere`.
+        // The user may pass any such file to any stack.
         || changes.files.iter().any(|path| has_variable_values(path) || stack.is_passed(path))
 }
 

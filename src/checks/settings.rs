@@ -21,10 +21,14 @@ pub const CHECK_CODES: &[&str] = &{
 
 /// What is wrong in `gantrycd.hcl`, except for syntax errors.
 pub(super) fn settings_problems(snapshot: &Snapshot) -> Vec<SettingsProblem> {
-    let stacks: Vec<_> = snapshot.stacks.iter().map(|stack| &*stack.name).collect();
+    let stacks: Vec<_> = snapshot
+        .stacks
+        .iter()
+        .map(|it| it.settings_name())
+        .collect();
     let file = snapshot.workspace_file();
     file.map_or_else(Vec::new, |file| {
-        Settings::read_file(file, CHECK_CODES, Some(&stacks)).1
+        Settings::find_problems(file, CHECK_CODES, &stacks)
     })
 }
 
@@ -37,10 +41,7 @@ impl Settings {
     /// The settings of `gantrycd.hcl`, with those of an editor on top.
     pub fn merged(snapshot: &Snapshot, editor: &Settings) -> Self {
         match snapshot.workspace_file() {
-            Some(file) => {
-                let (settings, _) = Settings::read_file(file, CHECK_CODES, None);
-                settings.with_editor(editor)
-            }
+            Some(_) => snapshot.settings().clone().with_editor(editor),
             None => editor.clone(),
         }
     }

@@ -217,14 +217,14 @@ fn may_be_applied_as(stacks: &Stacks, new: RowRef, other: RowRef) -> bool {
         // renamed. An external stack, `NAME:STACK`, is neither.
         return stack.state.is_none()
             && stack.backend.is_some()
-            && !other_stack.name.contains(':')
+            && !other_stack.origin.is_external()
             && has_same_address();
     };
     if stack.directory == other_stack.directory {
         // An unused `default` workspace, or a state that belongs to one of the backend files.
-        return stack.name_suffix().is_none()
-            || stack.has_own_backend_file()
-                && other_stack.name_suffix().is_none()
+        return stack.origin.suffix().is_none()
+            || stack.origin.is_backend_file()
+                && other_stack.origin.suffix().is_none()
                 && other_stack.record(other.row).is_some();
     }
     // Terraform ignores the backend of a called module.

@@ -20,7 +20,7 @@ pub use block::{BlockHeader, BlockRef, HeaderLabel};
 pub use file::{ConfigFile, IgnoreComment, mentions_gantrycd_tag};
 pub use generator::Generator;
 pub use merged_block::{Argument, IgnoredPart, MergedBlock};
-pub use module::{Module, is_configuration, is_ignored, is_override, provider_name};
+pub use module::{MissingFiles, Module, is_configuration, is_ignored, is_override, provider_name};
 pub use provider::{
     Alias, PassedProviders, ProviderInstance, ProviderRef, normalize_provider_source,
     passed_providers,

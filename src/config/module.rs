@@ -24,8 +24,8 @@ pub struct Module {
     pub directory: Arc<Path>,
     /// The files in the order in which Terraform reads them: override files last.
     pub files: Vec<Arc<ConfigFile>>,
-    /// Whether the module may have blocks that are not here, because a file could not be read.
-    pub has_unread_files: bool,
+    /// Why the module may have blocks that are not here.
+    pub missing_files: Option<MissingFiles>,
     /// Whether a block is half-typed: its header is invalid, or a `moved` block lacks an address.
     pub has_invalid_blocks: bool,
     /// `resource` and `data` blocks, sorted by mode, type and name.
@@ -55,6 +55,15 @@ pub struct Module {
     pub without_tofu_files: Option<Arc<Module>>,
 }
 
+/// Why a module may have more blocks than were read.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum MissingFiles {
+    /// A file is encrypted, unreadable, or too broken to list its blocks.
+    Unreadable,
+    /// Terragrunt may add files before it runs Terraform.
+    Terragrunt,
+}
+
 /// Whether Terraform reads a file with this name as configuration.
 pub fn is_configuration(name: &str) -> bool {
     let mut extensions = [".tf", ".tofu", ".tf.json", ".tofu.json"].iter();
@@ -68,9 +77,12 @@ pub fn is_ignored(name: &str) -> bool {
 }
 
 impl Module {
-    /// Merges all configuration files of a directory. `has_unread_files` tells whether some could not
-    /// be read.
-    pub fn new(directory: Arc<Path>, files: Vec<Arc<ConfigFile>>, has_unread_files: bool) -> Self {
+    /// Merges all configuration files of a directory. `missing_files` tells why there may be more.
+    pub fn new(
+        directory: Arc<Path>,
+        files: Vec<Arc<ConfigFile>>,
+        missing_files: Option<MissingFiles>,
+    ) -> Self {
         let has_unknown_blocks = files.iter().any(|file| match file.syntax() {
             None => !file.is_complete(),
             // a broken block in an override file could change any other block
@@ -78,16 +90,14 @@ impl Module {
         });
         let without_tofu_files = files.iter().any(|it| is_tofu_file(it)).then(|| {
             let files = files.iter().filter(|it| !is_tofu_file(it)).cloned();
-            Arc::new(Self::new(
-                directory.clone(),
-                files.collect(),
-                has_unread_files,
-            ))
+            Arc::new(Self::new(directory.clone(), files.collect(), missing_files))
         });
         let mut module = Self {
             directory,
             files: sort_files(files),
-            has_unread_files: has_unread_files || has_unknown_blocks,
+            missing_files: has_unknown_blocks
+                .then_some(MissingFiles::Unreadable)
+                .or(missing_files),
             has_invalid_blocks: false,
             resources: Vec::new(),
             first_data_source: 0,
@@ -219,7 +229,7 @@ impl Module {
 
     /// Whether all blocks are known, so that a missing one does not exist.
     pub fn is_complete(&self) -> bool {
-        !self.has_unread_files && self.files.iter().all(|file| file.is_complete())
+        self.missing_files.is_none() && self.files.iter().all(|file| file.is_complete())
     }
 
     /// All resources, sorted by mode, type and name.
@@ -282,7 +292,9 @@ impl Module {
         alias: Option<&str>,
     ) -> Option<Vec<&MergedBlock>> {
         let mut files = self.files.iter();
-        if self.has_unread_files || files.any(|file| file.may_have_unparsed_block("provider")) {
+        if self.missing_files.is_some()
+            || files.any(|file| file.may_have_unparsed_block("provider"))
+        {
             return None;
         }
         let mut found = Vec::new();
@@ -323,7 +335,7 @@ impl Module {
         }
         let mut files = self.files.iter();
         let is_certain = self.facts.has_all_sources
-            && !self.has_unread_files
+            && self.missing_files.is_none()
             && !files.any(|file| file.may_have_unparsed_block("required_providers"));
         is_certain.then(|| normalize_provider_source(local_name))
     }
@@ -451,7 +463,7 @@ mod tests {
             Arc::new(ConfigFile::parse(path.into(), Source::new(text)))
         };
         let files = files.iter().map(read).collect();
-        Module::new(Path::new("/stack").into(), files, false)
+        Module::new(Path::new("/stack").into(), files, None)
     }
 
     #[test]

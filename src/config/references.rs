@@ -92,7 +92,7 @@ impl Module {
                     }),
             );
         }
-        (!self.has_unread_files).then_some(references)
+        self.missing_files.is_none().then_some(references)
     }
 }
 

@@ -9,6 +9,7 @@ use tempfile::TempDir;
 use tokio::time::Instant;
 
 use crate::config::BackendConfig;
+use crate::project::DEFAULT_WORKSPACE;
 use crate::settings::Tool;
 
 use super::backend_copy::{CopiedFile, copy_backend};
@@ -16,7 +17,7 @@ use super::command::{StdoutReader, ToolCommand};
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, run_stack_tool, select_tool,
 };
-use super::targets::{DEFAULT_WORKSPACE, FetchTarget, relative_directory};
+use super::targets::{FetchTarget, relative_directory};
 
 /// Backends whose `init` only reads. Others create what is missing: `gcs` an empty state, `cloud`
 /// a workspace, `pg` its tables.
@@ -55,7 +56,7 @@ pub(super) async fn initialise(
     let may_init = context.always_init || READ_ONLY_BACKENDS.contains(&&*backend.kind);
     let Some(files) = copy_if_complete(context, target).filter(|_| may_init) else {
         // The directory may be initialised with the backend file of another stack.
-        if stack.has_own_backend_file()
+        if stack.origin.is_backend_file()
             && is_initialised_with(&stack.directory, backend) != Some(true)
         {
             let message = not_initialised_message(context, target, select_tool(context, target)?.0);
@@ -75,7 +76,10 @@ pub(super) async fn initialise(
     let backend_files = files.into_iter().filter(|it| it.is_backend_file);
     let command = ToolCommand::Init(backend_files.map(|it| it.name).collect());
     // `init` would create another workspace if it does not exist.
-    let default = ready.with_workspace(DEFAULT_WORKSPACE);
+    let default = FetchTarget {
+        workspace: DEFAULT_WORKSPACE.into(),
+        ..ready.clone()
+    };
     match run_stack_tool(
         context,
         &default,

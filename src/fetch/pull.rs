@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use crate::analysis::Snapshot;
 use crate::identity::Mode;
+use crate::project::DEFAULT_WORKSPACE;
 use crate::settings::Tool;
 use crate::state::{self, ReadError, RowVerdict, State};
 
@@ -17,7 +18,7 @@ use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
 use super::init::{initialise, not_initialised_message};
 use super::schemas::RequestedSchemas;
 use super::store::{self, InventoryWrite};
-use super::targets::{DEFAULT_WORKSPACE, FetchTarget, relative_directory};
+use super::targets::{FetchTarget, relative_directory};
 use super::tool::InstalledTools;
 use super::tool_errors;
 

@@ -7,6 +7,7 @@ use futures::{StreamExt as _, stream};
 use tokio::time::Instant;
 
 use crate::analysis::Snapshot;
+use crate::project::DEFAULT_WORKSPACE;
 use crate::settings::StateSettings;
 
 use super::CancelToken;
@@ -16,7 +17,7 @@ use super::pull::{
     list_workspaces,
 };
 use super::schemas::RequestedSchemas;
-use super::targets::{DEFAULT_WORKSPACE, FetchTarget};
+use super::targets::FetchTarget;
 use super::tool::InstalledTools;
 use super::tool_errors;
 

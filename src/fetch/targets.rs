@@ -10,14 +10,11 @@ use tempfile::TempDir;
 use crate::analysis::Snapshot;
 use crate::config::BackendConfig;
 use crate::plan::Stack;
-use crate::project::{is_editable, normalize, relative};
-use crate::settings::{StateSettings, Tool, compile_glob};
+use crate::project::{DEFAULT_WORKSPACE, StackOrigin, is_editable, normalize, relative};
+use crate::settings::{StackName, StateSettings, Tool, compile_glob};
 use crate::state::StateFormat;
 
 use super::tool_errors;
-
-/// The Terraform workspace that always exists.
-pub(super) const DEFAULT_WORKSPACE: &str = "default";
 
 /// The stacks that the user selects.
 #[derive(Clone, Debug)]
@@ -86,23 +83,14 @@ impl FetchTarget {
 
     /// The stack of the same directory in another workspace.
     pub(super) fn with_workspace(&self, workspace: &str) -> Self {
-        let base = base_name(&self.name, &self.workspace);
+        let origin = StackOrigin::in_workspace(self.stack.base_name(), workspace);
         Self {
-            name: match workspace {
-                DEFAULT_WORKSPACE => base.into(),
-                other => format!("{base}@{other}").into(),
-            },
+            name: origin.to_string().into(),
             workspace: workspace.into(),
             has_all_workspaces: false,
             ..self.clone()
         }
     }
-}
-
-/// A stack's name without its workspace.
-fn base_name<'a>(name: &'a str, workspace: &str) -> &'a str {
-    let base = name.strip_suffix(workspace);
-    base.and_then(|base| base.strip_suffix('@')).unwrap_or(name)
 }
 
 /// The selected stacks, sorted by name.
@@ -128,7 +116,9 @@ pub fn select_targets(
     };
     // `network@blue` already names a workspace
     let names_workspace = match &selection.stacks {
-        StackFilter::Named(names) => names.iter().any(|name| name.contains('@')),
+        StackFilter::Named(names) => names
+            .iter()
+            .any(|name| parse_name(snapshot, name).suffix().is_some()),
         _ => false,
     };
     let mut targets = Vec::new();
@@ -136,11 +126,11 @@ pub fn select_targets(
         match &selection.workspaces {
             _ if names_workspace && &*target.workspace != DEFAULT_WORKSPACE => targets.push(target),
             // the stack of a backend file has only the default workspace
-            WorkspaceFilter::Named(names) if target.stack.has_own_backend_file() => {
+            WorkspaceFilter::Named(names) if target.stack.origin.is_backend_file() => {
                 let is_selected = names.iter().any(|name| name == DEFAULT_WORKSPACE);
                 targets.extend(is_selected.then_some(target));
             }
-            _ if target.stack.has_own_backend_file() => targets.push(target),
+            _ if target.stack.origin.is_backend_file() => targets.push(target),
             WorkspaceFilter::Known => targets.push(target),
             WorkspaceFilter::Named(names) => {
                 targets.extend(names.iter().map(|name| target.with_workspace(name)));
@@ -155,7 +145,10 @@ pub fn select_targets(
     targets.retain(|target| seen.insert((target.name.clone(), target.has_all_workspaces)));
     targets.sort_by(|a, b| a.name.cmp(&b.name));
     for target in &mut targets {
-        target.tool = settings.tool(&target.name);
+        target.tool = settings.tool(StackName {
+            full: &target.name,
+            directory: target.stack.base_name(),
+        });
     }
     Ok(targets)
 }
@@ -194,7 +187,7 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
     let targets: Vec<_> = matching.map(target).collect();
     if targets.is_empty() {
         let target = find_target(snapshot, name)?;
-        if target.stack.has_own_backend_file() {
+        if target.stack.origin.is_backend_file() {
             return Err(unknown_stack_message(snapshot, name));
         }
         return Ok(vec![target]);
@@ -204,14 +197,20 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
 
 /// The target for `directory@workspace` if only the directory is known.
 fn target_in_new_workspace(snapshot: &Snapshot, name: &str) -> Option<FetchTarget> {
-    let (directory, workspace) = name.rsplit_once('@')?;
+    let origin = parse_name(snapshot, name);
+    let stack = find_in_directory(snapshot, origin.directory()?)?;
+    Some(target(stack).with_workspace(origin.suffix()?))
+}
+
+/// Reads a name from the user.
+fn parse_name(snapshot: &Snapshot, name: &str) -> StackOrigin {
+    StackOrigin::parse(name, |it| find_in_directory(snapshot, it).is_some())
+}
+
+/// The first stack with configuration in a directory, which is relative to the workspace root.
+fn find_in_directory<'a>(snapshot: &'a Snapshot, directory: &str) -> Option<&'a Arc<Stack>> {
     let mut stacks = snapshot.stacks.iter().filter(|stack| stack.tree.is_some());
-    let stack = stacks.find(|stack| *snapshot.relative(&stack.directory) == *directory)?;
-    let own = FetchTarget {
-        name: directory.into(),
-        ..target(stack)
-    };
-    (!workspace.is_empty()).then(|| own.with_workspace(workspace))
+    stacks.find(|stack| stack.origin.directory() == Some(directory))
 }
 
 fn unknown_stack_message(snapshot: &Snapshot, name: &str) -> String {

@@ -155,7 +155,7 @@ impl<'a> Planner<'a> {
         }
         self.plan_imports(&mut addresses, &mut plan);
         self.plan_new_data_sources(&addresses, reusable, &mut plan);
-        if self.mentions_gantrycd || self.creates_objects() {
+        if self.mentions_gantrycd || self.stack.completeness.is_deployed() {
             self.plan_new_resources(&addresses, reusable, &mut plan);
         }
         self.plan_remote_states(&mut plan);

@@ -28,7 +28,7 @@ impl<'a> ReusableResults<'a> {
         let (old, new) = (before.tree.as_deref()?, stack.tree.as_deref()?);
         let is_same = stack.has_same_state(before)
             && stack.workspace == before.workspace
-            && stack.is_confirmed_root == before.is_confirmed_root
+            && stack.completeness == before.completeness
             && stack.input_variables == before.input_variables
             && stack.schemas == before.schemas
             && stack.has_tool_of(before)

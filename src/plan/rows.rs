@@ -208,11 +208,12 @@ pub(crate) fn argument_value(stack: &Stack, address: &Address, name: &str) -> Op
 pub(crate) fn instance_count(stack: &Stack, id: ResourceId) -> Option<usize> {
     // The user may have overridden a default, so a remote state may have instances that were not
     // read.
-    let inputs = if stack.may_have_unseen_rows() && stack.rows_of_resource(id).next().is_none() {
-        &stack.input_variables.without_defaults(stack.module()?)
-    } else {
-        &*stack.input_variables
-    };
+    let inputs =
+        if stack.completeness.state.is_partial() && stack.rows_of_resource(id).next().is_none() {
+            &stack.input_variables.without_defaults(stack.module()?)
+        } else {
+            &*stack.input_variables
+        };
     let evaluation = Evaluation::new(stack.tree.as_ref()?, inputs, stack);
     let count = |(module, _)| match evaluation.block_instances(module, stack.resource(id)) {
         BlockInstances::Known(instances) => Some(instances.all.len()),

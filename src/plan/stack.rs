@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use crate::identity::{Address, Realm};
-use crate::project::{FileStamp, ResourceId, StackInput, StackTool, StateAddress, is_same_arc};
+use crate::project::{FileStamp, ResourceId, StackInput, StackTool, StateAddress};
 
 use super::resource_config::{ProviderConfig, ResourceConfig};
 use super::rows::{PlannedRow, ResolvedRow};
@@ -91,23 +91,7 @@ impl Stack {
 
     /// Whether planning with these inputs would give the same result.
     pub(crate) fn has_same_inputs(&self, other: &StackInput) -> bool {
-        let modified = |stack: &StackInput| stack.state.as_ref().map(|it| it.modified);
-        self.has_same_state(other)
-            && modified(self) == modified(other)
-            && is_same_arc(self.tree.as_ref(), other.tree.as_ref())
-            && self.name == other.name
-            && self.directory == other.directory
-            && self.workspace == other.workspace
-            && self.backend == other.backend
-            && self.backend_files == other.backend_files
-            && self.var_files == other.var_files
-            && self.unreadable == other.unreadable
-            && self.is_confirmed_root == other.is_confirmed_root
-            && self.siblings == other.siblings
-            && self.input_variables == other.input_variables
-            && self.tool_setting == other.tool_setting
-            && self.schemas == other.schemas
-            && self.file_dependencies_unchanged()
+        self.input == *other && self.file_dependencies_unchanged()
     }
 
     pub(crate) fn file_dependencies_unchanged(&self) -> bool {

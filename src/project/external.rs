@@ -8,12 +8,10 @@ use std::sync::Arc;
 use globset::{GlobBuilder, GlobMatcher};
 use ignore::WalkBuilder;
 
-use crate::config::ConfigFile;
-
-use super::discover::to_stack_state;
+use super::discover::FoundStack;
 use super::paths::{normalize, relative};
-use super::stack_input::StackInput;
-use super::{WORKSPACE_FILE, Workspace};
+use super::state_files::to_stack_state;
+use super::{StackOrigin, Workspace};
 
 /// The search for the files of one block stops after this number of files and directories.
 const MAX_VISITED: usize = 200_000;
@@ -42,23 +40,6 @@ pub(super) struct ExternalFiles {
     pub(super) directories: BTreeSet<PathBuf>,
     /// A message for each block whose path matches no file, or needs too long a search.
     pub(super) problems: BTreeSet<String>,
-}
-
-/// Reads the `external` blocks of the workspace file.
-fn external_blocks(root: &Path, file: &ConfigFile) -> Vec<ExternalBlock> {
-    let sections = file.blocks().filter(|block| block.keyword == "states");
-    let mut named = Vec::new();
-    for section in sections {
-        let body = file.body(section.id);
-        for block in body.blocks("external") {
-            let path = block.body.attribute("path");
-            let path = path.and_then(|value| Some(value.literal()?.0.to_owned()));
-            if let (Some(name), Some(path)) = (block.labels.first(), path) {
-                named.extend(ExternalBlock::new(root, &name.text, &path));
-            }
-        }
-    }
-    named
 }
 
 impl ExternalBlock {
@@ -114,9 +95,10 @@ impl ExternalBlock {
 
 impl Workspace {
     fn external_blocks(&self) -> Vec<ExternalBlock> {
-        let file = self.config_files.get(&*self.root.join(WORKSPACE_FILE));
-        let file = file.and_then(|it| it.file());
-        file.map_or_else(Vec::new, |it| external_blocks(&self.root, it))
+        let paths = self.settings().states.external_paths();
+        paths
+            .filter_map(|(name, path)| ExternalBlock::new(&self.root, name, path))
+            .collect()
     }
 
     /// Whether an `external` block can match this path.
@@ -171,13 +153,13 @@ impl Workspace {
 
 /// Adds a stack for each external state. Skips states that a stack of this workspace has. Of two
 /// states with one lineage, the newer one counts.
-pub(super) fn add_external_stacks(workspace: &Workspace, stacks: &mut Vec<StackInput>) {
-    let lineage = |stack: &StackInput| {
+pub(super) fn add_external_stacks(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
+    let lineage = |stack: &FoundStack| {
         let lineage = stack.state.as_ref()?.file.lineage.clone();
         lineage.filter(|it| !it.is_empty())
     };
     let known_lineages: BTreeSet<_> = stacks.iter().filter_map(lineage).collect();
-    let mut added: Vec<StackInput> = Vec::new();
+    let mut added: Vec<FoundStack> = Vec::new();
     let mut by_lineage: HashMap<Box<str>, usize> = HashMap::new();
     let mut names: BTreeSet<Box<str>> = stacks.iter().map(|it| it.name.clone()).collect();
     for (path, (external, base)) in &workspace.external_files.files {
@@ -190,21 +172,21 @@ pub(super) fn add_external_stacks(workspace: &Workspace, stacks: &mut Vec<StackI
         }
         let by_path = relative(base, &path.with_extension(""));
         let own_name = state.as_ref().and_then(|it| it.file.name.clone());
-        let name = |suffix: &str| -> Box<str> { format!("{external}:{suffix}").into() };
-        let stack_name = match own_name
-            .map(|it| name(&it))
-            .filter(|it| !names.contains(it))
-        {
-            Some(own_name) => own_name,
-            None => name(&by_path),
+        let origin = |name| StackOrigin::External {
+            block: external.clone(),
+            name,
         };
+        let origin = own_name
+            .map(origin)
+            .filter(|it| !names.contains(&*it.to_string()))
+            .unwrap_or_else(|| origin(by_path));
         let directory: Arc<Path> = path.parent().unwrap_or(path).into();
-        let stack = StackInput::new(stack_name, directory, "default", None, (state, unreadable));
+        let stack = FoundStack::new(origin, &directory, None, (state, unreadable));
         if let Some(lineage) = lineage(&stack) {
             if known_lineages.contains(&lineage) {
                 continue;
             }
-            let serial = |stack: &StackInput| stack.state.as_ref().and_then(|it| it.file.serial);
+            let serial = |stack: &FoundStack| stack.state.as_ref().and_then(|it| it.file.serial);
             match by_lineage.get(&lineage) {
                 Some(same) if serial(&added[*same]) >= serial(&stack) => continue,
                 Some(same) => {

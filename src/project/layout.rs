@@ -5,12 +5,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::config::{ConfigFile, Module};
-use crate::settings::{Globs, Settings, StackBlocks, StackSettings, stack_directory};
+use crate::config::Module;
+use crate::settings::{Globs, Settings, StackBlocks};
 
 use super::Workspace;
 use super::paths::{normalize, relative};
-use super::stack_input::StackInput;
+use super::stack_origin::StackOrigin;
 
 /// The backend files of a directory without the setting `backend_files`.
 const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";
@@ -33,11 +33,10 @@ pub(crate) struct PassedFiles {
 }
 
 impl WorkspaceLayout {
-    pub(super) fn read(file: &ConfigFile) -> Self {
-        let (settings, _) = Settings::read_file(file, &[], None);
+    pub(super) fn new(settings: &Settings) -> Self {
         Self {
-            exclude: settings.exclude,
-            stack_blocks: settings.stack,
+            exclude: settings.exclude.clone(),
+            stack_blocks: settings.stack.clone(),
         }
     }
 
@@ -72,24 +71,21 @@ impl WorkspaceLayout {
         }
     }
 
-    /// The `stack` block of a stack. The block of a directory also applies to the stacks of its
-    /// backend files, but not to its other Terraform workspaces.
-    pub(super) fn stack_block(&self, stack: &StackInput) -> Option<&StackSettings> {
-        if stack.has_own_backend_file() {
-            self.stack_blocks
-                .find(&[&stack.name, stack_directory(&stack.name)])
-        } else {
-            self.stack_blocks.find(&[&stack.name])
-        }
-    }
-
     /// The `var_files` of a stack, also the missing ones.
-    pub(super) fn var_files(&self, stack: &StackInput) -> Option<Box<[Arc<Path>]>> {
-        let patterns = self.stack_block(stack)?.var_files.as_ref()?.iter();
-        let name = stack.name_suffix().unwrap_or(&stack.workspace);
+    pub(super) fn var_files(
+        &self,
+        origin: &StackOrigin,
+        directory: &Path,
+    ) -> Option<Box<[Arc<Path>]>> {
+        let patterns = origin
+            .find_block(&self.stack_blocks)?
+            .var_files
+            .as_ref()?
+            .iter();
+        let name = origin.suffix().unwrap_or(origin.workspace());
         Some(
             patterns
-                .map(|pattern| resolve_pattern(&stack.directory, pattern, name).into())
+                .map(|pattern| resolve_pattern(directory, pattern, name).into())
                 .collect(),
         )
     }
@@ -170,7 +166,7 @@ impl PassedFiles {
 #[derive(Default)]
 pub(super) struct BackendFiles {
     /// The files without `*`, for the directory's own stack and its Terraform workspaces.
-    pub(super) common: Box<[Arc<Path>]>,
+    common: Box<[Arc<Path>]>,
     /// All files of each stack `DIRECTORY@NAME`, by name.
     pub(super) by_name: BTreeMap<String, Box<[Arc<Path>]>>,
 }
@@ -206,6 +202,11 @@ impl BackendFiles {
             common: files(""),
             by_name: by_name.collect(),
         }
+    }
+
+    pub(super) fn for_stack(&self, origin: &StackOrigin) -> Box<[Arc<Path>]> {
+        let own = origin.suffix().and_then(|name| self.by_name.get(name));
+        own.unwrap_or(&self.common).clone()
     }
 }
 

@@ -2,9 +2,11 @@
 //!
 //! A [`Workspace`] holds everything that was read, and reads changed files again.
 
+mod completeness;
 pub(crate) mod discover;
 mod disk;
 mod external;
+mod input_sources;
 mod layout;
 mod load;
 mod manifest;
@@ -14,15 +16,21 @@ mod progress;
 mod reload;
 mod root_modules;
 mod schemas;
+mod stack_definition;
 mod stack_id;
 mod stack_input;
+mod stack_origin;
+mod stack_trees;
 mod stamp;
 mod state_address;
 mod state_cache;
+mod state_files;
 mod tool;
 mod tree;
+mod variable_files;
 mod variables;
 mod workflow_inputs;
+mod workspace_file;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -36,6 +44,8 @@ use crate::identity::IdentityRegistry;
 use crate::state::State;
 use crate::text::Source;
 
+pub(crate) use completeness::Completeness;
+pub(crate) use input_sources::InputSources;
 pub(crate) use load::is_encrypted;
 pub(crate) use paths::is_module_file;
 pub use paths::{is_editable, normalize, relative};
@@ -46,15 +56,20 @@ pub use schemas::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
     locked_providers,
 };
+pub use stack_definition::{StackDefinition, StackState, UnreadableState};
 pub use stack_id::StackId;
-pub use stack_input::{StackInput, StackState, UnreadableState};
+pub use stack_input::StackInput;
+pub(crate) use stack_origin::{DEFAULT_WORKSPACE, StackOrigin};
+pub(crate) use stack_trees::StackTrees;
 pub(crate) use stamp::FileStamp;
 pub use state_address::StateAddress;
+pub(crate) use state_files::{local_state_path, workspace_dir};
 pub use tool::StackTool;
 pub(crate) use tool::{lock_file_tool, version_file_tool};
 pub use tree::{ModuleNode, ModuleTree, ProviderLookup, ResourceId};
 pub(crate) use tree::{is_local, local_directories};
-pub(crate) use variables::{InputVariables, VariableSources, is_variables_file, may_set_variables};
+pub(crate) use variable_files::{is_variables_file, may_set_variables};
+pub(crate) use variables::InputVariables;
 
 use disk::Listing;
 use external::ExternalFiles;
@@ -62,6 +77,7 @@ use layout::WorkspaceLayout;
 use manifest::Manifest;
 use schemas::SchemaCache;
 use state_cache::{CacheWriteTask, StateCache};
+use workspace_file::WorkspaceFile;
 
 /// The settings file. Its directory is the root of the workspace.
 pub(crate) const WORKSPACE_FILE: &str = "gantrycd.hcl";
@@ -79,7 +95,8 @@ pub fn find_root(directory: &Path) -> PathBuf {
 pub struct Workspace {
     pub(crate) root: Arc<Path>,
     pub(crate) registry: Arc<IdentityRegistry>,
-    layout: Arc<WorkspaceLayout>,
+    workspace_file: WorkspaceFile,
+    layout: WorkspaceLayout,
     pub(crate) listing: Listing,
     /// The text of all open documents, also of those that the layout leaves out.
     documents: BTreeMap<Arc<Path>, Source>,
@@ -162,7 +179,8 @@ impl Workspace {
         let mut workspace = Self {
             root: normalize(root).into(),
             registry,
-            layout: Arc::default(),
+            workspace_file: WorkspaceFile::default(),
+            layout: WorkspaceLayout::default(),
             listing: Listing::default(),
             documents: BTreeMap::new(),
             config_files: BTreeMap::new(),
@@ -231,7 +249,7 @@ impl Workspace {
         for name in self.listing.with_links(path) {
             self.choose_text(name.into());
         }
-        self.reload_if_layout_changed(path);
+        self.reload_if_layout_changed();
     }
 
     /// Whether a file is read as configuration.
@@ -377,7 +395,7 @@ fn is_config_path(root: &Path, path: &Path) -> bool {
         return false;
     };
     crate::config::is_configuration(name)
-        || variables::is_variables_file(name)
+        || is_variables_file(name)
         || name == WORKSPACE_FILE && path.parent() == Some(root)
         || is_github_file(root, path)
 }

@@ -21,8 +21,8 @@ use super::progress::Phase;
 use super::stamp::FileStamp;
 use super::state_cache::StateCache;
 use super::{
-    LoadedState, StateFile, TrackedConfigFile, WORKSPACE_FILE, Workspace, discover, disk,
-    is_config_path, is_same_arc,
+    LoadedState, StateFile, TrackedConfigFile, Workspace, disk, is_config_path, is_same_arc,
+    local_state_path,
 };
 
 impl Workspace {
@@ -50,11 +50,8 @@ impl Workspace {
                 .is_some_and(|it| it.on_disk.is_some());
             (known_files || self.states.contains_key(&**path)) && path.is_file()
         };
-        let needs_walk = |path: &PathBuf| {
-            !is_known(path)
-                || self.changes_layout(path)
-                || self.listing.has_new_target(&self.root, path)
-        };
+        let needs_walk =
+            |path: &PathBuf| !is_known(path) || self.listing.has_new_target(&self.root, path);
         if !self.has_all_states() || paths.iter().any(needs_walk) {
             self.reload();
             return true;
@@ -73,6 +70,9 @@ impl Workspace {
                 self.pending_changes.states_or_listing |= is_changed;
                 self.states.insert(path, read);
             }
+        }
+        if self.reload_if_layout_changed() {
+            return true;
         }
         if names_states
             && (self.local_backend_paths() != self.local_backend_files
@@ -110,37 +110,12 @@ impl Workspace {
             && (is_read || self.listing.directories.contains(path) || path.is_dir())
     }
 
-    /// The layout in the current text of the workspace file.
-    fn read_layout(&self) -> WorkspaceLayout {
-        let path: Arc<Path> = self.root.join(WORKSPACE_FILE).into();
-        let in_editor = self
-            .config_files
-            .get(&path)
-            .and_then(|it| it.in_editor.clone());
-        let file = in_editor.or_else(|| {
-            path.is_file()
-                .then(|| load_config_file(&path, &TrackedConfigFile::default()).on_disk)?
-        });
-        file.map(|it| WorkspaceLayout::read(&it))
-            .unwrap_or_default()
-    }
-
-    /// Walks the workspace again if the edit of a document changed which files are read.
-    pub(super) fn reload_if_layout_changed(&mut self, edited: &Path) {
-        if self.changes_layout(edited) {
-            self.reload();
-        }
-    }
-
-    fn changes_layout(&self, changed: &Path) -> bool {
-        changed.ends_with(WORKSPACE_FILE) && self.read_layout() != *self.layout
-    }
-
     pub(super) fn reload_listing(&mut self) {
         let start = Instant::now();
-        let layout = self.read_layout();
-        self.pending_changes.layout |= layout != *self.layout;
-        self.layout = Arc::new(layout);
+        self.preload_settings();
+        let layout = WorkspaceLayout::new(self.settings());
+        self.pending_changes.layout |= layout != self.layout;
+        self.layout = layout;
         let mut listing = Listing::walk(&self.root, &self.layout);
         self.pending_changes.layout |= listing.passed_files != self.listing.passed_files;
         std::mem::swap(&mut self.listing, &mut listing);
@@ -236,6 +211,7 @@ impl Workspace {
             self.choose_text(path.into());
         }
         self.progress.add_time(Phase::Configuration, start);
+        self.update_settings();
     }
 
     /// Lists the states. New and changed ones are loaded later.
@@ -338,10 +314,7 @@ impl Workspace {
         });
         settings
             .filter_map(|block| {
-                discover::local_state_path(
-                    block.file.path.parent()?,
-                    &Backend::from_settings(&block)?,
-                )
+                local_state_path(block.file.path.parent()?, &Backend::from_settings(&block)?)
             })
             .collect()
     }

@@ -19,7 +19,7 @@ pub(crate) struct RootEvidence {
     /// shared files has none.
     has_resources: bool,
     /// An encrypted file, or one that Terragrunt adds, may have the backend.
-    has_unread_files: bool,
+    has_missing_files: bool,
 }
 
 impl RootEvidence {
@@ -30,7 +30,7 @@ impl RootEvidence {
             has_resources: !module.resources().is_empty()
                 || !module.calls.is_empty()
                 || !module.refactorings.is_empty(),
-            has_unread_files: module.has_unread_files,
+            has_missing_files: module.missing_files.is_some(),
         }
     }
 }
@@ -75,7 +75,7 @@ impl<'a> RootModules<'a> {
         let block = layout.stack_blocks.find(&[&name]);
         let may_be_applied = !self.uses_backends
             || evidence.has_provider
-            || evidence.has_unread_files
+            || evidence.has_missing_files
             || is_locked
             || block.is_some();
         block.is_some_and(|block| *block.label == *name)

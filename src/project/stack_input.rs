@@ -1,144 +1,51 @@
 //! The inputs of a stack: a root module, one of its states, and the values of its variables.
 
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::SystemTime;
 
 use crate::config::{BackendConfig, MergedBlock, Module};
 use crate::eval::Location;
-use crate::github::inputs::SiblingStacks;
 use crate::identity::Address;
-use crate::settings::{Tool, stack_directory};
-use crate::state::{RecordedRow, State};
+use crate::settings::Tool;
+use crate::state::RecordedRow;
 use crate::text::Span;
 
-use super::is_same_arc;
 use super::schemas::ProviderSchema;
-use super::stack_id::StackId;
 use super::tool::{StackTool, tool_files};
 use super::tree::{ModuleTree, ResourceId};
-use super::variables::InputVariables;
+use super::{Completeness, DEFAULT_WORKSPACE, InputVariables, StackDefinition};
 
-/// The inputs from which a [`Stack`](crate::plan::Stack) is planned.
-#[derive(Clone, Debug)]
+/// A definition with the contents of the files that it names. Equal inputs give an equal
+/// [`Stack`](crate::plan::Stack).
+#[derive(Clone, PartialEq, Debug)]
 pub struct StackInput {
-    pub id: StackId,
-    /// The directory below the workspace root. A backend file or a workspace other than `default`
-    /// adds `@NAME`. A state without configuration is named after its file.
-    pub name: Box<str>,
-    /// The absolute directory.
-    pub directory: Arc<Path>,
-    /// The Terraform workspace.
-    pub workspace: Box<str>,
+    pub(crate) definition: Arc<StackDefinition>,
     /// `None` for a stack without configuration.
     pub tree: Option<Arc<ModuleTree>>,
     /// Where the state is stored. `None` without a `backend` or `cloud` block.
     pub backend: Option<Arc<BackendConfig>>,
-    /// The files that complete the backend block. Later files win.
-    pub backend_files: Box<[Arc<Path>]>,
-    /// The files that the user passes with `-var-file`. `None` without the setting `var_files`.
-    pub var_files: Option<Box<[Arc<Path>]>>,
-    /// The current state.
-    pub state: Option<StackState>,
-    /// States that exist but could not be read.
-    pub unreadable: Vec<UnreadableState>,
-    /// Whether this certainly is a root module. A directory that no module calls may still be a
-    /// module that other repositories call.
-    pub is_confirmed_root: bool,
+    pub completeness: Completeness,
     /// The cached schemas of its providers.
     pub(crate) schemas: Box<[Arc<ProviderSchema>]>,
     /// The values of its root variables.
     pub(crate) input_variables: Arc<InputVariables>,
-    /// The other stacks of its directory.
-    pub(crate) siblings: SiblingStacks,
     /// The root of the workspace.
     pub(crate) root: Arc<Path>,
     /// The tool that `gantrycd.hcl` sets for the stack.
     pub(crate) tool_setting: Option<Tool>,
 }
 
-/// The state of a stack.
-#[derive(Clone, Debug)]
-pub struct StackState {
-    /// The absolute path of the file.
-    pub path: Arc<Path>,
-    pub file: Arc<State>,
-    /// When this was the current state: the time in the inventory, or the file's modification time.
-    pub modified: Option<SystemTime>,
-}
+/// The fields of the definition can be used like those of the input.
+impl Deref for StackInput {
+    type Target = StackDefinition;
 
-/// A state that could not be read.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct UnreadableState {
-    /// The absolute path of the file.
-    pub path: Arc<Path>,
-    /// One line with the reason and the remedy.
-    pub problem: String,
-    /// The file's modification time.
-    pub modified: Option<SystemTime>,
-}
-
-impl UnreadableState {
-    /// Whether the user has imported a copy of the state since this file was written. Compares
-    /// whole seconds, because inventories have no fractions.
-    pub(super) fn is_superseded_by(&self, copy: &StackState) -> bool {
-        let seconds = |time: Option<SystemTime>| {
-            let since = time?.duration_since(SystemTime::UNIX_EPOCH).ok()?;
-            Some(since.as_secs())
-        };
-        match (seconds(self.modified), seconds(copy.modified)) {
-            (Some(written), Some(copied)) => written <= copied,
-            _ => false,
-        }
+    fn deref(&self) -> &StackDefinition {
+        &self.definition
     }
 }
 
 impl StackInput {
-    pub(crate) fn new(
-        name: Box<str>,
-        directory: Arc<Path>,
-        workspace: &str,
-        tree: Option<Arc<ModuleTree>>,
-        (state, unreadable): (Option<StackState>, Vec<UnreadableState>),
-    ) -> Self {
-        Self {
-            id: StackId::new(&name),
-            name,
-            directory,
-            workspace: workspace.into(),
-            tree,
-            backend: None,
-            backend_files: Box::default(),
-            var_files: None,
-            state,
-            unreadable,
-            is_confirmed_root: false,
-            schemas: Box::default(),
-            input_variables: Arc::default(),
-            siblings: SiblingStacks::None,
-            root: Path::new("").into(),
-            tool_setting: None,
-        }
-    }
-
-    /// The `NAME` of `DIRECTORY@NAME`.
-    pub(crate) fn name_suffix(&self) -> Option<&str> {
-        self.name[stack_directory(&self.name).len()..].strip_prefix('@')
-    }
-
-    /// Whether a backend file makes this a stack of its own, `DIRECTORY@NAME`.
-    pub(crate) fn has_own_backend_file(&self) -> bool {
-        !self.backend_files.is_empty()
-            && *self.workspace == *"default"
-            && self.name_suffix().is_some()
-    }
-
-    /// Whether the user passes a file to this stack, with `-backend-config` or `-var-file`.
-    pub(crate) fn is_passed(&self, path: &Path) -> bool {
-        let mut files = self.var_files.iter().flatten().chain(&self.backend_files);
-        files.any(|file| **file == *path)
-    }
-
     /// Reads from files which tool applies the stack. `None` if only `PATH` decides.
     pub(crate) fn read_tool(&self) -> Option<StackTool> {
         StackTool::find(self.tool_setting, &self.root, &self.directory)
@@ -147,13 +54,6 @@ impl StackInput {
     /// The files that decide which tool applies the stack, if they exist.
     pub(crate) fn tool_files(&self) -> Vec<PathBuf> {
         tool_files(&self.root, &self.directory)
-    }
-
-    /// Whether both have the same version of the same state file.
-    pub(crate) fn has_same_state(&self, other: &Self) -> bool {
-        let path = |stack: &Self| stack.state.as_ref().map(|it| it.path.clone());
-        let file = |stack: &Self| stack.state.as_ref().map(|it| it.file.clone());
-        path(self) == path(other) && is_same_arc(file(self).as_ref(), file(other).as_ref())
     }
 
     /// Drops the parsed bodies of the root module's blocks.
@@ -205,10 +105,10 @@ impl StackInput {
         let is_known = match &self.backend {
             Some(backend) if backend.is_local() => true,
             Some(backend) if backend.is_cloud() => {
-                self.state.is_some() && &*self.workspace != "default"
+                self.state.is_some() && &*self.workspace != DEFAULT_WORKSPACE
             }
             Some(_) => self.state.is_some(),
-            None => self.state.is_some() || self.module().is_some_and(|it| !it.has_unread_files),
+            None => self.state.is_some() || self.has_all_files(),
         };
         is_known.then_some(&*self.workspace)
     }
@@ -218,27 +118,9 @@ impl StackInput {
         records.unwrap_or_default().iter()
     }
 
-    /// Whether the stack certainly is applied with the known values: it has a state, a backend, or a
-    /// configured provider.
-    pub(crate) fn is_applied(&self) -> bool {
-        let Some(module) = self.module() else {
-            return self.state.is_some();
-        };
-        // The pipeline passes other values for each backend file. With the defaults, all these
-        // stacks would seem to create the same objects.
-        let lacks_values =
-            self.has_own_backend_file() && self.var_files.is_none() && !module.variables.is_empty();
-        !lacks_values
-            && (self.state.is_some() || module.backend().is_some() || module.configures_provider())
-    }
-
-    /// Whether the real state may have more rows than were read. A copy of a remote state can be
-    /// missing or outdated.
-    pub(crate) fn may_have_unseen_rows(&self) -> bool {
-        self.state.is_none()
-            || !self.unreadable.is_empty()
-            || self.backend.as_ref().is_some_and(|it| !it.is_local())
-            || self.module().is_some_and(|it| it.has_unread_files)
+    /// Whether the stack has a root module, and all files of it were read.
+    pub(super) fn has_all_files(&self) -> bool {
+        self.tree.is_some() && !self.completeness.files.is_partial()
     }
 
     /// The root module.

@@ -122,7 +122,7 @@ impl StackInput {
             kind: "local".into(),
             arguments: BTreeMap::new(),
             // an unread file may have a backend
-            is_complete: self.module().is_some_and(|module| !module.has_unread_files),
+            is_complete: self.has_all_files(),
         };
         let backend = self.backend.as_deref().unwrap_or(&implicit);
         StateAddress::new(backend, &self.workspace, &self.directory).or_else(|| {

@@ -36,6 +36,13 @@ pub struct ModuleTree {
     pub(crate) tool: Tool,
 }
 
+/// A tree equals only itself. The analysis reuses it until one of its modules changes.
+impl PartialEq for ModuleTree {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
 /// A module in a stack's tree. The instances of `count` and `for_each` share one node.
 #[derive(Clone, Debug)]
 pub struct ModuleNode {
@@ -155,7 +162,8 @@ impl ModuleTree {
 
     /// Whether a file of the node or of one of its callers could not be read.
     pub(crate) fn has_unread_files_above(&self, node: usize) -> bool {
-        self.with_callers(node).any(|it| it.module.has_unread_files)
+        self.with_callers(node)
+            .any(|it| it.module.missing_files.is_some())
     }
 
     /// Whether a module call that leads to `node` has `depends_on`, or is in the `depends_on` of a

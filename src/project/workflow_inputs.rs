@@ -1,54 +1,17 @@
-//! Connects stacks with the workflows that apply them.
+//! Converts the texts that workflows pass into values of variables.
 
-use std::collections::HashMap;
-
-use crate::config::MergedBlock;
+use crate::config::{MergedBlock, Module};
 use crate::eval::{
     Type, Value, ValueData, ValueEntry, ValueOrigin, constant, parse_type_constraint,
 };
-use crate::github::inputs::{AppliedStack, SiblingStacks, WorkflowInputs};
+use crate::github::inputs::WorkflowInputs;
 use crate::syntax::parse_expression;
 use crate::text::{Source, Span};
 
-use super::StackInput;
-
-impl StackInput {
-    pub(crate) fn as_applied(&self) -> AppliedStack<'_> {
-        AppliedStack {
-            directory: &self.directory,
-            workspace: &self.workspace,
-            siblings: self.siblings,
-        }
-    }
-
-    /// Sets [`Self::siblings`] in all stacks of a workspace.
-    pub(crate) fn find_siblings(stacks: &mut [Self]) {
-        let mut workspaces: HashMap<_, Vec<_>> = HashMap::new();
-        for stack in stacks.iter().filter(|stack| stack.tree.is_some()) {
-            workspaces
-                .entry(stack.directory.clone())
-                .or_default()
-                .push(stack.workspace.clone());
-        }
-        for stack in stacks.iter_mut().filter(|stack| stack.tree.is_some()) {
-            let all = &workspaces[&stack.directory];
-            let same = all.iter().filter(|name| **name == stack.workspace);
-            stack.siblings = match (all.len(), same.count()) {
-                (1, _) => SiblingStacks::None,
-                (_, 1) => SiblingStacks::OtherWorkspaces,
-                _ => SiblingStacks::SameWorkspace,
-            };
-        }
-    }
-}
-
 /// The values that the `TF_VAR_NAME` of workflows give to the variables of a stack.
-pub(super) fn entry_values(
-    stack: &StackInput,
-    inputs: &WorkflowInputs,
-) -> HashMap<Box<str>, Value> {
+pub(super) fn entry_values(root: &Module, inputs: &WorkflowInputs) -> Vec<(Box<str>, Value)> {
     let values = inputs.entries.iter().filter_map(|(name, entry)| {
-        let variable = stack.module()?.variables.get(name)?;
+        let variable = root.variables.get(name)?;
         let value = entry
             .clone()
             .map(|(text, origin)| parse_input(variable, &text, origin));

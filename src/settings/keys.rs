@@ -270,8 +270,13 @@ impl SettingsKeys {
         Self { keys, ..self }
     }
 
-    /// The key with this name.
+    /// The key with this name. Without the codes of the checks, any name can be such a code.
     pub fn find(self, name: &str) -> Option<&'static SettingsKey> {
+        if self.check_codes.is_empty()
+            && let Some(key) = self.keys.iter().find(|key| key.name == CHECK_CODE)
+        {
+            return Some(key);
+        }
         let (_, key) = self.iter().find(|(known, _)| *known == name)?;
         Some(key)
     }

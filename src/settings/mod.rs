@@ -9,6 +9,7 @@ pub mod keys;
 mod read;
 mod stack_blocks;
 mod validate;
+mod variables;
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -19,7 +20,8 @@ use serde::Deserialize;
 use crate::eval::{Location, ValueEntry};
 
 pub use globs::{Globs, compile_glob};
-pub use stack_blocks::{StackBlocks, StackSettings, stack_directory};
+pub use stack_blocks::{StackBlocks, StackSettings};
+pub(crate) use stack_blocks::{StackName, label_directory};
 pub(crate) use validate::find_unknown;
 pub use validate::{SettingsFix, SettingsProblem};
 
@@ -43,6 +45,9 @@ pub struct Settings {
     /// Values of input variables; only from an editor.
     #[serde(skip)]
     pub variables: Arc<[ValueEntry]>,
+    /// Values of input variables; only from the file.
+    #[serde(skip)]
+    pub(crate) file_variables: variables::FileVariables,
     /// The valid settings as they were read: the basis for merging.
     #[serde(skip)]
     values: hcl::Value,
@@ -162,6 +167,13 @@ pub struct StateSettings {
     /// Whether saving a file fetches the states of its stacks.
     pub refresh_on_save: bool,
     refresh_interval_minutes: u64,
+    external: hcl::Map<String, ExternalSettings>,
+}
+
+/// The settings of one `external` block.
+#[derive(Clone, Debug, Deserialize)]
+struct ExternalSettings {
+    path: Option<String>,
 }
 
 const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
@@ -177,17 +189,24 @@ impl Default for StateSettings {
             max_age_days: None,
             refresh_on_save: false,
             refresh_interval_minutes: 0,
+            external: hcl::Map::new(),
         }
     }
 }
 
 impl StateSettings {
     /// The tool that is set for a stack, for its directory, or for all stacks.
-    pub fn tool(&self, stack: &str) -> Option<Tool> {
-        let directory = stack_directory(stack);
+    pub(crate) fn tool(&self, stack: StackName) -> Option<Tool> {
+        let StackName { full, directory } = stack;
         let tool = |names: &[&str]| self.stack_blocks.find(names)?.tool;
-        let own = tool(&[stack, directory]).or_else(|| tool(&[directory]));
+        let own = tool(&[full, directory]).or_else(|| tool(&[directory]));
         own.or(self.tool)
+    }
+
+    /// The label and the `path` of each `external` block.
+    pub(crate) fn external_paths(&self) -> impl Iterator<Item = (&str, &str)> {
+        let blocks = self.external.iter();
+        blocks.filter_map(|(label, block)| Some((label.as_str(), block.path.as_deref()?)))
     }
 
     /// Time limit for fetching one stack. An `Instant` cannot hold any number of years.
@@ -209,6 +228,11 @@ mod tests {
     use super::*;
     use crate::fixture::Fixture;
 
+    pub(super) fn named(full: &str) -> StackName<'_> {
+        let directory = label_directory(full);
+        StackName { full, directory }
+    }
+
     /// The state settings of `gantrycd.hcl`, merged with those of an editor.
     fn states(file: &str, editor: &serde_json::Value) -> StateSettings {
         let snapshot = Fixture::new(&format!("#- gantrycd.hcl\n{file}")).snapshot();
@@ -220,16 +244,16 @@ mod tests {
     fn the_tool_of_a_stack_wins_over_that_of_its_directory_and_of_all_stacks() {
         let file = "states {\n  tool = \"terraform\"\n}\nstack \"a\" {\n  tool = \"tofu\"\n}\n\
                     stack \"a@dev\" {\n  tool = \"terraform\"\n}\n";
-        let tool = |stack| states(file, &json!({})).tool(stack);
+        let tool = |stack| states(file, &json!({})).tool(named(stack));
         assert_eq!(tool("a"), Some(Tool::Tofu));
         assert_eq!(tool("a@prod"), Some(Tool::Tofu));
         assert_eq!(tool("a@dev"), Some(Tool::Terraform));
         assert_eq!(tool("b"), Some(Tool::Terraform));
-        assert_eq!(states("", &json!({})).tool("a"), None);
+        assert_eq!(states("", &json!({})).tool(named("a")), None);
         let path = "stack \"a\" {\n  tool = \"./evil\"\n}\n";
-        assert_eq!(states(path, &json!({})).tool("a"), None);
+        assert_eq!(states(path, &json!({})).tool(named("a")), None);
         let editor = json!({ "states": { "tool": "tofu" } });
-        assert_eq!(states(file, &editor).tool("b"), Some(Tool::Tofu));
+        assert_eq!(states(file, &editor).tool(named("b")), Some(Tool::Tofu));
     }
 
     #[test]

@@ -11,9 +11,10 @@ use crate::syntax::{ChunkKind, HclFile};
 use crate::text::Span;
 use crate::text::nearest::nearest;
 
-use super::Settings;
 use super::keys::{SettingsKeys, SettingsSource, SettingsValue};
 use super::validate::{SettingsProblem, SettingsValidator, merge_settings};
+use super::variables::FileVariables;
+use super::{Settings, StackName};
 
 /// Parses all blocks and attributes that have no syntax error. The others are replaced with spaces,
 /// so spans are those of the file. Reports blocks that only `hcl::edit` refuses.
@@ -53,13 +54,28 @@ fn parse_valid_items(file: &ConfigFile) -> (Body, Vec<SettingsProblem>) {
 }
 
 impl Settings {
-    /// Reads `gantrycd.hcl`. Also returns what is wrong in it, except for syntax errors that
-    /// [`ConfigFile::syntax_errors`] has. `check_codes` are the codes of all checks. Labels of `stack`
-    /// blocks are checked only if `stacks` has the names of all stacks.
-    pub fn read_file(
+    /// Reads the valid settings of `gantrycd.hcl`.
+    pub(crate) fn read_file(file: &ConfigFile) -> Self {
+        Self {
+            file_variables: FileVariables::read(file),
+            ..Self::validate_file(file, &[], None).0
+        }
+    }
+
+    /// Finds the mistakes in `gantrycd.hcl`, except for those in [`ConfigFile::syntax_errors`]. This
+    /// is a later step, because the settings decide which `stacks` exist.
+    pub(crate) fn find_problems(
         file: &ConfigFile,
         check_codes: &'static [&'static str],
-        stacks: Option<&[&str]>,
+        stacks: &[StackName],
+    ) -> Vec<SettingsProblem> {
+        Self::validate_file(file, check_codes, Some(stacks)).1
+    }
+
+    fn validate_file(
+        file: &ConfigFile,
+        check_codes: &'static [&'static str],
+        stacks: Option<&[StackName]>,
     ) -> (Self, Vec<SettingsProblem>) {
         let (body, problems) = parse_valid_items(file);
         let validator = SettingsValidator {
@@ -114,6 +130,7 @@ impl Settings {
         self.locations.extend(editor.locations.clone());
         Self {
             variables: editor.variables.clone(),
+            file_variables: self.file_variables,
             locations: self.locations,
             ..Self::from_values(self.values)
         }
@@ -160,6 +177,7 @@ mod tests {
 
     use super::*;
     use crate::fixture::Fixture;
+    use crate::settings::tests::named;
     use crate::settings::{SeveritySetting, Tool, keys};
 
     #[test]
@@ -172,7 +190,11 @@ mod tests {
             let settings = Settings::merged(&snapshot, &Settings::default());
             let severity = settings.check("syntax").and_then(|it| it.severity);
             assert_eq!(severity, Some(SeveritySetting::Off), "{value}");
-            assert_eq!(settings.states.tool("a"), Some(Tool::Tofu), "{value}");
+            assert_eq!(
+                settings.states.tool(named("a")),
+                Some(Tool::Tofu),
+                "{value}"
+            );
             settings.states.timeout().as_secs()
         };
         assert_eq!(read("8"), 5);

@@ -4,12 +4,20 @@ use serde::Deserialize;
 
 use super::{Globs, Tool};
 
+/// The names by which a label can select a stack.
+#[derive(Clone, Copy)]
+pub(crate) struct StackName<'a> {
+    pub(crate) full: &'a str,
+    /// The name without `@NAME`.
+    pub(crate) directory: &'a str,
+}
+
 /// All `stack` blocks, in the order of the file.
 #[derive(Clone, PartialEq, Default, Debug, Deserialize)]
 #[serde(from = "hcl::Map<String, StackSettings>")]
 pub struct StackBlocks(Vec<StackSettings>);
 
-/// The settings of one `stack` block. Its `variables` are read with the `.tfvars` files.
+/// The settings of one `stack` block. Its `variables` are in `FileVariables`.
 #[derive(Clone, PartialEq, Default, Debug, Deserialize)]
 #[serde(default)]
 pub struct StackSettings {
@@ -34,7 +42,7 @@ impl From<hcl::Map<String, StackSettings>> for StackBlocks {
         let compile = |label: &str| Globs::try_from(vec![label.to_owned()]).unwrap_or_default();
         let blocks = blocks.into_iter().map(|(label, block)| StackSettings {
             names: compile(&label),
-            directories: compile(stack_directory(&label)),
+            directories: compile(label_directory(&label)),
             label,
             ..block
         });
@@ -61,14 +69,16 @@ impl StackBlocks {
 
     /// The blocks for all stacks of a directory, which is relative to the workspace root.
     pub fn for_directory(&self, directory: &str) -> impl Iterator<Item = &StackSettings> {
-        self.0
-            .iter()
-            .filter(move |block| block.label == directory || block.directories.is_match(directory))
+        self.0.iter().filter(move |block| {
+            block.label == directory
+                || block.names.is_match(directory)
+                || block.directories.is_match(directory)
+        })
     }
 }
 
-/// A stack's name without `@NAME`.
-pub fn stack_directory(name: &str) -> &str {
+/// A label without `@NAME`. The `@` can also belong to a folder, so callers try the whole label too.
+pub(crate) fn label_directory(name: &str) -> &str {
     match name.rsplit_once('@') {
         Some((directory, rest)) if !rest.contains('/') => directory,
         _ => name,

@@ -17,7 +17,7 @@ use super::keys::SettingsValue::{
     self, Block as BlockOf, Bool, Globs, Number, Path, StackFiles, Variables, Word,
 };
 use super::keys::{SettingsKey, SettingsKeys, SettingsLabel};
-use super::stack_directory;
+use super::{StackName, label_directory};
 
 /// Something wrong in the settings.
 pub struct SettingsProblem {
@@ -48,7 +48,7 @@ pub(super) struct SettingsValidator<'a> {
     /// `None` for settings of an editor.
     pub(super) file: Option<&'a ConfigFile>,
     /// The names of all stacks. Without them, labels of `stack` blocks are not checked.
-    pub(super) stacks: Option<&'a [&'a str]>,
+    pub(super) stacks: Option<&'a [StackName<'a>]>,
     pub(super) problems: Vec<SettingsProblem>,
     /// Where each valid value is, by path, such as `checks.syntax.severity`.
     pub(super) locations: HashMap<String, Option<Location>>,
@@ -235,13 +235,14 @@ impl SettingsValidator<'_> {
     /// because not all of them have a cached state.
     fn check_stack(&mut self, name: &str, span: Span) {
         let Some(stacks) = self.stacks else { return };
-        let directory = stack_directory(name);
-        let directories = || stacks.iter().map(|it| stack_directory(it));
-        let exists = directories().any(|other| other == directory)
-            || compile_glob(directory).is_ok_and(|glob| directories().any(|it| glob.is_match(it)));
+        let exists = [name, label_directory(name)].into_iter().any(|pattern| {
+            let mut directories = stacks.iter().map(|stack| stack.directory);
+            directories.clone().any(|directory| directory == pattern)
+                || compile_glob(pattern).is_ok_and(|glob| directories.any(|it| glob.is_match(it)))
+        });
         if !exists {
             let what = format!("No stack of this workspace is called \"{name}\"");
-            let stacks = stacks.iter().copied();
+            let stacks = stacks.iter().map(|stack| stack.full);
             let problem = self.report_word(span, &what, name, stacks, Quotes::Present);
             if let Some(fix) = &mut problem.fix {
                 // names of stacks can be similar
@@ -362,7 +363,7 @@ impl SettingsValidator<'_> {
         }
     }
 
-    /// Reports variables that are not constant. Their values are read with the `.tfvars` files.
+    /// Reports variables that are not constant. `FileVariables` reads their values.
     fn check_variables(&mut self, variables: &Object) {
         for SettingsItem { name, content, .. } in self.object_items(variables) {
             if let (Some(file), ItemContent::Value(value)) = (self.file, content)

@@ -269,8 +269,8 @@ fn dump(snapshot: &Snapshot) -> String {
 fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
     _ = writeln!(
         out,
-        "{} {} {:?}",
-        stack.name, stack.is_confirmed_root, stack.unreadable
+        "{} {:?} {:?}",
+        stack.name, stack.completeness, stack.unreadable
     );
     for (row, it) in stack.rows.iter().enumerate() {
         let row = RowRef {

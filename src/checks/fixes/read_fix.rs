@@ -88,7 +88,7 @@ impl<'a> ReadableResource<'a> {
         let mut rows = snapshot.rows_of(&block.file, block.id());
         let may_be_recorded = rows.iter().any(|at| {
             let stack = snapshot.stack(*at);
-            stack.record(at.row).is_some() || stack.may_have_unseen_rows()
+            stack.record(at.row).is_some() || stack.completeness.state.is_partial()
         });
         rows.retain(|row| snapshot.row(*row).change.identity_after != IdentityAfter::Gone);
         let first = *rows.first()?;

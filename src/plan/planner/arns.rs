@@ -4,7 +4,6 @@ use crate::identity::{Address, Arn, IdSource, Mode, RowAttributes, StateRow};
 use crate::plan::arn_form::{ArnForm, OnConflict};
 use crate::plan::evaluation::{BlockInstance, Evaluation};
 use crate::plan::outcome::PlanReason;
-use crate::project::StateAddress;
 
 use super::Planner;
 
@@ -12,14 +11,6 @@ use super::Planner;
 const ACCOUNT_ARGUMENTS: [&str; 3] = ["account_id", "catalog_id", "domain_owner"];
 
 impl Planner<'_> {
-    /// Whether the stack certainly creates real objects. A `provider` block is no proof, because
-    /// examples and tests have one too.
-    pub(super) fn creates_objects(&self) -> bool {
-        let backend = self.tree.nodes()[0].module.backend();
-        self.stack.state.is_some()
-            || backend.is_some_and(|backend| *backend.config.kind != *"local")
-    }
-
     /// The attributes with the ARN of a new object at an address, if that ARN is certain.
     pub(super) fn predict_attributes(&self, address: &Address) -> Option<RowAttributes> {
         let arn = self.new_arn(address)?;
@@ -34,7 +25,8 @@ impl Planner<'_> {
     }
 
     fn new_arn(&self, address: &Address) -> Option<String> {
-        let form = ArnForm::find(&address.resource_type).filter(|_| self.creates_objects())?;
+        let form = ArnForm::find(&address.resource_type)
+            .filter(|_| self.stack.completeness.is_deployed())?;
         let predict = |evaluation: &Evaluation| {
             predict_arn(evaluation, form, &evaluation.resource_at(address)?)
         };
@@ -44,8 +36,8 @@ impl Planner<'_> {
         (needs_no_default() || !self.overrides_defaults()).then_some(arn)
     }
 
-    /// Whether the stack seems to override the defaults of its variables. It does if it is named
-    /// `DIRECTORY@NAME`, if it is configured elsewhere, or if its recorded ARNs contradict the defaults.
+    /// Whether the stack seems to override the defaults of its variables. It does if its inputs are
+    /// partial, or if its recorded ARNs contradict the defaults.
     pub(super) fn overrides_defaults(&self) -> bool {
         let contradicts_defaults = |row: &StateRow| {
             let change = |evaluation: &Evaluation| {
@@ -54,24 +46,9 @@ impl Planner<'_> {
             change(self.evaluation).is_some() && change(self.without_defaults).is_none()
         };
         let is_contradicted = || self.stack.records().any(|it| contradicts_defaults(&it.row));
-        self.stack.name_suffix().is_some()
-            || self.stack.state.is_none() && !self.stack.input_variables.set_elsewhere.is_empty()
-            || self.stack.state.is_none() && self.is_configured_elsewhere()
+        self.stack.completeness.inputs.is_partial()
             || self.stack.state.is_some()
                 && *self.are_defaults_contradicted.get_or_init(is_contradicted)
-    }
-
-    /// Whether a pipeline or Terragrunt completes the backend, or a service runs the stack. They
-    /// usually set variables too.
-    fn is_configured_elsewhere(&self) -> bool {
-        self.tree.nodes()[0]
-            .module
-            .backend()
-            .is_some_and(|backend| {
-                backend.config.is_cloud()
-                    || StateAddress::new(&backend.config, "default", &self.stack.directory)
-                        .is_none()
-            })
     }
 
     /// The result of the apply if the new object at an address already exists. `None` if the result

@@ -42,7 +42,7 @@ impl Planner<'_> {
         reusable: Option<&ReusableResults>,
         plan: &mut StackPlan,
     ) {
-        if !self.stack.is_confirmed_root {
+        if !self.stack.completeness.is_root_module() {
             return;
         }
         for (node, ModuleNode { module, .. }) in self.tree.current_nodes() {
@@ -207,7 +207,7 @@ impl Planner<'_> {
         }
         let mut configured = self.instance_config(id, &instance);
         let claim = self.declared_claim(&instance.address, &configured, attributes);
-        if let Some(claim) = claim.filter(|_| self.stack.is_confirmed_root) {
+        if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
             let (row, on_conflict) = (plan.rows.len(), self.on_conflict(&instance.address));
             push_planned(
                 plan,

@@ -1,0 +1,123 @@
+//! The definition of a stack: where it comes from, and which files belong to it.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use crate::github::inputs::{AppliedStack, SiblingStacks};
+use crate::settings::StackName;
+use crate::state::State;
+
+use super::{StackId, StackOrigin};
+
+/// A stack as it was discovered. Most edits of its configuration leave this valid.
+#[derive(Clone, PartialEq, Debug)]
+pub struct StackDefinition {
+    pub id: StackId,
+    pub(crate) origin: StackOrigin,
+    /// The printed origin. Never parse it.
+    pub name: Box<str>,
+    /// The Terraform workspace.
+    pub workspace: Box<str>,
+    /// The absolute directory in which the user applies the stack.
+    pub directory: Arc<Path>,
+    /// The absolute directory of the root module. `None` for a stack without configuration.
+    pub(crate) root_module: Option<Arc<Path>>,
+    /// The files that complete the backend block. Later files win.
+    pub(crate) backend_files: Box<[Arc<Path>]>,
+    /// The files that the user passes with `-var-file`. `None` without the setting `var_files`.
+    pub(crate) var_files: Option<Box<[Arc<Path>]>>,
+    /// The other stacks of its directory.
+    pub(crate) siblings: SiblingStacks,
+    /// The current state.
+    pub state: Option<StackState>,
+    /// States that exist but could not be read.
+    pub unreadable: Vec<UnreadableState>,
+}
+
+impl StackDefinition {
+    /// The name without `@NAME`.
+    pub(crate) fn base_name(&self) -> &str {
+        self.origin.directory().unwrap_or(&self.name)
+    }
+
+    /// The stack as `gantrycd.hcl` can name it.
+    pub(crate) fn settings_name(&self) -> StackName<'_> {
+        StackName {
+            full: &self.name,
+            directory: self.base_name(),
+        }
+    }
+
+    /// The stack as a workflow can name it.
+    pub(crate) fn as_applied(&self) -> AppliedStack<'_> {
+        AppliedStack {
+            directory: &self.directory,
+            workspace: &self.workspace,
+            siblings: self.siblings,
+        }
+    }
+
+    /// Whether the user passes a file to this stack, with `-backend-config` or `-var-file`.
+    pub(crate) fn is_passed(&self, path: &Path) -> bool {
+        let mut files = self.var_files.iter().flatten().chain(&self.backend_files);
+        files.any(|file| **file == *path)
+    }
+
+    /// Whether both have the same version of the same state file.
+    pub(crate) fn has_same_state(&self, other: &Self) -> bool {
+        match (&self.state, &other.state) {
+            (Some(own), Some(other)) => own.is_same_version(other),
+            (own, other) => own.is_none() && other.is_none(),
+        }
+    }
+}
+
+/// The state of a stack.
+#[derive(Clone, Debug)]
+pub struct StackState {
+    /// The absolute path of the file.
+    pub path: Arc<Path>,
+    pub file: Arc<State>,
+    /// When this was the current state: the time in the inventory, or the file's modification time.
+    pub modified: Option<SystemTime>,
+}
+
+impl StackState {
+    /// Does not compare rows: a state that is read again is another version.
+    fn is_same_version(&self, other: &Self) -> bool {
+        self.path == other.path && Arc::ptr_eq(&self.file, &other.file)
+    }
+}
+
+impl PartialEq for StackState {
+    fn eq(&self, other: &Self) -> bool {
+        self.is_same_version(other) && self.modified == other.modified
+    }
+}
+
+/// A state that could not be read.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct UnreadableState {
+    /// The absolute path of the file.
+    pub path: Arc<Path>,
+    /// One line with the reason and the remedy.
+    pub problem: String,
+    /// The file's modification time.
+    pub modified: Option<SystemTime>,
+}
+
+impl UnreadableState {
+    /// Whether the user has imported a copy of the state since this file was written. Compares
+    /// whole seconds, because inventories have no fractions.
+    pub(super) fn is_superseded_by(&self, copy: &StackState) -> bool {
+        let seconds = |time: Option<SystemTime>| {
+            let since = time?.duration_since(SystemTime::UNIX_EPOCH).ok()?;
+            Some(since.as_secs())
+        };
+        match (seconds(self.modified), seconds(copy.modified)) {
+            (Some(written), Some(copied)) => written <= copied,
+            _ => false,
+        }
+    }
+}

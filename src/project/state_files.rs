@@ -1,0 +1,205 @@
+//! Assigns the state files of a workspace to directories.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::config::{Backend, Module};
+use crate::state::StateFormat;
+
+use super::{StackState, StateFile, UnreadableState, Workspace, normalize};
+
+/// The state file that a `local` backend names. `None` for another backend or the default file.
+pub(crate) fn local_state_path(directory: &Path, backend: &Backend) -> Option<PathBuf> {
+    local_path(directory, backend, "path")
+}
+
+/// The directory in which a `local` backend keeps the states of other workspaces. `None` for
+/// another backend or the default directory:
+/// <https://developer.hashicorp.com/terraform/language/backend/local>.
+pub(crate) fn workspace_dir(directory: &Path, backend: &Backend) -> Option<PathBuf> {
+    local_path(directory, backend, "workspace_dir")
+}
+
+fn local_path(directory: &Path, backend: &Backend, argument: &str) -> Option<PathBuf> {
+    let path = backend
+        .config
+        .text(argument)
+        .filter(|_| backend.config.is_local())?;
+    Some(normalize(&directory.join(path)))
+}
+
+/// The state files of one directory, by their purpose.
+#[derive(Default)]
+pub(super) struct DirectoryStates<'a> {
+    /// `terraform.tfstate`, or the file that the `local` backend names.
+    pub(super) main: Option<(&'a Arc<Path>, &'a StateFile)>,
+    pub(super) errored: Option<(&'a Arc<Path>, &'a StateFile)>,
+    pub(super) show_json: Vec<(&'a Arc<Path>, &'a StateFile)>,
+    pub(super) workspaces: BTreeMap<Box<str>, (&'a Arc<Path>, &'a StateFile)>,
+    named: Vec<(&'a Arc<Path>, &'a StateFile)>,
+}
+
+/// Assigns every state file to a directory.
+pub(super) fn states_by_directory<'a>(
+    workspace: &'a Workspace,
+    modules: &HashMap<Arc<Path>, Arc<Module>>,
+) -> HashMap<Arc<Path>, DirectoryStates<'a>> {
+    let mut by_directory: HashMap<Arc<Path>, DirectoryStates> = HashMap::new();
+    let mut taken = HashSet::new();
+    // A workspace directory that several backends name belongs to none of them.
+    let mut workspace_dirs: HashMap<PathBuf, Option<&Path>> = HashMap::new();
+    // A state file belongs to the stack whose backend names it, wherever the file lies.
+    for (directory, module) in modules {
+        let backend = module.backend();
+        if let Some(named) = backend.and_then(|it| workspace_dir(directory, it)) {
+            let named = workspace_dirs.entry(named);
+            named
+                .and_modify(|owner| *owner = None)
+                .or_insert(Some(directory));
+        }
+        let Some(backend) = backend.filter(|it| it.config.has_local_path()) else {
+            continue;
+        };
+        taken.insert(directory.join("terraform.tfstate"));
+        let Some(path) = local_state_path(directory, backend) else {
+            continue;
+        };
+        if let Some((path, file)) = workspace.states.get_key_value(&*path) {
+            taken.insert(path.to_path_buf());
+            by_directory.entry(directory.clone()).or_default().main = Some((path, file));
+        }
+    }
+    for (path, file) in &workspace.states {
+        let is_elsewhere = workspace.external_files.files.contains_key(&**path);
+        if taken.contains(&**path)
+            || workspace.listing.inventories.contains(&**path)
+            || is_elsewhere
+        {
+            continue;
+        }
+        let name = path
+            .file_name()
+            .and_then(|it| it.to_str())
+            .unwrap_or_default();
+        let Some(parent) = path.parent() else {
+            continue;
+        };
+        let workspaces = parent.parent().unwrap_or(parent);
+        let by_default = workspaces.file_name() == Some("terraform.tfstate.d".as_ref());
+        let stack_directory = match workspace_dirs.get(workspaces) {
+            Some(named) => *named,
+            None => workspaces.parent().filter(|_| by_default),
+        };
+        match (name, stack_directory) {
+            ("terraform.tfstate", Some(directory)) => {
+                let name = parent.file_name().unwrap_or_default().to_string_lossy();
+                let states = by_directory.entry(directory.into()).or_default();
+                states.workspaces.insert(name.into(), (path, file));
+            }
+            (name, _) => {
+                let states = by_directory.entry(parent.into()).or_default();
+                match name {
+                    "terraform.tfstate" => states.main = Some((path, file)),
+                    "errored.tfstate" => states.errored = Some((path, file)),
+                    name if name.ends_with(".json") => states.show_json.push((path, file)),
+                    _ => states.named.push((path, file)),
+                }
+            }
+        }
+    }
+    by_directory
+}
+
+pub(super) fn to_stack_state(
+    path: &Arc<Path>,
+    file: &StateFile,
+) -> (Option<StackState>, Vec<UnreadableState>) {
+    let state = file.loaded.state.as_ref().map(|state| StackState {
+        path: path.clone(),
+        file: state.clone(),
+        modified: state.cached_at.or(file.modified()),
+    });
+    let unreadable = file.loaded.problem.iter().map(|problem| UnreadableState {
+        path: path.clone(),
+        problem: problem.clone(),
+        modified: file.modified(),
+    });
+    (state, unreadable.collect())
+}
+
+/// The main state of the default workspace, or else the output of `show -json` beside the
+/// configuration. That output does not name its workspace, so it is ignored if there are several.
+pub(super) fn default_state(
+    states: &DirectoryStates,
+) -> (Option<StackState>, Vec<UnreadableState>) {
+    let (mut state, mut unreadable) = match states.main {
+        Some((path, file)) => to_stack_state(path, file),
+        None => (None, Vec::new()),
+    };
+    if let Some((path, file)) = states.errored {
+        unreadable.extend(to_stack_state(path, file).1);
+    }
+    let alone = states.errored.is_none() && states.workspaces.is_empty();
+    if state.is_none() && alone {
+        let shown = states
+            .show_json
+            .iter()
+            .map(|(path, file)| to_stack_state(path, file));
+        let shown: Vec<_> = shown.collect();
+        let first_with_format = |format| {
+            let mut states = shown.iter().filter_map(|(state, _)| state.as_ref());
+            states.find(|state| state.file.format == format).cloned()
+        };
+        let copy = first_with_format(StateFormat::ShowState)
+            .or_else(|| first_with_format(StateFormat::ShowPlan));
+        // For an encrypted state, for example, the copy is all that can be read.
+        if let Some(copy) = copy
+            && unreadable.iter().all(|it| it.is_superseded_by(&copy))
+        {
+            unreadable.clear();
+            state = Some(copy);
+        }
+    }
+    (state, unreadable)
+}
+
+/// The newest state of each lineage among states with their own names. The others are earlier
+/// versions. Skips lineages of the directory's stacks, because these files are copies.
+pub(super) fn newest_by_lineage<'a>(
+    states: &DirectoryStates<'a>,
+) -> Vec<(&'a Arc<Path>, &'a StateFile)> {
+    let stamp = |file: &StateFile| {
+        let state = file.loaded.state.as_ref()?;
+        let lineage = state.lineage.clone().filter(|it| !it.is_empty())?;
+        Some((lineage, state.serial))
+    };
+    let stack_states = states.main.iter().chain(&states.errored);
+    let stack_states = stack_states.chain(states.workspaces.values());
+    let taken: HashSet<_> = stack_states
+        .filter_map(|(_, file)| Some(stamp(file)?.0))
+        .collect();
+    let mut newest: Vec<(&Arc<Path>, &StateFile)> = Vec::new();
+    for (path, file) in &states.named {
+        let Some((lineage, serial)) = stamp(file) else {
+            newest.push((path, file));
+            continue;
+        };
+        if taken.contains(&lineage) {
+            continue;
+        }
+        let same_lineage = newest
+            .iter_mut()
+            .find(|(_, file)| stamp(file).is_some_and(|(other, _)| other == lineage));
+        match same_lineage {
+            Some(same_lineage)
+                if stamp(same_lineage.1).is_some_and(|(_, other)| other < serial) =>
+            {
+                *same_lineage = (path, file);
+            }
+            Some(_) => {}
+            None => newest.push((path, file)),
+        }
+    }
+    newest
+}
