@@ -127,3 +127,27 @@ fn only_the_command_line_sends_requests_to_github() {
     files.retain(|path| !allowed.iter().any(|folder| path.starts_with(folder)));
     assert!(files.is_empty(), "{files:#?}");
 }
+
+#[test]
+fn the_planner_names_no_cloud() {
+    let mut files = Vec::new();
+    sources(
+        &Path::new(env!("CARGO_MANIFEST_DIR")).join("src/plan"),
+        &mut files,
+    );
+    files.retain(|path| !path.ends_with("tests.rs"));
+    assert!(!files.is_empty());
+    let cloud =
+        regex::Regex::new(r"(?i:(\b|_)(aws|arn|google|azure))|Aws|Arn|Google|Azure").unwrap();
+    for path in files {
+        let text = fs::read_to_string(&path).unwrap();
+        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+        for line in code.lines().filter(|it| !it.trim().starts_with("//")) {
+            assert!(
+                !cloud.is_match(line),
+                "{}: move this to the provider's folder in identity/: {line}",
+                path.display()
+            );
+        }
+    }
+}

@@ -28,7 +28,7 @@ pub enum ReferencedPart {
 }
 
 impl Module {
-    /// The `import` blocks of a root module that may name an address.
+    /// The `import` blocks that may name an address, which is relative to this module.
     pub fn imports_of(&self, address: &Address) -> impl Iterator<Item = &BlockRef> {
         let target = |import: &BlockRef| {
             MoveEndpoint::from_expression_any_key(import.body().attribute("to")?)

@@ -16,6 +16,7 @@ mod repetition;
 pub mod scope;
 mod set;
 mod template;
+mod text_pattern;
 mod traversal;
 pub mod types;
 mod unify;
@@ -26,6 +27,7 @@ pub use evaluate::{constant, evaluate};
 pub use functions::json::{json_to_value, value_to_json};
 pub use number::Number;
 pub use scope::{ResolvedReference, Scope};
+pub(crate) use text_pattern::TextPattern;
 pub use types::Type;
 pub use value::{
     KeyLookup, Location, Marks, PartialObject, ReferenceStep, Value, ValueData, ValueEntry,

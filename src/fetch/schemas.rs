@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::time::Instant;
 
-use crate::identity::{DefaultTagsSyntax, TagScheme};
+use crate::identity::TagScheme;
 use crate::project::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
     locked_providers,
@@ -67,11 +67,10 @@ impl PrintedResource {
         } = &self.block;
         let is_map = |tags: &PrintedAttribute| tags.r#type.get(0).is_some_and(|kind| kind == "map");
         let has_all = scheme.all.is_none_or(|it| attributes.contains_key(it));
-        let may_have_blocks = scheme.defaults == DefaultTagsSyntax::Block;
         let tags = match attributes.get(scheme.own) {
             Some(tags) if is_map(tags) && has_all => TagSupport::Map,
-            Some(_) if !may_have_blocks => TagSupport::Other,
-            None if !may_have_blocks => TagSupport::None,
+            Some(_) if !scheme.may_have_blocks => TagSupport::Other,
+            None if !scheme.may_have_blocks => TagSupport::None,
             Some(tags) if is_map(tags) => TagSupport::Selector,
             Some(_) => TagSupport::Blocks,
             None if block_types.contains_key("tag") || block_types.contains_key("tags") => {

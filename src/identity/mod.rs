@@ -4,20 +4,21 @@
 //! a reason.
 //!
 //! - `rule` runs the rules in order. The first rule that decides counts.
-//! - `aws`, `google` and `azurerm` have the rules of these providers; `provider` lists them.
+//! - `aws`, `google` and `azurerm` have the rules and tables of these providers; `provider` lists them.
 //! - `shared_rules` has the rules for tags, and `tag_scheme` their spelling in each provider.
-//! - `arn` accepts or refuses ARNs. For example, it refuses an ARN without an account.
+//! - `behavior` is the interface through which the planner asks what a provider does in an apply.
 //! - `declaration` reads gantrycd's tags, `comment` its ignore comments.
 
 pub mod address;
-mod arn;
 mod aws;
 mod azurerm;
+mod behavior;
 pub mod comment;
 mod declaration;
 mod google;
 mod provider;
 mod realm;
+mod recorded_name;
 mod row;
 mod rule;
 mod shared_rules;
@@ -26,12 +27,15 @@ mod tag_scheme;
 use arcstr::ArcStr;
 
 pub use address::{Address, InstanceKey, Mode, ModulePath, ModuleStep};
-pub use arn::{Arn, is_account, partition_of_region};
-pub use aws::{ParentObject, has_foreign_arn};
+pub use aws::{Arn, ParentObject};
 pub use azurerm::normalize_azure_id;
+pub use behavior::OnConflict;
+pub(crate) use behavior::{ArgumentLookup, Placement, PlacementPart, ProviderBehavior};
 pub use declaration::{Declaration, IDENTITY_TAG, LookalikeKey, REALM_TAG, Section, opts_out};
+pub(crate) use provider::object_noun;
 pub use provider::{IdSource, IdentityKeys, PROVIDERS, ProviderRules};
 pub use realm::Realm;
+pub(crate) use recorded_name::{RecordedName, RecordedNames};
 pub use row::{NamedTexts, RowAttributes, RowTags, SENSITIVE, StateRow};
 pub use rule::{
     ConsultedSection, IdentityResult, IdentityRule, InventoryVerdict, RuleInput, RuleStep,
@@ -283,16 +287,11 @@ impl IdentityRegistry {
     /// Prepares the rules for a row. `is_ignored`: the row's block has an ignore comment.
     pub fn rule_input<'a>(&self, row: &'a StateRow, is_ignored: bool) -> RuleInput<'a> {
         let provider = self.provider(&row.provider);
-        let Address {
-            resource_type,
-            mode,
-            ..
-        } = &row.address;
         RuleInput {
             row,
             is_ignored,
-            scheme: TagScheme::for_type(resource_type),
-            id_source: IdSource::for_type(resource_type, *mode),
+            scheme: TagScheme::for_type(&row.address.resource_type),
+            id_source: IdSource::for_row(row),
             inventory_verdict: None,
             rules: [
                 rule::COMMON_RULES,

@@ -1,6 +1,7 @@
 //! The description of a provider: its rules, and the parts of a state that they read.
 
-use super::{IdentityRule, Mode, TagScheme, aws, azurerm, google};
+use super::behavior::DefaultBehavior;
+use super::{IdentityRule, Mode, ProviderBehavior, StateRow, TagScheme, aws, azurerm, google};
 
 /// All providers with identity rules.
 pub const PROVIDERS: &[ProviderRules] = &[aws::PROVIDER, google::PROVIDER, azurerm::PROVIDER];
@@ -19,9 +20,47 @@ pub struct ProviderRules {
     pub(super) id_source: fn(&str, Mode) -> IdSource,
     /// The types whose rules read more than the provider's usual attributes.
     pub(super) special_types: fn() -> Vec<&'static str>,
+    /// The JSON table of the types that take tags.
+    pub(crate) tag_table: fn() -> &'static str,
+    /// The hooks for the next apply.
+    pub(crate) behavior: &'static dyn ProviderBehavior,
+}
+
+/// The noun for an object of a type in messages: "bucket" for `aws_s3_bucket`.
+pub(crate) fn object_noun(resource_type: &str) -> &str {
+    let noun = ProviderRules::for_type(resource_type)
+        .behavior
+        .noun(resource_type);
+    noun.or(resource_type.rsplit('_').next())
+        .unwrap_or_default()
 }
 
 impl ProviderRules {
+    /// Whether a full source names this provider, or a mirror of it.
+    pub(crate) fn has_source(&self, source: &str) -> bool {
+        source
+            .split_once('/')
+            .is_some_and(|(_, name)| self.sources.contains(&name))
+    }
+
+    /// The provider with this full source. A mirror behaves like its original.
+    pub(crate) fn in_any_registry(source: &str) -> Option<&'static Self> {
+        PROVIDERS.iter().find(|it| it.has_source(source))
+    }
+
+    /// The hooks of the provider with this full source.
+    pub(crate) fn behavior_for(source: &str) -> &'static dyn ProviderBehavior {
+        Self::in_any_registry(source).map_or(&DefaultBehavior, |it| it.behavior)
+    }
+
+    /// The arguments that the hooks read for any type. Names are repeated.
+    pub(crate) fn all_used_arguments() -> impl Iterator<Item = &'static str> {
+        PROVIDERS.iter().flat_map(|provider| {
+            let types = provider.behavior.named_types().into_iter();
+            types.flat_map(|name| provider.behavior.used_arguments(name))
+        })
+    }
+
     /// The provider with this full source. Mirrors in other registries have no rules.
     pub(super) fn for_source(source: &str) -> Option<&'static Self> {
         let public = source.strip_prefix("registry.terraform.io/");
@@ -30,7 +69,7 @@ impl ProviderRules {
     }
 
     /// The provider that a resource type is named after, or else AWS.
-    pub(super) fn for_type(resource_type: &str) -> &'static Self {
+    pub(crate) fn for_type(resource_type: &str) -> &'static Self {
         let named = PROVIDERS.iter().find(|provider| {
             let rest = resource_type.strip_prefix(provider.name);
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
@@ -65,6 +104,8 @@ pub enum IdSource {
 pub struct IdentityKeys {
     pub(super) required: &'static [&'static str],
     pub(super) optional: &'static [&'static str],
+    /// The attribute with the id of a row that has no Terraform identity. Empty if there is none.
+    pub(super) fallback: &'static [&'static str],
 }
 
 impl IdentityKeys {
@@ -80,11 +121,25 @@ impl IdSource {
         (ProviderRules::for_type(resource_type).id_source)(resource_type, mode)
     }
 
+    /// The source that counts for one row.
+    pub(crate) fn for_row(row: &StateRow) -> Self {
+        let attributes = &row.attributes;
+        match Self::for_type(&row.address.resource_type, row.address.mode) {
+            IdSource::TerraformIdentity(IdentityKeys { fallback, .. })
+                if attributes.terraform_identity.is_none()
+                    && fallback.iter().any(|name| attributes.text(name).is_some()) =>
+            {
+                IdSource::Attributes(fallback)
+            }
+            source => source,
+        }
+    }
+
     /// The attributes that the rules read.
     pub fn attributes(self) -> &'static [&'static str] {
         match self {
             IdSource::Attributes(names) => names,
-            IdSource::TerraformIdentity(_) => &[],
+            IdSource::TerraformIdentity(keys) => keys.fallback,
         }
     }
 

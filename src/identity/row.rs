@@ -63,7 +63,7 @@ impl StateRow {
 }
 
 /// The attributes that identity needs. Others may be secret, so they are never kept.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct RowAttributes {
     /// `arn`. `None` if absent or null.
     pub arn: Option<ArcStr>,
@@ -90,28 +90,25 @@ impl RowAttributes {
         terraform_identity: Option<BTreeMap<ArcStr, ArcStr>>,
     ) -> Self {
         let mut attributes = Self::default();
-        match source {
-            IdSource::Attributes(names) => {
-                let others = names.iter().filter(|name| **name != "arn");
-                attributes.others = others
-                    .filter_map(|name| Some((*name, attribute(name)?)))
-                    .collect();
-                attributes.arn = names.contains(&"arn").then(|| attribute("arn")).flatten();
-            }
-            IdSource::TerraformIdentity(keys) => {
-                // The rules must see an unknown key to refuse the identity, but its value may be
-                // secret.
-                let without_unknown_value = |(key, value): (ArcStr, _)| {
-                    let value = if keys.contains(&key) {
-                        value
-                    } else {
-                        ArcStr::new()
-                    };
-                    (key, value)
+        let names = source.attributes();
+        let others = names.iter().filter(|name| **name != "arn");
+        attributes.others = others
+            .filter_map(|name| Some((*name, attribute(name)?)))
+            .collect();
+        attributes.arn = names.contains(&"arn").then(|| attribute("arn")).flatten();
+        if let IdSource::TerraformIdentity(keys) = source {
+            // The rules must see an unknown key to refuse the identity, but its value may be
+            // secret.
+            let without_unknown_value = |(key, value): (ArcStr, _)| {
+                let value = if keys.contains(&key) {
+                    value
+                } else {
+                    ArcStr::new()
                 };
-                attributes.terraform_identity = terraform_identity
-                    .map(|values| values.into_iter().map(without_unknown_value).collect());
-            }
+                (key, value)
+            };
+            attributes.terraform_identity = terraform_identity
+                .map(|values| values.into_iter().map(without_unknown_value).collect());
         }
         attributes
     }

@@ -23,6 +23,12 @@ pub struct TagScheme {
     pub defaults: DefaultTagsSyntax,
     /// Whether the cloud accepts only 63 lower-case letters, digits, `_` and `-` as a value.
     pub has_strict_values: bool,
+    /// Whether the planner knows how the provider computes [`Self::all`], also with `ignore_changes`.
+    pub(crate) is_merge_known: bool,
+    /// Whether the provider keeps an empty default tag out of the state.
+    pub(crate) drops_empty_defaults: bool,
+    /// Whether some types take their tags as nested blocks.
+    pub(crate) may_have_blocks: bool,
 }
 
 /// How a provider block sets default tags.

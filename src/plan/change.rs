@@ -2,9 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::identity::{Identity, NoIdentity};
+use crate::identity::{Identity, NoIdentity, OnConflict};
 
-use super::arn_form::OnConflict;
 use super::outcome::PlanReason;
 
 /// The change that the next apply makes to one resource.
@@ -60,6 +59,13 @@ pub enum ChangeEvidence {
 }
 
 impl Change {
+    /// The reason of a predicted change.
+    pub fn reason(&self) -> Option<PlanReason> {
+        match self.evidence {
+            ChangeEvidence::Prediction(reason) => Some(reason),
+        }
+    }
+
     pub(super) fn predicted(
         action: Action,
         identity_after: IdentityAfter,

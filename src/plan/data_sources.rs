@@ -1,6 +1,6 @@
 //! Finds out which object a data source will read, before its first apply.
 //!
-//! A recorded row contains the ARN and the tags of the object. Without a row, only the `arn` argument
+//! A recorded row contains the id and the tags of the object. Without a row, only the configured id
 //! is known, and the tags of the object are not. So the identity is predicted only if its realm is
 //! certain.
 
@@ -9,20 +9,29 @@ use std::sync::Arc;
 use crate::config::MergedBlock;
 use crate::eval::ValueData;
 use crate::identity::{
-    Address, Arn, Identity, IdentityRegistry, Realm, RowAttributes, RowTags, StateRow,
+    Address, IdSource, Identity, IdentityRegistry, ProviderRules, Realm, RowAttributes, RowTags,
+    StateRow,
 };
 
 use super::evaluation::{Evaluation, Repetition};
 use super::resource_config::ResourceConfig;
 use super::tags::ResolvedTagValue;
 
-/// The known `arn` argument of a data source.
-pub(super) fn arn_argument(
+/// The name of the argument by which a data source finds an object by its id.
+pub(super) fn lookup_argument(resource: &MergedBlock) -> Option<&'static str> {
+    let (_, data_type, _) = resource.base().block().resource()?;
+    ProviderRules::for_type(data_type)
+        .behavior
+        .lookup_argument()
+}
+
+/// The known value of the [`lookup_argument`].
+pub(super) fn configured_id(
     evaluation: &Evaluation,
     (instance, repetition): (usize, &Repetition),
     resource: &MergedBlock,
 ) -> Option<Arc<str>> {
-    let argument = resource.attribute("arn")?;
+    let argument = resource.attribute(lookup_argument(resource)?)?;
     let value = evaluation.evaluate(instance, repetition, argument);
     match value.data {
         // The state reader hides a sensitive value, so it gives no identity.
@@ -31,29 +40,21 @@ pub(super) fn arn_argument(
     }
 }
 
-/// Whether an `arn` argument certainly names another object than the recorded ARN. Some data
-/// sources accept a short form and record the whole ARN: a secret without its suffix, or an image
-/// with `x.x.x` for the latest version.
-pub(super) fn names_other_object(argument: &str, recorded: &str) -> bool {
-    let is_abbreviated = recorded.starts_with(argument) || argument.contains("x.x");
-    !is_abbreviated && Arn::parse(argument).is_ok()
-}
-
-/// The identity that a data source will read from `arn`. `None` if it is uncertain. `shows_tags`
+/// The identity that a data source will read from `id`. `None` if it is uncertain. `shows_tags`
 /// says whether the data source certainly records the tags of the object.
 ///
-/// ARNs can repeat, for example in emulators, so the object's realm must be known, too. A provider
+/// Ids can repeat, for example in emulators, so the object's realm must be known, too. A provider
 /// configuration reaches one environment, and its `default_tags` apply to the objects there.
 /// Therefore the data source reads from the realm in its own provider's `default_tags`. If the
-/// owner claims the ARN in that realm, both are the same object. Otherwise the first apply decides.
+/// owner claims the id in that realm, both are the same object. Otherwise the first apply decides.
 pub(super) fn planned_identity(
     registry: &IdentityRegistry,
     address: &Address,
     configured: &ResourceConfig,
-    (arn, shows_tags): (&str, bool),
+    (id, shows_tags): (&str, bool),
 ) -> Option<Identity> {
     let (own, default) = (&configured.own_tags, &configured.default_tags);
-    // An opt-out, an invalid identity, or an id other than the ARN.
+    // An opt-out, an invalid identity, or a declared id.
     if !own.identity.is_absent() || !default.identity.is_absent() {
         return None;
     }
@@ -70,10 +71,17 @@ pub(super) fn planned_identity(
         identity: None,
         realm: Some(parsed.as_str().into()),
     });
+    let source = IdSource::for_type(&address.resource_type, address.mode);
+    let argument = ProviderRules::for_type(&address.resource_type)
+        .behavior
+        .lookup_argument();
     let attributes = RowAttributes {
-        arn: Some(arn.into()),
         tags: tags.map(Into::into),
-        ..RowAttributes::default()
+        ..RowAttributes::with_id(
+            source,
+            |name| (Some(name) == argument).then(|| id.into()),
+            None,
+        )
     };
     let provider = configured.provider_source.as_deref()?.into();
     let row = StateRow::new(address.clone(), provider, attributes);

@@ -3,9 +3,11 @@
 //!
 //! Each value is evaluated once, when it is needed. A value that depends on itself is unknown.
 
-mod aws;
 mod blocks;
+mod computed;
 mod instances;
+mod patterns;
+mod placement;
 mod read_files;
 mod references;
 mod scope;
@@ -25,13 +27,14 @@ use crate::syntax::{BlockId, Expression, ExpressionKind};
 use super::DataFiles;
 use super::stack::Stack;
 
-use aws::AwsCache;
 use instances::{ModuleInstance, RepetitionKey};
+use placement::PlacementCache;
 use scope::EvaluationScope;
 
 pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use instances::is_repeated;
 pub(crate) use instances::{BlockInstances, Repetition};
+pub(super) use placement::StatePlacement;
 pub(crate) use read_files::find_read_files;
 pub use unknown_references::{UnknownReason, UnknownReference};
 
@@ -45,7 +48,7 @@ pub(crate) struct Evaluation<'a> {
     inputs: &'a InputVariables,
     /// Has the Terraform workspace, the tool and the state.
     stack: &'a Stack,
-    aws: AwsCache,
+    placements: PlacementCache,
     instances: RefCell<Vec<ModuleInstance>>,
     /// The position in `instances`, by parent instance, node and key.
     instance_ids: RefCell<FxHashMap<(usize, usize, RepetitionKey), usize>>,
@@ -83,7 +86,7 @@ impl<'a> Evaluation<'a> {
             tree,
             inputs,
             stack,
-            aws: AwsCache::default(),
+            placements: PlacementCache::default(),
             single_instance: [Repetition::Single].into_iter().collect(),
             instances: RefCell::new(vec![root]),
             instance_ids: RefCell::default(),
@@ -170,6 +173,12 @@ impl<'a> Evaluation<'a> {
         let output = module.outputs.get(name)?;
         let value = output.attribute("value")?;
         let value = self.evaluate(instance, &Repetition::Single, value);
+        let value = match type_constraint(output) {
+            Some(constraint) => constraint.apply(&value),
+            None if output.is_complete() => value,
+            // The text with the syntax error may have a type.
+            None => Value::unknown(),
+        };
         Some(value.with_marks(sensitive_mark(output)))
     }
 
@@ -200,16 +209,22 @@ impl<'a> Evaluation<'a> {
             let default = variable.attribute("default")?;
             Some(self.evaluate(instance, &Repetition::Single, default))
         });
-        let constraint = match variable.attribute("type") {
-            Some(attribute) => parse_type_constraint(&attribute.value, &attribute.file.path),
-            None => TypeConstraint::any(),
-        };
+        let constraint = type_constraint(variable).unwrap_or_else(TypeConstraint::any);
         let value = match value {
             Some(value) => constraint.apply(&value),
             None => Value::unknown_of(constraint.ty()),
         };
         Some(value.with_marks(sensitive_mark(variable)))
     }
+}
+
+/// The `type` of a variable or an output.
+fn type_constraint(block: &MergedBlock) -> Option<TypeConstraint> {
+    let attribute = block.attribute("type")?;
+    Some(parse_type_constraint(
+        &attribute.value,
+        &attribute.file.path,
+    ))
 }
 
 fn sensitive_mark(block: &MergedBlock) -> Marks {

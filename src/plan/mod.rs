@@ -4,7 +4,6 @@
 //! [`Planner`](planner::Planner) combines the rows of the state with the evaluated tags of the
 //! configuration, and applies the rules of [`identity`](crate::identity) to both.
 
-mod arn_form;
 mod change;
 mod data_files;
 mod data_sources;
@@ -23,14 +22,15 @@ mod stacks;
 pub mod tag_support;
 mod tags;
 
-pub use arn_form::{OnConflict, object_noun};
+pub use crate::identity::OnConflict;
+pub(crate) use crate::identity::object_noun;
 pub use change::{Action, Change, ChangeEvidence, IdentityAfter};
 pub(crate) use data_files::DataFiles;
 pub(crate) use evaluation::find_read_files;
 pub(crate) use evaluation::{BlockInstances, Evaluation, Repetition};
 pub use evaluation::{UnknownReason, UnknownReference};
 pub use ignored_tags::IgnoredTags;
-pub use outcome::{PlanReason, PlannedOutcome};
+pub use outcome::{Exclusion, PlanReason, PlannedOutcome};
 pub use planner::{REMOTE_STATE, RemoteState, may_ignore_tag_changes};
 pub use resource_config::{ProviderConfig, ResourceConfig};
 pub(crate) use rows::plan_stack;

@@ -1,16 +1,14 @@
-//! The identity that a resource will have after the next apply, and the reason.
+//! The reasons for predicted changes.
 
 use crate::identity;
 
-use super::change::{Action, IdentityAfter};
+use super::change::{Action, Change, IdentityAfter};
 use super::resource_config::ResourceConfig;
 
-/// The identity that a resource will have after the next apply, and the reason.
+/// The change of a resource, with the configuration behind it.
 #[derive(Debug)]
 pub struct PlannedOutcome {
-    pub planned: IdentityAfter,
-    pub reason: PlanReason,
-    pub(super) action: Action,
+    pub change: Change,
     /// The configuration of the resource, if it was needed.
     pub config: Option<ResourceConfig>,
     /// The row with its planned tags, if these decide its identity.
@@ -38,12 +36,12 @@ pub enum PlanReason {
     Inventory,
     /// A plan reads the data source again.
     DataSource,
-    /// The `arn` argument of a data source is known.
-    ArnArgument,
+    /// An argument of a data source has the id of its object.
+    IdArgument,
     /// The apply removes a deposed object from the state.
     Deposed,
     /// `count`, `for_each` or `enabled` of its block or of a module call excludes it.
-    InstanceExcluded,
+    InstanceExcluded(Exclusion),
     /// A `removed` block covers it.
     Removed,
     /// The configuration does not declare it.
@@ -58,15 +56,15 @@ pub enum PlanReason {
     Declared,
     /// It does not exist yet, and an `import` block names its id.
     Imported,
-    /// It does not exist yet, and its arguments decide its ARN.
+    /// It does not exist yet, and its arguments decide its id.
     Named,
     /// The apply replaces its tainted object.
     Tainted,
-    /// The apply replaces its object, because its arguments give another ARN.
-    Replaced,
-    /// The apply renames its object.
-    Renamed,
-    /// Its provider has another region or account than its recorded ARN.
+    /// The apply replaces its object, because this argument changes.
+    Replaced(&'static str),
+    /// The apply renames its object, because this argument changes.
+    Renamed(&'static str),
+    /// Its provider has another region or account than its object.
     OtherRegionOrAccount,
     /// A module call above it gained or lost `count`, and the tool is unknown.
     UnknownTool,
@@ -89,9 +87,9 @@ impl PlanReason {
             PlanReason::IgnoresTags => "ignores-tags",
             PlanReason::Inventory => "inventory",
             PlanReason::DataSource => "data-source",
-            PlanReason::ArnArgument => "reads",
+            PlanReason::IdArgument => "reads",
             PlanReason::Deposed => "deposed",
-            PlanReason::InstanceExcluded => "counted-out",
+            PlanReason::InstanceExcluded(_) => "counted-out",
             PlanReason::Removed => "removed",
             PlanReason::Undeclared => "undeclared",
             PlanReason::BlockNotFound => "unfound",
@@ -101,8 +99,8 @@ impl PlanReason {
             PlanReason::Imported => "imported",
             PlanReason::Named => "named",
             PlanReason::Tainted => "tainted",
-            PlanReason::Replaced => "replaced",
-            PlanReason::Renamed => "renamed",
+            PlanReason::Replaced(_) => "replaced",
+            PlanReason::Renamed(_) => "renamed",
             PlanReason::OtherRegionOrAccount => "other-region-or-account",
             PlanReason::UnknownTool => "unknown-tool",
             PlanReason::UnreadFiles => "unread-files",
@@ -114,11 +112,13 @@ impl PlanReason {
     pub(super) fn describe_cause(self) -> Option<String> {
         let cause = match self {
             PlanReason::Deposed => "it is deposed",
-            PlanReason::InstanceExcluded => "count or for_each excludes it",
+            PlanReason::InstanceExcluded(exclusion) => exclusion.describe(),
             PlanReason::Removed => "a removed block covers it",
             PlanReason::Undeclared => "its block is gone",
             PlanReason::Tainted => "it is tainted",
-            PlanReason::Replaced | PlanReason::Renamed => "its name changes",
+            PlanReason::Replaced(argument) | PlanReason::Renamed(argument) => {
+                return Some(format!("{argument} changes"));
+            }
             _ => return None,
         };
         Some(cause.to_owned())
@@ -126,24 +126,32 @@ impl PlanReason {
 
     /// A sentence without its full stop.
     pub fn describe(self, scheme: &identity::TagScheme) -> String {
-        scheme.reword(match self {
-            PlanReason::Configured => "from its configured tags",
-            PlanReason::UnknownTags => {
-                "its configured tags are unknown before the apply, so the recorded ones count"
-            }
-            PlanReason::DefaultsOnly => {
-                "its configured tags depend on the default of a variable, which the environment can \
+        let noun = scheme.noun;
+        let text: &str = match self {
+            PlanReason::Configured => &format!("from its configured {noun}s"),
+            PlanReason::UnknownTags => &format!(
+                "its configured {noun}s are unknown before the apply, so the recorded ones count"
+            ),
+            PlanReason::DefaultsOnly => &format!(
+                "its configured {noun}s depend on the default of a variable, which the environment can \
                  override, so the recorded ones count"
+            ),
+            PlanReason::NoGantrycdTags => {
+                &format!("this stack's configuration has no gantrycd {noun}s")
             }
-            PlanReason::NoGantrycdTags => "this stack's configuration has no gantrycd tags",
-            PlanReason::TakesNoTags => "its type has no tags_all, so no tag reaches the state",
-            PlanReason::IgnoresChanges => "ignore_changes keeps recorded tags",
-            PlanReason::IgnoresTags => "ignore_tags of its provider may hide its tags",
-            PlanReason::Inventory => "an inventory has the identity, but not the tags behind it",
+            PlanReason::TakesNoTags => &format!(
+                "its type has no {}, so no {noun} reaches the state",
+                scheme.all.unwrap_or(scheme.own)
+            ),
+            PlanReason::IgnoresChanges => &format!("ignore_changes keeps recorded {noun}s"),
+            PlanReason::IgnoresTags => &format!("ignore_tags of its provider may hide its {noun}s"),
+            PlanReason::Inventory => {
+                &format!("an inventory has the identity, but not the {noun}s behind it")
+            }
             PlanReason::DataSource => "every plan reads the data source again",
-            PlanReason::ArnArgument => "from its arn argument",
+            PlanReason::IdArgument => "an argument has the id of its object",
             PlanReason::Deposed => "its object is deposed",
-            PlanReason::InstanceExcluded => "count, for_each or enabled excludes this instance",
+            PlanReason::InstanceExcluded(_) => "count, for_each or enabled excludes this instance",
             PlanReason::UnreadFiles => {
                 "its block excludes it, but a file that could not be read may move it"
             }
@@ -157,27 +165,78 @@ impl PlanReason {
                  until the next init"
             }
             PlanReason::NoConfiguration => "its stack has no configuration in this workspace",
-            PlanReason::Declared => "its own tag declares an id",
+            PlanReason::Declared => &format!("its own {noun} declares an id"),
             PlanReason::Imported => "an import block names its id",
-            PlanReason::Named => "its arguments decide its ARN",
+            PlanReason::Named => "its arguments decide its id",
             PlanReason::Tainted => "its object is tainted, so the apply replaces it",
-            PlanReason::Replaced => "its arguments give another ARN, so the apply replaces its object",
-            PlanReason::PreventDestroy => "the plan fails, because prevent_destroy protects its object",
-            PlanReason::Renamed => "the apply renames its object",
-            PlanReason::OtherRegionOrAccount => "its provider has another region or account than its object",
+            PlanReason::Replaced(argument) => {
+                &format!("{argument} changes, so the apply replaces its object")
+            }
+            PlanReason::PreventDestroy => {
+                "the plan fails, because prevent_destroy protects its object"
+            }
+            PlanReason::Renamed(argument) => {
+                &format!("{argument} changes, so the apply renames its object")
+            }
+            PlanReason::OtherRegionOrAccount => {
+                "its provider has another region or account than its object"
+            }
             PlanReason::UnknownTool => {
                 "a module call gained or lost count, so OpenTofu moves it and Terraform destroys it"
             }
-        })
+        };
+        text.to_owned()
+    }
+}
+
+/// The argument that excludes a recorded instance.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Exclusion {
+    ZeroCount,
+    Count,
+    ForEach,
+    Disabled,
+    /// The instance has a key, but the block is not repeated.
+    NoRepetition,
+    ModuleCall,
+}
+
+impl Exclusion {
+    fn describe(self) -> &'static str {
+        match self {
+            Exclusion::ZeroCount => "count is 0",
+            Exclusion::Count => "count excludes it",
+            Exclusion::ForEach => "for_each lacks its key",
+            Exclusion::Disabled => "enabled is false",
+            Exclusion::NoRepetition => "its block has no count or for_each",
+            Exclusion::ModuleCall => "its module instance is gone",
+        }
     }
 }
 
 impl PlannedOutcome {
-    pub(crate) fn new(planned: IdentityAfter, reason: PlanReason) -> Self {
+    pub(super) fn new(action: Action, identity_after: IdentityAfter, reason: PlanReason) -> Self {
+        Change::predicted(action, identity_after, reason).into()
+    }
+
+    pub(super) fn kept(reason: PlanReason) -> Self {
+        Self::new(Action::Keep, IdentityAfter::Unchanged, reason)
+    }
+
+    pub(super) fn destroyed(reason: PlanReason) -> Self {
+        Self::new(Action::Destroy, IdentityAfter::Gone, reason)
+    }
+
+    /// Without proof of a change, the recorded identity counts.
+    pub(super) fn unknown(reason: PlanReason) -> Self {
+        Self::new(Action::Unknown, IdentityAfter::Unchanged, reason)
+    }
+}
+
+impl From<Change> for PlannedOutcome {
+    fn from(change: Change) -> Self {
         Self {
-            planned,
-            reason,
-            action: Action::Unknown,
+            change,
             config: None,
             planned_row: None,
         }
@@ -198,7 +257,9 @@ mod tests {
                 stack: snapshot.stacks[0].id,
                 row: 0,
             })
-            .reason
+            .change
+            .reason()
+            .unwrap()
             .name()
     }
 

@@ -1,11 +1,12 @@
 //! Plans each row of a stack.
 
-mod apply_effect;
-mod arns;
 mod declarations;
 mod existing_resources;
+mod ids;
+mod imports;
 mod new_resources;
 mod remote_states;
+mod removal;
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
@@ -16,11 +17,11 @@ use rustc_hash::FxHashSet;
 
 use crate::config::{IgnoredPart, MergedBlock, mentions_gantrycd_tag};
 use crate::eval::Value;
-use crate::identity::{Address, IdOrigin, IdentityRegistry, Mode, ModulePath};
+use crate::identity::{Address, IdentityRegistry, Mode, ModulePath, ProviderRules};
 use crate::project::{FileStamp, InputVariables, ModuleTree, ResourceId};
 use crate::state::RecordedRow;
 
-use super::change::{Action, Change, IdentityAfter};
+use super::change::{Action, IdentityAfter};
 use super::data_files::DataFiles;
 use super::data_sources;
 use super::evaluation::Evaluation;
@@ -71,7 +72,7 @@ pub(super) struct Planner<'a> {
     pub(super) mentions_gantrycd: bool,
     /// The module of the last row. Neighbouring rows usually belong to the same module.
     last_module: RefCell<Option<(ModulePath, Rc<ModuleContext>)>>,
-    /// Whether recorded ARNs contradict the defaults of root variables. Set when it is first needed.
+    /// Whether recorded ids contradict the defaults of root variables. Set when it is first needed.
     are_defaults_contradicted: OnceCell<bool>,
 }
 
@@ -144,10 +145,7 @@ impl<'a> Planner<'a> {
                 row.refactoring_block = self.removed_block(address).map(Box::new);
             }
             let outcome = self.planned_outcome(at, record, &row, address);
-            row.change = Change::predicted(outcome.action, outcome.planned, outcome.reason);
-            if matches!(outcome.reason, PlanReason::Replaced | PlanReason::Renamed) {
-                row.change.on_conflict = self.on_conflict(address);
-            }
+            row.change = outcome.change;
             plan.resource_configs.extend(outcome.config);
             addresses.insert(address.clone());
             row.moved_to = moved_to.map(Box::new);
@@ -225,26 +223,8 @@ impl<'a> Planner<'a> {
         row: &ResolvedRow,
         address: &Address,
     ) -> PlannedOutcome {
-        let presence = row
-            .resource_id
-            .and_then(|id| self.instance_presence(address, id));
         let mut outcome = match row.resource_id {
-            Some(resource_id) if self.tree.nodes()[resource_id.module_node].is_outdated => {
-                PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::OutdatedModule)
-            }
-            Some(resource_id) if presence == Some(false) => {
-                if self.tree.has_unread_files_above(resource_id.module_node) {
-                    PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::UnreadFiles)
-                } else if self.may_move_with_module(address) {
-                    PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::UnknownTool)
-                } else {
-                    PlannedOutcome::new(IdentityAfter::Gone, PlanReason::InstanceExcluded)
-                }
-            }
-            Some(resource_id) if address.mode == Mode::Data => {
-                self.data_source_outcome(record, address, resource_id)
-            }
-            Some(resource_id) => self.existing_outcome(&ExistingResource {
+            Some(resource_id) => self.declared_outcome(&ExistingResource {
                 at,
                 record,
                 row,
@@ -252,47 +232,79 @@ impl<'a> Planner<'a> {
                 resource_id,
             }),
             None if row.refactoring_block.is_some() => {
-                PlannedOutcome::new(IdentityAfter::Gone, PlanReason::Removed)
+                PlannedOutcome::destroyed(PlanReason::Removed)
             }
             None if self.is_undeclared(address) => {
-                PlannedOutcome::new(IdentityAfter::Gone, PlanReason::Undeclared)
+                PlannedOutcome::destroyed(PlanReason::Undeclared)
             }
-            None => PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::BlockNotFound),
+            None => PlannedOutcome::unknown(PlanReason::BlockNotFound),
         };
         if record.row.deposed.is_some() {
-            outcome.planned = IdentityAfter::Gone;
-            outcome.reason = PlanReason::Deposed;
-            outcome.planned_row = None;
+            outcome = PlannedOutcome {
+                config: outcome.config,
+                ..PlannedOutcome::destroyed(PlanReason::Deposed)
+            };
         }
-        outcome.action = match self.apply_effect(record, row, outcome.reason) {
-            // An unknown `count` or `for_each` may exclude the instance.
-            Action::Keep if presence.is_none() => Action::Unknown,
-            effect => effect,
-        };
+        if matches!(outcome.change.action, Action::Destroy | Action::Replace) {
+            self.limit_removal(record, row, &mut outcome.change);
+        }
         outcome
     }
 
-    /// The outcome of any row, always with its configuration.
+    /// The outcome of a recorded row that has a block.
+    fn declared_outcome(&mut self, resource: &ExistingResource) -> PlannedOutcome {
+        let &ExistingResource {
+            record,
+            address,
+            resource_id,
+            ..
+        } = resource;
+        if self.tree.nodes()[resource_id.module_node].is_outdated {
+            return PlannedOutcome::unknown(PlanReason::OutdatedModule);
+        }
+        let presence = self.instance_presence(address, resource_id);
+        if presence == Some(false) {
+            return self.excluded_outcome(address, resource_id);
+        }
+        let mut outcome = match address.mode {
+            Mode::Data => self
+                .data_source_outcome(record, address, resource_id)
+                .unwrap_or_else(|| PlannedOutcome::kept(PlanReason::DataSource)),
+            Mode::Managed => self.existing_outcome(resource),
+        };
+        // An unknown `count` or `for_each` may exclude the instance.
+        if presence.is_none() && matches!(outcome.change.action, Action::Keep | Action::Update) {
+            outcome.change.action = Action::Unknown;
+        }
+        outcome
+    }
+
+    /// The outcome of a recorded instance that its block or a module call excludes.
+    fn excluded_outcome(&self, address: &Address, resource_id: ResourceId) -> PlannedOutcome {
+        if self.tree.has_unread_files_above(resource_id.module_node) {
+            PlannedOutcome::unknown(PlanReason::UnreadFiles)
+        } else if self.may_move_with_module(address) {
+            PlannedOutcome::unknown(PlanReason::UnknownTool)
+        } else {
+            PlannedOutcome::destroyed(PlanReason::InstanceExcluded(
+                self.find_exclusion(address, resource_id),
+            ))
+        }
+    }
+
+    /// The stored change of any row, always with its configuration.
     pub(super) fn explain_outcome(&mut self, at: usize) -> PlannedOutcome {
         self.evaluation.collect_unknown_references();
         let (stack, row) = (self.stack, &self.stack.rows[at]);
         let address = row.moved_to.as_deref().unwrap_or(stack.address(at));
-        let mut outcome = match (stack.record(at), row.planned_claim()) {
-            (Some(record), _) => self.planned_outcome(at, record, row, address),
-            (None, Some(claim)) => {
-                let reason = match claim.origin {
-                    IdOrigin::Discovered if self.is_imported(address) => PlanReason::Imported,
-                    IdOrigin::Discovered => PlanReason::Named,
-                    IdOrigin::Declared | IdOrigin::Inventory => PlanReason::Declared,
-                };
-                PlannedOutcome::new(row.change.identity_after.clone(), reason)
-            }
-            (None, None) if address.resource_type == REMOTE_STATE => {
-                PlannedOutcome::new(row.change.identity_after.clone(), PlanReason::DataSource)
-            }
-            (None, None) => {
-                PlannedOutcome::new(row.change.identity_after.clone(), PlanReason::ArnArgument)
-            }
+        let change = row.change.clone();
+        let mut outcome = match stack.record(at).filter(|_| change.reason().is_some()) {
+            // The planned tags behind a prediction are not stored.
+            Some(record) => PlannedOutcome {
+                change,
+                ..self.planned_outcome(at, record, row, address)
+            },
+            None => change.into(),
         };
         if let (None, Some(resource_id)) = (&outcome.config, row.resource_id) {
             outcome.config = Some(self.reader.resource_config(resource_id, address, Some(at)));
@@ -313,54 +325,36 @@ impl<'a> Planner<'a> {
         Some(self.reader.resource_config(resource_id, address, None))
     }
 
-    /// The outcome of a recorded data source.
+    /// The outcome of a recorded data source that will certainly read another object.
     fn data_source_outcome(
         &mut self,
         record: &RecordedRow,
         address: &Address,
         resource_id: ResourceId,
-    ) -> PlannedOutcome {
-        let mut outcome = PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::DataSource);
-        let recorded_lookup = record
-            .inventory_verdict
-            .as_ref()
-            .and_then(|it| it.looks_up.as_ref());
-        let recorded_arn = recorded_lookup
-            .map(|it| &it.id)
-            .or(record.row.attributes.arn.as_ref());
-        let argument = || {
-            let instance = self.without_defaults.find_instance(&address.module)?;
-            let key = &address.key;
-            let repetition =
-                self.without_defaults
-                    .find_repetition(instance, self.resource(resource_id), key);
-            data_sources::arn_argument(
-                self.without_defaults,
-                (instance, &repetition),
-                self.resource(resource_id),
-            )
+    ) -> Option<PlannedOutcome> {
+        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+        let verdict = record.inventory_verdict.as_ref();
+        let recorded_id = match verdict.and_then(|it| it.looks_up.as_ref()) {
+            Some(identity) => &identity.id,
+            None => record.row.attributes.text(behavior.lookup_argument()?)?,
         };
-        // Without a recorded ARN, the object that the data source read is unknown.
-        let (Some(recorded_arn), Some(arn)) = (recorded_arn, argument()) else {
-            return outcome;
-        };
-        if !self.is_ignored(Some(resource_id))
-            && data_sources::names_other_object(&arn, recorded_arn)
-        {
-            let configured =
-                self.reader_without_defaults
-                    .resource_config(resource_id, address, None);
-            let shows_tags = record.row.attributes.tags.is_some();
-            let identity = data_sources::planned_identity(
-                self.registry,
-                address,
-                &configured,
-                (&arn, shows_tags),
-            );
-            outcome.planned = IdentityAfter::Reads(identity);
-            outcome.reason = PlanReason::ArnArgument;
+        let instance = self.instance_without_defaults(address, resource_id)?;
+        let position = (instance.module_instance, &instance.repetition);
+        let id = data_sources::configured_id(self.without_defaults, position, instance.block)?;
+        if self.is_ignored(Some(resource_id)) || !behavior.names_other_object(&id, recorded_id) {
+            return None;
         }
-        outcome
+        let configured = self
+            .reader_without_defaults
+            .resource_config(resource_id, address, None);
+        let shows_tags = record.row.attributes.tags.is_some();
+        let identity =
+            data_sources::planned_identity(self.registry, address, &configured, (&id, shows_tags));
+        Some(PlannedOutcome::new(
+            Action::Keep,
+            IdentityAfter::Reads(identity),
+            PlanReason::IdArgument,
+        ))
     }
 
     /// Whether an ignore comment opts out the resource.
@@ -391,3 +385,6 @@ fn value_mentions_gantrycd(value: &Value) -> bool {
             .any(|it| mentions_gantrycd_tag(&it.key))
         || value.children().any(value_mentions_gantrycd)
 }
+
+#[cfg(test)]
+mod tests;

@@ -258,17 +258,16 @@ impl<'a> StackConfigReader<'a> {
             return known.clone();
         }
         let argument = |keyword, name| self.evaluation.nested_argument(provider, keyword, name);
-        let default_tags = match scheme.defaults {
-            DefaultTagsSyntax::Block => argument("default_tags", "tags"),
-            DefaultTagsSyntax::Argument(name) => self.evaluation.argument(provider, name),
-            DefaultTagsSyntax::None => return self.tags_without_block(self.no_tags.clone()),
-        };
+        if scheme.defaults == DefaultTagsSyntax::None {
+            return self.tags_without_block(self.no_tags.clone());
+        }
+        let default_tags = self.evaluation.default_tags(provider, scheme);
         // The provider writes sensitive default tags into the state as plain text.
         let default_tags = default_tags.to_nonsensitive();
         let [keys, prefixes] = ["keys", "key_prefixes"].map(|it| argument("ignore_tags", it));
         let mut default_tags = SectionTags::from_map(&default_tags, scheme, self.evaluation);
-        if scheme.defaults != DefaultTagsSyntax::Block && default_tags.identity.text() == Some("") {
-            // Google's provider keeps an empty default label out of the state, so it does not opt out.
+        if scheme.drops_empty_defaults && default_tags.identity.text() == Some("") {
+            // The tag does not reach the state, so it does not opt out.
             default_tags.identity.value = ResolvedTagValue::Absent;
         }
         let sections = ProviderTags {

@@ -44,7 +44,7 @@ impl<'a> ReusableResults<'a> {
         if nodes().any(|(old, new)| has_moves(&old.module) || has_moves(&new.module)) {
             return None;
         }
-        // The number of provider blocks decides which recorded ARNs prove an account.
+        // The number of provider blocks decides which recorded rows prove a placement.
         if nodes().any(|(old, new)| old.module.providers().len() != new.module.providers().len()) {
             return None;
         }

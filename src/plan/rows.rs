@@ -105,7 +105,7 @@ pub(crate) fn plan_stack(
 fn plan_rows(stack: &mut Stack, registry: &IdentityRegistry, before: Option<&Stack>) {
     if let Some(before) = before.filter(|it| stack.has_same_state(it)) {
         stack.observed_types = before.observed_types.clone();
-        stack.recorded_account = before.recorded_account.clone();
+        stack.state_placement = before.state_placement.clone();
     } else if let Some(state) = &stack.input.state {
         stack.observed_types = ObservedTypes::from_records(&state.file.rows).into();
     }
@@ -172,16 +172,14 @@ fn with_planner<T>(
     Some(action(planner))
 }
 
-/// The identity of a row after the next apply, and the reason.
+/// The stored change of a row, with the configuration behind it.
 pub(crate) fn planned_outcome(
     stack: &Stack,
     registry: &IdentityRegistry,
     at: usize,
 ) -> PlannedOutcome {
     let outcome = with_planner(stack, registry, |mut it| it.explain_outcome(at));
-    outcome.unwrap_or_else(|| {
-        PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::NoConfiguration)
-    })
+    outcome.unwrap_or_else(|| stack.rows[at].change.clone().into())
 }
 
 /// The configuration of a resource instance without a row. `None` if no block declares it.

@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock};
 use crate::identity::{Address, Realm};
 use crate::project::{FileStamp, ResourceId, StackInput, StackTool, StateAddress};
 
+use super::evaluation::StatePlacement;
 use super::resource_config::{ProviderConfig, ResourceConfig};
 use super::rows::{PlannedRow, ResolvedRow};
 use super::search_index::SearchIndex;
@@ -34,8 +35,8 @@ pub struct Stack {
     pub realms: BTreeSet<Realm>,
     /// The resource types that have tags in the state.
     pub observed_types: Arc<ObservedTypes>,
-    /// The AWS account of all recorded ARNs, once it is needed. `None` if there are none or several.
-    pub(super) recorded_account: OnceLock<Option<Arc<str>>>,
+    /// The placement on which all recorded rows agree, as far as it was needed.
+    pub(super) state_placement: Arc<StatePlacement>,
     /// The files that expressions read, with their stamp at that time.
     pub(crate) file_dependencies: Box<[(PathBuf, Option<FileStamp>)]>,
     /// The decoded YAML files among `file_dependencies`. Findings can be located in them.
@@ -77,7 +78,7 @@ impl Stack {
             provider_configs: Vec::new(),
             realms: BTreeSet::new(),
             observed_types: Arc::default(),
-            recorded_account: OnceLock::new(),
+            state_placement: Arc::default(),
             file_dependencies: Box::default(),
             data_files: DataFiles::new(),
             mentions_gantrycd: false,

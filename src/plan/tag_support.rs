@@ -4,13 +4,13 @@
 //! depends on it.
 
 use std::collections::HashSet;
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
-use crate::identity::{Mode, TagScheme};
+use crate::identity::{Mode, PROVIDERS, TagScheme};
 use crate::project::{ProviderSchema, TagSupport};
 use crate::state::RecordedRow;
 
@@ -18,21 +18,15 @@ use super::stack::Stack;
 
 /// The bundled table of a provider source. Each table has its provider version and its date.
 fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
-    fn parse(json: &str) -> TagSupportTable {
-        serde_json::from_str(json).expect("the table ships with the build")
-    }
-    static AWS: LazyLock<TagSupportTable> =
-        LazyLock::new(|| parse(include_str!("aws-6.61.0.json")));
-    static GOOGLE: LazyLock<TagSupportTable> =
-        LazyLock::new(|| parse(include_str!("google-8.7.0.json")));
-    static AZURERM: LazyLock<TagSupportTable> =
-        LazyLock::new(|| parse(include_str!("azurerm-5.10.0.json")));
-    match source.split_once('/')?.1 {
-        "hashicorp/aws" => Some(&AWS),
-        "hashicorp/google" | "hashicorp/google-beta" => Some(&GOOGLE),
-        "hashicorp/azurerm" => Some(&AZURERM),
-        _ => None,
-    }
+    static TABLES: [OnceLock<TagSupportTable>; PROVIDERS.len()] =
+        [const { OnceLock::new() }; PROVIDERS.len()];
+    let (provider, table) = PROVIDERS
+        .iter()
+        .zip(&TABLES)
+        .find(|(it, _)| it.has_source(source))?;
+    Some(table.get_or_init(|| {
+        serde_json::from_str((provider.tag_table)()).expect("the table ships with the build")
+    }))
 }
 
 #[derive(Deserialize)]
@@ -41,8 +35,7 @@ struct TagSupportTable {
     version: String,
     observed: String,
     resources: FxHashMap<String, TagSupportEntry>,
-    /// Data sources that have an `arn` argument and record the tags of the object, in version 6.25.0.
-    /// Fourteen others have an `arn` but no tags, for example `aws_sfn_activity`.
+    /// Data sources that find an object by its id and record its tags.
     #[serde(default)]
     data_sources_with_tags: HashSet<String>,
 }

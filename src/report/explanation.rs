@@ -92,11 +92,11 @@ impl<'a> Explanation<'a> {
         let outcome = target.row.map(|it| snapshot.planned_outcome(it));
         let (plan_reason, planned_row, config) = match outcome {
             Some(PlannedOutcome {
-                reason,
+                change,
                 planned_row,
                 config,
                 ..
-            }) => (Some(reason), planned_row, config),
+            }) => (change.reason(), planned_row, config),
             None => (None, None, snapshot.declared_config(target.stack, address)),
         };
         let resource_id = match row {

@@ -160,7 +160,7 @@ fn check_explanations(snapshot: &Snapshot) -> usize {
             let planned = |it: &IdentityAfter| format!("{it:?}");
             let name = format!("{} of {}", snapshot.address(at), it.name);
             assert_eq!(
-                planned(&outlook.planned),
+                planned(&outlook.change.identity_after),
                 planned(&deciding_step.change.identity_after),
                 "{name}"
             );

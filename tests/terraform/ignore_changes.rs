@@ -128,7 +128,8 @@ fn analyse_realms() -> Vec<Option<String>> {
                 stack: snapshot.stacks[0].id,
                 row,
             })
-            .planned
+            .change
+            .identity_after
         {
             IdentityAfter::Changed(claim) => claim,
             IdentityAfter::Unchanged => it.claim.clone().unwrap(),

@@ -45,7 +45,9 @@ pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
                 stack: snapshot.stacks[0].id,
                 row: at,
             })
-            .reason;
+            .change
+            .reason()
+            .unwrap();
         let is_unknown = matches!(reason, PlanReason::UnknownTags | PlanReason::IgnoresTags);
         let identity = match (&row.change.identity_after, row.change.action) {
             (IdentityAfter::Gone, Action::Destroy) => "destroyed".to_owned(),

@@ -90,12 +90,9 @@ fn replace_unused_block(
         // In a called module, other callers may pass other values.
         || id.module_node == 0 && snapshot.nodes_of_file(&block.file).len() == 1 && snapshot.instance_count(block)? == 0;
     // Terraform refuses an import into a resource that is not declared.
-    let import = stack
-        .module()?
-        .imports_of(snapshot.planned_address(at))
-        .next();
+    let imports = stack.imports_of(snapshot.planned_address(at));
     let is_replaceable = is_zero
-        && import.is_none()
+        && imports.is_empty()
         && !resource.has_overrides()
         && takes_blocks(snapshot, &block.file);
     (is_replaceable && module.references_to(block)?.is_empty())

@@ -212,12 +212,11 @@ impl<'a> ReadableResource<'a> {
     }
 
     /// The `import` blocks of all rows.
-    fn imports(&self) -> BTreeMap<Location, &'a BlockRef> {
+    fn imports(&self) -> BTreeMap<Location, BlockRef> {
         let mut imports = BTreeMap::new();
         for row in &self.rows {
-            let root = self.snapshot.stack(*row).module();
             let address = self.snapshot.planned_address(*row);
-            let blocks = root.into_iter().flat_map(|root| root.imports_of(address));
+            let blocks = self.snapshot.stack(*row).imports_of(address).into_iter();
             imports.extend(blocks.map(|block| (block.header_location(), block)));
         }
         imports

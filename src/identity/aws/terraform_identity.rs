@@ -3,7 +3,7 @@
 
 use percent_encoding::percent_encode_byte;
 
-use crate::identity::arn::{is_account, partition_of_region};
+use super::arn::{is_account, partition_of_region};
 use crate::identity::{IdentityKeys, NamedTexts, SENSITIVE};
 
 pub(super) const ACCOUNT: &str = "account_id";

@@ -10,7 +10,24 @@ use crate::identity::IdentityKeys;
 use super::terraform_identity::{ACCOUNT, REGION};
 
 const fn keys(required: &'static [&'static str], optional: &'static [&'static str]) -> IdSource {
-    TerraformIdentity(IdentityKeys { required, optional })
+    TerraformIdentity(IdentityKeys {
+        required,
+        optional,
+        fallback: &[],
+    })
+}
+
+/// For a type that also has its own ARN in an attribute. That ARN counts only without a Terraform
+/// identity, because inventories and baselines have ids from the identity.
+const fn keys_or_arn(
+    required: &'static [&'static str],
+    fallback: &'static [&'static str],
+) -> IdSource {
+    TerraformIdentity(IdentityKeys {
+        required,
+        optional: &[],
+        fallback,
+    })
 }
 
 /// Types whose Terraform identity is never read, and the reason.
@@ -88,8 +105,8 @@ pub(super) const TYPES: &[(&str, IdSource)] = &[
     ("aws_bedrockagentcore_policy_engine", keys(&[ACCOUNT, REGION, "policy_engine_id"], &[])),
     ("aws_bedrockagentcore_registry", keys(&[ACCOUNT, REGION, "registry_id"], &[])),
     ("aws_cloudfrontkeyvaluestore_key", keys(&[ACCOUNT, "key_value_store_arn", "key"], &[])),
-    ("aws_cloudwatch_contributor_insight_rule", keys(&[ACCOUNT, REGION, "rule_name"], &[])),
-    ("aws_cloudwatch_dashboard", keys(&[ACCOUNT, REGION, "dashboard_name"], &[])),
+    ("aws_cloudwatch_contributor_insight_rule", keys_or_arn(&[ACCOUNT, REGION, "rule_name"], &["resource_arn"])),
+    ("aws_cloudwatch_dashboard", keys_or_arn(&[ACCOUNT, REGION, "dashboard_name"], &["dashboard_arn"])),
     ("aws_cloudwatch_event_bus_policy", keys(&[ACCOUNT, REGION, "event_bus_name"], &[])),
     ("aws_cloudwatch_event_target", keys(&[ACCOUNT, REGION, "event_bus_name", "rule", "target_id"], &[])),
     ("aws_cloudwatch_log_account_policy", keys(&[ACCOUNT, REGION, "policy_name", "policy_type"], &[])),
@@ -124,9 +141,9 @@ pub(super) const TYPES: &[(&str, IdSource)] = &[
     ("aws_ec2_serial_console_access", keys(&[ACCOUNT, REGION], &[])),
     ("aws_ecr_lifecycle_policy", keys(&[ACCOUNT, REGION, "repository"], &[])),
     ("aws_ecr_repository_policy", keys(&[ACCOUNT, REGION, "repository"], &[])),
-    ("aws_eks_access_entry", keys(&[ACCOUNT, REGION, "cluster_name", "principal_arn"], &[])),
+    ("aws_eks_access_entry", keys_or_arn(&[ACCOUNT, REGION, "cluster_name", "principal_arn"], &["access_entry_arn"])),
     ("aws_eks_access_policy_association", keys(&[ACCOUNT, REGION, "cluster_name", "principal_arn", "policy_arn"], &[])),
-    ("aws_eks_pod_identity_association", keys(&[ACCOUNT, REGION, "cluster_name", "association_id"], &[])),
+    ("aws_eks_pod_identity_association", keys_or_arn(&[ACCOUNT, REGION, "cluster_name", "association_id"], &["association_arn"])),
     ("aws_glue_resource_policy", keys(&[ACCOUNT, REGION], &[])),
     ("aws_iam_group_policy_attachment", keys(&[ACCOUNT, "group", "policy_arn"], &[])),
     ("aws_iam_outbound_web_identity_federation", keys(&[ACCOUNT], &[])),
@@ -147,8 +164,8 @@ pub(super) const TYPES: &[(&str, IdSource)] = &[
     ("aws_observabilityadmin_telemetry_enrichment", keys(&[ACCOUNT, REGION], &[])),
     ("aws_observabilityadmin_telemetry_evaluation", keys(&[ACCOUNT, REGION], &[])),
     ("aws_observabilityadmin_telemetry_evaluation_for_organization", keys(&[ACCOUNT, REGION], &[])),
-    ("aws_observabilityadmin_telemetry_rule", keys(&[ACCOUNT, REGION, "rule_name"], &[])),
-    ("aws_observabilityadmin_telemetry_rule_for_organization", keys(&[ACCOUNT, REGION, "rule_name"], &[])),
+    ("aws_observabilityadmin_telemetry_rule", keys_or_arn(&[ACCOUNT, REGION, "rule_name"], &["rule_arn"])),
+    ("aws_observabilityadmin_telemetry_rule_for_organization", keys_or_arn(&[ACCOUNT, REGION, "rule_name"], &["rule_arn"])),
     ("aws_opensearchserverless_access_policy", keys(&[ACCOUNT, REGION, "name", "type"], &[])),
     ("aws_opensearchserverless_lifecycle_policy", keys(&[ACCOUNT, REGION, "name", "type"], &[])),
     ("aws_opensearchserverless_security_config", keys(&[ACCOUNT, REGION, "name", "type"], &[])),
@@ -157,7 +174,7 @@ pub(super) const TYPES: &[(&str, IdSource)] = &[
     ("aws_organizations_aws_service_access", keys(&[ACCOUNT, "service_principal"], &[])),
     ("aws_organizations_delegated_administrator", keys(&[ACCOUNT, "service_principal", "delegated_account_id"], &[])),
     ("aws_organizations_policy_attachment", keys(&[ACCOUNT, "policy_id", "target_id"], &[])),
-    ("aws_osis_pipeline", keys(&[ACCOUNT, REGION, "name"], &[])),
+    ("aws_osis_pipeline", keys_or_arn(&[ACCOUNT, REGION, "name"], &["pipeline_arn"])),
     ("aws_osis_pipeline_endpoint", keys(&[ACCOUNT, REGION, "id"], &[])),
     ("aws_outposts_capacity_task", keys(&[ACCOUNT, REGION, "outpost_identifier", "capacity_task_id"], &[])),
     ("aws_pinpointsmsvoicev2_event_destination", keys(&[ACCOUNT, REGION, "configuration_set_name", "event_destination_name"], &[])),

@@ -163,7 +163,7 @@ impl<'a> Evaluation<'a> {
 }
 
 impl EvaluationScope<'_> {
-    /// The key in `aws.by_region[key]`.
+    /// The key in `provider.alias[key]`.
     fn provider_key(&self, reference: &Expression) -> Option<Box<str>> {
         let ExpressionKind::Index(_, key) = &reference.kind else {
             return None;

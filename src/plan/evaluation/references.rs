@@ -4,7 +4,7 @@ use crate::config::MergedBlock;
 use crate::eval::{ResolvedReference, Value, ValueData, ValueEntry};
 use crate::identity::{InstanceKey, Mode};
 
-use super::aws::computed_attributes;
+use super::computed::computed_attributes;
 use super::instances::{BlockInstances, Repetition, is_repeated};
 use super::{BlockInstance, Evaluation, ModuleSymbol};
 
@@ -83,7 +83,7 @@ impl Evaluation<'_> {
                 module_instance: instance,
                 repetition: repetition.clone(),
             };
-            let computed = self.aws_attribute(&resource, attribute);
+            let computed = self.computed_attribute(&resource, attribute);
             return computed.unwrap_or_else(Value::unknown);
         };
         let mode = resource.base().block().resource().map(|it| it.0);

@@ -6,6 +6,7 @@ use crate::config::{BlockRef, MergedBlock, MoveEndpoint};
 use crate::identity::{Address, InstanceKey, ModulePath};
 use crate::plan::evaluation::{BlockInstance, BlockInstances};
 use crate::plan::moves::recounted_module;
+use crate::plan::outcome::Exclusion;
 use crate::project::{ModuleNode, ResourceId, StackTool};
 
 use super::Planner;
@@ -63,13 +64,30 @@ impl<'a> Planner<'a> {
         )
     }
 
-    /// Whether an `import` block may name an address.
-    pub(super) fn is_imported(&self, address: &Address) -> bool {
-        self.tree.nodes()[0]
-            .module
-            .imports_of(address)
-            .next()
-            .is_some()
+    /// The argument that excludes an instance that certainly is not declared.
+    pub(super) fn find_exclusion(&self, address: &Address, id: ResourceId) -> Exclusion {
+        let calls = &self.module_context(&address.module).calls_have_instance;
+        let instance = self.instance_without_defaults(address, id);
+        let Some(instance) = instance.filter(|_| !calls.contains(&Some(false))) else {
+            return Exclusion::ModuleCall;
+        };
+        match self
+            .without_defaults
+            .argument(&instance, "count")
+            .as_integer()
+        {
+            Some(0) => Exclusion::ZeroCount,
+            Some(_) => Exclusion::Count,
+            None if instance.block.attribute("for_each").is_some() => Exclusion::ForEach,
+            None if address.key.is_some() => Exclusion::NoRepetition,
+            None => Exclusion::Disabled,
+        }
+    }
+
+    /// Whether a module instance certainly is declared.
+    pub(super) fn has_module_instance(&self, path: &ModulePath) -> bool {
+        let calls = &self.module_context(path).calls_have_instance;
+        calls.iter().all(|it| *it == Some(true))
     }
 
     /// Whether an instance certainly is declared.

@@ -1,8 +1,8 @@
 //! Plans a managed resource that is in the state and stays in the configuration.
 
 use crate::eval::Value;
-use crate::identity::{Address, DefaultTagsSyntax, IdentityResult, NoIdentity, RowTags, StateRow};
-use crate::plan::change::IdentityAfter;
+use crate::identity::{Address, IdentityResult, NoIdentity, RowTags, StateRow};
+use crate::plan::change::{Action, IdentityAfter};
 use crate::plan::evaluation::ServingBlock;
 use crate::plan::outcome::{PlanReason, PlannedOutcome};
 use crate::plan::planned_tags::{PlannedTags, UpdatedObject};
@@ -11,7 +11,7 @@ use crate::plan::rows::ResolvedRow;
 use crate::project::ResourceId;
 use crate::state::RecordedRow;
 
-use super::arns::arn_change;
+use super::ids::{IdChange, NameProof, find_id_change};
 use super::{Planner, may_ignore_tag_changes};
 
 /// A recorded row and its block.
@@ -27,6 +27,40 @@ pub(super) struct ExistingResource<'a> {
 
 impl Planner<'_> {
     pub(super) fn existing_outcome(&mut self, resource: &ExistingResource) -> PlannedOutcome {
+        let row = &resource.record.row;
+        let id_change = find_id_change(self.without_defaults, row, NameProof::KnownParts, || {
+            self.instance_without_defaults(resource.address, resource.resource_id)
+        });
+        let new_id = match (id_change, row.is_tainted) {
+            (Some(IdChange::Replaces(argument)), _) | (Some(IdChange::Renames(argument)), true) => {
+                Some((Action::Replace, PlanReason::Replaced(argument)))
+            }
+            (Some(IdChange::Renames(argument)), false) => {
+                Some((Action::Rename, PlanReason::Renamed(argument)))
+            }
+            (None, true) => Some((Action::Replace, PlanReason::Tainted)),
+            (None, false) | (Some(IdChange::OtherPlacement), _) => None,
+        };
+        let mut outcome = self.tagged_outcome(resource, new_id);
+        let change = &mut outcome.change;
+        match id_change {
+            Some(IdChange::Replaces(_) | IdChange::Renames(_)) => {
+                change.on_conflict = self.on_conflict(resource.address)
+            }
+            Some(IdChange::OtherPlacement) if change.action == Action::Keep => {
+                *change = PlannedOutcome::unknown(PlanReason::OtherRegionOrAccount).change;
+            }
+            Some(IdChange::OtherPlacement) | None => {}
+        }
+        outcome
+    }
+
+    /// Combines the planned tags with the action that gives the resource a new id, if it has one.
+    fn tagged_outcome(
+        &mut self,
+        resource: &ExistingResource,
+        new_id: Option<(Action, PlanReason)>,
+    ) -> PlannedOutcome {
         let &ExistingResource {
             at,
             record,
@@ -34,12 +68,11 @@ impl Planner<'_> {
             resource_id,
             ..
         } = resource;
-        let new_id = self.reason_for_new_id(resource);
         if new_id.is_none() && !self.mentions_gantrycd && !has_gantrycd_tag(record) {
-            return PlannedOutcome::new(IdentityAfter::Unchanged, PlanReason::NoGantrycdTags);
+            return PlannedOutcome::kept(PlanReason::NoGantrycdTags);
         }
         let plan = |planner: &Self, configured: &ResourceConfig| match new_id {
-            Some(reason) => planner.outcome_with_new_id(resource, configured, reason),
+            Some(cause) => planner.outcome_with_new_id(resource, configured, cause),
             None => planner.outcome_by_tags(resource, configured),
         };
         let configured = self.reader.resource_config(resource_id, address, Some(at));
@@ -47,50 +80,37 @@ impl Planner<'_> {
         let changes_tags = outcome.planned_row.as_ref().is_some_and(|planned| {
             new_id.is_none() || planned.attributes.tags_all != record.row.attributes.tags_all
         });
-        if matches!(outcome.planned, IdentityAfter::Changed(_))
+        if matches!(outcome.change.identity_after, IdentityAfter::Changed(_))
             && changes_tags
             && has_gantrycd_tag(record)
         {
             let reader = &mut self.reader_without_defaults;
             let certain_config = reader.resource_config(resource_id, address, Some(at));
             outcome = plan(self, &certain_config);
-            if outcome.reason == PlanReason::UnknownTags {
-                outcome.reason = PlanReason::DefaultsOnly;
+            if outcome.change.reason() == Some(PlanReason::UnknownTags) {
+                outcome = PlannedOutcome::kept(PlanReason::DefaultsOnly);
             }
         }
         outcome.config = Some(configured);
         outcome
     }
 
-    /// Why the apply replaces or renames the object. `None` if no such change is certain.
-    fn reason_for_new_id(&self, resource: &ExistingResource) -> Option<PlanReason> {
-        let row = &resource.record.row;
-        let instance = || self.instance_without_defaults(resource.address, resource.resource_id);
-        match arn_change(self.without_defaults, row, instance) {
-            None if row.is_tainted => Some(PlanReason::Tainted),
-            Some(PlanReason::Renamed) if row.is_tainted => Some(PlanReason::Replaced),
-            reason => reason,
-        }
-    }
-
-    /// The outcome if the object and its ARN stay.
+    /// The outcome if the object and its id stay.
     fn outcome_by_tags(
         &self,
         resource: &ExistingResource,
         configured: &ResourceConfig,
     ) -> PlannedOutcome {
         let record = resource.record;
-        let keeps = |reason| PlannedOutcome::new(IdentityAfter::Unchanged, reason);
         if record.inventory_verdict().is_some() {
-            return keeps(PlanReason::Inventory);
+            return PlannedOutcome::kept(PlanReason::Inventory);
         }
         if record.row.attributes.tags_all.is_none() {
-            return keeps(PlanReason::TakesNoTags);
+            return PlannedOutcome::kept(PlanReason::TakesNoTags);
         }
         let ignores_changes = may_ignore_tag_changes(self.resource(resource.resource_id));
-        // The effect of `ignore_changes` on tags is known only for the AWS provider.
-        if ignores_changes && configured.scheme.defaults != DefaultTagsSyntax::Block {
-            return keeps(PlanReason::IgnoresChanges);
+        if ignores_changes && !configured.scheme.is_merge_known {
+            return PlannedOutcome::kept(PlanReason::IgnoresChanges);
         }
         let (after, planned) = match self.updated_tags(resource, configured) {
             Ok((own, all)) if record.row.has_tags(&own, &all) => {
@@ -103,14 +123,19 @@ impl Planner<'_> {
                     .claim(&after, self.is_ignored(resource.row.resource_id));
                 (after, change_to(claim, resource.row))
             }
-            Err(reason) => return keeps(reason),
+            Err(reason) => return PlannedOutcome::kept(reason),
         };
         if planned == IdentityAfter::Unchanged && ignores_changes {
-            return keeps(PlanReason::IgnoresChanges);
+            return PlannedOutcome::kept(PlanReason::IgnoresChanges);
         }
+        let action = if planned == IdentityAfter::Unchanged {
+            Action::Keep
+        } else {
+            Action::Update
+        };
         PlannedOutcome {
             planned_row: Some(after),
-            ..PlannedOutcome::new(planned, PlanReason::Configured)
+            ..PlannedOutcome::new(action, planned, PlanReason::Configured)
         }
     }
 
@@ -119,22 +144,21 @@ impl Planner<'_> {
         &self,
         resource: &ExistingResource,
         configured: &ResourceConfig,
-        reason: PlanReason,
+        (action, reason): (Action, PlanReason),
     ) -> PlannedOutcome {
         let recorded = &resource.record.row;
-        let unknown = PlannedOutcome::new(IdentityAfter::UnknownId, reason);
-        let attributes = self
-            .predict_attributes(resource.address)
-            .filter(|_| reason != PlanReason::OtherRegionOrAccount);
+        let unknown = PlannedOutcome::new(action, IdentityAfter::UnknownId, reason);
+        let attributes = self.predict_attributes(resource.address);
         let mut after = StateRow::new(
             resource.address.clone(),
             recorded.provider.clone(),
             attributes.unwrap_or_default(),
         );
         if recorded.attributes.tags_all.is_some() {
-            let tags = match reason {
-                PlanReason::Renamed => self.updated_tags(resource, configured),
-                _ => configured.planned_tags(None),
+            let tags = if action == Action::Rename {
+                self.updated_tags(resource, configured)
+            } else {
+                configured.planned_tags(None)
             };
             let Ok((own, all)) = tags else {
                 return unknown;
@@ -150,7 +174,7 @@ impl Planner<'_> {
             IdentityAfter::Changed(Err(refusal)) if !is_independent_of_id(&refusal) => unknown,
             planned => PlannedOutcome {
                 planned_row: Some(after),
-                ..PlannedOutcome::new(planned, reason)
+                ..PlannedOutcome::new(action, planned, reason)
             },
         }
     }
@@ -178,13 +202,14 @@ impl Planner<'_> {
         };
         let recorded = resource.record.row.attributes.tags_all.iter();
         let mut recorded = recorded.flat_map(|tags| tags.identity.iter().chain(&tags.realm));
-        let provider = evaluation.provider_of(&instance);
+        let (provider, scheme) = (
+            evaluation.provider_of(&instance),
+            instance.block.tag_scheme(),
+        );
         recorded.any(|tag| tag.is_empty())
-            || may_be_empty(evaluation.argument(&instance, "tags"))
+            || may_be_empty(evaluation.argument(&instance, scheme.own))
             || match evaluation.serving_block(instance.module_instance, provider.as_ref()) {
-                ServingBlock::Known(it) => {
-                    may_be_empty(evaluation.nested_argument(&it, "default_tags", "tags"))
-                }
+                ServingBlock::Known(it) => may_be_empty(evaluation.default_tags(&it, scheme)),
                 ServingBlock::Implicit => false,
                 ServingBlock::Unknown => true,
             }

@@ -1,18 +1,12 @@
 //! Plans rows that the next apply will create, as far as their identity is known.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use arcstr::ArcStr;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::config::{Argument, BlockRef, MergedBlock, MoveEndpoint, ProviderRef};
-use crate::eval::{Value, ValueData};
+use crate::config::MergedBlock;
 use crate::identity;
-use crate::identity::{
-    Address, IdOrigin, IdSource, Identity, InstanceKey, Mode, ModulePath, RowAttributes,
-};
-use crate::plan::arn_form::ArnForm;
+use crate::identity::{Address, IdOrigin, Identity, Mode, ModulePath, RowAttributes};
 use crate::plan::change::{Action, Change, IdentityAfter};
 use crate::plan::data_sources;
 use crate::plan::evaluation::{BlockInstances, Repetition, is_repeated};
@@ -21,9 +15,9 @@ use crate::plan::resource_config::ResourceConfig;
 use crate::plan::reuse::ReusableResults;
 use crate::plan::rows::{PlannedRow, ResolvedRow};
 use crate::plan::tag_support::{shows_tags, takes_tags};
-use crate::plan::tags::SectionTags;
 use crate::project::{ModuleNode, ResourceId};
 
+use super::ids::has_predictable_id;
 use super::{Planner, StackPlan};
 
 /// An instance of a resource block.
@@ -53,7 +47,10 @@ impl Planner<'_> {
                 continue;
             }
             for (at, resource) in module.data_sources() {
-                if resource.base().is_opted_out() || !resource.contains_word("arn") {
+                if resource.base().is_opted_out()
+                    || !data_sources::lookup_argument(resource)
+                        .is_some_and(|name| resource.contains_word(name))
+                {
                     continue;
                 }
                 let module_instances = self.evaluation.module_instances(node);
@@ -68,7 +65,9 @@ impl Planner<'_> {
                     }
                     if let Some(identity) = self.new_data_source_identity(resource_id, &instance) {
                         let planned = IdentityAfter::Reads(Some(identity));
-                        push_planned(plan, instance.address, planned, Some(resource_id), None);
+                        let change =
+                            Change::predicted(Action::Keep, planned, PlanReason::IdArgument);
+                        plan.push_new(instance.address, change, Some(resource_id));
                     }
                 }
             }
@@ -115,7 +114,7 @@ impl Planner<'_> {
     ) -> Option<Identity> {
         let position = (instance.module_instance, &instance.repetition);
         let resource = self.resource(resource_id);
-        let arn = data_sources::arn_argument(self.evaluation, position, resource)?;
+        let id = data_sources::configured_id(self.evaluation, position, resource)?;
         let configured = self.instance_config(resource_id, instance);
         let source = configured.provider_source.as_deref()?;
         let shows_tags = shows_tags(self.stack, &instance.address.resource_type, source);
@@ -123,7 +122,7 @@ impl Planner<'_> {
             self.registry,
             &instance.address,
             &configured,
-            (&arn, shows_tags),
+            (&id, shows_tags),
         )
     }
 
@@ -160,7 +159,7 @@ impl Planner<'_> {
                 else {
                     continue;
                 };
-                if !self.mentions_gantrycd && ArnForm::find(resource_type).is_none() {
+                if !self.mentions_gantrycd && !has_predictable_id(resource_type) {
                     continue;
                 }
                 let resource_id = ResourceId {
@@ -208,22 +207,17 @@ impl Planner<'_> {
         let mut configured = self.instance_config(id, &instance);
         let claim = self.declared_claim(&instance.address, &configured, attributes);
         if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
-            let (row, on_conflict) = (plan.rows.len(), self.on_conflict(&instance.address));
-            push_planned(
-                plan,
-                instance.address,
-                IdentityAfter::Changed(Ok(claim)),
-                Some(id),
-                None,
-            );
-            plan.rows[row].change.on_conflict = on_conflict;
-            configured.row = Some(row);
+            let change = Change {
+                on_conflict: self.on_conflict(&instance.address),
+                ..new_claim(claim, plan.imported.contains(&instance.address))
+            };
+            configured.row = Some(plan.push_new(instance.address, change, Some(id)));
         }
         plan.resource_configs.push(configured);
     }
 
     /// The identity that a new resource will claim: a declared id, or the id in `attributes`.
-    fn declared_claim(
+    pub(super) fn declared_claim(
         &self,
         address: &Address,
         configured: &ResourceConfig,
@@ -238,122 +232,8 @@ impl Planner<'_> {
         self.new_resource_claim(address, source, attributes, (own, all), ignored)
     }
 
-    /// Adds the resources of `import` blocks that name one object.
-    pub(super) fn plan_imports(&mut self, rows: &mut FxHashSet<Address>, plan: &mut StackPlan) {
-        let root = self.tree.nodes()[0].module.clone();
-        let imports = root.refactorings.iter();
-        for import in imports.filter(|block| block.block().keyword == "import") {
-            let repeated = match self.import_argument(import, "for_each", &Repetition::Single) {
-                Some(each) => BlockInstances::from_for_each(&each),
-                None => [Repetition::Single].into_iter().collect(),
-            };
-            let BlockInstances::Known(repeated) = repeated else {
-                continue;
-            };
-            for repetition in &repeated.all {
-                self.plan_import(import, repetition, rows, plan);
-            }
-        }
-    }
-
-    fn plan_import(
-        &mut self,
-        import: &BlockRef,
-        repetition: &Repetition,
-        rows: &mut FxHashSet<Address>,
-        plan: &mut StackPlan,
-    ) {
-        let Some(address) = self.import_target(import, repetition) else {
-            return;
-        };
-        if rows.contains(&address) {
-            return;
-        }
-        // If the id is only a name, the arguments of the resource may still decide its ARN.
-        plan.imported.insert(address.clone());
-        let argument = |name| self.import_argument(import, name, repetition);
-        let Some(imported) = imported_attributes(&address, argument("id"), argument("identity"))
-        else {
-            return;
-        };
-        let resource_id = self.find_resource(&address);
-        if resource_id.is_some_and(|id| self.tree.nodes()[id.module_node].is_outdated) {
-            return;
-        }
-        let claim = match resource_id {
-            Some(resource_id) => {
-                let configured = self.reader.resource_config(resource_id, &address, None);
-                self.declared_claim(&address, &configured, Some(imported))
-            }
-            None => self.imported_claim(&address, imported),
-        };
-        if let Some(claim) = claim {
-            rows.insert(address.clone());
-            push_planned(
-                plan,
-                address,
-                IdentityAfter::Changed(Ok(claim)),
-                resource_id,
-                Some(import.clone()),
-            );
-        }
-    }
-
-    /// The address in `to`. Only an `import` block with `for_each` may have a computed key.
-    fn import_target(&self, import: &BlockRef, repetition: &Repetition) -> Option<Address> {
-        let body = import.body();
-        let to = body.attribute("to")?;
-        let endpoint = match repetition {
-            Repetition::Keyed(..) => MoveEndpoint::from_expression_with(to, &mut |index| {
-                let file = &import.file;
-                let key = self
-                    .evaluation
-                    .evaluate_expression(0, repetition, file, index);
-                // The state shows a number in quotes in the same way.
-                let key = Some(key).filter(|it| !it.is_sensitive())?;
-                Some(Some(match &key.data {
-                    ValueData::Number(_) => InstanceKey::Index(key.as_integer()?),
-                    _ => InstanceKey::Name(key.as_text()?.into()),
-                }))
-            }),
-            _ => MoveEndpoint::from_expression(to),
-        };
-        endpoint?.instance_address(&ModulePath::default())
-    }
-
-    fn import_argument(
-        &self,
-        import: &BlockRef,
-        name: &str,
-        repetition: &Repetition,
-    ) -> Option<Value> {
-        let value = import.body().attribute(name)?.clone();
-        let file = &import.file;
-        let argument = Argument { file, value };
-        let certain = self
-            .without_defaults
-            .evaluate(0, repetition, argument.clone());
-        if certain.is_wholly_known() || self.overrides_defaults() {
-            return Some(certain);
-        }
-        Some(self.evaluation.evaluate(0, repetition, argument))
-    }
-
-    /// The identity of an import without a `resource` block, which `-generate-config-out` writes.
-    /// The default provider configuration serves it.
-    fn imported_claim(&mut self, address: &Address, imported: RowAttributes) -> Option<Identity> {
-        if !address.module.steps().is_empty() {
-            return None;
-        }
-        let wanted = ProviderRef::from_name(address.resource_type.split('_').next()?);
-        let serving = self.reader.serving_provider(0, 0, Some(wanted));
-        let source = serving.source?;
-        let (own, all) = SectionTags::ABSENT.planned_over(&serving.default_tags)?;
-        self.new_resource_claim(address, source, Some(imported), (own, all), false)
-    }
-
     /// The identity that a new resource will claim, from its imported id and its tags.
-    fn new_resource_claim(
+    pub(super) fn new_resource_claim(
         &self,
         address: &Address,
         provider: Arc<str>,
@@ -386,39 +266,6 @@ fn count_kept_rows(rows: &[ResolvedRow]) -> FxHashMap<ResourceId, usize> {
     counts
 }
 
-/// The attributes that the `id` or the `identity` of an `import` block gives a resource.
-fn imported_attributes(
-    address: &Address,
-    id: Option<Value>,
-    identity: Option<Value>,
-) -> Option<RowAttributes> {
-    let source = IdSource::for_type(&address.resource_type, address.mode);
-    // Terraform refuses sensitive values here.
-    let text = |value: &Value| match &value.data {
-        _ if value.is_sensitive() => None,
-        ValueData::Text(text) => Some(ArcStr::from(&**text)),
-        ValueData::Number(number) => Some(number.to_string().into()),
-        ValueData::Bool(flag) => Some(flag.to_string().into()),
-        ValueData::Null(_) => Some(ArcStr::new()),
-        _ => None,
-    };
-    if let Some(id) = id {
-        let id = text(&id)?;
-        let attribute = |name: &str| (name == source.name()).then(|| id.clone());
-        return Some(RowAttributes::with_id(source, attribute, None));
-    }
-    let identity = identity.filter(|map| map.is_wholly_known() && !map.is_sensitive())?;
-    let entries = identity.entries().iter();
-    let entries = entries.map(|entry| Some((ArcStr::from(&*entry.key), text(&entry.value)?)));
-    let values: BTreeMap<_, _> = entries.collect::<Option<_>>()?;
-    let attribute = |name: &str| values.get(name).cloned();
-    Some(RowAttributes::with_id(
-        source,
-        attribute,
-        Some(values.clone()),
-    ))
-}
-
 /// The tags that a new row will have. `None` if it depends on whether the type takes tags, and this
 /// is unknown.
 fn supported_tags(
@@ -438,32 +285,39 @@ fn supported_tags(
     }
 }
 
-pub(super) fn push_planned(
-    plan: &mut StackPlan,
-    address: Address,
-    identity_after: IdentityAfter,
-    resource_id: Option<ResourceId>,
-    import: Option<BlockRef>,
-) {
-    let is_imported = plan.imported.contains(&address);
-    let (action, reason) = match &identity_after {
-        IdentityAfter::Changed(Ok(claim)) => match (is_imported, claim.origin) {
-            (true, IdOrigin::Discovered) => (Action::Import, PlanReason::Imported),
-            (true, _) => (Action::Import, PlanReason::Declared),
-            (false, IdOrigin::Discovered) => (Action::Create, PlanReason::Named),
-            (false, _) => (Action::Create, PlanReason::Declared),
-        },
-        IdentityAfter::Reads(_) => (Action::Keep, PlanReason::ArnArgument),
-        _ => (Action::Keep, PlanReason::DataSource),
+/// The change of a resource that starts to claim an object.
+pub(super) fn new_claim(claim: Identity, is_imported: bool) -> Change {
+    let action = if is_imported {
+        Action::Import
+    } else {
+        Action::Create
     };
-    plan.rows.push(ResolvedRow {
-        claim: None,
-        change: Change::predicted(action, identity_after, reason),
-        lookup: None,
-        moved_to: None,
-        refactoring_block: import.filter(|_| resource_id.is_none()).map(Box::new),
-        config_index: None,
-        resource_id,
-    });
-    plan.planned_rows.push(PlannedRow { address });
+    let reason = match claim.origin {
+        IdOrigin::Discovered if is_imported => PlanReason::Imported,
+        IdOrigin::Discovered => PlanReason::Named,
+        IdOrigin::Declared | IdOrigin::Inventory => PlanReason::Declared,
+    };
+    Change::predicted(action, IdentityAfter::Changed(Ok(claim)), reason)
+}
+
+impl StackPlan {
+    /// Adds a row that does not exist yet, and returns its position.
+    pub(super) fn push_new(
+        &mut self,
+        address: Address,
+        change: Change,
+        resource_id: Option<ResourceId>,
+    ) -> usize {
+        self.rows.push(ResolvedRow {
+            claim: None,
+            change,
+            lookup: None,
+            moved_to: None,
+            refactoring_block: None,
+            config_index: None,
+            resource_id,
+        });
+        self.planned_rows.push(PlannedRow { address });
+        self.rows.len() - 1
+    }
 }

@@ -5,11 +5,10 @@ use rustc_hash::FxHashMap;
 use crate::config::{BackendConfig, MergedBlock};
 use crate::eval::{Value, value_to_json};
 use crate::identity::Address;
-use crate::plan::change::IdentityAfter;
 use crate::plan::evaluation::Repetition;
+use crate::plan::outcome::{PlanReason, PlannedOutcome};
 use crate::project::{ResourceId, StateAddress};
 
-use super::new_resources::push_planned;
 use super::{Planner, StackPlan};
 
 /// The type of the data source that reads the outputs of another state.
@@ -58,13 +57,8 @@ impl Planner<'_> {
             {
                 found.push((row.or(Some(plan.rows.len())), state));
                 if row.is_none() {
-                    push_planned(
-                        plan,
-                        instance.address,
-                        IdentityAfter::Unchanged,
-                        Some(resource_id),
-                        None,
-                    );
+                    let change = PlannedOutcome::kept(PlanReason::DataSource).change;
+                    plan.push_new(instance.address, change, Some(resource_id));
                 }
             }
         }

@@ -1,6 +1,11 @@
 //! The identity rules for hashicorp/aws.
 
+mod arn;
+mod behavior;
+mod names;
 mod parents;
+mod placeholder;
+mod placement;
 mod terraform_identity;
 mod types;
 
@@ -8,14 +13,15 @@ use std::sync::LazyLock;
 
 use rustc_hash::FxHashMap;
 
-use super::arn::{is_account, partition_of_region};
 use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, REALM};
 use super::{
-    Arn, ConsultedSection, DefaultTagsSyntax, IDENTITY_TAG, IdSource, IdentityResult, IdentityRule,
+    ConsultedSection, DefaultTagsSyntax, IDENTITY_TAG, IdSource, IdentityResult, IdentityRule,
     Mode, NoIdentity, ProviderRules, REALM_TAG, RuleInput, StateRow, TagScheme,
 };
+use arn::{is_account, partition_of_region};
 use types::{EXCLUDED_TYPES, TYPES};
 
+pub use arn::Arn;
 pub use parents::ParentObject;
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
@@ -28,6 +34,8 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     },
     id_source,
     special_types: || ID_SOURCES.keys().copied().collect(),
+    tag_table: || include_str!("tags.json"),
+    behavior: &behavior::AwsBehavior,
 };
 
 const TAGS: TagScheme = TagScheme {
@@ -40,6 +48,9 @@ const TAGS: TagScheme = TagScheme {
     own_needs_all: false,
     defaults: DefaultTagsSyntax::Block,
     has_strict_values: false,
+    is_merge_known: true,
+    drops_empty_defaults: false,
+    may_have_blocks: true,
 };
 
 /// Tags that select other objects. Their type has no `tags_all`, so they are never read.
@@ -84,7 +95,7 @@ const TYPES_WITH_FOREIGN_ARN: &[(&str, &str)] = &[
 ];
 
 /// Whether the `arn` of a type belongs to another object.
-pub fn has_foreign_arn(resource_type: &str) -> bool {
+fn has_foreign_arn(resource_type: &str) -> bool {
     TYPES_WITH_FOREIGN_ARN
         .iter()
         .any(|(name, _)| *name == resource_type)
@@ -103,7 +114,17 @@ const CATALOG_TYPES: &[&str] = &[
 static ID_SOURCES: LazyLock<FxHashMap<&str, IdSource>> = LazyLock::new(|| {
     let with_catalog = IdSource::Attributes(&["arn", "catalog_id"]);
     let catalog_types = CATALOG_TYPES.iter().map(|name| (*name, with_catalog));
-    TYPES.iter().copied().chain(catalog_types).collect()
+    // Its `id` is the region that the provider took from the environment.
+    let region = (
+        placement::REGION_SOURCE,
+        IdSource::Attributes(&["arn", "id"]),
+    );
+    TYPES
+        .iter()
+        .copied()
+        .chain(catalog_types)
+        .chain([region])
+        .collect()
 });
 
 const RULES: &[IdentityRule] = &[

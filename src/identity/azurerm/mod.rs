@@ -2,6 +2,7 @@
 
 use arcstr::ArcStr;
 
+use super::behavior::DefaultBehavior;
 use super::shared_rules::{DECLARED_ID, OPT_OUT_TAG, REALM, foreign_id};
 use super::{
     DefaultTagsSyntax, IDENTITY_TAG, IdSource, IdentityRule, NoIdentity, ProviderRules, REALM_TAG,
@@ -18,6 +19,8 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
         None => IdSource::Attributes(&["id"]),
     },
     special_types: Vec::new,
+    tag_table: || include_str!("tags.json"),
+    behavior: &DefaultBehavior,
 };
 
 const TAGS: TagScheme = TagScheme {
@@ -30,6 +33,9 @@ const TAGS: TagScheme = TagScheme {
     own_needs_all: false,
     defaults: DefaultTagsSyntax::None,
     has_strict_values: false,
+    is_merge_known: false,
+    drops_empty_defaults: false,
+    may_have_blocks: false,
 };
 
 const RULES: &[IdentityRule] = &[

@@ -35,7 +35,7 @@ impl<'a> Arn<'a> {
     /// # Errors
     /// The reason why it is refused.
     pub fn parse(text: &'a str) -> Result<Self, &'static str> {
-        super::shared_rules::check_literal(text)?;
+        crate::identity::shared_rules::check_literal(text)?;
         let arn = Self::split(text).ok_or("it does not have the six fields of an ARN")?;
         let Arn {
             partition,
@@ -115,7 +115,7 @@ const PARTITIONS: &[(&str, &[&str])] = &[
 ];
 
 /// The partition of a region. `None` if AWS has no region of this shape.
-pub fn partition_of_region(region: &str) -> Option<&'static str> {
+pub(super) fn partition_of_region(region: &str) -> Option<&'static str> {
     let (partition, _) = PARTITIONS
         .iter()
         .find(|(_, prefixes)| is_region(region, prefixes))?;
@@ -123,7 +123,7 @@ pub fn partition_of_region(region: &str) -> Option<&'static str> {
 }
 
 /// Twelve digits.
-pub fn is_account(text: &str) -> bool {
+pub(super) fn is_account(text: &str) -> bool {
     text.len() == 12 && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 

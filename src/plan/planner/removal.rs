@@ -1,9 +1,9 @@
-//! Decides what the next apply does with the object of a recorded row.
+//! Decides whether the apply destroys an object that the configuration removes or replaces.
 
 use crate::config::BlockRef;
 use crate::eval::constant;
-use crate::identity::{Address, Mode};
-use crate::plan::change::Action;
+use crate::identity::{Address, Mode, ProviderRules};
+use crate::plan::change::{Action, Change, IdentityAfter};
 use crate::plan::outcome::PlanReason;
 use crate::plan::rows::ResolvedRow;
 use crate::project::ResourceId;
@@ -12,52 +12,70 @@ use crate::state::RecordedRow;
 
 use super::Planner;
 
+enum Protection {
+    Unprotected,
+    /// Terraform or the provider only forgets the object.
+    Survives,
+    /// The block has `prevent_destroy`.
+    PlanFails,
+}
+
 impl Planner<'_> {
-    /// The effect of the next apply on the object of a row. `reason` explains the planned identity
-    /// of the row.
-    pub(super) fn apply_effect(
+    /// Corrects a destruction or a replacement for everything that protects the object.
+    pub(super) fn limit_removal(
         &self,
         record: &RecordedRow,
         row: &ResolvedRow,
-        reason: PlanReason,
-    ) -> Action {
-        let removal = match reason {
-            _ if record.row.address.mode == Mode::Data => return Action::Keep,
-            PlanReason::Deposed
-            | PlanReason::InstanceExcluded
-            | PlanReason::Removed
-            | PlanReason::Undeclared => Action::Destroy,
-            PlanReason::BlockNotFound
-            | PlanReason::OutdatedModule
-            | PlanReason::UnknownTool
-            | PlanReason::UnreadFiles => {
-                return Action::Unknown;
+        change: &mut Change,
+    ) {
+        if record.row.address.mode == Mode::Data {
+            change.action = Action::Keep;
+            return;
+        }
+        match self.find_protection(record, row, change.action) {
+            Some(Protection::Unprotected) => {}
+            Some(Protection::Survives) => change.action = Action::Forget,
+            Some(Protection::PlanFails) => {
+                *change = Change::predicted(
+                    Action::Keep,
+                    change.identity_after.clone(),
+                    PlanReason::PreventDestroy,
+                );
             }
-            PlanReason::OtherRegionOrAccount => return Action::Forget,
-            PlanReason::Tainted | PlanReason::Replaced => Action::Replace,
-            PlanReason::Renamed => return Action::Rename,
-            _ => return Action::Keep,
-        };
+            None => {
+                change.action = Action::Unknown;
+                change.identity_after = IdentityAfter::Unchanged;
+                change.on_conflict = None;
+            }
+        }
+    }
+
+    /// `None` if it is unknown.
+    fn find_protection(
+        &self,
+        record: &RecordedRow,
+        row: &ResolvedRow,
+        removal: Action,
+    ) -> Option<Protection> {
         // A `removed` block wins over everything that was declared before.
         let is_destroyed = match &row.refactoring_block {
-            Some(removed) => self.removed_block_destroys(removed),
-            None => self.is_destruction_allowed(record, row.resource_id, removal),
+            Some(removed) => self.removed_block_destroys(removed)?,
+            None => self.is_destruction_allowed(record, row.resource_id, removal)?,
         };
-        match is_destroyed {
-            None => return Action::Unknown,
-            Some(false) => return Action::Forget,
-            Some(true) if may_survive_destruction(&record.row.address.resource_type) => {
-                return Action::Unknown;
-            }
-            Some(true) => {}
+        if !is_destroyed {
+            return Some(Protection::Survives);
         }
-        let block = row.resource_id.filter(|_| record.row.deposed.is_none());
-        match block.map(|it| self.lifecycle_flag(it, ("prevent_destroy", false))) {
-            None | Some(Some(false)) if record.row.attributes.survives_destroy => Action::Forget,
-            None | Some(Some(false)) => removal,
-            Some(Some(true)) => Action::Keep,
-            Some(None) => Action::Unknown,
+        if let Some(block) = row.resource_id.filter(|_| record.row.deposed.is_none())
+            && self.lifecycle_flag(block, ("prevent_destroy", false))?
+        {
+            return Some(Protection::PlanFails);
         }
+        let behavior = ProviderRules::behavior_for(&record.row.provider);
+        Some(if behavior.survives_destroy(&record.row)? {
+            Protection::Survives
+        } else {
+            Protection::Unprotected
+        })
     }
 
     /// The `removed` block that counts for an address. Of several, OpenTofu follows the last one, and
@@ -113,11 +131,6 @@ impl Planner<'_> {
     fn tool(&self) -> Option<Tool> {
         Some(self.stack.tool()?.tool)
     }
-}
-
-/// Whether the provider usually only forgets an object of this type when Terraform destroys it.
-fn may_survive_destruction(resource_type: &str) -> bool {
-    resource_type.starts_with("aws_default_") || resource_type == "google_kms_key_ring"
 }
 
 #[cfg(test)]

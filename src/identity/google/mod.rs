@@ -1,7 +1,10 @@
 //! The identity rules for hashicorp/google and hashicorp/google-beta.
 
 use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, REALM, foreign_id};
-use super::{DefaultTagsSyntax, IdSource, IdentityRule, NoIdentity, ProviderRules, TagScheme};
+use super::{
+    DefaultTagsSyntax, IdSource, IdentityRule, NoIdentity, ProviderBehavior, ProviderRules,
+    StateRow, TagScheme,
+};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "google",
@@ -17,7 +20,23 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
         _ => IdSource::Attributes(&["id", "self_link"]),
     },
     special_types: || vec![CLUSTER],
+    tag_table: || include_str!("tags.json"),
+    behavior: &GoogleBehavior,
 };
+
+/// The provider only forgets the objects of these types.
+const PERMANENT_TYPES: [&str; 1] = ["google_kms_key_ring"];
+
+struct GoogleBehavior;
+
+impl ProviderBehavior for GoogleBehavior {
+    fn survives_destroy(&self, row: &StateRow) -> Option<bool> {
+        Some(
+            row.attributes.survives_destroy
+                || PERMANENT_TYPES.contains(&&*row.address.resource_type),
+        )
+    }
+}
 
 /// `effective_labels` is never read: it also has the labels of other tools and other stacks.
 const LABELS: TagScheme = TagScheme {
@@ -31,6 +50,9 @@ const LABELS: TagScheme = TagScheme {
     own_needs_all: true,
     defaults: DefaultTagsSyntax::Argument("default_labels"),
     has_strict_values: true,
+    is_merge_known: false,
+    drops_empty_defaults: true,
+    may_have_blocks: false,
 };
 
 const CLUSTER: &str = "google_container_cluster";

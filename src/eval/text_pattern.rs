@@ -1,0 +1,76 @@
+//! A text of which only some parts are known.
+
+/// Stands for an unknown part. If a known part has this character, the pattern only matches more.
+const GAP: char = '\0';
+
+/// Known parts of a text, with gaps between them that can have any content.
+#[derive(Default, Debug)]
+pub(crate) struct TextPattern(String);
+
+impl TextPattern {
+    pub(crate) fn push_text(&mut self, text: &str) {
+        self.0.push_str(text);
+    }
+
+    pub(crate) fn push_gap(&mut self) {
+        self.0.push(GAP);
+    }
+
+    pub(crate) fn append(&mut self, other: &Self) {
+        self.0.push_str(&other.0);
+    }
+
+    pub(crate) fn make_lowercase(&mut self) {
+        self.0.make_ascii_lowercase();
+    }
+
+    /// Whether a known part has this character.
+    pub(crate) fn contains(&self, character: char) -> bool {
+        self.0.contains(character)
+    }
+
+    /// Whether the text is certainly neither empty nor null.
+    pub(crate) fn has_text(&self) -> bool {
+        self.0.contains(|character| character != GAP)
+    }
+
+    /// Whether some content of the gaps may give this text.
+    pub(crate) fn may_match(&self, text: &str) -> bool {
+        // Unicode normalization can merge characters of two parts.
+        !self.0.is_ascii() || !text.is_ascii() || self.find_parts(text).is_some()
+    }
+
+    fn find_parts(&self, text: &str) -> Option<()> {
+        let mut parts = self.0.split(GAP);
+        let rest = text.strip_prefix(parts.next()?)?;
+        let Some(last) = parts.next_back() else {
+            return rest.is_empty().then_some(());
+        };
+        let mut rest = rest.strip_suffix(last)?;
+        for part in parts {
+            (_, rest) = rest.split_once(part)?;
+        }
+        Some(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn gaps_match_any_text() {
+        for (pattern, text, expected) in [
+            ("*", "", true),
+            ("a", "ab", false),
+            ("a*b", "ab", true),
+            ("a*a", "a", false),
+            ("**-b-*", "a-b-b-c", true),
+            ("*b*a*", "ab", false),
+            ("e*", "é", true),
+        ] {
+            let parsed = TextPattern(pattern.replace('*', "\0"));
+            assert_eq!(parsed.may_match(text), expected, "{pattern} {text}");
+        }
+    }
+}
