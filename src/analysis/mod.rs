@@ -1,7 +1,9 @@
 //! Analyses a workspace: configuration and states → an immutable [`Snapshot`], its update after an
 //! edit, and the difference between two of them.
 
+mod deleted_blocks;
 mod diff;
+mod indexes;
 mod module_nodes;
 mod snapshot;
 mod tag_destination;

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use imbl::{HashMap as ImHashMap, OrdMap};
 
-use crate::claims;
 use crate::claims::{
     ClaimIndex, DuplicateGroup, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
 };
@@ -21,6 +20,8 @@ use crate::project::{
 use crate::settings::Settings;
 use crate::syntax::BlockId;
 use crate::text::{Source, Span};
+
+use super::deleted_blocks::DeletedBlocks;
 
 /// A module node of a stack.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -39,8 +40,9 @@ pub struct Snapshot {
     pub registry: Arc<IdentityRegistry>,
     /// All stacks, sorted by name.
     pub stacks: Stacks,
-    pub(super) claims: ClaimIndex,
+    pub(crate) claims: ClaimIndex,
     pub(crate) files: OrdMap<Arc<Path>, Arc<ConfigFile>>,
+    pub(super) deleted_blocks: DeletedBlocks,
     /// The data files of all stacks.
     pub(super) data_files: Arc<DataFiles>,
     /// The targets of files that are symbolic links.
@@ -91,7 +93,7 @@ impl Snapshot {
 
     /// The dependencies on the object that a row claims, sorted by reader.
     pub fn dependencies_on(&self, owner: RowRef) -> Vec<StackDependency> {
-        self.claims.dependencies_on(&self.stacks, owner)
+        self.claims.dependencies_on(owner)
     }
 
     /// The dependencies of some data sources.
@@ -113,7 +115,7 @@ impl Snapshot {
 
     /// The stacks that store their state at this address.
     pub fn state_owners(&self, address: &StateAddress) -> &[StackId] {
-        self.claims.state_owners.get(address)
+        self.claims.states.owners(address)
     }
 
     /// The identity that a dependency is about: the recorded one, or the planned one if the
@@ -388,12 +390,15 @@ impl Snapshot {
 
     /// Whether two stacks have the same state.
     pub fn is_same_state(&self, a: StackId, b: StackId) -> bool {
-        claims::is_same_state(&self.stacks, a, b)
+        self.claims
+            .facts(a)
+            .state
+            .is_same(&self.claims.facts(b).state)
     }
 
     /// All rows that claim or read an id, in any realm and of any type.
     pub fn identity_matches(&self, id: &str) -> IdentityMatches {
-        self.claims.identity_matches(&self.stacks, id)
+        self.claims.identity_matches(id)
     }
 
     /// Whether two rows have the same address in the same state.
@@ -404,7 +409,7 @@ impl Snapshot {
     /// The duplicate that a row belongs to. If its recorded and its planned object both are
     /// duplicates, returns the one with the greater key.
     pub fn duplicate_of(&self, row: RowRef) -> Option<&DuplicateGroup> {
-        let keys = ClaimIndex::object_keys(&self.stacks, row);
+        let keys = self.claims.object_keys(row);
         let groups = keys.filter_map(|key| Some((self.duplicate_group(&key)?, key)));
         let with_row = groups.filter(|(group, _)| {
             let mut claims = group.recorded.rows.iter().chain(&group.planned.rows);

@@ -23,7 +23,6 @@ use crate::project::{
 };
 
 use super::diff::SnapshotDiff;
-use super::module_nodes::{index_module_nodes, update_module_nodes};
 use super::snapshot::Snapshot;
 
 /// If an update touches more stacks than this, it is a branch switch, not an edit: the parsed bodies
@@ -68,12 +67,14 @@ impl Analyzer {
                 .extend(cache.snapshot.github().paths().clone());
         }
 
+        let previous = cache.snapshot.stacks.clone();
         cache.load_changed_files(workspace, &changes);
         cache.update_registry(workspace);
         let module_changes = cache.update_modules(workspace, &changes);
         let stacks = cache.discover_stacks(workspace, &changes, &module_changes);
-        let previous = cache.plan_stacks(workspace, stacks);
-        let mut diff = cache.update_claims(&previous);
+        cache.plan_stacks(workspace, stacks);
+        cache.is_new = false;
+        let mut diff = cache.snapshot.update_indexes(&previous);
         diff.files = changes.files;
         cache.update_data_files(&previous, &mut diff);
         cache.drop_inactive_bodies(&diff);
@@ -150,6 +151,7 @@ impl AnalysisCache {
                 stacks: Stacks::default(),
                 claims: ClaimIndex::default(),
                 files: Default::default(),
+                deleted_blocks: Default::default(),
                 data_files: Arc::default(),
                 symlinks: Arc::default(),
                 module_nodes: ImHashMap::new(),
@@ -185,6 +187,7 @@ impl AnalysisCache {
     fn load_changed_files(&mut self, workspace: &Workspace, changes: &PendingChanges) {
         for path in &changes.files {
             let entry = workspace.config_files.get(path);
+            self.snapshot.track_deleted_blocks(path, entry);
             match entry.and_then(|it| it.file()) {
                 Some(file) => _ = self.snapshot.files.insert(path.clone(), file.clone()),
                 None => _ = self.snapshot.files.remove(path),
@@ -362,8 +365,8 @@ impl AnalysisCache {
         updates.collect()
     }
 
-    /// Plans the stacks whose inputs changed. Returns the stacks of the last snapshot.
-    fn plan_stacks(&mut self, workspace: &Workspace, stacks: Vec<StackUpdate>) -> Stacks {
+    /// Plans the stacks whose inputs changed.
+    fn plan_stacks(&mut self, workspace: &Workspace, stacks: Vec<StackUpdate>) {
         let snapshot = &self.snapshot;
         let is_recomputed = |update: &&StackUpdate| matches!(update, StackUpdate::Recompute(..));
         let recompute_count = stacks.iter().filter(is_recomputed).count();
@@ -391,43 +394,7 @@ impl AnalysisCache {
         } else {
             stacks.into_par_iter().map(plan).collect()
         };
-        std::mem::replace(&mut self.snapshot.stacks, Stacks::new(planned))
-    }
-
-    /// Updates the indexes over all stacks. Returns how the snapshot differs from the last one.
-    fn update_claims(&mut self, previous: &Stacks) -> SnapshotDiff {
-        let snapshot = &mut self.snapshot;
-        let stacks = &snapshot.stacks;
-        let is_new = std::mem::take(&mut self.is_new);
-        let previous_names = previous.iter().map(|it| &it.name);
-        if is_new || !previous_names.eq(stacks.iter().map(|it| &it.name)) {
-            snapshot.claims = ClaimIndex::new(stacks);
-            snapshot.module_nodes = index_module_nodes(stacks);
-            return SnapshotDiff {
-                stacks_reindexed: true,
-                stacks: stacks.ids().collect(),
-                dependencies_changed: true,
-                ..SnapshotDiff::default()
-            };
-        }
-        let pairs = stacks.iter().zip(previous);
-        let changed = pairs.filter(|(new, old)| !Arc::ptr_eq(new, old));
-        let changed: BTreeSet<StackId> = changed.map(|(new, _)| new.id).collect();
-        for at in &changed {
-            update_module_nodes(
-                &mut snapshot.module_nodes,
-                *at,
-                &previous[*at],
-                &stacks[*at],
-            );
-        }
-        let claims = snapshot.claims.update_stacks(previous, stacks, &changed);
-        SnapshotDiff {
-            stacks: changed,
-            duplicates: claims.duplicates,
-            dependencies_changed: claims.dependencies_changed,
-            ..SnapshotDiff::default()
-        }
+        self.snapshot.stacks = Stacks::new(planned);
     }
 
     /// Collects the data files of all stacks, and adds those with a new text to the diff.
@@ -435,7 +402,7 @@ impl AnalysisCache {
         let stacks = &self.snapshot.stacks;
         let has_none =
             |at: &StackId| previous[*at].data_files.is_empty() && stacks[*at].data_files.is_empty();
-        if !diff.stacks_reindexed && diff.stacks.iter().all(has_none) {
+        if !diff.stack_list_changed && diff.stacks.iter().all(has_none) {
             return;
         }
         let files: DataFiles = stacks.iter().flat_map(|it| it.data_files.clone()).collect();
@@ -458,7 +425,11 @@ impl AnalysisCache {
             return;
         }
         let stacks = &self.snapshot.stacks;
-        let planned: Vec<_> = diff.stacks.iter().map(|at| stacks[*at].clone()).collect();
+        let planned: Vec<_> = diff
+            .stacks
+            .iter()
+            .filter_map(|id| stacks.get(*id).cloned())
+            .collect();
         let inactive = if planned.len() > MAX_ACTIVE_STACKS {
             planned
         } else {
@@ -553,7 +524,7 @@ resource "aws_vpc" "v" {}
         workspace.load_all();
         assert!(workspace.has_all_states());
         let (snapshot, diff) = analyzer.update(&mut workspace);
-        assert!(diff.stacks_reindexed);
+        assert!(diff.stack_list_changed);
         assert_eq!(snapshot.stacks.len(), 2);
         assert_eq!(snapshot.duplicates().count(), 1);
         assert_eq!(snapshot.editable_files().count(), 3);

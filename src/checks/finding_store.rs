@@ -1,6 +1,6 @@
 //! The findings of each file, and what each of them was found in.
 //!
-//! When a file, a stack or a group of duplicates is checked again, its new findings replace the old
+//! When a file, a stack or a shared object is checked again, its new findings replace the old
 //! ones.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
-use crate::claims::ObjectKey;
+use crate::claims::SharedKey;
 
 use super::Finding;
 use super::stack_findings::FindingKey;
@@ -21,8 +21,8 @@ pub(super) enum FindingSource {
     File(Arc<Path>),
     /// All stacks that report a finding with this key.
     Stacks(FindingKey),
-    /// One group of duplicates.
-    Duplicate(ObjectKey),
+    /// The users of one object or state.
+    Shared(SharedKey),
     /// All stacks together.
     Workspace,
     /// The symbolic links to one file.

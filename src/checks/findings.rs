@@ -1,7 +1,7 @@
 //! Runs the checks and updates their findings after an edit.
 //!
 //! An edit causes only these to be checked again: changed files, stacks that were analysed again,
-//! and the duplicates of these stacks. The result is the same as that of a full run.
+//! and the objects and states that they share. The result is the same as that of a full run.
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
@@ -10,7 +10,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use crate::analysis::{MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff};
-use crate::claims::ObjectKey;
+use crate::claims::SharedKey;
 use crate::project::{StackId, is_editable};
 use crate::settings::Settings;
 
@@ -24,8 +24,8 @@ pub struct Findings {
     settings: Settings,
     store: FindingStore,
     merged: MergedFindings,
-    /// Duplicates that changed since the last [`Self::update_cross_stack`].
-    pending_duplicates: BTreeSet<ObjectKey>,
+    /// Objects and states that changed since the last [`Self::update_cross_stack`].
+    pending_keys: BTreeSet<SharedKey>,
 }
 
 impl Findings {
@@ -39,11 +39,9 @@ impl Findings {
             settings,
             store: FindingStore::default(),
             merged: MergedFindings::default(),
-            pending_duplicates: snapshot.duplicates().map(|it| it.key()).collect(),
+            pending_keys: snapshot.claims.shared_keys().collect(),
         };
-        let files = snapshot.editable_files().map(|it| it.path.clone());
-        let unread = snapshot.unread_workspace_file();
-        findings.check_files(snapshot, files.chain(unread.map(|(path, _)| path.clone())));
+        findings.check_all_files(snapshot);
         findings.check_stacks(snapshot, snapshot.stacks.ids().collect());
         findings.update_cross_stack(snapshot);
         findings
@@ -60,23 +58,30 @@ impl Findings {
         editor: &Settings,
     ) {
         let settings = Settings::merged(snapshot, editor);
-        if diff.stacks_reindexed || !settings.has_same_checks(&self.settings) {
+        if !settings.has_same_checks(&self.settings) {
             let before = std::mem::replace(self, Self::with_settings(snapshot, settings));
             self.store.mark_differences(before.store);
         } else {
+            if diff.stack_list_changed {
+                // The findings of a file depend on the stacks that exist and use it.
+                self.check_all_files(snapshot);
+            }
             self.check_files(snapshot, diff.files.iter().cloned());
             self.check_stacks(snapshot, diff.stacks.iter().copied().collect());
-            self.pending_duplicates.extend(diff.duplicates.clone());
+            self.pending_keys.extend(diff.shared.clone());
             let sources = diff.files.iter().flat_map(|it| self.store.sources(it));
             let sources: HashSet<_> = sources.cloned().collect();
             let is_shown =
-                |key: &&ObjectKey| sources.contains(&FindingSource::Duplicate((*key).clone()));
-            let shown = self.pending_duplicates.iter().filter(is_shown);
-            self.check_duplicates(snapshot, shown.cloned().collect());
+                |key: &&SharedKey| sources.contains(&FindingSource::Shared((*key).clone()));
+            let shown = self.pending_keys.iter().filter(is_shown);
+            self.check_shared(snapshot, shown.cloned().collect());
             if sources.contains(&FindingSource::Workspace) {
                 self.check_workspace(snapshot);
             }
             commit_with_shared_files(&mut self.store, snapshot, &diff.files);
+            if diff.stack_list_changed {
+                self.update_cross_stack(snapshot);
+            }
         }
         for path in &diff.files {
             self.store.mark_edited(path);
@@ -85,8 +90,8 @@ impl Findings {
 
     /// Updates the findings that need several stacks.
     pub fn update_cross_stack(&mut self, snapshot: &Snapshot) {
-        let duplicates = std::mem::take(&mut self.pending_duplicates);
-        self.check_duplicates(snapshot, duplicates.into_iter().collect());
+        let keys = std::mem::take(&mut self.pending_keys);
+        self.check_shared(snapshot, keys.into_iter().collect());
         self.check_workspace(snapshot);
         commit_with_shared_files(&mut self.store, snapshot, &BTreeSet::new());
     }
@@ -99,6 +104,12 @@ impl Findings {
     /// The files whose findings changed or moved since the last call.
     pub fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
         self.store.take_changed()
+    }
+
+    fn check_all_files(&mut self, snapshot: &Snapshot) {
+        let files = snapshot.editable_files().map(|file| file.path.clone());
+        let unread = snapshot.unread_workspace_file();
+        self.check_files(snapshot, files.chain(unread.map(|(path, _)| path.clone())));
     }
 
     fn check_files(&mut self, snapshot: &Snapshot, paths: impl Iterator<Item = Arc<Path>>) {
@@ -139,7 +150,10 @@ impl Findings {
     fn check_stacks(&mut self, snapshot: &Snapshot, stacks: Vec<StackId>) {
         let is_bulk_change = stacks.len() > MAX_ACTIVE_STACKS;
         let check_stack = |stack: StackId| {
-            let mut findings = StackFindings::new(Some(&snapshot.stacks[stack].name));
+            let mut findings = StackFindings::new(Some(stack.name()));
+            if snapshot.stacks.get(stack).is_none() {
+                return (Reporter::Stack(stack), findings);
+            }
             for check in enabled_checks(&self.settings) {
                 if let CheckScope::Stack(run) | CheckScope::StackOrFile(run, _) = check.scope {
                     findings.code = check.code;
@@ -171,16 +185,17 @@ impl Findings {
         self.store_all(findings);
     }
 
-    fn check_duplicates(&mut self, snapshot: &Snapshot, keys: Vec<ObjectKey>) {
-        let check_group = |key: ObjectKey| {
-            let group = snapshot.duplicate_group(&key);
+    fn check_shared(&mut self, snapshot: &Snapshot, keys: Vec<SharedKey>) {
+        let check_key = |key: SharedKey| {
+            let group = key.object().and_then(|key| snapshot.duplicate_group(key));
             let findings = self.run_checks(snapshot, |scope| match (scope, group) {
                 (CheckScope::Duplicate(check), Some(group)) => check(snapshot, group),
+                (CheckScope::Shared(check), _) => check(snapshot, &key),
                 _ => Vec::new(),
             });
-            (FindingSource::Duplicate(key), findings)
+            (FindingSource::Shared(key), findings)
         };
-        let findings = keys.into_par_iter().map(check_group).collect();
+        let findings = keys.into_par_iter().map(check_key).collect();
         self.store_all(findings);
     }
 

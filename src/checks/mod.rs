@@ -28,7 +28,7 @@ pub use settings::CHECK_CODES;
 pub use state_age::format_age;
 
 use crate::analysis::Snapshot;
-use crate::claims::DuplicateGroup;
+use crate::claims::{DuplicateGroup, SharedKey};
 use crate::config::ConfigFile;
 use crate::project::StackId;
 use crate::settings::Settings;
@@ -61,6 +61,8 @@ enum CheckScope {
     ),
     /// One group of duplicates.
     Duplicate(fn(&Snapshot, &DuplicateGroup) -> Vec<Finding>),
+    /// The users of one object or state. It runs again if one of their stacks was planned again.
+    Shared(fn(&Snapshot, &SharedKey) -> Vec<Finding>),
     /// All stacks together.
     Workspace(fn(&Snapshot) -> Vec<Finding>),
 }
@@ -70,7 +72,7 @@ impl Check {
     pub fn is_cross_stack(&self) -> bool {
         matches!(
             self.scope,
-            CheckScope::Duplicate(_) | CheckScope::Workspace(_)
+            CheckScope::Duplicate(_) | CheckScope::Shared(_) | CheckScope::Workspace(_)
         )
     }
 

@@ -81,5 +81,5 @@ fn lists(parent: &DuplicateGroup, setting: &DuplicateGroup) -> bool {
     let stacks = |rows: &[RowRef]| BTreeSet::from_iter(rows.iter().map(|it| it.stack));
     parent.timing() == setting.timing()
         && stacks(&parent.claimants().rows) == stacks(&setting.claimants().rows)
-        && setting.destroyers.is_empty()
+        && !setting.is_loss()
 }

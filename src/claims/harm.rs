@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::plan::{Action, OnConflict};
+
 /// The result of one stack's apply for another stack. Ordered from the mildest to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -36,5 +38,44 @@ impl Harm {
     /// Whether the other stack loses an object that it manages.
     pub fn is_loss(self) -> bool {
         matches!(self, Harm::Renames | Harm::Destroys)
+    }
+}
+
+/// The way in which another stack uses the object or the output that an apply changes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Usage {
+    /// It manages or imports the object. `on_conflict` is the result of creating the object again.
+    Manages { on_conflict: Option<OnConflict> },
+    /// It reads the object or the output. A successor is a new object that may take its place.
+    Reads { may_find_successor: bool },
+}
+
+/// The harm of one stack's action for another stack's use. Predictions and real plans both end here.
+#[deny(clippy::wildcard_enum_match_arm)]
+pub(crate) fn harm(action: Action, usage: Usage) -> Option<Harm> {
+    match usage {
+        Usage::Manages { on_conflict } => match action {
+            Action::Destroy | Action::Replace => Some(Harm::Destroys),
+            Action::Rename => Some(Harm::Renames),
+            Action::Create => Some(match on_conflict {
+                Some(OnConflict::Fails) => Harm::Fails,
+                Some(OnConflict::Adopts | OnConflict::AdoptsIfEqual) => Harm::TakesOver,
+                None => Harm::Overwrites,
+            }),
+            Action::Import => Some(Harm::TakesOver),
+            Action::Keep | Action::Update | Action::Unknown => Some(Harm::Overwrites),
+            Action::Forget => None,
+        },
+        Usage::Reads { may_find_successor } => match action {
+            Action::Destroy | Action::Replace | Action::Rename => {
+                (!may_find_successor).then_some(Harm::Breaks)
+            }
+            Action::Keep
+            | Action::Update
+            | Action::Create
+            | Action::Import
+            | Action::Forget
+            | Action::Unknown => None,
+        },
     }
 }

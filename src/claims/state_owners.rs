@@ -1,86 +1,77 @@
-//! Finds the stacks whose states `terraform_remote_state` data sources read.
+//! Finds the stacks that write or read a state.
 
-use std::collections::{BTreeSet, HashMap};
-use std::sync::Arc;
+use imbl::HashMap;
 
-use crate::plan::{IdentityAfter, Stack, Stacks};
 use crate::project::{StackId, StateAddress};
 
-use super::{RowOrStack, RowRef, StackDependency, Timing};
+use super::index::FactsChange;
 
-/// The stacks by the address of their state. Cheap to clone.
+/// Sorted stacks, by the address of a state.
+type StacksByState = HashMap<StateAddress, Vec<StackId>>;
+
+/// The owners and the readers of each state. Cheap to clone.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct StateOwners(Arc<HashMap<StateAddress, Vec<StackId>>>);
+pub(crate) struct StateUsers {
+    owners: StacksByState,
+    readers: StacksByState,
+}
 
-impl StateOwners {
-    pub(super) fn new(stacks: &Stacks) -> Self {
-        let mut owners: HashMap<_, Vec<StackId>> = HashMap::new();
-        for stack in stacks {
-            if let Some(address) = &stack.state_address {
-                owners.entry(address.clone()).or_default().push(stack.id);
-            }
-        }
-        Self(Arc::new(owners))
+impl StateUsers {
+    /// The stacks that write this state. There are several if they share it.
+    pub(crate) fn owners(&self, address: &StateAddress) -> &[StackId] {
+        self.owners.get(address).map_or(&[], Vec::as_slice)
     }
 
-    /// Updates the index after some stacks changed. Returns the stacks whose dependencies may
-    /// differ now.
-    pub(super) fn update(
-        &mut self,
-        before: &Stacks,
-        stacks: &Stacks,
-        changed: &BTreeSet<StackId>,
-    ) -> Vec<StackId> {
-        let is_reader = |at: &StackId| reads_states(&before[*at]) || reads_states(&stacks[*at]);
-        let mut readers: Vec<_> = changed.iter().copied().filter(is_reader).collect();
-        if changed
-            .iter()
-            .any(|at| before[*at].state_address != stacks[*at].state_address)
-        {
-            *self = Self::new(stacks);
-            readers.extend(state_readers(stacks));
-        }
-        readers
+    pub(crate) fn readers(&self, address: &StateAddress) -> &[StackId] {
+        self.readers.get(address).map_or(&[], Vec::as_slice)
     }
 
-    /// The stacks with this state. There are several if they share it.
-    pub(crate) fn get(&self, address: &StateAddress) -> &[StackId] {
-        self.0.get(address).map_or(&[], |it| it)
+    /// The states that have an owner.
+    pub(super) fn addresses(&self) -> impl Iterator<Item = &StateAddress> {
+        self.owners.keys()
     }
 
-    /// The dependencies of one stack on the states of others.
-    pub(super) fn dependencies(&self, stacks: &Stacks, reader: StackId) -> Vec<StackDependency> {
-        let stack = &stacks[reader];
-        let mut dependencies = Vec::new();
-        for read in &stack.remote_states {
-            let is_own_state = stack.state_address.as_ref() == Some(&read.address);
-            let Some(row) = read.row.filter(|_| !is_own_state) else {
-                continue;
-            };
-            // Only a state can show that the data source is new.
-            let is_recorded = stack.state.is_none() || stack.record(row).is_some();
-            let is_planned = stack.rows[row].change.identity_after != IdentityAfter::Gone;
-            dependencies.extend(
-                self.get(&read.address)
-                    .iter()
-                    .map(|&stack| StackDependency {
-                        reader: RowRef { stack: reader, row },
-                        owner: RowOrStack { stack, row: None },
-                        timing: Timing::new(is_recorded, is_planned),
-                    }),
-            );
+    /// Updates one stack. Returns the readers of the states that gained or lost it as their owner.
+    pub(super) fn update(&mut self, change: &FactsChange) -> Vec<StackId> {
+        for address in change.old.iter().flat_map(|facts| facts.read_states()) {
+            remove(&mut self.readers, address, change.stack);
         }
-        dependencies
+        for address in change.new.iter().flat_map(|facts| facts.read_states()) {
+            insert(&mut self.readers, address, change.stack);
+        }
+        let [old, new] =
+            [&change.old, &change.new].map(|facts| facts.as_ref()?.state.address.as_ref());
+        if old == new {
+            return Vec::new();
+        }
+        if let Some(address) = old {
+            remove(&mut self.owners, address, change.stack);
+        }
+        if let Some(address) = new {
+            insert(&mut self.owners, address, change.stack);
+        }
+        let addresses = old.into_iter().chain(new);
+        addresses
+            .flat_map(|address| self.readers(address))
+            .copied()
+            .collect()
     }
 }
 
-/// The stacks that read a state.
-pub(super) fn state_readers(stacks: &Stacks) -> impl Iterator<Item = StackId> {
-    stacks.ids().filter(|at| reads_states(&stacks[*at]))
+fn insert(states: &mut StacksByState, address: &StateAddress, stack: StackId) {
+    let stacks = states.entry(address.clone()).or_default();
+    if let Err(position) = stacks.binary_search(&stack) {
+        stacks.insert(position, stack);
+    }
 }
 
-fn reads_states(stack: &Stack) -> bool {
-    !stack.remote_states.is_empty()
+fn remove(states: &mut StacksByState, address: &StateAddress, stack: StackId) {
+    if let Some(stacks) = states.get_mut(address) {
+        stacks.retain(|other| *other != stack);
+        if stacks.is_empty() {
+            states.remove(address);
+        }
+    }
 }
 
 #[cfg(test)]

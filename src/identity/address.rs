@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
 
 use crate::syntax::{Expression, ExpressionKind, parse_expression};
 use crate::text::{Source, Span};
 
 /// Whether a stack manages an object or only reads it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Mode {
     /// A `resource` block.
     Managed,
@@ -27,7 +28,7 @@ impl Mode {
 }
 
 /// The key of an instance among those of one block.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum InstanceKey {
     /// The index for `count`. `[0]` and `["0"]` are different instances.
     Index(i64),
@@ -53,7 +54,7 @@ pub type ResourceStep = (Mode, Box<str>, Box<str>, Option<InstanceKey>);
 
 /// A module instance, as the path of module calls from the root module. It has only the size of a
 /// pointer, because every row has one, and few of them differ.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct ModulePath(Arc<Vec<ModuleStep>>);
 
 impl ModulePath {
@@ -79,7 +80,7 @@ impl FromIterator<ModuleStep> for ModulePath {
 }
 
 /// The address of a resource instance in its stack.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Address {
     /// The module instance that declares the resource.
     pub module: ModulePath,

@@ -1,9 +1,10 @@
 //! Realms, which separate objects with equal ids, such as those in two developers' emulators.
 
 use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
 
 /// `[A-Za-z0-9._-]{1,64}`. `null` has no special meaning.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Realm(ArcStr);
 
 impl Realm {

@@ -1,6 +1,7 @@
 //! Whether code lenses and inlay hints have changed, so that the client must request them again.
 
 use crate::analysis::{Snapshot, SnapshotDiff};
+use crate::claims::SharedKey;
 use crate::plan::Stack;
 
 /// The decorations that have changed.
@@ -40,12 +41,12 @@ impl UnsentChanges {
         let Some((before, diff)) = self.0.take() else {
             return StaleDecorations::default();
         };
-        if diff.stacks_reindexed {
+        if diff.stack_list_changed {
             return StaleDecorations::ALL;
         }
         let stacks = diff.stacks.iter();
         let mut stacks = stacks.map(|index| (&*before.stacks[*index], &*after.stacks[*index]));
-        let mut groups = diff.duplicates.iter();
+        let mut groups = diff.shared.iter().filter_map(SharedKey::object);
         StaleDecorations {
             lenses: diff.dependencies_changed
                 || groups

@@ -15,6 +15,7 @@ mod pending_changes;
 mod progress;
 mod reload;
 mod root_modules;
+mod same_state;
 mod schemas;
 mod stack_definition;
 mod stack_id;
@@ -52,6 +53,7 @@ pub use paths::{is_editable, normalize, relative};
 pub(crate) use pending_changes::PendingChanges;
 pub use progress::{Phase, Progress};
 pub(crate) use root_modules::RootEvidence;
+pub(crate) use same_state::{OtherClaim, StateIdentity};
 pub use schemas::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
     locked_providers,
@@ -127,8 +129,8 @@ pub struct Workspace {
 pub(crate) struct TrackedConfigFile {
     /// `None` if the file is only in an editor.
     stamp: Option<FileStamp>,
-    on_disk: Option<Arc<ConfigFile>>,
-    in_editor: Option<Arc<ConfigFile>>,
+    pub(crate) on_disk: Option<Arc<ConfigFile>>,
+    pub(crate) in_editor: Option<Arc<ConfigFile>>,
     problem: Option<String>,
     /// Whether git-crypt has locked the file on disk.
     is_encrypted: bool,

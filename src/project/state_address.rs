@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::config::BackendConfig;
@@ -14,7 +15,7 @@ use super::{StackInput, normalize};
 
 /// Identifies a state by the arguments that locate it. Credentials, locks and encryption are left
 /// out.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum StateAddress {
     /// The absolute path of a local state.
     File(PathBuf),

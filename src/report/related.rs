@@ -75,7 +75,7 @@ pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
         let planned = row.planned_claim().and_then(group);
         // If one row destroys what another imports, they claim it at different times.
         let is_handover =
-            |group: &&DuplicateGroup| !group.destroyers.is_empty() && !group.recorded.are_several();
+            |group: &&DuplicateGroup| group.is_loss() && !group.recorded.are_several();
         let before = recorded.into_iter().chain(planned.filter(is_handover));
         let after = recorded.filter(is_handover).into_iter().chain(planned);
         let before = before.flat_map(|it| &it.recorded.rows);

@@ -86,11 +86,11 @@ impl Run {
                 .collect::<Vec<_>>()
         };
         assert_eq!(
-            change.stacks_reindexed,
+            change.stack_list_changed,
             names(&self.before) != names(now),
             "{context}"
         );
-        if change.stacks_reindexed {
+        if change.stack_list_changed {
             return;
         }
         for (old, new) in self.before.stacks.iter().zip(&now.stacks) {
@@ -107,7 +107,7 @@ impl Run {
         };
         let (old, new) = (groups(&self.before), groups(now));
         if old != new {
-            assert!(!change.duplicates.is_empty(), "{context}");
+            assert!(!change.shared.is_empty(), "{context}");
         }
         let edges = |of: &Snapshot| of.dependencies().copied().collect::<Vec<_>>();
         assert!(

@@ -24,9 +24,9 @@ pub(crate) fn forget_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     let edit = match (row.resource_id, &row.refactoring_block) {
         (Some(id), _) => replace_unused_block(snapshot, at, id, &removed_block(&resource)),
         (None, Some(removed)) => turn_off_destroy(removed),
-        (None, None) => append_to_stack(
+        (None, None) => add_to_stack(
             snapshot,
-            stack,
+            at,
             &removed_block(&format!("{modules}{resource}")),
         ),
     };
@@ -111,20 +111,46 @@ fn turn_off_destroy(removed: &BlockRef) -> Option<Edit> {
     is_editable(path).then_some(edit)
 }
 
-/// Adds a block at the end of the file with the finding, or else of another file of the root module.
-fn append_to_stack(snapshot: &Snapshot, stack: &Stack, block: &str) -> Option<Edit> {
-    let with_finding = snapshot.file(&stack.backend_location()?.path);
-    let mut files = with_finding.into_iter().chain(&stack.module()?.files);
-    let file = files.find(|file| takes_blocks(snapshot, file))?;
+/// Adds a block to the root module: where the user deleted the block of the row, or else at the end of
+/// a file. The file with the finding is the first choice.
+pub(super) fn add_to_stack(snapshot: &Snapshot, row: RowRef, block: &str) -> Option<Edit> {
+    let (files, finding) = (
+        &snapshot.stack(row).module()?.files,
+        snapshot.change_location(row)?,
+    );
+    let with_finding = files.iter().filter(|file| file.path == finding.path);
+    let file = with_finding
+        .chain(files)
+        .find(|file| takes_blocks(snapshot, file))?;
+    let deletion = snapshot
+        .deletion_location(row)
+        .filter(|location| location.path == file.path);
+    let inserted = deletion.and_then(|location| insert_block(file, location.span, block));
+    Some(inserted.unwrap_or_else(|| append_block(file, block)))
+}
+
+/// Inserts a block at the start of a line. `None` inside of another block, and after the last one.
+fn insert_block(file: &ConfigFile, line: Span, block: &str) -> Option<Edit> {
+    let next = file.blocks().find(|next| next.span.end > line.start)?;
+    let before_next = file
+        .source()
+        .text()
+        .get(line.start as usize..next.span.start as usize)?;
+    let end = if before_next.starts_with(['\r', '\n']) {
+        "\n"
+    } else {
+        "\n\n"
+    };
+    // The user may have turned the old block into a comment.
+    (!before_next.contains("*/")).then(|| write_lines(file, line, &format!("{block}{end}")))
+}
+
+fn append_block(file: &ConfigFile, block: &str) -> Edit {
     let text = file.source().text();
     // The last line end stays, because Neovim adds an empty line after an edit behind it.
     let before_last = text.strip_suffix(file.source().line_ending());
     let blank = Span::new(text.trim_end().len(), before_last.unwrap_or(text).len());
     let separator = if blank.start == 0 { "" } else { "\n\n" };
     let end = if before_last.is_some() { "" } else { "\n" };
-    Some(write_lines(
-        file,
-        blank,
-        &format!("{separator}{block}{end}"),
-    ))
+    write_lines(file, blank, &format!("{separator}{block}{end}"))
 }

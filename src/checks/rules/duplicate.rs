@@ -1,36 +1,47 @@
 //! Reports a group of duplicates. Used by the two checks for duplicates.
 
-mod consequence;
 #[cfg(test)]
 mod tests;
+mod wording;
 
 use std::collections::BTreeMap;
 
 use crate::analysis::Snapshot;
-use crate::checks::fixes::forget_fix::forget_fix;
+use crate::checks::fixes::keep_fix::keep_fix;
 use crate::checks::{
-    Check, Finding, Fix, MAX_RELATED, RelatedLocation, Severity, append_omitted_count, join_names,
+    Check, Finding, Fix, MAX_RELATED, RelatedLocation, append_omitted_count, join_names,
 };
-use crate::claims::{DuplicateGroup, RowRef, Timing};
+use crate::claims::{DuplicateGroup, Harm, RowRef, Timing};
 use crate::eval::Location;
+use crate::identity::Identity;
+use crate::plan::{Action, ResolvedRow};
 use crate::settings::Tool;
 
-use consequence::{Consequence, is_reported_in_planned_realm};
+use super::harm_wording::describe_change;
+use wording::DuplicateWording;
+
+/// The words in which the two checks for duplicates differ.
+pub(super) struct DuplicateTexts {
+    /// Stands between the addresses of the claims.
+    pub(super) relation: &'static str,
+    pub(super) consequence: &'static str,
+    pub(super) help: &'static str,
+}
 
 /// Reports one finding at every block of the group. The other blocks are its related locations.
 ///
 /// A row without a block is shown at its state file, but only has a finding there if no row of the
-/// group has a block. The message is `CLAIM {relation} OTHERS: OBJECT. {advice}`.
+/// group has a block.
 pub(super) fn findings(
     snapshot: &Snapshot,
     group: &DuplicateGroup,
     check: &Check,
-    (relation, advice): (&str, &str),
+    texts: &DuplicateTexts,
 ) -> Vec<Finding> {
     if is_reported_in_planned_realm(snapshot, group) || snapshot.is_listed_setting(group) {
         return Vec::new();
     }
-    let consequence = Consequence::new(snapshot, group, advice);
+
     let rows = &group.claimants().rows;
     let settings = describe_settings(snapshot, group);
     let claims: Vec<_> = rows
@@ -40,7 +51,11 @@ pub(super) fn findings(
     let mut claims_by_location: BTreeMap<&Location, &Claim> = BTreeMap::new();
     for claim in claims.iter().filter(|claim| claim.has_block) {
         if let Some(location) = &claim.location {
-            claims_by_location.entry(location).or_insert(claim);
+            let shown = claims_by_location.entry(location).or_insert(claim);
+            // The harm of one claim must not hide behind another claim of the same block.
+            if claim.harm > shown.harm && (group.is_loss() || group.timing() == Timing::Always) {
+                *shown = claim;
+            }
         }
     }
     if claims_by_location.is_empty() {
@@ -48,21 +63,30 @@ pub(super) fn findings(
         claims_by_location.extend(first.location.iter().map(|location| (location, first)));
     }
     let located_count = claims.iter().filter(|it| it.location.is_some()).count();
-    let uninstalled = describe_uninstalled_module(snapshot, rows).unwrap_or_default();
+    let uninstalled = describe_uninstalled_module(snapshot, rows);
     let to_finding = |(location, claim): (&Location, &Claim)| {
         let others = || claims.iter().filter(|other| other.row != claim.row);
         let names = others().map(|it| it.describe(snapshot));
-        let explanation = consequence.describe(claim.row);
-        let message = format!(
-            "{} {relation} {}: {}. {settings}{explanation}{uninstalled}",
+        let facts = format!(
+            "{} {} {}: {}",
             claim.describe(snapshot),
+            texts.relation,
             join_names(claims.len() - 1, names),
             describe_object(group)
         );
-        let mut finding = check.finding(location.clone(), message);
-        if group.timing() == Timing::UntilApply && group.destroyers.is_empty() {
-            finding.severity = Severity::Information;
-        }
+        let wording = DuplicateWording {
+            snapshot,
+            group,
+            check,
+            texts,
+            row: claim.row,
+            location,
+        };
+        let mut finding = wording
+            .finding()
+            .with_notes(&settings)
+            .with_notes(&uninstalled);
+        finding.notes.insert(0, facts);
         // Large groups have thousands of claims: format only those that are shown.
         let declaration = related_block(snapshot, claim.row, location);
         let related_count = located_count - 1 + usize::from(declaration.is_some());
@@ -81,6 +105,27 @@ pub(super) fn findings(
     claims_by_location.into_iter().map(to_finding).collect()
 }
 
+/// Whether all claims change to the same realm. The duplicate in that realm then has the findings.
+fn is_reported_in_planned_realm(snapshot: &Snapshot, group: &DuplicateGroup) -> bool {
+    group.harm.is_none() && have_one_identity(snapshot, group, ResolvedRow::planned_claim)
+}
+
+/// Whether `identity` gives the id of the group, in one realm, for all its rows.
+fn have_one_identity(
+    snapshot: &Snapshot,
+    group: &DuplicateGroup,
+    identity: fn(&ResolvedRow) -> Option<&Identity>,
+) -> bool {
+    let mut realms = group.claimants().rows.iter().map(|row| {
+        let identity = identity(snapshot.row(*row))?;
+        (identity.id == group.id).then_some(&identity.realm)
+    });
+    realms
+        .next()
+        .flatten()
+        .is_some_and(|first| realms.all(|realm| realm == Some(first)))
+}
+
 /// The fixes of a finding. If the next apply destroys the object, only those that keep it are
 /// offered: the `usual` ones would hide the finding.
 pub(super) fn fixes(
@@ -92,12 +137,13 @@ pub(super) fn fixes(
         .object
         .as_ref()
         .and_then(|it| snapshot.duplicate_group(it));
-    let Some(group) = group.filter(|group| !group.destroyers.is_empty()) else {
+    let Some(group) = group.filter(|group| group.is_loss()) else {
         return usual();
     };
-    let destroyers = group.destroyers.iter();
-    let mut fixes: Vec<_> = destroyers
-        .filter_map(|row| forget_fix(snapshot, *row))
+    let mut fixes: Vec<_> = group
+        .causes
+        .iter()
+        .filter_map(|(row, _)| keep_fix(snapshot, *row))
         .collect();
     fixes.dedup_by(|a, b| a.edits == b.edits);
     fixes
@@ -108,17 +154,22 @@ struct Claim {
     row: RowRef,
     location: Option<Location>,
     has_block: bool,
+    /// The harm of its own next apply.
+    harm: Option<Harm>,
 }
 
 impl Claim {
     fn new(snapshot: &Snapshot, group: &DuplicateGroup, row: RowRef) -> Self {
-        let block = snapshot.location(row).or_else(|| {
-            // The user who deleted the block must see that this harms another stack.
-            let destroys = group.claimants().across_stacks && group.destroyers.contains(&row);
-            snapshot.stack(row).backend_location().filter(|_| destroys)
-        });
+        let harm = group.harm_by(row);
+        // The user who deleted the block must see that this harms another stack.
+        let block = if group.claimants().across_stacks && harm.is_some() {
+            snapshot.change_location(row)
+        } else {
+            snapshot.location(row)
+        };
         Self {
             row,
+            harm,
             has_block: block.is_some(),
             location: block.or_else(|| snapshot.state_location(row)),
         }
@@ -137,10 +188,18 @@ impl Claim {
         finding_location: &Location,
     ) -> Option<RelatedLocation> {
         let location = self.location.clone()?;
+        if self.harm.is_some_and(Harm::is_loss) {
+            return Some(RelatedLocation::new(
+                describe_change(snapshot, self.row),
+                location,
+            ));
+        }
         let claim = self.describe(snapshot);
-        let is_planned =
-            group.timing() == Timing::AfterApply && !group.destroyers.contains(&self.row);
-        let verb = if is_planned { "will manage" } else { "manages" };
+        let verb = match snapshot.row(self.row).change.action {
+            Action::Import => "imports",
+            _ if group.recorded.rows.contains(&self.row) => "manages",
+            _ => "will manage",
+        };
         let block = if location == *finding_location {
             " from the same block"
         } else {
@@ -163,7 +222,7 @@ fn describe_address(snapshot: &Snapshot, row: RowRef) -> String {
     }
 }
 
-/// The sentences to append if one of the rows is in a module that `init` has not installed.
+/// The note if one of the rows is in a module that `init` has not installed.
 fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<String> {
     let row = rows.iter().find(|row| {
         let tree = snapshot.stack(**row).tree.as_ref();
@@ -175,27 +234,27 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<S
         .map_or(Tool::Tofu, |it| it.tool)
         .as_str();
     Some(format!(
-        " The module is not installed, so ignore comments in it were not read. Run `{tool} init`."
+        "the module is not installed, so ignore comments in it were not read; run `{tool} init`"
     ))
 }
 
-/// A sentence with the settings of the object that are duplicates too, and a space. Or nothing.
-fn describe_settings(snapshot: &Snapshot, group: &DuplicateGroup) -> String {
+/// A note with the settings of the object that are duplicates too.
+fn describe_settings(snapshot: &Snapshot, group: &DuplicateGroup) -> Option<String> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for setting in snapshot.listed_settings(group) {
         *counts.entry(&setting.resource_type).or_default() += 1;
     }
     if counts.is_empty() {
-        return String::new();
+        return None;
     }
     let types = counts.into_iter().map(|(name, count)| match count {
         1 => name.to_owned(),
         _ => format!("{count} × {name}"),
     });
-    format!(
-        "Its settings are duplicates too: {}. ",
+    Some(format!(
+        "its settings are duplicates too: {}",
         Vec::from_iter(types).join(", ")
-    )
+    ))
 }
 
 /// The id, the type and the realm of the object.

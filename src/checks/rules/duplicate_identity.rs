@@ -76,11 +76,12 @@ fn check(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<Finding> {
     if !group.claimants().across_stacks {
         return Vec::new();
     }
-    let wording = (
-        "manages the same object as",
-        "Each apply in one stack overwrites the changes of the other. Manage the object in only one stack.",
-    );
-    duplicate::findings(snapshot, group, &CHECK, wording)
+    let texts = duplicate::DuplicateTexts {
+        relation: "manages the same object as",
+        consequence: "each apply in one stack overwrites the changes of the other",
+        help: "replace one block by a `removed` block with `destroy = false`; only deleting it would destroy the object",
+    };
+    duplicate::findings(snapshot, group, &CHECK, &texts)
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {

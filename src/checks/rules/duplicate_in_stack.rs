@@ -55,11 +55,12 @@ fn check(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<Finding> {
     if group.claimants().across_stacks {
         return Vec::new();
     }
-    let wording = (
-        "is the same object as",
-        "gantrycd cannot tell which of them manages it. Keep one, or give each its own id.",
-    );
-    duplicate::findings(snapshot, group, &CHECK, wording)
+    let texts = duplicate::DuplicateTexts {
+        relation: "is the same object as",
+        consequence: "gantrycd cannot tell which of them manages it",
+        help: "give each its own id, or replace one by a `removed` block; only deleting it would destroy the object",
+    };
+    duplicate::findings(snapshot, group, &CHECK, &texts)
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {

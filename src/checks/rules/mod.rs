@@ -10,6 +10,7 @@ mod duplicate_identity;
 mod duplicate_in_stack;
 pub(super) mod emulator_without_realm;
 mod github_settings;
+mod harm_wording;
 mod identity_in_default_tags;
 mod ignored_tags;
 mod lonely_realm;

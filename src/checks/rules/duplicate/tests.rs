@@ -1,5 +1,6 @@
 //! Tests what the findings of duplicates say before an apply, and their fixes.
 
+mod keep_fix;
 mod read_fix;
 
 use serde_json::json;
@@ -25,8 +26,8 @@ const BACKEND: &str = "terraform {\n  backend 's3' {}\n}\n";
 const REMOVED: &str =
     "removed {\n  from = aws_s3_bucket.b\n  lifecycle {\n    destroy = false\n  }\n}\n";
 
-const DESTROYS: &str = "error: The next apply of a destroys this object, which owner also manages.";
-const RESOLVES: &str = "information: The next apply resolves this.";
+const DESTROYS: &str = "error: The next apply destroys a bucket of owner";
+const RESOLVES: &str = "information: owner also manages this bucket until the next apply";
 
 /// The stack `a` beside [`OWNER`]. `'` stands for `"`.
 fn workspace(main: &str, rows: &str) -> String {
@@ -48,12 +49,9 @@ fn findings(fixture: &Fixture) -> Vec<Finding> {
     checks::run(&fixture.snapshot(), &Default::default())
 }
 
-/// A line for each finding: its severity and the sentences after the first one.
+/// A line for each finding: its severity and its title.
 fn consequences(main: &str, rows: &str) -> String {
-    let describe = |finding: &Finding| {
-        let (_, consequence) = finding.title.split_once("). ").expect(&finding.title);
-        format!("{}: {consequence}", finding.severity.as_str())
-    };
+    let describe = |finding: &Finding| format!("{}: {}", finding.severity.as_str(), finding.title);
     let findings = findings(&Fixture::new(&workspace(main, rows)));
     findings.iter().map(describe).collect::<Vec<_>>().join("\n")
 }
@@ -65,7 +63,7 @@ fn a_deleted_block_is_reported_in_all_stacks() {
 #- a/main.tf
 terraform {
   backend "s3" {}
-  ^^^^^^^^^^^^ error duplicate-identity: The next apply of a destroys this object, which b and c also manage. Add a `removed` block with `destroy = false` to keep it.
+  ^^^^^^^^^^^^ error duplicate-identity: The next apply destroys a bucket of b and c: a destroys aws_s3_bucket.b, because its block is gone.
 }
 #- a/terraform.tfstate
 aws_s3_bucket.b arn=arn:aws:s3:::shop
@@ -93,15 +91,18 @@ fn handed_over_bucket(in_a: &str, in_b: &str) -> String {
 fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
     let import = "import {\n  to = aws_s3_bucket.b\n  id = 'logs'\n}\n";
     let found = findings(&Fixture::new(&handed_over_bucket("", import)));
-    let expected = |own: &str, other: &str| {
-        format!(
-            "aws_s3_bucket.b of {own} manages the same object as aws_s3_bucket.b of {other}: \
-             arn:aws:s3:::logs (aws_s3_bucket, no realm). The next apply of a destroys this object, \
-             which b imports. Add a `removed` block with `destroy = false` to keep it."
-        )
-    };
-    let messages = Vec::from_iter(found.into_iter().map(|it| it.message()));
-    assert_eq!(messages, [expected("a", "b"), expected("b", "a")]);
+    assert_eq!(
+        found[0].message(),
+        "The next apply destroys a bucket of b: a destroys aws_s3_bucket.b, because its block is gone. \
+         Note: aws_s3_bucket.b of a manages the same object as aws_s3_bucket.b of b: \
+         arn:aws:s3:::logs (aws_s3_bucket, no realm). \
+         Help: keep it with a `removed` block and `destroy = false`."
+    );
+    assert_eq!(
+        found[0].related[0].message,
+        "aws_s3_bucket.b of b imports the same object"
+    );
+    assert_eq!(found[1].title, "The next apply of a destroys this bucket");
 
     check_action(
         &handed_over_bucket("$0locals {}\n", import),
@@ -133,7 +134,7 @@ fn in_one_stack_only_the_other_address_has_a_finding() {
 #- main.tf
 locals {}
 resource "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning duplicate-in-stack: destroys this object, which aws_s3_bucket.b also manages.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning duplicate-in-stack: The next apply destroys this bucket
 #- terraform.tfstate
 aws_s3_bucket.b arn=arn:aws:s3:::shop
 aws_s3_bucket.deleted arn=arn:aws:s3:::shop
@@ -217,7 +218,7 @@ fn uncertain_changes_destroy_nothing() {
         ),
         (counted, format!("module.m.{BUCKET}")),
     ] {
-        let expected = "error: Each apply in one stack overwrites the changes of the other. Manage the object in only one stack.";
+        let expected = "error: owner also manages this bucket";
         assert_eq!(consequences(&main, &row), expected, "{main}");
     }
 }
@@ -263,16 +264,8 @@ fn a_fix_keeps_the_object() {
 
 #[test]
 fn a_new_resource_is_compared_before_its_first_apply() {
-    let fails = |noun: &str| {
-        format!(
-            "error: The next apply fails, because owner already manages this {noun}. Choose another name, or manage the {noun} only once."
-        )
-    };
-    let adopts = |noun: &str| {
-        format!(
-            "error: The next apply takes over this {noun} from owner. Choose another name, or manage the {noun} only once."
-        )
-    };
+    let fails = |noun: &str| format!("error: The next apply fails, because owner has this {noun}");
+    let adopts = |noun: &str| format!("error: The next apply takes over this {noun} from owner");
     let named = |address: &str, more: &str| resource(address, &format!("name = 'shop'\n  {more}"));
     let role = "provider 'aws' {\n  assume_role {\n    role_arn = 'arn:aws:iam::111122223333:role/x'\n  }\n}\n";
     for (main, rows, expected) in [
@@ -484,7 +477,7 @@ fn a_duplicate_that_changes_its_realm_is_reported_once() {
         format!(
             r#"#- {name}/main.tf
 resource "aws_s3_bucket" "b" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (aws_s3_bucket, realm green). Each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (aws_s3_bucket, realm green). Note: each apply
   tags = {{ "gantrycd:resource-identity-realm" = "green" }}
 }}
 #- {name}/terraform.tfstate
@@ -500,7 +493,7 @@ fn a_removed_block_does_not_go_into_a_generated_file() {
     let main = format!("locals {{}}\n#- a/backend.tf\n# generated, do not edit\n{BACKEND}");
     let fixture = Fixture::new(&workspace(&main, BUCKET));
     let snapshot = fixture.snapshot();
-    let fix = super::forget_fix(
+    let fix = super::keep_fix(
         &snapshot,
         RowRef {
             stack: snapshot.stacks[0].id,
@@ -583,7 +576,7 @@ fn changes_of_the_tool_and_of_listed_files_are_noticed() {
             std::thread::sleep(std::time::Duration::from_millis(20));
             snapshot
                 .duplicates()
-                .map(|it| it.destroyers.len())
+                .map(|it| it.causes.len())
                 .sum::<usize>()
         };
         let before = count_destroyers();

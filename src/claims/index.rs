@@ -1,0 +1,217 @@
+//! Joins the facts of all stacks by object and by state.
+//!
+//! New facts of a stack update only the objects whose uses differ. Cloning the index is cheap, so
+//! each snapshot has its own.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use imbl::{OrdMap, OrdSet};
+use rayon::prelude::*;
+use rustc_hash::FxHashMap;
+
+use crate::project::StackId;
+
+use super::facts::{ObjectUse, UseRole};
+use super::families::Families;
+use super::state_owners::StateUsers;
+use super::table::{ClaimEntry, ClaimTable, id_hash};
+use super::{DuplicateGroup, ObjectKey, SharedKey, StackDependency, StackFacts, Usage, harm};
+
+/// The facts of all stacks, and the duplicates and dependencies between them.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct ClaimIndex {
+    stacks: Arc<FxHashMap<StackId, Arc<StackFacts>>>,
+    pub(super) entries: ClaimTable,
+    pub(crate) states: StateUsers,
+    pub(crate) duplicates: OrdMap<ObjectKey, Arc<DuplicateGroup>>,
+    pub(super) families: Families,
+    /// The objects that an apply destroys, replaces or renames.
+    pub(crate) removed_objects: OrdSet<ObjectKey>,
+    /// The duplicates and the removed objects that each stack uses.
+    watched_objects: OrdMap<StackId, OrdSet<ObjectKey>>,
+    /// By the stack of the reader, sorted by address.
+    pub(super) dependencies: OrdMap<StackId, Arc<[StackDependency]>>,
+}
+
+/// The changes of an index update.
+#[derive(Default)]
+pub(crate) struct ClaimIndexDiff {
+    /// The objects and states whose findings may have changed or moved.
+    pub(crate) shared: BTreeSet<SharedKey>,
+    pub(crate) dependencies_changed: bool,
+}
+
+/// The facts of one stack before and after an update. `None` if the stack is new or gone.
+pub(super) struct FactsChange {
+    pub(super) stack: StackId,
+    pub(super) old: Option<Arc<StackFacts>>,
+    pub(super) new: Option<Arc<StackFacts>>,
+}
+
+impl ClaimIndex {
+    pub(crate) fn facts(&self, stack: StackId) -> &StackFacts {
+        &self.stacks[&stack]
+    }
+
+    pub(crate) fn has_stack(&self, stack: StackId) -> bool {
+        self.stacks.contains_key(&stack)
+    }
+
+    /// All objects and states that can have a finding.
+    pub(crate) fn shared_keys(&self) -> impl Iterator<Item = SharedKey> {
+        let objects = self.duplicates.keys().chain(&self.removed_objects);
+        let states = self.states.addresses().cloned().map(SharedKey::State);
+        objects.cloned().map(SharedKey::Object).chain(states)
+    }
+
+    /// Sets the facts of some stacks. `None` removes a stack.
+    pub(crate) fn update(
+        &mut self,
+        stacks: Vec<(StackId, Option<Arc<StackFacts>>)>,
+    ) -> ClaimIndexDiff {
+        let mut diff = ClaimIndexDiff::default();
+        let mut changes = Vec::new();
+        for (stack, new) in stacks {
+            let old = self.stacks.get(&stack).cloned();
+            // The blocks of the stack may have moved, also if its facts are equal.
+            let watched = self.watched_objects.get(&stack).into_iter().flatten();
+            diff.shared.extend(watched.cloned().map(SharedKey::Object));
+            for facts in old.iter().chain(&new) {
+                let states = facts.state.address.iter().chain(facts.read_states());
+                diff.shared.extend(states.cloned().map(SharedKey::State));
+            }
+            if old != new {
+                changes.push(FactsChange { stack, old, new });
+            }
+        }
+        if !changes.is_empty() {
+            self.apply_changes(&changes, &mut diff);
+        }
+        diff
+    }
+
+    fn apply_changes(&mut self, changes: &[FactsChange], diff: &mut ClaimIndexDiff) {
+        let old_uses = changes
+            .par_iter()
+            .flat_map_iter(|change| differing_uses(&change.old, &change.new));
+        let new_uses = changes
+            .par_iter()
+            .flat_map_iter(|change| differing_uses(&change.new, &change.old));
+        let before = self.clone();
+        self.entries.replace(
+            old_uses.clone().map(|(entry, _)| entry).collect(),
+            new_uses.clone().map(|(entry, _)| entry).collect(),
+        );
+        let mut objects = before.relevant_objects(old_uses);
+        objects.append(&mut self.relevant_objects(new_uses));
+
+        let mut readers = BTreeSet::new();
+        for change in changes {
+            let stacks = Arc::make_mut(&mut self.stacks);
+            match &change.new {
+                Some(facts) => stacks.insert(change.stack, facts.clone()),
+                None => stacks.remove(&change.stack),
+            };
+            readers.insert(change.stack);
+            readers.extend(self.states.update(change));
+        }
+        for key in &objects {
+            self.update_object(&before, key, &mut readers);
+        }
+        objects.retain(|key| before.is_watched(key) || self.is_watched(key));
+        let relatives = self.update_families(&objects);
+        diff.shared
+            .extend(objects.into_iter().chain(relatives).map(SharedKey::Object));
+        diff.dependencies_changed = self.update_dependencies(&readers);
+    }
+
+    /// Leaves out the objects that have only one use and stay. These are nearly all.
+    fn relevant_objects<'a>(
+        &self,
+        uses: impl ParallelIterator<Item = (ClaimEntry, &'a ObjectUse)>,
+    ) -> BTreeSet<ObjectKey> {
+        uses.filter(|(entry, object)| {
+            removes_object(object) || self.entries.with_hash(entry.hash).len() > 1
+        })
+        .map(|(_, object)| object.key())
+        .collect()
+    }
+
+    /// Recomputes the results for one object, and adds the stacks that read it to `readers`.
+    fn update_object(&mut self, before: &Self, key: &ObjectKey, readers: &mut BTreeSet<StackId>) {
+        let uses = self.object_uses(key);
+        readers.extend(uses.readers.iter().map(|reader| reader.stack.id));
+        let is_removed = uses
+            .managers
+            .iter()
+            .any(|manager| removes_object(manager.object));
+        match DuplicateGroup::new(key, &uses.managers) {
+            Some(group) => self.duplicates.insert(key.clone(), group.into()),
+            None => self.duplicates.remove(key),
+        };
+        if is_removed {
+            self.removed_objects.insert(key.clone());
+        } else {
+            self.removed_objects.remove(key);
+        }
+        for stack in before.watching_stacks(key) {
+            self.watched_objects.entry(stack).or_default().remove(key);
+        }
+        for stack in self.watching_stacks(key) {
+            self.watched_objects
+                .entry(stack)
+                .or_default()
+                .insert(key.clone());
+        }
+    }
+
+    fn is_watched(&self, key: &ObjectKey) -> bool {
+        self.duplicates.contains_key(key) || self.removed_objects.contains(key)
+    }
+
+    /// The stacks in which an edit can change or move a finding about the object.
+    fn watching_stacks(&self, key: &ObjectKey) -> Vec<StackId> {
+        if !self.is_watched(key) {
+            return Vec::new();
+        }
+        let uses = self.object_uses(key);
+        let mut stacks = Vec::from_iter(uses.managers.iter().map(|manager| manager.stack.id));
+        if self.removed_objects.contains(key) {
+            stacks.extend(uses.readers.iter().map(|reader| reader.stack.id));
+        }
+        stacks
+    }
+}
+
+/// Whether the next apply can take the object away from a reader.
+fn removes_object(object: &ObjectUse) -> bool {
+    let usage = Usage::Reads {
+        may_find_successor: false,
+    };
+    matches!(object.role, UseRole::Manager(manager) if harm(manager.action, usage).is_some())
+}
+
+/// The uses of all rows that differ in the `other` facts of the same stack.
+fn differing_uses<'a>(
+    facts: &'a Option<Arc<StackFacts>>,
+    other: &'a Option<Arc<StackFacts>>,
+) -> impl Iterator<Item = (ClaimEntry, &'a ObjectUse)> {
+    facts.iter().flat_map(move |facts| {
+        // With another state, each use may have another result.
+        let other = other.as_ref().filter(|other| other.state == facts.state);
+        facts
+            .objects
+            .chunk_by(|a, b| a.row == b.row)
+            .filter(move |uses| other.is_none_or(|other| other.uses_of_row(uses[0].row) != *uses))
+            .flatten()
+            .map(|object| {
+                let entry = ClaimEntry {
+                    hash: id_hash(&object.id),
+                    stack: facts.id,
+                    row: object.row,
+                };
+                (entry, object)
+            })
+    })
+}

@@ -1,0 +1,118 @@
+//! Collects the uses of one object from the facts of all stacks.
+
+use super::facts::{Manager, ObjectReader, ObjectUse, UseRole};
+use super::table::id_hash;
+use super::{ClaimIndex, Harm, ObjectKey, RowRef, StackFacts, Usage, harm};
+
+/// The rows that use one object, each list sorted by stack and row.
+#[derive(Default)]
+pub(super) struct ObjectUses<'a> {
+    /// Includes the rows that the next apply creates or imports.
+    pub(super) managers: Vec<ObjectUser<'a, &'a Manager>>,
+    pub(super) readers: Vec<ObjectUser<'a, &'a ObjectReader>>,
+}
+
+/// One use of an object, with its stack.
+#[derive(Clone, Copy)]
+pub(super) struct ObjectUser<'a, Role> {
+    pub(super) stack: &'a StackFacts,
+    pub(super) object: &'a ObjectUse,
+    pub(super) role: Role,
+}
+
+pub(super) type Claimant<'a> = ObjectUser<'a, &'a Manager>;
+
+impl<Role> ObjectUser<'_, Role> {
+    pub(super) fn row(&self) -> RowRef {
+        RowRef {
+            stack: self.stack.id,
+            row: self.object.row as usize,
+        }
+    }
+}
+
+impl Claimant<'_> {
+    /// The harm of its next apply for another manager of the object.
+    pub(super) fn harm_for_managers(&self) -> Option<Harm> {
+        let on_conflict = self.role.on_conflict;
+        harm(self.role.action, Usage::Manages { on_conflict })
+    }
+}
+
+/// All rows that claim or read an id, in any realm and of any type. Sorted by stack and row.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct IdentityMatches {
+    /// Rows that claim it now.
+    pub recorded: Vec<RowRef>,
+    /// Rows that claim it only after the next apply.
+    pub planned: Vec<RowRef>,
+    /// Data sources that read it.
+    pub readers: Vec<RowRef>,
+}
+
+impl ClaimIndex {
+    /// The uses of an id, in any realm and of any type.
+    fn uses_of_id(&self, id: &str) -> impl Iterator<Item = (&StackFacts, &ObjectUse)> {
+        let entries = self.entries.with_hash(id_hash(id)).iter();
+        let uses = entries.flat_map(|entry| {
+            let stack = self.facts(entry.stack);
+            stack
+                .uses_of_row(entry.row)
+                .iter()
+                .map(move |object| (stack, object))
+        });
+        uses.filter(move |(_, object)| object.id == id)
+    }
+
+    pub(super) fn object_uses(&self, key: &ObjectKey) -> ObjectUses<'_> {
+        let mut uses = ObjectUses::default();
+        for (stack, object) in self.uses_of_id(&key.id) {
+            if object.realm != key.realm || object.address.resource_type != key.resource_type {
+                continue;
+            }
+            match &object.role {
+                UseRole::Manager(role) => uses.managers.push(ObjectUser {
+                    stack,
+                    object,
+                    role,
+                }),
+                UseRole::Reader(role) => uses.readers.push(ObjectUser {
+                    stack,
+                    object,
+                    role,
+                }),
+            }
+        }
+        uses
+    }
+
+    /// Finds the rows that claim or read an id.
+    pub(crate) fn identity_matches(&self, id: &str) -> IdentityMatches {
+        let mut matches = IdentityMatches::default();
+        let mut previous = None;
+        for (stack, object) in self.uses_of_id(id) {
+            let row = RowRef {
+                stack: stack.id,
+                row: object.row as usize,
+            };
+            // A row that only changes its realm has two uses. The recorded one is the first.
+            if previous.replace(row) == Some(row) {
+                continue;
+            }
+            match object.role {
+                UseRole::Manager(_) if object.timing.is_recorded() => matches.recorded.push(row),
+                UseRole::Manager(_) => matches.planned.push(row),
+                UseRole::Reader(_) => matches.readers.push(row),
+            }
+        }
+        matches
+    }
+
+    /// The objects that a row uses, recorded and planned.
+    pub(crate) fn object_keys(&self, row: RowRef) -> impl Iterator<Item = ObjectKey> {
+        self.facts(row.stack)
+            .uses_of_row(row.row as u32)
+            .iter()
+            .map(ObjectUse::key)
+    }
+}

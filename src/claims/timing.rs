@@ -1,0 +1,41 @@
+//! The time at which a relation between stacks exists.
+
+use serde::{Deserialize, Serialize};
+
+/// When a use, a duplicate or a dependency exists.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum Timing {
+    /// Now, and after the next apply.
+    Always,
+    /// Only until the next apply, which resolves it.
+    UntilApply,
+    /// Only after the next apply, which creates it.
+    AfterApply,
+}
+
+impl Timing {
+    /// At least one argument must be true.
+    pub(super) fn new(is_recorded: bool, is_planned: bool) -> Self {
+        match (is_recorded, is_planned) {
+            (true, false) => Timing::UntilApply,
+            (false, _) => Timing::AfterApply,
+            (true, true) => Timing::Always,
+        }
+    }
+
+    /// The union of two timings.
+    pub(crate) fn or(self, other: Self) -> Self {
+        Self::new(
+            self.is_recorded() || other.is_recorded(),
+            self.is_planned() || other.is_planned(),
+        )
+    }
+
+    pub fn is_recorded(self) -> bool {
+        self != Timing::AfterApply
+    }
+
+    pub fn is_planned(self) -> bool {
+        self != Timing::UntilApply
+    }
+}
