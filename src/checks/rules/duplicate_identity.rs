@@ -134,7 +134,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Each apply in one stack overwrites the changes of the other. Manage the object in only one stack.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Manage the object in only one stack.
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
@@ -183,14 +183,14 @@ data.aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalanc
             r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply resolves this.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this.
   tags = { "gantrycd:resource-identity-realm" = "mine" }
 }
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#,
@@ -203,7 +203,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             r#"
 #- a/main.tf
 resource "aws_vpc" "x" {
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply causes this.
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this.
   tags = { "gantrycd:resource-identity" = local.id }
 }
 locals {
@@ -219,7 +219,7 @@ provider "aws" {
   region = "eu-west-1"
 }
 resource "aws_vpc" "new" {
-^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply causes this
+^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this
   tags = { "gantrycd:resource-identity" = "net/main" }
 }
 "#,
@@ -297,14 +297,14 @@ variable "tags" {{
 variable "realm" {{}}
 variable "key" {{}}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply
   tags = {tags}
 }}
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#
@@ -344,7 +344,7 @@ aws_sqs_queue.q[0] arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu-{name}
         let text = [&*developer("alice"), &*developer("bob"), given].concat();
         let text = text.replace(
             "resource \"aws_sqs_queue\" \"q\" {",
-            "resource \"aws_sqs_queue\" \"q\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply causes this",
+            "resource \"aws_sqs_queue\" \"q\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this",
         );
         check(&text);
     }
@@ -368,7 +368,7 @@ aws_sqs_queue.q[0] arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu-{name}
 #- a/main.tf
 {provider}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
   tags = {{ "gantrycd:resource-identity-realm" = "mine" }}
            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
   {lifecycle}
@@ -377,7 +377,7 @@ resource "aws_s3_bucket" "x" {{
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#
@@ -391,7 +391,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
   tags = { "gantrycd:resource-identity-realm" = "mine" }
   lifecycle {
     ignore_changes = [tags["Name"], bucket, tags.Owner]
@@ -401,7 +401,7 @@ resource "aws_s3_bucket" "x" {
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#,
@@ -431,7 +431,7 @@ module "m" {{
 }}
 #- a/m/main.tf
 resource "aws_s3_bucket" "new" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
 #- a/terraform.tfstate
 aws_s3_bucket.old arn=arn:aws:s3:::logs
 {LOGS}"#
@@ -441,8 +441,8 @@ aws_s3_bucket.old arn=arn:aws:s3:::logs
     #[test]
     fn removed_row_has_only_a_recorded_claim() {
         for removed in [
-            "removed {\n^^^^^^^ duplicate-identity: The next apply resolves this\n  from = aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
-            "removed {\n^^^^^^^ duplicate-identity: The next apply resolves this\n  from = aws_s3_bucket.x\n}",
+            "removed {\n^^^^^^^ duplicate-identity: the next apply resolves this\n  from = aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
+            "removed {\n^^^^^^^ duplicate-identity: the next apply resolves this\n  from = aws_s3_bucket.x\n}",
         ] {
             check(&format!(
                 "#- a/main.tf\n{removed}\n#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n{LOGS}"
@@ -460,12 +460,12 @@ aws_s3_bucket.old arn=arn:aws:s3:::logs
         ] {
             let import = import(what);
             check(&format!(
-                "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply causes this\n{import}{LOGS}"
+                "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this\n{import}{LOGS}"
             ));
         }
         // Without a resource block, the finding is at the import.
         check(&format!(
-            "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: The next apply causes this\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
+            "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: the next apply causes this\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
         ));
         // An id that is not an ARN does not name the object.
         let other = import("id = \"logs\"");
@@ -510,10 +510,10 @@ import {{
     fn disabled_resource_has_only_a_recorded_claim() {
         let found = |what| format!("^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {what}");
         for (enabled, what) in [
-            ("false", "The next apply of a destroys"),
-            ("!local.on", "The next apply of a destroys"),
-            ("true", "no realm). Each apply in one stack"),
-            ("var.on", "no realm). Each apply in one stack"),
+            ("false", "a destroys"),
+            ("!local.on", "a destroys"),
+            ("true", "no realm). Note: each apply in one stack"),
+            ("var.on", "no realm). Note: each apply in one stack"),
         ] {
             let lifecycle = format!("  lifecycle {{\n    enabled = {enabled}\n  }}\n");
             let other = format!(
@@ -539,7 +539,7 @@ import {{
         for (enabled, found) in [
             (
                 "true",
-                "^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply causes this",
+                "^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this",
             ),
             ("false", ""),
             ("var.unknown", ""),
@@ -575,7 +575,7 @@ aws_vpc.vpc id=net/main
             r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply of a destroys
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: a destroys
   for_each = toset(["other"])
 }}
 #- a/terraform.tfstate
@@ -666,13 +666,13 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
         let realm = format!("resource \"aws_s3_bucket\" \"x\" {{\n  {tags}\n}}");
         for (module, found) in [
             ("locals {}", "of a destroys"),
-            (&realm, "The next apply resolves this"),
+            (&realm, "the next apply resolves this"),
         ] {
             check(&installed("~> 1.0", module, found));
             check(&installed(
                 "~> 2.0",
                 module,
-                "no realm). Each apply in one stack",
+                "no realm). Note: each apply in one stack",
             ));
         }
     }
@@ -1066,14 +1066,14 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
 variable "tags" {{}}
 variable "key" {{}}
 resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
   tags = {tags}
 }}
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
 resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: The next apply resolves this
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves this
 #- b/terraform.tfstate
 aws_s3_bucket.y arn=arn:aws:s3:::logs
 "#

@@ -15,7 +15,7 @@ fn the_data_source_keeps_an_object_that_a_remote_state_may_have() {
 fn an_import_does_not_fail_and_the_fix_deletes_it() {
     let import = "import {\n  to = aws_s3_bucket.b\n  id = 'shop'\n}\n\n";
     let main = format!("{import}$0{}", bucket("bucket = 'shop'"));
-    assert!(consequences(&main, VPC).starts_with("error: The next apply causes this."));
+    assert!(consequences(&main, VPC).starts_with("error: The next apply takes over"));
     let after = "data \"aws_s3_bucket\" \"b\" {\n  bucket = \"shop\"\n}\n";
     check_action(
         &workspace(&main, VPC),
