@@ -33,20 +33,44 @@ impl Evaluator<'_> {
             chain.push((*operator, right));
             first = left;
         }
-        let mut left = self.eval(first, frame)?;
+        let mut left = self.eval(first, frame);
         for (operator, right) in chain.into_iter().rev() {
             if !self.spend_steps(1) {
                 return Ok(self.unsupported());
             }
-            let right = self.eval(right, frame);
-            let result = right.and_then(|right| self.apply_operator(operator, &left, &right));
-            if result.is_err() && matches!(operator, BinaryOperator::And | BinaryOperator::Or) {
-                // Terraform evaluates both sides until 1.11, later versions only if necessary
-                self.note_possible_error();
-            }
-            left = result?;
+            left = match operator {
+                BinaryOperator::And | BinaryOperator::Or => {
+                    self.apply_logical(operator, left, self.eval(right, frame))
+                }
+                _ => left.and_then(|left| {
+                    self.apply_operator(operator, &left, &self.eval(right, frame)?)
+                }),
+            };
         }
-        Ok(left)
+        left
+    }
+
+    /// Terraform 1.11 fails if a side fails. Later versions do not, if the other side decides.
+    fn apply_logical(
+        &self,
+        operator: BinaryOperator,
+        left: EvalResult,
+        right: EvalResult,
+    ) -> EvalResult {
+        match (left, right) {
+            (Ok(left), Ok(right)) => self
+                .apply_operator(operator, &left, &right)
+                .inspect_err(|_| self.note_possible_error()),
+            (left, right) => {
+                self.note_possible_error();
+                let side = left.or(right)?;
+                let decisive = operator == BinaryOperator::Or;
+                if to_bool(&side)? != Some(decisive) {
+                    return Err(EvalError);
+                }
+                Ok(Value::bool(decisive).with_marks(side.marks))
+            }
+        }
     }
 
     fn apply_operator(&self, operator: BinaryOperator, left: &Value, right: &Value) -> EvalResult {
