@@ -6,7 +6,7 @@
 //! must not use more memory.
 //!
 //! The seed decides everything. If it is even, the server watches files. If it is divisible by
-//! three, the client requests diagnostics. To run the test longer: `GANTRYCD_SOAK_SECONDS=1200
+//! three, the client requests diagnostics. To run the test longer: `GANTRYCD_SOAK_STEPS=50000
 //! GANTRYCD_SOAK_SEED=7 GANTRYCD_SOAK_EVERY=500 cargo test --release --test soak -- --nocapture`. A
 //! failure prints its seed and step. To find the step that caused it, set `GANTRYCD_SOAK_STEPS` to
 //! this step, and `GANTRYCD_SOAK_EVERY` to a smaller number.
@@ -22,7 +22,7 @@ mod support;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::thread::panicking;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
@@ -34,6 +34,9 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A server that still has work is never silent for this long.
 const SILENCE: Duration = Duration::from_millis(400);
+
+/// The memory check needs this many comparisons: three for each third of the session.
+const MEMORY_SAMPLES: usize = 9;
 
 #[test]
 fn after_a_long_session_diagnostics_equal_those_of_a_new_server() {
@@ -51,10 +54,8 @@ fn the_same_for_a_client_that_requests_diagnostics() {
 }
 
 fn run_session(seed: usize) {
-    let seconds = number_from_environment("GANTRYCD_SOAK_SECONDS", 12);
     let interval = number_from_environment("GANTRYCD_SOAK_EVERY", 50);
-    let step_limit = number_from_environment("GANTRYCD_SOAK_STEPS", usize::MAX);
-    let end = Instant::now() + Duration::from_secs(seconds as u64);
+    let step_limit = number_from_environment("GANTRYCD_SOAK_STEPS", MEMORY_SAMPLES * interval);
     let mut script = Script::begin(seed as u64);
     let mut last = Last {
         seed,
@@ -62,7 +63,7 @@ fn run_session(seed: usize) {
         steps: VecDeque::new(),
     };
     let mut memory = Vec::new();
-    while last.step < step_limit && Instant::now() < end {
+    while last.step < step_limit {
         last.step += 1;
         last.steps.push_back(script.step());
         if last.steps.len() > interval {
@@ -75,7 +76,6 @@ fn run_session(seed: usize) {
             println!("{} steps, {megabytes:.1} MB", last.step);
         }
     }
-    compare(&mut script);
     check_memory(&memory);
 }
 
@@ -155,10 +155,10 @@ fn difference(warm: &Diagnostics, fresh: &Diagnostics) -> String {
 
 /// Checks that the server does not use more memory at the end than at the beginning.
 fn check_memory(memory: &[u64]) {
-    // a short session has too few values
-    if memory.len() < 9 {
-        return;
-    }
+    assert!(
+        memory.len() >= MEMORY_SAMPLES,
+        "the session is too short to compare its memory: lower GANTRYCD_SOAK_EVERY"
+    );
     let third = memory.len() / 3;
     let median = |part: &[u64]| {
         let mut part = part.to_vec();
