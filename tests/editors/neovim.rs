@@ -7,8 +7,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::support::example::Example;
+use crate::support::programs::Tool;
 use crate::support::states::{StateServer, bucket};
-use crate::support::{terraform, tools};
+use crate::support::tools;
 use crate::{TIMEOUT, configuration, run_editor, script};
 
 const VERSION: &str = "0.11.4";
@@ -202,9 +203,10 @@ fn another_server_for_the_same_files_still_works() {
 
 #[test]
 fn refresh_downloads_remote_states() {
-    if !terraform::can_test("refresh in Neovim") {
+    let tool = Tool::OpenTofu;
+    let (true, Some(neovim)) = (tool.can_test("refresh in Neovim"), neovim()) else {
         return;
-    }
+    };
     let (workspace, server) = (Example::copy(), StateServer::start());
     // both stacks manage the same bucket
     for stack in ["remote/a", "remote/b"] {
@@ -214,7 +216,7 @@ fn refresh_downloads_remote_states() {
         let state = workspace.path("state.json");
         let run = |arguments: &[&str]| {
             let directory = workspace.path(stack);
-            terraform::run_with(&directory, arguments, &StateServer::credentials());
+            tool.run(&directory, arguments, &StateServer::credentials());
         };
         run(&["init", "-input=false"]);
         run(&["state", "push", state.to_str().unwrap()]);
@@ -222,6 +224,13 @@ fn refresh_downloads_remote_states() {
         let bucket = "resource \"aws_s3_bucket\" \"b\" {}\n";
         workspace.write(&main, server.backend(stack) + bucket);
     }
-    run_without_plugin("refresh", &workspace);
+    let path = format!("let $PATH = '{}:' . $PATH", tool.search_path().display());
+    run(
+        "refresh",
+        &workspace,
+        &neovim,
+        &[&path],
+        &configuration("lua"),
+    );
     assert!(server.requests().iter().any(|it| it == "GET /remote/b"));
 }

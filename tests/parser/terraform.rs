@@ -4,22 +4,22 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use gantrycd_ls::syntax::{Expression, ExpressionKind, HclFile, TemplatePart};
 
 use crate::corpus::corpus;
+use crate::support::programs::Tool;
 use crate::support::random::Random;
 use crate::support::terraform;
 use crate::{file, form};
 
 /// Runs a command, and returns its output and error messages.
 fn run(folder: &Path, arguments: &[&str], input: &str) -> String {
-    let mut terraform = Command::new("terraform")
+    let mut terraform = Tool::Terraform
+        .command(folder)
         .args(arguments)
-        .current_dir(folder)
-        .env("CHECKPOINT_DISABLE", "1")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())

@@ -4,19 +4,20 @@ use serde_json::json;
 
 use crate::real::{push, run};
 use crate::support::example::Example;
+use crate::support::programs::{Tool, with_each_tool};
 use crate::support::states::{StateServer, bucket};
-use crate::support::terraform;
 use crate::{World, arn};
 
 #[test]
-fn terraform_fetches_each_backend_file_without_a_write() {
-    if !terraform::can_test("refresh in a fresh clone") {
-        return;
-    }
+fn each_backend_file_is_fetched_without_a_write() {
+    with_each_tool("refresh in a fresh clone", refresh_fresh_clone);
+}
+
+fn refresh_fresh_clone(tool: Tool) {
     let (pipeline, clone, server) = (Example::empty(), Example::empty(), StateServer::start());
     for name in ["web", "prod"] {
         pipeline.write(&format!("{name}/main.tf"), server.backend(name));
-        push(&pipeline, name, &bucket(&arn(name), 1));
+        push(tool, &pipeline, name, &bucket(&arn(name), 1));
     }
     let module = "module \"m\" {\n  source = \"example.invalid/a/b/c\"\n}\n";
     clone.write("web/main.tf", server.backend("web") + module);
@@ -28,7 +29,7 @@ fn terraform_fetches_each_backend_file_without_a_write() {
     }
     server.requests();
 
-    let refreshed = run(&clone, &["refresh", "--all", "--all-workspaces"]);
+    let refreshed = run(tool, &clone, &["refresh", "--all", "--all-workspaces"]);
     assert_eq!(
         refreshed.stack_messages(),
         [

@@ -1,4 +1,4 @@
-//! Downloads of states, with a real `terraform` and with a fake `tofu` that can fail in many ways.
+//! Downloads of states, with the real tools and with a fake `tofu` that can fail in many ways.
 
 #![cfg(unix)]
 

@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use crate::support::example::Example;
+use crate::support::programs::{Tool, with_each_tool};
 use crate::support::states::{SECRET, bucket};
-use crate::support::{terraform, tools};
+use crate::support::tools;
 use crate::{run_binary, search_secrets};
 
 /// A server that is stopped when it is dropped.
@@ -122,21 +123,22 @@ fn done(command: &mut Command) {
     assert!(status.success(), "{command:?}: {status}");
 }
 
-fn push(directory: &Path, environment: &[(&str, &str)], state: &serde_json::Value) {
+fn push(tool: Tool, directory: &Path, environment: &[(&str, &str)], state: &serde_json::Value) {
     let file = Example::empty();
     file.write("state.json", state.to_string());
     let path = file.path("state.json");
     let push = ["state", "push", path.to_str().unwrap()];
-    terraform::run_with(directory, &push, environment);
+    tool.run(directory, &push, environment);
 }
 
 #[test]
 fn a_pg_backend_with_workspaces() {
-    if !tools::can_test("refresh with PostgreSQL", &["postgresql"])
-        || !terraform::can_test("refresh with real backends")
-    {
-        return;
+    if tools::can_test("refresh with PostgreSQL", &["postgresql"]) {
+        with_each_tool("refresh with real backends", refresh_pg_backend);
     }
+}
+
+fn refresh_pg_backend(tool: Tool) {
     let postgres = Postgres::start();
     let world = Example::empty();
     world.write("gantrycd.hcl", "");
@@ -149,8 +151,9 @@ fn a_pg_backend_with_workspaces() {
         let main = format!("{stack}/main.tf");
         world.write(&main, backend(stack));
         let init = ["init", "-input=false"];
-        terraform::run_with(&world.path(stack), &init, &environment);
+        tool.run(&world.path(stack), &init, &environment);
         push(
+            tool,
             &world.path(stack),
             &environment,
             &bucket("arn:aws:s3:::shared", 3),
@@ -159,8 +162,9 @@ fn a_pg_backend_with_workspaces() {
         let own = "resource \"aws_s3_bucket\" \"b\" {}\n";
         world.write(&main, backend(stack) + own);
     }
-    terraform::run_with(&world.path("a"), &["workspace", "new", "dev"], &environment);
+    tool.run(&world.path("a"), &["workspace", "new", "dev"], &environment);
     push(
+        tool,
         &world.path("a"),
         &environment,
         &bucket("arn:aws:s3:::dev", 9),
@@ -171,6 +175,7 @@ fn a_pg_backend_with_workspaces() {
         command.current_dir(world.root()).args(arguments);
         command
             .env("PG_CONN_STR", address)
+            .env("PATH", tool.search_path())
             .env("GANTRYCD_LS_NO_CACHE", "1");
         run_binary(&mut command)
     };

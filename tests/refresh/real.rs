@@ -1,50 +1,52 @@
-//! Refresh with the real `terraform`.
+//! Refresh with the real `terraform` and `tofu`.
 
 use std::fs;
 use std::path::Path;
 
 use crate::support::example::Example;
+use crate::support::programs::{Tool, with_each_tool};
 use crate::support::states::{SECRET, StateServer, bucket};
-use crate::support::terraform;
 use crate::{Run, run_binary, search_secrets};
 
 const DATA: &str = "resource \"terraform_data\" \"d\" {\n  input = 1\n}\n";
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" {}\n";
 
 /// Runs the binary in a workspace, with credentials for the server.
-pub(crate) fn run(world: &Example, arguments: &[&str]) -> Run {
+pub(crate) fn run(tool: Tool, world: &Example, arguments: &[&str]) -> Run {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     command
         .current_dir(world.root())
         .args(arguments)
         .stdin(std::process::Stdio::null())
+        .env("PATH", tool.search_path())
         .env("GANTRYCD_LS_NO_CACHE", "1")
         .env_remove("TF_WORKSPACE")
         .envs(StateServer::credentials());
     run_binary(&mut command)
 }
 
-fn terraform(directory: &Path, arguments: &[&str]) {
-    terraform::run_with(directory, arguments, &StateServer::credentials());
+fn run_tool(tool: Tool, directory: &Path, arguments: &[&str]) {
+    tool.run(directory, arguments, &StateServer::credentials());
 }
 
 /// Initializes a stack, and pushes a state.
-pub(crate) fn push(world: &Example, stack: &str, state: &serde_json::Value) {
+pub(crate) fn push(tool: Tool, world: &Example, stack: &str, state: &serde_json::Value) {
     let directory = world.path(stack);
     if !directory.join(".terraform").exists() {
-        terraform(&directory, &["init", "-input=false"]);
+        run_tool(tool, &directory, &["init", "-input=false"]);
     }
     let file = Example::empty();
     file.write("state.json", state.to_string());
     let path = file.path("state.json");
-    terraform(&directory, &["state", "push", path.to_str().unwrap()]);
+    run_tool(tool, &directory, &["state", "push", path.to_str().unwrap()]);
 }
 
 #[test]
 fn a_local_backend_with_a_path_and_several_workspaces() {
-    if !terraform::can_test("refresh with real backends") {
-        return;
-    }
+    with_each_tool("refresh with real backends", refresh_local_backend);
+}
+
+fn refresh_local_backend(tool: Tool) {
     let world = Example::empty();
     world.write("gantrycd.hcl", "");
     let backend = "terraform {\n  backend \"local\" {\n    path = \"../deep/x.state\"\n  }\n}\n";
@@ -55,31 +57,36 @@ fn a_local_backend_with_a_path_and_several_workspaces() {
     );
     for stack in ["named", "spaces"] {
         let apply = ["apply", "-auto-approve", "-input=false"];
-        terraform(&world.path(stack), &["init", "-input=false"]);
-        terraform(&world.path(stack), &apply);
+        run_tool(tool, &world.path(stack), &["init", "-input=false"]);
+        run_tool(tool, &world.path(stack), &apply);
     }
     for workspace in ["dev", "prod"] {
         let directory = world.path("spaces");
-        terraform(&directory, &["workspace", "new", workspace]);
-        terraform(&directory, &["apply", "-auto-approve", "-input=false"]);
+        run_tool(tool, &directory, &["workspace", "new", workspace]);
+        run_tool(
+            tool,
+            &directory,
+            &["apply", "-auto-approve", "-input=false"],
+        );
     }
     let uninitialised = format!("terraform {{\n  backend \"local\" {{}}\n}}\n{BUCKET}");
     world.write("new/main.tf", uninitialised);
 
     // `prod` is selected, but refresh always uses the default workspace
-    let refreshed = run(&world, &["refresh", "named", "spaces", "new"]);
+    let refreshed = run(tool, &world, &["refresh", "named", "spaces", "new"]);
     assert_eq!(refreshed.code, Some(1));
     let messages = refreshed.stack_messages();
     assert_eq!(messages[0], "named: 1 resource, serial 1");
     assert_eq!(messages[2], "spaces: 1 resource, serial 1");
     assert!(
-        messages[1].starts_with(
-            "new: not initialised: run `terraform init` in new: Error: Backend initialization \
-             required, please run \"terraform init\""
-        ),
+        messages[1].starts_with(&format!(
+            "new: not initialised: run `{0} init` in new: Error: Backend initialization \
+             required, please run \"{0} init\"",
+            tool.name()
+        )),
         "{messages:#?}"
     );
-    let all = run(&world, &["refresh", "spaces", "--all-workspaces"]);
+    let all = run(tool, &world, &["refresh", "spaces", "--all-workspaces"]);
     let rows = |name: &str| format!("{name}: 1 resource, serial 1");
     assert_eq!(
         all.stack_messages(),
@@ -94,7 +101,7 @@ fn a_local_backend_with_a_path_and_several_workspaces() {
     };
     let lineages = ["spaces", "spaces@dev", "spaces@prod"].map(lineage);
     assert!(lineages[0] != lineages[1] && lineages[1] != lineages[2]);
-    let gone = run(&world, &["refresh", "spaces@nope"]);
+    let gone = run(tool, &world, &["refresh", "spaces@nope"]);
     assert_eq!(
         gone.stack_messages(),
         ["spaces@nope: there is no workspace nope in spaces: it has default, dev, prod"]
@@ -104,9 +111,10 @@ fn a_local_backend_with_a_path_and_several_workspaces() {
 
 #[test]
 fn an_http_backend_with_locking_and_authentication() {
-    if !terraform::can_test("refresh with real backends") {
-        return;
-    }
+    with_each_tool("refresh with real backends", refresh_http_backend);
+}
+
+fn refresh_http_backend(tool: Tool) {
     let (world, server) = (Example::empty(), StateServer::start());
     world.write("gantrycd.hcl", "");
     for stack in ["a", "b", "applied", "empty"] {
@@ -114,20 +122,20 @@ fn an_http_backend_with_locking_and_authentication() {
         world.write(&format!("{stack}/main.tf"), server.backend(stack) + own);
     }
     for stack in ["a", "b"] {
-        push(&world, stack, &bucket("arn:aws:s3:::shared", 4));
+        push(tool, &world, stack, &bucket("arn:aws:s3:::shared", 4));
         // `state pull` does not need the provider
         world.write(&format!("{stack}/main.tf"), server.backend(stack) + BUCKET);
     }
     for stack in ["applied", "empty"] {
-        terraform(&world.path(stack), &["init", "-input=false"]);
+        run_tool(tool, &world.path(stack), &["init", "-input=false"]);
     }
     let apply = ["apply", "-auto-approve", "-input=false"];
-    terraform(&world.path("applied"), &apply);
+    run_tool(tool, &world.path("applied"), &apply);
     server.requests();
 
     // a lock does not prevent reading
     server.lock("b");
-    let refreshed = run(&world, &["refresh", "--all", "--all-workspaces"]);
+    let refreshed = run(tool, &world, &["refresh", "--all", "--all-workspaces"]);
     assert_eq!(
         refreshed.stack_messages(),
         [
@@ -145,11 +153,11 @@ fn an_http_backend_with_locking_and_authentication() {
     assert!(asked.len() >= 4);
     assert!(asked.iter().all(|it| it.starts_with("GET ")), "{asked:?}");
 
-    let checked = run(&world, &["check"]);
+    let checked = run(tool, &world, &["check"]);
     let duplicate = "aws_s3_bucket.b of a manages the same object as aws_s3_bucket.b of b: \
                      arn:aws:s3:::shared";
     assert!(checked.out.contains(duplicate), "{}", checked.out);
-    let status = run(&world, &["status"]);
+    let status = run(tool, &world, &["status"]);
     let line = "a: .gantrycd/state/a.json, serial 1, cached less than a minute ago";
     assert!(status.out.lines().any(|it| it == line), "{}", status.out);
     assert!(search_secrets(world.root()) > 8);
@@ -158,6 +166,7 @@ fn an_http_backend_with_locking_and_authentication() {
     let mut other = std::process::Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     other.current_dir(world.root()).args(["refresh", "a"]);
     other
+        .env("PATH", tool.search_path())
         .env("TF_HTTP_USERNAME", "user")
         .env("TF_HTTP_PASSWORD", format!("{SECRET}-wrong"));
     let refused = run_binary(&mut other);

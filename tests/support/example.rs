@@ -68,6 +68,11 @@ data "terraform_remote_state" "account" {
         }
     }
 
+    /// Copies the files to a directory that outlives this workspace.
+    pub fn copy_to(&self, directory: &Path) {
+        copy(&self.root, directory);
+    }
+
     pub fn root(&self) -> &Path {
         &self.root
     }

@@ -6,6 +6,7 @@ pub mod client;
 pub mod editor;
 pub mod example;
 pub mod process;
+pub mod programs;
 pub mod random;
 pub mod simulated_aws;
 pub mod states;

@@ -8,14 +8,14 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::Value as Json;
 
-use super::{terraform, tools};
+use super::programs::Tool;
+use super::tools;
 
 const PACKAGES: [&str; 2] = ["grpcio==1.86.1", "msgpack==1.2.4"];
 
 /// A running provider. It stops when this is dropped.
 pub struct SimulatedAws {
-    /// `terraform`, unless a test sets it to `tofu`.
-    pub program: &'static str,
+    tool: Tool,
     server: Child,
     /// The value of `TF_REATTACH_PROVIDERS`, which makes Terraform use the server.
     address: String,
@@ -23,7 +23,7 @@ pub struct SimulatedAws {
 
 impl SimulatedAws {
     /// Starts a provider with these resource and data source types, or with all if there are none.
-    pub fn start(types: &[&str]) -> Self {
+    pub fn start(tool: Tool, types: &[&str]) -> Self {
         let script = "tests/simulated_aws/simulated_aws.py";
         let mut server = Command::new(install_python())
             .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(script))
@@ -36,7 +36,7 @@ impl SimulatedAws {
         let mut lines = BufReader::new(server.stdout.take().unwrap()).lines();
         let address = lines.next().expect("the simulated AWS starts").unwrap();
         Self {
-            program: "terraform",
+            tool,
             server,
             address,
         }
@@ -44,12 +44,8 @@ impl SimulatedAws {
 
     /// Runs a Terraform command that must succeed, and returns its output.
     pub fn run(&self, root: &Path, arguments: &[&str]) -> Vec<u8> {
-        // OpenTofu prints problems with its own configuration file before the JSON.
-        let environment = [
-            ("TF_REATTACH_PROVIDERS", &*self.address),
-            ("TF_CLI_CONFIG_FILE", ""),
-        ];
-        terraform::run_program(self.program, root, arguments, &environment)
+        let environment = [("TF_REATTACH_PROVIDERS", &*self.address)];
+        self.tool.run(root, arguments, &environment)
     }
 
     /// Installs the modules of a root module and applies it.

@@ -2,48 +2,41 @@
 
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
-use super::tools;
+use super::programs::Tool;
 
-/// Whether Terraform is installed.
-pub fn is_installed() -> bool {
-    is_on_path("terraform")
-}
-
-fn is_on_path(program: &str) -> bool {
-    Command::new(program).arg("version").output().is_ok()
-}
-
-/// Whether tests that need a real Terraform can run. If not, the test must return: it is skipped.
-pub fn can_test(feature: &str) -> bool {
-    tools::can_test(feature, &["terraform"])
-}
-
-/// Returns Terraform's answer, or the recorded one if Terraform is not installed.
+/// Returns Terraform's answer, or the recorded one if Terraform is not installed. The latter
+/// counts as a skipped test.
 ///
 /// If both exist, they must be equal. `GANTRYCD_REGENERATE=1` records the answer.
 pub fn recorded<T>(name: &str, ask_terraform: impl FnOnce() -> T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
 {
-    recorded_by("terraform", name, ask_terraform)
+    recorded_by(Tool::Terraform, name, ask_terraform)
 }
 
 /// Like [`recorded`], for `terraform` or `tofu`.
-pub fn recorded_by<T>(program: &str, name: &str, ask: impl FnOnce() -> T) -> T
+pub fn recorded_by<T>(tool: Tool, name: &str, ask: impl FnOnce() -> T) -> T
+where
+    T: Serialize + DeserializeOwned + PartialEq + Debug,
+{
+    if !tool.can_test("confirmation of recorded answers") {
+        return read_recorded(name);
+    }
+    confirm_recording(name, ask())
+}
+
+/// Fails unless the answer of a real program equals the recorded one.
+pub fn confirm_recording<T>(name: &str, answer: T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
 {
     let path = recorded_path(name);
-    if !is_on_path(program) {
-        return read_recorded(name);
-    }
-    let answer = ask();
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(&path, lines(&serde_json::to_value(&answer).unwrap())).unwrap();
@@ -98,37 +91,7 @@ pub fn write_files(root: &Path, text: &str) -> Vec<PathBuf> {
 
 /// Runs a command that must succeed, and returns its output.
 pub fn run(root: &Path, arguments: &[&str]) -> Vec<u8> {
-    run_with(root, arguments, &[])
-}
-
-/// Runs a command that must succeed, with these environment variables.
-pub fn run_with(root: &Path, arguments: &[&str], environment: &[(&str, &str)]) -> Vec<u8> {
-    run_program("terraform", root, arguments, environment)
-}
-
-/// Like [`run_with`], for `terraform` or `tofu`.
-pub fn run_program(
-    program: &str,
-    root: &Path,
-    arguments: &[&str],
-    environment: &[(&str, &str)],
-) -> Vec<u8> {
-    let output = Command::new(program)
-        .args(arguments)
-        .current_dir(root)
-        .env_remove("TF_WORKSPACE")
-        .env("TF_IN_AUTOMATION", "1")
-        .env("CHECKPOINT_DISABLE", "1")
-        .envs(environment.iter().copied())
-        .output()
-        .unwrap();
-    assert!(
-        output.status.success(),
-        "{program} {arguments:?}:\n{}{}",
-        String::from_utf8_lossy(&output.stdout),
-        String::from_utf8_lossy(&output.stderr)
-    );
-    output.stdout
+    Tool::Terraform.run(root, arguments, &[])
 }
 
 /// Initializes a root module and applies it.

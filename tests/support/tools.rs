@@ -14,22 +14,30 @@ use std::time::{Duration, Instant};
 pub fn can_test(feature: &str, packages: &[&str]) -> bool {
     let missing = packages.iter().copied();
     let missing: Vec<_> = missing.filter(|it| !is_installed(it)).collect();
+    skip_if_missing(feature, &missing.join(" "))
+}
+
+/// Skips the tests of a feature, unless `missing` is empty. Returns whether they can run.
+pub fn skip_if_missing(feature: &str, missing: &str) -> bool {
     if missing.is_empty() {
         _ = fs::remove_file(skipped_tests().join(feature));
         return true;
     }
-    skip(feature, &missing.join(" "));
+    skip(feature, missing);
     false
 }
 
 /// Records that tests are skipped, for the summary at the end of `cargo test`. In CI, this is an
 /// error.
 pub fn skip(feature: &str, missing: &str) {
-    // Terraform is in no package registry
-    let is_error = std::env::var("CI").is_ok_and(|it| it == "true") && missing != "terraform";
-    assert!(!is_error, "tests of {feature} need: {missing}");
+    assert!(!is_ci(), "tests of {feature} need: {missing}");
     fs::create_dir_all(skipped_tests()).unwrap();
     fs::write(skipped_tests().join(feature), missing).unwrap();
+}
+
+/// Whether the tests decide about a merge, so that all of them must really run.
+pub fn is_ci() -> bool {
+    std::env::var("CI").is_ok_and(|it| it == "true")
 }
 
 /// A directory with one file for each feature whose tests were skipped. It contains the missing

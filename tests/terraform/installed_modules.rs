@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::{Value as Json, json};
 
 use crate::analyse;
+use crate::support::programs::Tool;
 use crate::support::terraform;
 
 const VPC: &str = "registry.terraform.io/acme/vpc/aws";
@@ -114,8 +114,8 @@ fn write_calls(root: &Path) {
 
 /// The calls for which Terraform finds another module installed.
 fn validate(root: &Path) -> BTreeSet<String> {
-    let mut terraform = Command::new("terraform");
-    terraform.args(["validate", "-json"]).current_dir(root);
+    let mut terraform = Tool::Terraform.command(root);
+    terraform.args(["validate", "-json"]);
     let output = terraform.output().unwrap().stdout;
     let output: Json = serde_json::from_slice(&output).unwrap();
     let diagnostics = output["diagnostics"].as_array().unwrap().iter();

@@ -3,7 +3,6 @@
 //! Without Terraform, the answers are those that `recorded/` contains.
 
 mod expressions;
-mod fixes;
 mod ignore_changes;
 mod imports;
 mod installed_modules;

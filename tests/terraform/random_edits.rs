@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::planned::{describe, predictions};
+use crate::support::programs::Tool;
 use crate::support::simulated_aws::SimulatedAws;
 use crate::support::terraform;
 use crate::{analyse, write_instances};
@@ -31,6 +32,22 @@ struct Run {
     /// The actions of the plan that end the management of an object.
     actions: BTreeMap<String, String>,
     after: BTreeMap<String, Object>,
+}
+
+impl Run {
+    /// The action for a resource that the plan neither deletes nor forgets. A run does not record
+    /// moves, so at a new address it can only refute the predicted action.
+    fn action_without_end(&self, address: &str, predicted: Action) -> Action {
+        let arn = &self.after[address].0;
+        let is_old_arn = self.before.values().any(|object| object.0 == *arn);
+        match (self.before.get(address), predicted) {
+            (Some(object), _) if object.0 != *arn => Action::Rename,
+            (_, Action::Keep | Action::Update) if is_old_arn => predicted,
+            (Some(_), _) => Action::Keep,
+            (None, Action::Rename) if !is_old_arn => predicted,
+            (None, _) => Action::Create,
+        }
+    }
 }
 
 /// The ARN; id and realm in `tags` and in `tags_all`; whether it is tainted; `skip_destroy`.
@@ -89,9 +106,8 @@ fn visit_state(root: &Path, mut visit: impl FnMut((usize, String), &mut Json)) {
     fs::write(path, state.to_string()).unwrap();
 }
 
-fn run_batch(program: &'static str, first_seed: usize) -> Vec<Run> {
-    let mut aws = SimulatedAws::start(&configuration::TYPES);
-    aws.program = program;
+fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
+    let aws = SimulatedAws::start(tool, &configuration::TYPES);
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
     let call = |at| format!("module \"c{at}\" {{\n  source = \"./c{at}\"\n}}\n");
@@ -102,7 +118,7 @@ fn run_batch(program: &'static str, first_seed: usize) -> Vec<Run> {
     .unwrap();
     let write = |is_edited| {
         for at in 0..BATCH {
-            let files = configuration::generate(first_seed + at, is_edited, program);
+            let files = configuration::generate(first_seed + at, is_edited, false);
             terraform::write_files(&root.join(format!("c{at}")), &files);
         }
     };
@@ -155,17 +171,17 @@ fn number_random_ids(run: &mut Run) {
 
 /// The runs of the real program. All of them take minutes, so it repeats only the first batch,
 /// unless `GANTRYCD_REGENERATE` is set.
-fn real_runs(program: &'static str, configurations: usize) -> Vec<Run> {
-    let name = format!("random_edits_{program}");
-    terraform::recorded_by(program, &name, || {
+fn real_runs(tool: Tool, configurations: usize) -> Vec<Run> {
+    let name = format!("random_edits_{}", tool.name());
+    terraform::recorded_by(tool, &name, || {
         if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
             let batches = (0..configurations / BATCH).into_par_iter();
             return batches
-                .flat_map(|batch| run_batch(program, batch * BATCH))
+                .flat_map(|batch| run_batch(tool, batch * BATCH))
                 .collect();
         }
         let mut runs: Vec<Run> = terraform::read_recorded(&name);
-        runs.splice(..BATCH, run_batch(program, 0));
+        runs.splice(..BATCH, run_batch(tool, 0));
         runs
     })
 }
@@ -185,13 +201,12 @@ fn analyse_stack(root: &Path, files: &str, state: &BTreeMap<String, Object>) -> 
 }
 
 /// Compares the predictions with the runs. Returns the numbers of known and of unknown identities.
-fn compare(program: &'static str, configurations: usize) -> (usize, usize) {
-    let runs = real_runs(program, configurations);
-    assert_eq!(runs.len(), configurations);
+fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
+    let program = tool.name();
     let (mut known, mut unknown, mut wrong) = (0, 0, Vec::new());
     for (seed, run) in runs.iter().enumerate() {
         let directory = tempfile::tempdir().unwrap();
-        let files = configuration::generate(seed, true, program);
+        let files = configuration::generate(seed, true, has_destroy);
         let files = format!("{files}#- gantrycd.hcl\nstates {{\n  tool = {program:?}\n}}\n");
         let applied = &analyse_stack(directory.path(), &files, &run.after).stacks[0];
         let identities: HashMap<_, _> = (applied.records().zip(&applied.rows))
@@ -213,7 +228,7 @@ fn compare(program: &'static str, configurations: usize) -> (usize, usize) {
         for (address, (identity, effect)) in predictions {
             let action = run.actions.get(&address).map(String::as_str);
             let real = match (identities.get(&address), action) {
-                (Some(identity), None) => (&**identity, Action::Keep),
+                (Some(identity), None) => (&**identity, run.action_without_end(&address, effect)),
                 (Some(identity), Some("delete")) => (&**identity, Action::Replace),
                 (Some(identity), Some(_)) => (&**identity, Action::Forget),
                 (None, Some("delete")) => ("destroyed", Action::Destroy),
@@ -241,10 +256,19 @@ fn compare(program: &'static str, configurations: usize) -> (usize, usize) {
 
 #[test]
 fn planned_identities_equal_those_of_terraform() {
-    assert_eq!(compare("terraform", 500), (1981, 145));
+    let runs = real_runs(Tool::Terraform, 500);
+    assert_eq!(compare(Tool::Terraform, &runs, false), (1981, 145));
 }
 
 #[test]
 fn planned_identities_equal_those_of_opentofu() {
-    assert_eq!(compare("tofu", 100), (404, 29));
+    let runs = real_runs(Tool::OpenTofu, 100);
+    assert_eq!(compare(Tool::OpenTofu, &runs, false), (404, 29));
+}
+
+/// `destroy = false` in a resource needs OpenTofu 1.12, so the pinned version cannot repeat these runs.
+#[test]
+fn planned_identities_equal_a_recording_of_opentofu_1_12() {
+    let runs: Vec<Run> = terraform::read_recorded("random_edits_tofu_1_12");
+    assert_eq!(compare(Tool::OpenTofu, &runs, true), (404, 29));
 }

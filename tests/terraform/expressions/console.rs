@@ -1,10 +1,12 @@
 //! Evaluates expressions with `terraform console`.
 
 use std::io::Write;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use base64::Engine;
 use serde::{Deserialize, Serialize};
+
+use crate::support::programs::Tool;
 
 /// The value of an expression.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -75,11 +77,9 @@ fn evaluate_chunk(directory: &std::path::Path, chunk: &[String], answers: &mut V
             format!("try(join(\" \", [base64encode(nonsensitive(jsonencode({it}))), issensitive({it})]), \"!\")")
         })
         .collect();
-    let mut console = Command::new("terraform")
+    let mut console = Tool::Terraform
+        .command(directory)
         .args(["console", "-no-color"])
-        .current_dir(directory)
-        .env("CHECKPOINT_DISABLE", "1")
-        .env("TF_CLI_CONFIG_FILE", "/dev/null")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())

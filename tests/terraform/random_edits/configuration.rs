@@ -74,15 +74,16 @@ const REPETITIONS: &[(&str, &str)] = &[
 struct Generator {
     random: Random,
     is_edited: bool,
-    is_tofu: bool,
+    has_destroy: bool,
 }
 
-/// The files of a configuration, each after a line `#- path`.
-pub fn generate(seed: usize, is_edited: bool, program: &str) -> String {
+/// The files of a configuration, each after a line `#- path`. With `has_destroy`, some resources
+/// have `destroy = false`.
+pub fn generate(seed: usize, is_edited: bool, has_destroy: bool) -> String {
     let mut generator = Generator {
         random: Random(seed as u64),
         is_edited,
-        is_tofu: program == "tofu",
+        has_destroy,
     };
     let text = generator.stack().replace('\'', "\"");
     text.replace("REALM", &format!("{REALM_TAG:?}"))
@@ -205,7 +206,7 @@ impl Generator {
             ),
             _ => (format!("name = '{name}'\ntags = {tags}"), ignored_tags),
         };
-        let is_protected = self.editable(&[true, false, false, false]) && self.is_tofu;
+        let is_protected = self.editable(&[true, false, false, false]) && self.has_destroy;
         let destroy = if is_protected { "destroy = false" } else { "" };
         let block = |label: &str| {
             format!(

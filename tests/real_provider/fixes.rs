@@ -1,58 +1,77 @@
 //! The real plan after a quick fix destroys nothing that another stack manages.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
-use gantrycd_ls::checks;
 use serde_json::Value as Json;
 
-use crate::analyse;
+use crate::cloud::{self, Cloud};
 use crate::support::example::Example;
-use crate::support::simulated_aws::SimulatedAws;
+use crate::support::programs::{Tool, with_each_tool};
 use crate::support::terraform;
+use crate::{arn_or_id, check, items, read_state, text};
 
+const FEATURE: &str = "quick fixes in real plans";
 const SHARED_OBJECTS: &str = include_str!("shared_objects.tf");
 const DATA_SOURCES: &str = include_str!("../../src/checks/fixes/aws-data-sources.json");
 
 /// The stacks `a` and `b`, which are applied and manage the same objects.
-fn apply_twice(aws: &SimulatedAws, files: &str) -> Example {
+fn apply_twice(aws: &Cloud, tool: Tool, files: &str) -> Example {
     let workspace = Example::empty();
+    let (file, version) = tool.version_file();
+    workspace.write(&file, version);
     for stack in ["a", "b"] {
         terraform::write_files(&workspace.path(stack), files);
     }
     aws.apply(&workspace.path("a"));
     // As if `b` had imported each object: AWS chooses the ids of many of them.
-    let mut state: Json = serde_json::from_str(&workspace.read("a/terraform.tfstate")).unwrap();
+    let mut state = read_state(&workspace, "a");
     state["lineage"] = "b".into();
     workspace.write("b/terraform.tfstate", state.to_string());
-    aws.apply(&workspace.path("b"));
+    aws.run(&workspace.path("b"), &["get"]);
     workspace
 }
 
 /// Applies the fixes with this title one after the other, and returns their number.
 fn apply_fixes(workspace: &Example, title: &str) -> usize {
-    let apply_one = || {
-        let snapshot = analyse(workspace.root(), "b");
-        let findings = checks::run(&snapshot, &Default::default());
-        let in_b = findings
-            .iter()
-            .filter(|it| it.stack.as_deref() == Some("b"));
-        let mut fix = in_b
-            .flat_map(|it| it.fixes(&snapshot))
-            .find(|it| it.title.starts_with(title))?;
-        fix.edits.sort_by_key(|edit| edit.location.span);
-        for edit in fix.edits.iter().rev() {
-            let mut text = fs::read_to_string(&edit.location.path).unwrap();
-            text.replace_range(edit.location.span.range(), &edit.new_text);
-            fs::write(&edit.location.path, text).unwrap();
-        }
-        Some(())
-    };
-    std::iter::from_fn(apply_one).take(100).count()
+    std::iter::from_fn(|| apply_fix(workspace, title))
+        .take(100)
+        .count()
+}
+
+fn apply_fix(workspace: &Example, title: &str) -> Option<()> {
+    let findings = check(workspace.root(), &[]);
+    let fix = findings
+        .iter()
+        .filter(|finding| finding["stack"] == "b")
+        .flat_map(|finding| items(&finding["fixes"]))
+        .find(|fix| text(&fix["title"]).starts_with(title))?;
+    let mut edits = items(&fix["edits"]).to_vec();
+    edits.sort_by_key(edited_range);
+    for edit in edits.iter().rev() {
+        let mut file = workspace.read(text(&edit["path"]));
+        let [start, end] = edited_range(edit).map(|[line, column]| {
+            file.split_inclusive('\n')
+                .take(line)
+                .map(str::len)
+                .sum::<usize>()
+                + column
+        });
+        file.replace_range(start..end, text(&edit["new_text"]));
+        workspace.write(text(&edit["path"]), file);
+    }
+    Some(())
+}
+
+/// Line and column of both ends. The files are ASCII, so a column counts bytes.
+fn edited_range(edit: &Json) -> [[usize; 2]; 2] {
+    ["start", "end"].map(|end| {
+        ["line", "character"].map(|part| edit["range"][end][part].as_u64().unwrap() as usize)
+    })
 }
 
 /// The addresses in a plan, by their actions.
 fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
+    assert_eq!(plan["errored"], false);
     let mut actions: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     for change in plan["resource_changes"].as_array().unwrap() {
         let addresses = actions
@@ -65,11 +84,13 @@ fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
 
 #[test]
 fn each_type_is_forgotten_and_read_as_data() {
-    if !terraform::can_test("quick fixes in real plans") {
-        return;
+    if cloud::can_test(FEATURE) {
+        with_each_tool(FEATURE, read_each_type_as_data);
     }
+}
+
+fn read_each_type_as_data(tool: Tool) {
     let table: BTreeMap<&str, Json> = serde_json::from_str(DATA_SOURCES).unwrap();
-    let types: Vec<_> = table.keys().copied().collect();
     // Terraform validates that the data source has each attribute of the table.
     let mut files = format!("#- main.tf\n{SHARED_OBJECTS}#- references.tf\n");
     for (name, data_source) in &table {
@@ -85,29 +106,24 @@ fn each_type_is_forgotten_and_read_as_data() {
             .collect();
         files += &format!("locals {{\n  {name} = [{}]\n}}\n", references.join(", "));
     }
-    let aws = SimulatedAws::start(&types);
-    let workspace = apply_twice(&aws, &files);
+    let aws = Cloud::start(tool);
+    let workspace = apply_twice(&aws, tool, &files);
 
     assert_eq!(
         apply_fixes(&workspace, "Read it here, manage it in a"),
-        types.len()
+        table.len()
     );
 
     aws.run(&workspace.path("b"), &["fmt", "-check"]);
-    let plan = aws.plan(&workspace.path("b"));
+    let plan = aws.plan(&workspace.path("b"), &[]);
     let resources = plan["prior_state"]["values"]["root_module"]["resources"]
         .as_array()
         .unwrap();
-    let arns = |mode: &str| -> BTreeMap<&str, &Json> {
+    let arns = |mode: &str| -> BTreeMap<&str, &str> {
         let resources = resources.iter().filter(|it| it["mode"] == mode);
         let arns = resources.map(|it| {
             let address = it["address"].as_str().unwrap().trim_start_matches("data.");
-            (
-                address,
-                it["values"]
-                    .get("db_instance_arn")
-                    .unwrap_or(&it["values"]["arn"]),
-            )
+            (address, arn_or_id(&it["values"]))
         });
         arns.collect()
     };
@@ -128,14 +144,17 @@ fn each_type_is_forgotten_and_read_as_data() {
 
 #[test]
 fn destroyed_objects_are_forgotten_instead() {
-    if !terraform::can_test("quick fixes in real plans") {
-        return;
+    if cloud::can_test(FEATURE) {
+        with_each_tool(FEATURE, keep_destroyed_objects);
     }
+}
+
+fn keep_destroyed_objects(tool: Tool) {
     let before = r#"#- main.tf
-resource "aws_sqs_queue" "deleted" {}
-resource "aws_sqs_queue" "counted" {}
-resource "aws_sqs_queue" "removed" {}
-resource "aws_sqs_queue" "moved" {}
+resource "aws_sns_topic" "deleted" {}
+resource "aws_sns_topic" "counted" {}
+resource "aws_sns_topic" "removed" {}
+resource "aws_sns_topic" "moved" {}
 module "deleted" {
   source   = "./m"
   for_each = toset(["k"])
@@ -144,37 +163,37 @@ module "emptied" {
   source = "./m"
 }
 #- m/main.tf
-resource "aws_sqs_queue" "q" {}
+resource "aws_sns_topic" "q" {}
 "#;
     let after = r#"#- main.tf
-resource "aws_sqs_queue" "counted" {
+resource "aws_sns_topic" "counted" {
   count = 0
 }
 removed {
-  from = aws_sqs_queue.removed
+  from = aws_sns_topic.removed
 }
 moved {
-  from = aws_sqs_queue.moved
-  to   = aws_sqs_queue.target
+  from = aws_sns_topic.moved
+  to   = aws_sns_topic.target
 }
 module "emptied" {
   source = "./m"
 }
 #- m/main.tf
-#- .terraform-version
-1.11.4
 "#;
-    let aws = SimulatedAws::start(&["aws_sqs_queue"]);
-    let workspace = apply_twice(&aws, before);
+    let aws = Cloud::start(tool);
+    let workspace = apply_twice(&aws, tool, before);
     terraform::write_files(&workspace.path("b"), after);
     let count_actions = || -> Vec<_> {
-        let plan = aws.plan(&workspace.path("b"));
+        let plan = aws.plan(&workspace.path("b"), &[]);
         actions(&plan)
             .iter()
             .map(|(action, it)| format!("{} {action}", it.len()))
             .collect()
     };
-    assert_eq!(count_actions(), [r#"6 ["delete"]"#]);
-    assert_eq!(apply_fixes(&workspace, "Keep the object"), 6);
+    // For OpenTofu, a `removed` block without `destroy` forgets.
+    let destroyed = if tool == Tool::OpenTofu { 5 } else { 6 };
+    assert_eq!(count_actions()[0], format!(r#"{destroyed} ["delete"]"#));
+    assert_eq!(apply_fixes(&workspace, "Keep the object"), destroyed);
     assert_eq!(count_actions(), [r#"6 ["forget"]"#]);
 }

@@ -1,0 +1,194 @@
+//! An empty AWS account on the loopback interface, and a tool that uses it with the real provider.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use regex::Regex;
+use serde_json::Value as Json;
+
+use crate::support::example::Example;
+use crate::support::programs::{self, Tool};
+use crate::support::tools;
+
+const PROVIDER: &str = "terraform-provider-aws";
+const PROVIDER_SOURCE: &str = "registry.terraform.io/hashicorp/aws";
+
+/// Longer than the start of a server takes, on the slowest machine.
+const START_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// The provider sleeps after many requests, so all resources must sleep at the same time.
+const PARALLELISM: &str = "-parallelism=128";
+
+/// Whether the provider and moto are installed. If not, the test must return: it is skipped.
+pub fn can_test(feature: &str) -> bool {
+    programs::can_test(feature, &[PROVIDER, "moto"])
+}
+
+/// Runs one command at a time: all commands share a provider process, whose start takes seconds.
+pub struct Cloud {
+    tool: Tool,
+    provider: Server,
+    _moto: Server,
+}
+
+impl Cloud {
+    pub fn start(tool: Tool) -> Self {
+        let moto = start_moto();
+        Self {
+            tool,
+            provider: start_provider(&moto.address),
+            _moto: moto,
+        }
+    }
+
+    fn command(&self, stack: &Path, arguments: &[&str]) -> Command {
+        let address = match self.tool {
+            Tool::Terraform => self.provider.address.clone(),
+            Tool::OpenTofu => self
+                .provider
+                .address
+                .replace("terraform.io", "opentofu.org"),
+        };
+        let mut command = self.tool.command(stack);
+        command.args(arguments).envs([
+            ("TF_REATTACH_PROVIDERS", &*address),
+            ("TF_CLI_ARGS", "-no-color"),
+            ("TF_CLI_ARGS_apply", PARALLELISM),
+            // Without this, most time goes into garbage collection while the schema loads.
+            ("GOGC", "800"),
+        ]);
+        command
+    }
+
+    /// Runs a command that must succeed, and returns its output.
+    pub fn run(&self, stack: &Path, arguments: &[&str]) -> String {
+        tools::run(&mut self.command(stack, arguments))
+    }
+
+    /// Runs a `plan` or an `apply` that may fail, and returns the events of its log.
+    pub fn attempt(&self, stack: &Path, command: &str, options: &[&str]) -> Vec<Json> {
+        let output = self
+            .command(stack, &[command, "-json"])
+            .args(options)
+            .output()
+            .unwrap();
+        let events = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
+        let events: Vec<_> = events.map(Result::unwrap).collect();
+        assert_eq!(
+            output.status.success(),
+            errors(&events).next().is_none(),
+            "{output:?}"
+        );
+        events
+    }
+
+    /// Installs the modules of a stack and applies it.
+    pub fn apply(&self, stack: &Path) {
+        self.run(stack, &["get"]);
+        self.run(stack, &["apply", "-auto-approve"]);
+    }
+
+    /// Saves a plan in the file `plan.bin`, also an errored one, and returns it as JSON.
+    pub fn plan(&self, stack: &Path, options: &[&str]) -> Json {
+        _ = fs::remove_file(stack.join("plan.bin"));
+        let events = self.attempt(stack, "plan", &[&["-out=plan.bin"], options].concat());
+        for error in errors(&events) {
+            println!("{:?}: {} {}", self.tool, error["summary"], error["detail"]);
+        }
+        serde_json::from_str(&self.run(stack, &["show", "-json", "plan.bin"])).unwrap()
+    }
+}
+
+/// The diagnostics of a log that are errors.
+pub fn errors(events: &[Json]) -> impl Iterator<Item = &Json> {
+    let diagnostics = events.iter().map(|event| &event["diagnostic"]);
+    diagnostics.filter(|diagnostic| diagnostic["severity"] == "error")
+}
+
+fn start_moto() -> Server {
+    let mut command = Command::new(programs::directory("moto").join("bin/moto_server"));
+    command.env_clear().args(["-H", "127.0.0.1", "-p", "0"]);
+    Server::start(&mut command, r"Running on (http://127\.0\.0\.1:\d+)\s")
+}
+
+fn start_provider(moto: &str) -> Server {
+    let mut command = Command::new(provider_binary());
+    command.env_clear().arg("-debug").envs([
+        ("AWS_REGION", "eu-west-1"),
+        ("AWS_ENDPOINT_URL", moto),
+        // Some services put a prefix before the host. No request may leave this machine.
+        ("HTTP_PROXY", moto),
+        ("HTTPS_PROXY", moto),
+        // `-debug` would log megabytes for each command.
+        ("TF_LOG_SDK", "off"),
+        ("TF_LOG_PROVIDER_AWS", "off"),
+        ("GOGC", "300"),
+    ]);
+    Server::start(&mut command, "TF_REATTACH_PROVIDERS='(.*)'")
+}
+
+fn provider_binary() -> PathBuf {
+    let version = programs::version(PROVIDER);
+    let platforms =
+        programs::directory(PROVIDER).join(format!("plugins/{PROVIDER_SOURCE}/{version}"));
+    let platform = fs::read_dir(platforms).unwrap().next().unwrap().unwrap();
+    platform.path().join(format!("{PROVIDER}_v{version}"))
+}
+
+/// A process that chooses its own address. It stops when this is dropped.
+struct Server {
+    process: Child,
+    address: String,
+    home: Example,
+}
+
+impl Server {
+    /// Waits until the process prints its address, which is the first group of the pattern.
+    fn start(command: &mut Command, pattern: &str) -> Self {
+        let home = Example::empty();
+        let log = File::create(home.path("log")).unwrap();
+        command
+            .envs([("HOME", home.root()), ("TMPDIR", home.root())])
+            .envs([
+                ("AWS_ACCESS_KEY_ID", "test"),
+                ("AWS_SECRET_ACCESS_KEY", "test"),
+            ])
+            .env("AWS_EC2_METADATA_DISABLED", "true")
+            .stdin(Stdio::null())
+            .stdout(log.try_clone().unwrap())
+            .stderr(log);
+        let mut server = Self {
+            process: command.spawn().unwrap(),
+            address: String::new(),
+            home,
+        };
+        let pattern = Regex::new(pattern).unwrap();
+        let deadline = Instant::now() + START_TIMEOUT;
+        loop {
+            let log = server.home.read("log");
+            if let Some(found) = pattern.captures(&log) {
+                server.address = found[1].to_owned();
+                return server;
+            }
+            let is_running = server.process.try_wait().unwrap().is_none();
+            assert!(
+                is_running && Instant::now() < deadline,
+                "{command:?}:\n{log}"
+            );
+            thread::sleep(Duration::from_millis(100));
+        }
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        if let Ok(Some(status)) = self.process.try_wait() {
+            println!("a server ended with {status}:\n{}", self.home.read("log"));
+        }
+        _ = self.process.kill();
+        _ = self.process.wait();
+    }
+}

@@ -1,0 +1,116 @@
+//! The real programs that judge the tests, in the versions of `.ci/versions`.
+//!
+//! `.ci/install-programs` installs them. Programs on the `PATH` are never used, because other
+//! versions give other answers.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::thread;
+
+use serde_json::Value as Json;
+
+use super::tools;
+
+const VERSIONS: &str = include_str!("../../.ci/versions");
+
+/// The pinned version of a package.
+pub fn version(package: &str) -> &'static str {
+    let mut versions = VERSIONS.lines().filter_map(|line| line.split_once('='));
+    versions.find(|(name, _)| *name == package).unwrap().1
+}
+
+/// The directory into which a package is installed.
+pub fn directory(package: &str) -> PathBuf {
+    let default = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("programs");
+    let programs = std::env::var_os("GANTRYCD_PROGRAMS").map_or(default, PathBuf::from);
+    programs.join(format!("{package}-{}", version(package)))
+}
+
+/// Whether these packages are installed. If not, the test must return: it is skipped.
+pub fn can_test(feature: &str, packages: &[&str]) -> bool {
+    let missing: Vec<_> = packages
+        .iter()
+        .filter(|package| !directory(package).join("installed").exists())
+        .map(|package| format!("{package} {}", version(package)))
+        .collect();
+    tools::skip_if_missing(feature, &missing.join(", "))
+}
+
+/// A program that applies stacks.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub enum Tool {
+    Terraform,
+    OpenTofu,
+}
+
+impl Tool {
+    pub const ALL: [Self; 2] = [Self::Terraform, Self::OpenTofu];
+
+    /// The name of the command.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Terraform => "terraform",
+            Self::OpenTofu => "tofu",
+        }
+    }
+
+    fn package(self) -> &'static str {
+        match self {
+            Self::Terraform => "terraform",
+            Self::OpenTofu => "opentofu",
+        }
+    }
+
+    /// The name and the text of the file that selects this tool for the stacks below it.
+    pub fn version_file(self) -> (String, &'static str) {
+        (
+            format!(".{}-version", self.package()),
+            version(self.package()),
+        )
+    }
+
+    /// A directory that contains this tool and not the other one.
+    pub fn search_path(self) -> PathBuf {
+        directory(self.package()).join("bin")
+    }
+
+    /// Whether the tool is installed. If not, the test must return: it is skipped.
+    pub fn can_test(self, feature: &str) -> bool {
+        if !can_test(&format!("{feature} ({self:?})"), &[self.package()]) {
+            return false;
+        }
+        let output = self.run(&self.search_path(), &["version", "-json"], &[]);
+        let output: Json = serde_json::from_slice(&output).unwrap();
+        assert_eq!(output["terraform_version"], version(self.package()));
+        true
+    }
+
+    /// A command that sees neither the settings nor the credentials of the user.
+    pub fn command(self, root: &Path) -> Command {
+        let mut command = Command::new(self.search_path().join(self.name()));
+        command
+            .current_dir(root)
+            .env_clear()
+            .env("HOME", env!("CARGO_TARGET_TMPDIR"))
+            .env("TF_IN_AUTOMATION", "1")
+            .env("CHECKPOINT_DISABLE", "1");
+        command
+    }
+
+    /// Runs a command that must succeed, and returns its output.
+    pub fn run(self, root: &Path, arguments: &[&str], environment: &[(&str, &str)]) -> Vec<u8> {
+        let mut command = self.command(root);
+        tools::run(command.args(arguments).envs(environment.iter().copied())).into_bytes()
+    }
+}
+
+/// Runs a test with both tools at the same time. A failure names the tool as its thread.
+pub fn with_each_tool(feature: &str, test: impl Fn(Tool) + Sync) {
+    let test = &test;
+    thread::scope(|scope| {
+        for tool in Tool::ALL.into_iter().filter(|tool| tool.can_test(feature)) {
+            let thread = thread::Builder::new().name(tool.name().to_owned());
+            thread.spawn_scoped(scope, move || test(tool)).unwrap();
+        }
+    });
+}
