@@ -308,6 +308,11 @@ impl Module {
         Some(found)
     }
 
+    /// The `locals` blocks, in order.
+    pub(crate) fn locals_blocks(&self) -> &[BlockRef] {
+        &self.locals
+    }
+
     /// The value of a local.
     pub fn local(&self, name: &str) -> Option<Argument<'_>> {
         let positions = self.local_positions.get_or_init(|| {

@@ -1,27 +1,13 @@
-//! Go to definition: from `data.terraform_remote_state.NAME.outputs.OUTPUT` to the `output` block
-//! of the other stack.
+//! Navigation between an `output` block and the references to it in other stacks.
 
 use std::collections::BTreeSet;
 
 use crate::analysis::Snapshot;
 use crate::config::ConfigFile;
-use crate::identity::{InstanceKey, Mode};
-use crate::plan::{REMOTE_STATE, RemoteState};
-use crate::project::{ResourceId, StackId};
-use crate::syntax::{Body, Expression, ExpressionKind};
-use crate::text::Span;
+use crate::plan::OutputRead;
 
 use super::definition::Definition;
 use super::target::NavigationTarget;
-
-/// A reference to an output of a remote state.
-struct OutputReference<'a> {
-    data_source: &'a str,
-    /// The key of the instance, if it is a literal.
-    key: Option<&'a str>,
-    output: &'a str,
-    span: Span,
-}
 
 /// The `output` blocks of the reference at byte `offset`. There are several if the instances of the
 /// data source, or the stacks that use the file, read different states.
@@ -30,97 +16,33 @@ pub(super) fn output_definition(
     file: &ConfigFile,
     offset: u32,
 ) -> Option<Definition> {
-    let body = file.parse_body_uncached(file.block_at(offset)?.id);
-    let reference = find_reference(argument_at(&body, offset)?, offset)?;
-    let mut owners = BTreeSet::<StackId>::new();
-    for node in snapshot.nodes_of_file(file) {
-        let module = &snapshot.module_node(*node).module;
-        let resource_id = ResourceId {
-            module_node: node.node,
-            resource: module.resource_index(Mode::Data, REMOTE_STATE, reference.data_source)?,
-        };
-        let stack = &snapshot.stacks[node.stack];
-        let is_referenced = |read: &&RemoteState| {
-            let key = read.row.and_then(|row| stack.address(row).key.as_ref());
-            read.resource_id == resource_id && key.is_none_or(|it| reference.may_have_key(it))
-        };
-        for read in stack.remote_states.iter().filter(is_referenced) {
-            owners.extend(snapshot.state_owners(&read.address));
-        }
-    }
-    let targets = owners.into_iter().filter_map(|owner| {
-        let output = snapshot.stacks[owner]
-            .module()?
-            .outputs
-            .get(reference.output)?;
-        Some(NavigationTarget::new(
-            snapshot,
-            output.base().header_location(),
-        ))
+    let reads = reads_at(snapshot, file, offset);
+    let span = reads.first()?.reference;
+    let blocks = reads.iter().flat_map(|read| {
+        let owners = snapshot.state_owners(&read.state).iter();
+        owners.filter_map(|owner| snapshot.stacks[*owner].module()?.outputs.get(&*read.name))
     });
+    let targets =
+        blocks.map(|block| NavigationTarget::new(snapshot, block.base().header_location()));
     let targets = Vec::from_iter(targets.collect::<BTreeSet<_>>());
-    let span = reference.span;
     (!targets.is_empty()).then_some(Definition { span, targets })
 }
 
-impl OutputReference<'_> {
-    fn may_have_key(&self, key: &InstanceKey) -> bool {
-        self.key.is_none_or(|written| match key {
-            InstanceKey::Index(index) => written.parse() == Ok(*index),
-            InstanceKey::Name(name) => *written == **name,
-        })
-    }
-}
-
-/// The value of the argument at an offset, also in nested blocks.
-fn argument_at(body: &Body, offset: u32) -> Option<&Expression> {
-    let mut values = body.attributes.iter().map(|attribute| &*attribute.value);
-    let nested = || {
-        body.blocks
-            .iter()
-            .find_map(|block| argument_at(&block.body, offset))
-    };
-    values
-        .find(|value| value.span.touches(offset))
-        .or_else(nested)
-}
-
-/// The innermost reference to an output at an offset.
-fn find_reference(expression: &Expression, offset: u32) -> Option<OutputReference<'_>> {
-    let mut children = expression.children().into_iter();
-    let child = children.find(|child| child.span.touches(offset));
-    if let Some(inner) = child.and_then(|it| find_reference(it, offset)) {
-        return Some(inner);
-    }
-    let steps = reference_steps(expression)?;
-    let (data_source, key, output) =
-        match *steps.strip_prefix(&[Some("data"), Some(REMOTE_STATE)])? {
-            [name, Some("outputs"), output, ..] => (name?, None, output?),
-            [name, key, Some("outputs"), output, ..] => (name?, key, output?),
-            _ => return None,
-        };
-    Some(OutputReference {
-        data_source,
-        key,
-        output,
-        span: expression.span,
-    })
-}
-
-/// The names and keys of a reference. A step is `None` if it is a splat or a computed key.
-fn reference_steps(expression: &Expression) -> Option<Vec<Option<&str>>> {
-    let (source, rest) = match &expression.kind {
-        ExpressionKind::Variable(name) => return Some(vec![Some(name)]),
-        ExpressionKind::Element => return Some(vec![None]),
-        ExpressionKind::Attribute(source, name) => (&**source, vec![Some(&*name.text)]),
-        ExpressionKind::Index(source, key) => match &key.kind {
-            ExpressionKind::Number(number) => (&**source, vec![Some(&**number)]),
-            _ => (&**source, vec![key.literal().map(|(text, _)| text)]),
-        },
-        ExpressionKind::Splat(splat) => (&splat.source, reference_steps(&splat.each)?),
-        _ => return None,
-    };
-    Some([reference_steps(source)?, rest].concat())
+/// The reads of the innermost reference at byte `offset`, in all stacks that use the file.
+fn reads_at<'a>(snapshot: &'a Snapshot, file: &ConfigFile, offset: u32) -> Vec<&'a OutputRead> {
+    let stacks: BTreeSet<_> = snapshot
+        .nodes_of_file(file)
+        .iter()
+        .map(|node| node.stack)
+        .collect();
+    let mut reads: Vec<_> = stacks
+        .into_iter()
+        .flat_map(|stack| &snapshot.stacks[stack].output_reads)
+        .filter(|read| read.reference.touches(offset) && read.location.path == file.path)
+        .collect();
+    let shortest = reads.iter().map(|read| read.reference.len()).min();
+    reads.retain(|read| Some(read.reference.len()) == shortest);
+    reads
 }
 
 #[cfg(test)]

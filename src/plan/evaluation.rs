@@ -20,7 +20,7 @@ use std::path::PathBuf;
 use rustc_hash::FxHashMap;
 
 use crate::config::{Argument, ConfigFile, MergedBlock};
-use crate::eval::{Marks, TypeConstraint, Value, evaluate, parse_type_constraint};
+use crate::eval::{Marks, TypeConstraint, Value, ValueEntry, evaluate, parse_type_constraint};
 use crate::project::{FileStamp, InputVariables, ModuleTree};
 use crate::syntax::{BlockId, Expression, ExpressionKind};
 
@@ -127,12 +127,23 @@ impl<'a> Evaluation<'a> {
         file: &ConfigFile,
         expression: &Expression,
     ) -> Value {
+        self.evaluate_in_loop((instance, repetition), file, &[], expression)
+    }
+
+    /// Evaluates an expression for one element of the loops around it.
+    pub(super) fn evaluate_in_loop(
+        &self,
+        (instance, repetition): (usize, &Repetition),
+        file: &ConfigFile,
+        loop_variables: &[ValueEntry],
+        expression: &Expression,
+    ) -> Value {
         let scope = EvaluationScope {
             evaluation: self,
             instance,
             repetition,
             file,
-            iterator: None,
+            loop_variables,
         };
         self.evaluate_in(&scope, expression)
     }

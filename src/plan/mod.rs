@@ -11,6 +11,7 @@ mod evaluation;
 mod ignored_tags;
 mod moves;
 mod outcome;
+mod outputs;
 mod planned_tags;
 mod planner;
 mod resource_config;
@@ -31,7 +32,10 @@ pub(crate) use evaluation::{BlockInstances, Evaluation, Repetition};
 pub use evaluation::{UnknownReason, UnknownReference};
 pub use ignored_tags::IgnoredTags;
 pub use outcome::{Exclusion, PlanReason, PlannedOutcome};
-pub use planner::{REMOTE_STATE, RemoteState, may_ignore_tag_changes};
+pub(crate) use outputs::{
+    OutputRead, OutputSource, REMOTE_STATE, StackOutputs, find_output_reads_in_block,
+};
+pub use planner::{RemoteState, may_ignore_tag_changes};
 pub use resource_config::{ProviderConfig, ResourceConfig};
 pub(crate) use rows::plan_stack;
 pub use rows::{PlannedRow, ResolvedRow};

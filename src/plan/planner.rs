@@ -27,6 +27,7 @@ use super::data_sources;
 use super::evaluation::Evaluation;
 use super::moves::Moves;
 use super::outcome::{PlanReason, PlannedOutcome};
+use super::outputs::OutputRead;
 use super::resource_config::{ProviderConfig, ResourceConfig, StackConfigReader};
 use super::reuse::ReusableResults;
 use super::rows::{PlannedRow, ResolvedRow, resolve_row};
@@ -35,7 +36,7 @@ use super::stack::Stack;
 use declarations::ModuleContext;
 use existing_resources::ExistingResource;
 
-pub use remote_states::{REMOTE_STATE, RemoteState};
+pub use remote_states::RemoteState;
 
 /// The planned rows of a stack, and the configuration behind them.
 #[derive(Default)]
@@ -44,6 +45,7 @@ pub(super) struct StackPlan {
     pub(super) planned_rows: Vec<PlannedRow>,
     pub(crate) resource_configs: Vec<ResourceConfig>,
     pub(super) remote_states: Vec<RemoteState>,
+    pub(super) output_reads: Vec<OutputRead>,
     pub(super) data_files: DataFiles,
     /// The new addresses that `import` blocks certainly name.
     imported: FxHashSet<Address>,
@@ -156,7 +158,7 @@ impl<'a> Planner<'a> {
         if self.mentions_gantrycd || self.stack.completeness.is_deployed() {
             self.plan_new_resources(&addresses, reusable, &mut plan);
         }
-        self.plan_remote_states(&mut plan);
+        self.plan_remote_states(reusable, &mut plan);
         for (at, configured) in plan.resource_configs.iter().enumerate() {
             if let Some(row) = configured.row {
                 plan.rows[row].config_index = Some(at);

@@ -69,6 +69,11 @@ impl<'a> ReusableResults<'a> {
         })
     }
 
+    /// The stack before the edit.
+    pub(super) fn previous(&self) -> &Stack {
+        self.previous
+    }
+
     /// Whether the results of a module are still valid.
     pub(super) fn can_reuse(&self, node: usize) -> bool {
         !self.recompute[node]

@@ -9,6 +9,7 @@ use crate::state::RecordedRow;
 use super::change::{Action, Change, IdentityAfter};
 use super::evaluation::{BlockInstances, Evaluation};
 use super::outcome::{PlanReason, PlannedOutcome};
+use super::outputs::StackOutputs;
 use super::planner::Planner;
 use super::resource_config::ResourceConfig;
 use super::reuse::ReusableResults;
@@ -96,6 +97,7 @@ pub(crate) fn plan_stack(
         // The tree depends on the tool, so a change of the tool must be noticed.
         stack.tool();
     }
+    stack.outputs = StackOutputs::predict(&stack);
     plan_rows(&mut stack, registry, before);
     let claims = stack.rows.iter().filter_map(ResolvedRow::planned_claim);
     stack.realms = claims.filter_map(|it| it.realm.clone()).collect();
@@ -145,6 +147,7 @@ fn plan_rows(stack: &mut Stack, registry: &IdentityRegistry, before: Option<&Sta
     stack.rows.shrink_to_fit();
     stack.planned_rows = plan.planned_rows;
     stack.remote_states = plan.remote_states;
+    stack.output_reads = plan.output_reads;
     stack.data_files = plan.data_files;
     stack.resource_configs = plan.resource_configs;
     stack.resource_configs.shrink_to_fit();

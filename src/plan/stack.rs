@@ -13,7 +13,7 @@ use super::resource_config::{ProviderConfig, ResourceConfig};
 use super::rows::{PlannedRow, ResolvedRow};
 use super::search_index::SearchIndex;
 use super::tag_support::ObservedTypes;
-use super::{DataFiles, RemoteState};
+use super::{DataFiles, OutputRead, RemoteState, StackOutputs};
 
 /// A stack with the identity of each resource.
 #[derive(Debug)]
@@ -29,8 +29,12 @@ pub struct Stack {
     pub provider_configs: Vec<ProviderConfig>,
     /// The address of its own state, if that is known.
     pub state_address: Option<StateAddress>,
-    /// The states that it reads with `terraform_remote_state`.
+    /// The states whose outputs its data sources read.
     pub remote_states: Vec<RemoteState>,
+    /// Its references to the outputs of these states, sorted by location.
+    pub(crate) output_reads: Vec<OutputRead>,
+    /// Its own outputs.
+    pub(crate) outputs: StackOutputs,
     /// All realms of its rows after the next apply.
     pub realms: BTreeSet<Realm>,
     /// The resource types that have tags in the state.
@@ -71,6 +75,8 @@ impl Stack {
         Self {
             state_address: input.find_state_address(),
             remote_states: Vec::new(),
+            output_reads: Vec::new(),
+            outputs: StackOutputs::default(),
             input,
             rows: Vec::new(),
             planned_rows: Vec::new(),

@@ -41,6 +41,16 @@ impl<'a> Evaluation<'a> {
         }
     }
 
+    /// The `module` block that calls a module instance. `None` for the root module.
+    pub(in crate::plan) fn calling_block(&self, instance: usize) -> Option<BlockInstance<'a>> {
+        let called = self.instance_data(instance);
+        Some(BlockInstance {
+            block: &self.tree.nodes()[called.module_node].caller.as_ref()?.1,
+            module_instance: called.parent?,
+            repetition: called.repetition,
+        })
+    }
+
     /// The resource at an address. `None` if no block declares it.
     pub(in crate::plan) fn resource_at(&self, address: &Address) -> Option<BlockInstance<'a>> {
         let module_instance = self.find_instance(&address.module)?;
@@ -95,7 +105,7 @@ impl<'a> Evaluation<'a> {
             instance: instance.module_instance,
             repetition: &instance.repetition,
             file,
-            iterator: None,
+            loop_variables: &[],
         }
     }
 
@@ -146,15 +156,10 @@ impl<'a> Evaluation<'a> {
 
     /// The key of the provider at `span`, in the call of the module `node` that leads to `instance`.
     fn passed_provider_key(&self, instance: usize, node: usize, span: Span) -> Option<Box<str>> {
-        let mut called = self.instance_data(instance);
-        while self.module_node(called.parent?) != node {
-            called = self.instance_data(called.parent?);
+        let mut call = self.calling_block(instance)?;
+        while self.module_node(call.module_instance) != node {
+            call = self.calling_block(call.module_instance)?;
         }
-        let call = BlockInstance {
-            block: &self.tree.nodes()[called.module_node].caller.as_ref()?.1,
-            module_instance: called.parent?,
-            repetition: called.repetition,
-        };
         let providers = call.block.attribute("providers")?;
         let passed = providers.value.entry_at(span)?;
         self.scope(&call, providers.file)
@@ -201,7 +206,7 @@ impl EvaluationScope<'_> {
         ];
         let iterator = ValueEntry::new(iterator, Value::object(entries).with_marks(each.marks));
         let scope = EvaluationScope {
-            iterator: Some(&iterator),
+            loop_variables: &[iterator],
             ..*self
         };
         scope.body_argument(&dynamic.blocks("content").next()?.body, name)

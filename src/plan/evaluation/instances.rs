@@ -174,7 +174,7 @@ impl Evaluation<'_> {
         self.tree.child(self.module_node(instance), name)
     }
 
-    pub(super) fn intern_instance(
+    pub(in crate::plan) fn intern_instance(
         &self,
         parent: usize,
         node: usize,

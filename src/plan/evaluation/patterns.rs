@@ -47,7 +47,7 @@ impl PatternReader<'_> {
             instance,
             repetition,
             file: argument.file,
-            iterator: None,
+            loop_variables: &[],
         };
         self.read(&scope, &argument.value)
     }

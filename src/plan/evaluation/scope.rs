@@ -26,15 +26,16 @@ pub(super) struct EvaluationScope<'a> {
     pub(super) instance: usize,
     pub(super) repetition: &'a Repetition,
     pub(super) file: &'a ConfigFile,
-    /// In the content of a `dynamic` block: the name and the value of its iterator.
-    pub(super) iterator: Option<&'a ValueEntry>,
+    /// The variables of enclosing `dynamic` blocks and `for` expressions, the innermost last.
+    pub(super) loop_variables: &'a [ValueEntry],
 }
 
 impl Scope for EvaluationScope<'_> {
     fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference> {
         let evaluation = self.evaluation;
-        if let Some(iterator) = self.iterator.filter(|iterator| *iterator.key == *root) {
-            return Some(ResolvedReference::new(iterator.value.clone(), 0));
+        let mut variables = self.loop_variables.iter();
+        if let Some(variable) = variables.rfind(|variable| *variable.key == *root) {
+            return Some(ResolvedReference::new(variable.value.clone(), 0));
         }
         let one = |value| Some(ResolvedReference::new(value, 1));
         match (root, names) {

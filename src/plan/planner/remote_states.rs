@@ -1,20 +1,18 @@
-//! Finds the states that the `terraform_remote_state` data sources of a stack read.
+//! Finds the states whose outputs the data sources of a stack read.
 
 use rustc_hash::FxHashMap;
 
-use crate::config::{BackendConfig, MergedBlock};
-use crate::eval::{Value, value_to_json};
+use crate::config::MergedBlock;
 use crate::identity::Address;
-use crate::plan::evaluation::Repetition;
+use crate::plan::evaluation::{BlockInstance, Repetition};
 use crate::plan::outcome::{PlanReason, PlannedOutcome};
+use crate::plan::outputs::{OutputSource, find_output_reads};
+use crate::plan::reuse::ReusableResults;
 use crate::project::{ResourceId, StateAddress};
 
 use super::{Planner, StackPlan};
 
-/// The type of the data source that reads the outputs of another state.
-pub const REMOTE_STATE: &str = "terraform_remote_state";
-
-/// A `terraform_remote_state` data source whose backend configuration is known.
+/// A data source that reads the outputs of a known state.
 #[derive(Debug)]
 pub struct RemoteState {
     pub resource_id: ResourceId,
@@ -27,19 +25,31 @@ pub struct RemoteState {
 
 impl Planner<'_> {
     /// Evaluates all these data sources, and adds a row for each instance without one.
-    pub(super) fn plan_remote_states(&self, plan: &mut StackPlan) {
+    pub(super) fn plan_remote_states(
+        &self,
+        reusable: Option<&ReusableResults>,
+        plan: &mut StackPlan,
+    ) {
         let blocks = self.tree.current_nodes().flat_map(|(module_node, node)| {
             let resources = node
                 .module
                 .data_sources()
-                .filter(|(_, block)| block.base().block().label() == Some(REMOTE_STATE));
+                .filter(|(_, block)| OutputSource::from_block(block).is_some());
             resources.map(move |(resource, _)| ResourceId {
                 module_node,
                 resource,
             })
         });
-        for resource_id in blocks.filter(|id| !self.is_ignored(Some(*id))) {
+        for resource_id in blocks {
             self.plan_remote_state(resource_id, plan);
+        }
+        if !plan.remote_states.is_empty() {
+            plan.output_reads = find_output_reads(
+                self.stack,
+                self.tree,
+                [self.evaluation, self.without_defaults],
+                reusable,
+            );
         }
     }
 
@@ -103,26 +113,11 @@ impl Planner<'_> {
         instance: usize,
         repetition: &Repetition,
     ) -> Option<StateAddress> {
-        // Terraform 0.11 had a `config` block.
-        if !block.is_complete() || block.has_blocks(&["config"]) {
-            return None;
-        }
-        let argument = |name| {
-            let value = self
-                .evaluation
-                .evaluate(instance, repetition, block.attribute(name)?);
-            (!value.is_null()).then_some(value)
+        let data = BlockInstance {
+            block,
+            module_instance: instance,
+            repetition: repetition.clone(),
         };
-        let config = argument("config").unwrap_or_else(|| Value::object(Vec::new()));
-        let entries = config.entries().iter();
-        let backend = BackendConfig {
-            kind: argument("backend")?.as_text()?.into(),
-            arguments: entries
-                .map(|entry| ((*entry.key).into(), value_to_json(&entry.value)))
-                .collect(),
-            is_complete: config.is_known(),
-        };
-        let workspace = argument("workspace").unwrap_or_else(|| Value::text("default"));
-        StateAddress::new(&backend, workspace.as_text()?, &self.stack.directory)
+        OutputSource::from_block(block)?.find_state(self.stack, self.evaluation, &data)
     }
 }

@@ -1,0 +1,119 @@
+//! Outputs between stacks: those that a stack has, and those that it reads from other states.
+//!
+//! Only names are known here. The values of outputs are never read.
+
+mod blocks;
+mod expressions;
+mod sources;
+mod trace;
+mod tracer;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::eval::Location;
+use crate::project::StateAddress;
+use crate::text::Span;
+
+use super::{Action, Stack};
+
+pub(super) use blocks::find_output_reads;
+pub(crate) use blocks::find_output_reads_in_block;
+pub(crate) use sources::{OutputSource, REMOTE_STATE};
+
+/// The outputs of a stack's root module.
+#[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
+pub(crate) struct StackOutputs {
+    /// The action of the next apply on each declared or recorded output.
+    pub actions: BTreeMap<ArcStr, Action>,
+    /// Whether the configuration certainly declares no other output.
+    pub is_complete: bool,
+    /// Whether the outputs in the state are known.
+    pub are_recorded: bool,
+}
+
+/// A reference to an output of another state.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct OutputRead {
+    pub state: Arc<StateAddress>,
+    pub name: ArcStr,
+    /// The name without quotes, or the expression that computes it.
+    pub location: Location,
+    /// The whole reference, in the same file.
+    pub reference: Span,
+    /// Whether the name is written at `location`.
+    pub is_literal: bool,
+    /// Whether the reader's plan certainly fails without the output.
+    pub is_required: bool,
+    module_node: usize,
+}
+
+impl StackOutputs {
+    /// Compares the declared outputs with the recorded ones.
+    pub(super) fn predict(stack: &Stack) -> Self {
+        let state = stack.state.as_ref();
+        let recorded = state.and_then(|state| state.file.outputs.as_deref());
+        let is_complete = declares_no_unseen_output(stack);
+        let undeclared = if is_complete {
+            Action::Destroy
+        } else {
+            Action::Unknown
+        };
+        let names = recorded.into_iter().flatten();
+        let mut actions: BTreeMap<_, _> = names.map(|name| (name.clone(), undeclared)).collect();
+        let unrecorded = recorded.map_or(Action::Unknown, |_| Action::Create);
+        for name in stack.module().iter().flat_map(|root| root.outputs.keys()) {
+            match actions.get_mut(&**name) {
+                Some(action) => *action = Action::Keep,
+                None => _ = actions.insert(ArcStr::from(&**name), unrecorded),
+            }
+        }
+        Self {
+            actions,
+            is_complete,
+            are_recorded: recorded.is_some(),
+        }
+    }
+
+    /// The outputs that the state may have after the next apply, sorted.
+    pub fn planned(&self) -> impl Iterator<Item = &str> {
+        let remaining = self
+            .actions
+            .iter()
+            .filter(|(_, action)| **action != Action::Destroy);
+        remaining.map(|(name, _)| name.as_str())
+    }
+
+    /// Whether the state certainly lacks an output after the next apply.
+    pub fn will_lack(&self, name: &str) -> bool {
+        self.actions
+            .get(name)
+            .map_or(self.is_complete, |action| *action == Action::Destroy)
+    }
+}
+
+impl Stack {
+    /// The references of this stack to one output of a state.
+    pub(crate) fn reads_of_output(
+        &self,
+        state: &StateAddress,
+        name: &str,
+    ) -> impl Iterator<Item = &OutputRead> {
+        self.output_reads
+            .iter()
+            .filter(move |read| read.name == name && *read.state == *state)
+    }
+}
+
+fn declares_no_unseen_output(stack: &Stack) -> bool {
+    let Some(root) = stack.module() else {
+        return false;
+    };
+    let depends_on_unknown_tool = root.without_tofu_files.as_ref().is_some_and(|other| {
+        stack.tool().is_none() && !other.outputs.keys().eq(root.outputs.keys())
+    });
+    root.is_complete() && !root.has_invalid_blocks && !depends_on_unknown_tool
+}
