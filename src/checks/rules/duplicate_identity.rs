@@ -119,7 +119,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             let (_, ending) = findings[0].title.split_once("only one stack.").unwrap();
             ending.to_owned()
         };
-        let advice = " The module is not installed, so ignore comments in it were not read. Run `tofu init`.";
+        let advice = "the module is not installed, so ignore comments in it were not read; run `tofu init`";
         assert_eq!(ending("acme/logs/aws", ""), advice);
         assert_eq!(
             ending("acme/logs/aws", "#- .terraform-version\n1.11.4\n"),
@@ -134,7 +134,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Manage the object in only one stack.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Help: replace one block by a `removed` block with `destroy = false`; only deleting it would destroy the object.
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf
@@ -442,7 +442,7 @@ aws_s3_bucket.old arn=arn:aws:s3:::logs
     fn removed_row_has_only_a_recorded_claim() {
         for removed in [
             "removed {\n^^^^^^^ duplicate-identity: the next apply resolves this\n  from = aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
-            "removed {\n^^^^^^^ duplicate-identity: the next apply resolves this\n  from = aws_s3_bucket.x\n}",
+            "removed {\n^^^^^^^ duplicate-identity: each apply\n  from = aws_s3_bucket.x\n}",
         ] {
             check(&format!(
                 "#- a/main.tf\n{removed}\n#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n{LOGS}"
@@ -460,12 +460,12 @@ aws_s3_bucket.old arn=arn:aws:s3:::logs
         ] {
             let import = import(what);
             check(&format!(
-                "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply causes this\n{import}{LOGS}"
+                "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from b\n{import}{LOGS}"
             ));
         }
         // Without a resource block, the finding is at the import.
         check(&format!(
-            "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: the next apply causes this\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
+            "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: takes over this bucket from b\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
         ));
         // An id that is not an ARN does not name the object.
         let other = import("id = \"logs\"");

@@ -81,7 +81,7 @@ mod tests {
             r#"
 #- a/main.tf
 resource "aws_iam_policy" "one" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd cannot tell which of them manages it. Keep one, or give each its own id.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd cannot tell which of them manages it. Help: give each its own id
 resource "aws_iam_policy" "two" {
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.two[0] of a is the same object as aws_iam_policy.one of a
   count = 2

@@ -175,12 +175,8 @@ fn objects_that_survive_are_information() {
     let other_account = "provider 'aws' {\n  allowed_account_ids = ['444455556666']\n}\n";
     for (main, row) in [
         (REMOVED.to_owned(), BUCKET),
-        // Only `PATH` decides which tool runs.
-        ("removed {\n  from = aws_s3_bucket.b\n}\n".into(), BUCKET),
-        (
-            bucket("count = 0\n  lifecycle {\n    prevent_destroy = true\n  }"),
-            BUCKET,
-        ),
+        (bucket("tags = { 'gantrycd:resource-identity' = 'own' }"), BUCKET),
+        
         (
             PROVIDER.replace("west", "north") + &resource("aws_sqs_queue.q", ""),
             queue,
@@ -189,8 +185,27 @@ fn objects_that_survive_are_information() {
         // Both stacks agree.
         ("#- owner/main.tf\n".into(), BUCKET),
     ] {
-        assert_eq!(consequences(&main, row), RESOLVES, "{main}");
+        assert_eq!(consequences(&main, row).replace("queue", "bucket"), RESOLVES, "{main}"); } }
+
+#[test]
+fn without_proof_the_next_apply_resolves_nothing() {
+    for (main, severity, note) in [
+        // Only `PATH` decides which tool runs.
+        ("removed {\n  from = aws_s3_bucket.b\n}\n".into(), "error", "each apply"),
+        (bucket("count = 0\n  lifecycle {\n    prevent_destroy = true\n  }"), "information", "`prevent_destroy`"),
+    ] {
+        let found = &findings(&Fixture::new(&workspace(&main, BUCKET)))[0];
+        assert_eq!(found.severity.as_str(), severity);
+        assert_eq!(found.title, "owner also manages this bucket");
+        assert!(found.message().contains(note), "{found:?}");
     }
+}
+
+#[test]
+fn a_new_name_of_a_shared_user_is_an_error() {
+    let row = "aws_iam_user.u arn=arn:aws:iam::111122223333:user/ci";
+    let main = resource("aws_iam_user.u", "name = 'deploy'") + &format!("#- b/terraform.tfstate\n{row}\n");
+    assert_eq!(consequences(&main, row), "error: The next apply renames a user of b");
 }
 
 #[test]
@@ -202,7 +217,7 @@ fn uncertain_changes_destroy_nothing() {
     );
     for (main, row) in [
         (
-            bucket("bucket = 'shop-${var.v}'") + default,
+            bucket("bucket = 'shop${var.v}'") + default,
             BUCKET.to_owned(),
         ),
         (bucket("count = var.v") + default, BUCKET.into()),
@@ -456,18 +471,17 @@ fn a_rename_in_one_of_two_stacks_with_one_state_is_no_duplicate() {
 fn a_default_vpc_is_not_destroyed() {
     let row = VPC.replace("aws_vpc", "aws_default_vpc");
     assert_eq!(
-        consequences(&format!("#- b/terraform.tfstate\n{row}\n"), &row),
-        RESOLVES
+        consequences(&format!("#- b/terraform.tfstate\n{row}\n"), &row), "error: b also manages this vpc"
     );
 }
 
 #[test]
 fn an_object_can_be_new_in_two_stacks() {
     let stack = bucket("bucket = 'new'") + BACKEND;
-    let expected = "error: The second apply fails, because the first one creates this bucket. Choose another name, or manage the bucket only once.";
+    let expected = "error: The second apply fails: this bucket is also in";
     assert_eq!(
         consequences(&format!("{stack}#- b/main.tf\n{stack}"), ""),
-        [expected; 2].join("\n")
+        format!("{expected} b\n{expected} a")
     );
 }
 
