@@ -77,7 +77,9 @@ impl DeletedBlocks {
                 let mut following = old_blocks
                     .iter()
                     .filter(|next| next.span.start >= block.offset);
-                block.offset = following.find_map(new_start).unwrap_or_else(|| skip_block(new, new_span.end));
+                block.offset = following
+                    .find_map(new_start)
+                    .unwrap_or_else(|| skip_block(new, new_span.end));
             }
         }
         if !deleted.is_empty() {
@@ -89,7 +91,10 @@ impl DeletedBlocks {
 /// Moves an offset out of a block, to the next text after it.
 fn skip_block(file: &ConfigFile, offset: u32) -> u32 {
     let text = file.source().text();
-    match file.block_at(offset).filter(|block| block.span.start < offset) {
+    match file
+        .block_at(offset)
+        .filter(|block| block.span.start < offset)
+    {
         Some(block) => (text.len() - text[block.span.range().end..].trim_start().len()) as u32,
         None => offset,
     }

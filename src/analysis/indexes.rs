@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
-use crate::claims::StackFacts;
+use crate::claims::{SharedKey, StackFacts};
 use crate::plan::Stacks;
 use crate::project::StackId;
 
@@ -28,7 +28,19 @@ impl Snapshot {
             let stack = self.stacks.get(id);
             (id, stack.map(|stack| Arc::new(StackFacts::new(stack))))
         });
-        let claims = self.claims.update(facts.collect());
+        let mut claims = self.claims.update(facts.collect());
+        for object in &self.claims.removed_objects {
+            let key = SharedKey::Object(object.clone());
+            let mut versions = changed
+                .iter()
+                .flat_map(|&id| [previous.get(id), self.stacks.get(id)])
+                .flatten();
+            if !claims.shared.contains(&key)
+                && versions.any(|stack| stack.may_mention_id(&object.id))
+            {
+                claims.shared.insert(key);
+            }
+        }
         SnapshotDiff {
             stack_list_changed,
             stacks: changed,

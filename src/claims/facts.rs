@@ -4,7 +4,7 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::{Address, IdOrigin, Identity, Realm};
-use crate::plan::{Action, IdentityAfter, OnConflict, Stack};
+use crate::plan::{Action, IdentityAfter, OnConflict, Stack, Successor};
 use crate::project::{StackId, StateAddress, StateIdentity};
 
 use super::{ObjectKey, Timing};
@@ -17,6 +17,7 @@ pub(crate) struct StackFacts {
     pub(crate) state: StateIdentity,
     /// Sorted by row. A row has two uses if the next apply changes its identity.
     pub(super) objects: Box<[ObjectUse]>,
+    pub(super) successors: Box<[Successor]>,
     pub(super) state_reads: Box<[StateRead]>,
 }
 
@@ -65,6 +66,8 @@ pub(super) enum StatePresence {
 pub(super) struct ObjectReader {
     /// Whether it records the tags of the object, so that its identity follows them.
     pub(super) records_tags: bool,
+    /// The name or id by which it certainly asks for the object after its next apply.
+    pub(super) name: Option<ArcStr>,
 }
 
 /// A data source reads the state of another stack.
@@ -86,6 +89,7 @@ impl StackFacts {
             id: stack.id,
             state: StateIdentity::new(stack, stack.state_address.clone()),
             objects: objects.into(),
+            successors: stack.successors.clone(),
             state_reads: state_reads(stack).collect(),
         }
     }
@@ -134,7 +138,7 @@ fn add_object_uses(stack: &Stack, row: usize, uses: &mut Vec<ObjectUse>) {
         add(
             identity,
             timing,
-            UseRole::Reader(ObjectReader::new(stack, row)),
+            UseRole::Reader(ObjectReader::new(stack, row, timing)),
         );
     }
 }
@@ -189,8 +193,12 @@ impl Manager {
 }
 
 impl ObjectReader {
-    fn new(stack: &Stack, row: usize) -> Self {
+    fn new(stack: &Stack, row: usize, timing: Timing) -> Self {
         Self {
+            name: stack.rows[row]
+                .lookup_name
+                .clone()
+                .filter(|_| timing.is_planned()),
             records_tags: stack.record(row).is_some_and(|record| {
                 record.row.attributes.tags.is_some() || record.inventory_verdict.is_some()
             }),

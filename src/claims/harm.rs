@@ -66,16 +66,8 @@ pub(crate) fn harm(action: Action, usage: Usage) -> Option<Harm> {
             Action::Keep | Action::Update | Action::Unknown => Some(Harm::Overwrites),
             Action::Forget => None,
         },
-        Usage::Reads { may_find_successor } => match action {
-            Action::Destroy | Action::Replace | Action::Rename => {
-                (!may_find_successor).then_some(Harm::Breaks)
-            }
-            Action::Keep
-            | Action::Update
-            | Action::Create
-            | Action::Import
-            | Action::Forget
-            | Action::Unknown => None,
-        },
+        Usage::Reads { may_find_successor } => {
+            (action.removes_object() && !may_find_successor).then_some(Harm::Breaks)
+        }
     }
 }

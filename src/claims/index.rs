@@ -16,7 +16,7 @@ use super::facts::{ObjectUse, UseRole};
 use super::families::Families;
 use super::state_owners::StateUsers;
 use super::table::{ClaimEntry, ClaimTable, id_hash};
-use super::{DuplicateGroup, ObjectKey, SharedKey, StackDependency, StackFacts, Usage, harm};
+use super::{DuplicateGroup, ObjectKey, SharedKey, StackDependency, StackFacts};
 
 /// The facts of all stacks, and the duplicates and dependencies between them.
 #[derive(Clone, Default, Debug)]
@@ -186,10 +186,7 @@ impl ClaimIndex {
 
 /// Whether the next apply can take the object away from a reader.
 fn removes_object(object: &ObjectUse) -> bool {
-    let usage = Usage::Reads {
-        may_find_successor: false,
-    };
-    matches!(object.role, UseRole::Manager(manager) if harm(manager.action, usage).is_some())
+    matches!(object.role, UseRole::Manager(manager) if manager.action.removes_object())
 }
 
 /// The uses of all rows that differ in the `other` facts of the same stack.

@@ -16,6 +16,7 @@ mod behavior;
 pub mod comment;
 mod declaration;
 mod google;
+pub(crate) mod naming;
 mod provider;
 mod realm;
 mod recorded_name;

@@ -58,6 +58,21 @@ pub enum ChangeEvidence {
     Prediction(PlanReason),
 }
 
+impl Action {
+    /// Whether the recorded object no longer exists under its name afterwards.
+    pub(crate) fn removes_object(self) -> bool {
+        match self {
+            Action::Destroy | Action::Replace | Action::Rename => true,
+            Action::Keep
+            | Action::Update
+            | Action::Create
+            | Action::Import
+            | Action::Forget
+            | Action::Unknown => false,
+        }
+    }
+}
+
 impl Change {
     /// The reason of a predicted change.
     pub fn reason(&self) -> Option<PlanReason> {

@@ -5,6 +5,7 @@ mod existing_resources;
 mod ids;
 mod imports;
 mod new_resources;
+mod object_names;
 mod remote_states;
 mod removal;
 
@@ -32,6 +33,7 @@ use super::resource_config::{ProviderConfig, ResourceConfig, StackConfigReader};
 use super::reuse::ReusableResults;
 use super::rows::{PlannedRow, ResolvedRow, resolve_row};
 use super::stack::Stack;
+use super::successor::Successor;
 
 use declarations::ModuleContext;
 use existing_resources::ExistingResource;
@@ -43,6 +45,7 @@ pub use remote_states::RemoteState;
 pub(super) struct StackPlan {
     pub(super) rows: Vec<ResolvedRow>,
     pub(super) planned_rows: Vec<PlannedRow>,
+    pub(super) successors: Vec<Successor>,
     pub(crate) resource_configs: Vec<ResourceConfig>,
     pub(super) remote_states: Vec<RemoteState>,
     pub(super) output_reads: Vec<OutputRead>,
@@ -148,11 +151,13 @@ impl<'a> Planner<'a> {
             }
             let outcome = self.planned_outcome(at, record, &row, address);
             row.change = outcome.change;
+            row.lookup_name = self.lookup_name(&row, address, Some(record));
             plan.resource_configs.extend(outcome.config);
             addresses.insert(address.clone());
             row.moved_to = moved_to.map(Box::new);
             plan.rows.push(row);
         }
+        plan.successors = self.successors(&plan.rows);
         self.plan_imports(&mut addresses, &mut plan);
         self.plan_new_data_sources(&addresses, reusable, &mut plan);
         if self.mentions_gantrycd || self.stack.completeness.is_deployed() {

@@ -1,5 +1,7 @@
 //! Plans the rows of a stack, and answers queries about a single row.
 
+use arcstr::ArcStr;
+
 use crate::config::BlockRef;
 use crate::eval::Value;
 use crate::identity::{Address, Identity, IdentityRegistry, Mode, NoIdentity, RuleInput};
@@ -24,6 +26,8 @@ pub struct ResolvedRow {
     pub change: Change,
     /// For a data source: the identity of the object that it reads.
     pub lookup: Option<Box<Identity>>,
+    /// For a data source: the name or id by which it certainly asks for its object.
+    pub(crate) lookup_name: Option<ArcStr>,
     /// The new address, if a `moved` block changes it.
     pub moved_to: Option<Box<Address>>,
     /// The block that declares it.
@@ -146,6 +150,7 @@ fn plan_rows(stack: &mut Stack, registry: &IdentityRegistry, before: Option<&Sta
     stack.rows = plan.rows;
     stack.rows.shrink_to_fit();
     stack.planned_rows = plan.planned_rows;
+    stack.successors = plan.successors.into();
     stack.remote_states = plan.remote_states;
     stack.output_reads = plan.output_reads;
     stack.data_files = plan.data_files;
@@ -267,6 +272,7 @@ pub(super) fn resolve_row(
             PlanReason::NoConfiguration,
         ),
         lookup: looks_up,
+        lookup_name: None,
         moved_to: None,
         resource_id,
         refactoring_block: None,

@@ -9,9 +9,11 @@ use crate::identity::{Address, Realm};
 use crate::project::{FileStamp, ResourceId, StackInput, StackTool, StateAddress};
 
 use super::evaluation::StatePlacement;
+use super::id_arguments::IdArguments;
 use super::resource_config::{ProviderConfig, ResourceConfig};
 use super::rows::{PlannedRow, ResolvedRow};
 use super::search_index::SearchIndex;
+use super::successor::Successor;
 use super::tag_support::ObservedTypes;
 use super::{DataFiles, OutputRead, RemoteState, StackOutputs};
 
@@ -23,6 +25,9 @@ pub struct Stack {
     pub rows: Vec<ResolvedRow>,
     /// The resources that the next apply will create.
     pub planned_rows: Vec<PlannedRow>,
+    /// The new objects of each type of which the next apply removes one.
+    pub(crate) successors: Box<[Successor]>,
+    pub(super) id_arguments: IdArguments,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
     pub resource_configs: Vec<ResourceConfig>,
     /// The evaluated tags of the provider blocks.
@@ -80,6 +85,8 @@ impl Stack {
             input,
             rows: Vec::new(),
             planned_rows: Vec::new(),
+            successors: Box::default(),
+            id_arguments: IdArguments::default(),
             resource_configs: Vec::new(),
             provider_configs: Vec::new(),
             realms: BTreeSet::new(),

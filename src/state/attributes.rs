@@ -11,7 +11,7 @@ use serde_json::Number;
 use smallvec::SmallVec;
 
 use super::json::{Field, FromJson, Key};
-use crate::identity::{Address, IdSource, PROVIDERS, RowAttributes, RowTags, TagScheme};
+use crate::identity::{Address, IdSource, Mode, PROVIDERS, RowAttributes, RowTags, TagScheme};
 
 #[derive(Clone, Copy)]
 enum NameKind {
@@ -31,9 +31,11 @@ const KEEPING_ARGUMENTS: [(&str, &str); 5] = [
     ("skip_destroy", "true"),
 ];
 
+const NAME: &str = "name";
+
 /// The attributes and tags that the rules of any provider read.
 static KNOWN_NAMES: LazyLock<FxHashMap<&str, NameKind>> = LazyLock::new(|| {
-    let mut names = FxHashMap::default();
+    let mut names = FxHashMap::from_iter([(NAME, NameKind::Text)]);
     for (source, scheme) in PROVIDERS.iter().flat_map(|it| it.possible_inputs()) {
         let maps = scheme.all.into_iter().chain([scheme.own]);
         names.extend(
@@ -94,6 +96,13 @@ impl CandidateAttributes {
         let mut attributes = RowAttributes::with_id(source, text, identity.get().map(|it| it.0));
         // `explain` finds a resource by its ARN, also if the ARN is not its id.
         attributes.arn = text("arn");
+        // Many ARNs lack the name. It shows whether the block still asks for the recorded object.
+        if address.mode == Mode::Data
+            && attributes.arn.is_some()
+            && let Some(name) = text(NAME)
+        {
+            attributes.others = attributes.others.iter().chain([(NAME, &*name)]).collect();
+        }
 
         let scheme = TagScheme::for_type(&address.resource_type);
         let all = find(&self.tag_maps, scheme.all.unwrap_or(scheme.own));

@@ -8,6 +8,7 @@ mod fix;
 mod flags;
 mod formats;
 mod graph;
+mod incidents;
 mod many_findings;
 mod providers;
 mod remote_state;

@@ -3,7 +3,8 @@
 use crate::analysis::Snapshot;
 use crate::claims::RowRef;
 use crate::identity::Address;
-use crate::plan::Action;
+use crate::identity::naming::id_has_name;
+use crate::plan::{Action, SuccessorName};
 
 use super::Fix;
 use super::forget_fix::{add_to_stack, forget_fix};
@@ -43,12 +44,21 @@ fn new_address(snapshot: &Snapshot, at: RowRef) -> Option<&Address> {
         return None;
     }
     let resource_type = &snapshot.address(at).resource_type;
-    let planned = snapshot
-        .identity_matches(&row.recorded_claim()?.id)
+    let id = &row.recorded_claim()?.id;
+    let with_id = snapshot
+        .identity_matches(id)
         .planned
-        .into_iter();
-    planned
+        .into_iter()
         .filter(|new| new.stack == at.stack && snapshot.row(*new).change.action == Action::Create)
-        .map(|new| snapshot.address(new))
+        .map(|new| snapshot.address(new));
+    // A successor without a row has no predicted id, so its name decides.
+    let with_name = stack
+        .successors
+        .iter()
+        .filter(|new| matches!(&new.name, SuccessorName::Known(name) if id_has_name(id, name)))
+        .filter_map(|new| new.address.as_ref())
+        .filter(|new| (0..stack.rows.len()).all(|row| stack.address(row) != *new));
+    with_id
+        .chain(with_name)
         .find(|new| new.resource_type == *resource_type)
 }

@@ -116,10 +116,10 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
 {files}"#
             ));
             let findings = crate::checks::run(&fixture.snapshot(), &Default::default());
-            let (_, ending) = findings[0].title.split_once("only one stack.").unwrap();
-            ending.to_owned()
+            findings[0].notes[2..].concat()
         };
-        let advice = "the module is not installed, so ignore comments in it were not read; run `tofu init`";
+        let advice =
+            "the module is not installed, so ignore comments in it were not read; run `tofu init`";
         assert_eq!(ending("acme/logs/aws", ""), advice);
         assert_eq!(
             ending("acme/logs/aws", "#- .terraform-version\n1.11.4\n"),
@@ -665,7 +665,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
         let tags = r#"tags = { "gantrycd:resource-identity-realm" = "r" }"#;
         let realm = format!("resource \"aws_s3_bucket\" \"x\" {{\n  {tags}\n}}");
         for (module, found) in [
-            ("locals {}", "of a destroys"),
+            ("locals {}", "a destroys"),
             (&realm, "the next apply resolves this"),
         ] {
             check(&installed("~> 1.0", module, found));

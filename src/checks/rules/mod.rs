@@ -3,6 +3,7 @@
 //! The doc comment of a file becomes its help page in `docs/checks`.
 
 mod bare_null;
+mod breaks_reader;
 mod declaration_does_not_reach;
 mod dependency_cycle;
 mod duplicate;
@@ -37,6 +38,7 @@ pub const ALL: &[Check] = &[
     malformed_realm::CHECK,
     duplicate_identity::CHECK,
     duplicate_in_stack::CHECK,
+    breaks_reader::CHECK,
     untaggable_type::CHECK,
     declaration_does_not_reach::CHECK,
     identity_in_default_tags::CHECK,

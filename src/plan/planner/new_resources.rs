@@ -67,7 +67,10 @@ impl Planner<'_> {
                         let planned = IdentityAfter::Reads(Some(identity));
                         let change =
                             Change::predicted(Action::Keep, planned, PlanReason::IdArgument);
-                        plan.push_new(instance.address, change, Some(resource_id));
+                        let row =
+                            plan.push_new(instance.address.clone(), change, Some(resource_id));
+                        plan.rows[row].lookup_name =
+                            self.lookup_name(&plan.rows[row], &instance.address, None);
                     }
                 }
             }
@@ -312,6 +315,7 @@ impl StackPlan {
             claim: None,
             change,
             lookup: None,
+            lookup_name: None,
             moved_to: None,
             refactoring_block: None,
             config_index: None,

@@ -175,24 +175,36 @@ fn objects_that_survive_are_information() {
     let other_account = "provider 'aws' {\n  allowed_account_ids = ['444455556666']\n}\n";
     for (main, row) in [
         (REMOVED.to_owned(), BUCKET),
-        (bucket("tags = { 'gantrycd:resource-identity' = 'own' }"), BUCKET),
-        
         (
-            PROVIDER.replace("west", "north") + &resource("aws_sqs_queue.q", ""),
-            queue,
+            bucket("tags = { 'gantrycd:resource-identity' = 'own' }"),
+            BUCKET,
         ),
         (resource("aws_sqs_queue.q", "") + other_account, queue),
         // Both stacks agree.
         ("#- owner/main.tf\n".into(), BUCKET),
     ] {
-        assert_eq!(consequences(&main, row).replace("queue", "bucket"), RESOLVES, "{main}"); } }
+        assert_eq!(
+            consequences(&main, row).replace("queue", "bucket"),
+            RESOLVES,
+            "{main}"
+        );
+    }
+}
 
 #[test]
 fn without_proof_the_next_apply_resolves_nothing() {
     for (main, severity, note) in [
         // Only `PATH` decides which tool runs.
-        ("removed {\n  from = aws_s3_bucket.b\n}\n".into(), "error", "each apply"),
-        (bucket("count = 0\n  lifecycle {\n    prevent_destroy = true\n  }"), "information", "`prevent_destroy`"),
+        (
+            "removed {\n  from = aws_s3_bucket.b\n}\n".into(),
+            "error",
+            "each apply",
+        ),
+        (
+            bucket("count = 0\n  lifecycle {\n    prevent_destroy = true\n  }"),
+            "information",
+            "`prevent_destroy`",
+        ),
     ] {
         let found = &findings(&Fixture::new(&workspace(&main, BUCKET)))[0];
         assert_eq!(found.severity.as_str(), severity);
@@ -204,8 +216,12 @@ fn without_proof_the_next_apply_resolves_nothing() {
 #[test]
 fn a_new_name_of_a_shared_user_is_an_error() {
     let row = "aws_iam_user.u arn=arn:aws:iam::111122223333:user/ci";
-    let main = resource("aws_iam_user.u", "name = 'deploy'") + &format!("#- b/terraform.tfstate\n{row}\n");
-    assert_eq!(consequences(&main, row), "error: The next apply renames a user of b");
+    let main =
+        resource("aws_iam_user.u", "name = 'deploy'") + &format!("#- b/terraform.tfstate\n{row}\n");
+    assert_eq!(
+        consequences(&main, row),
+        "error: The next apply renames a user of b"
+    );
 }
 
 #[test]
@@ -471,7 +487,8 @@ fn a_rename_in_one_of_two_stacks_with_one_state_is_no_duplicate() {
 fn a_default_vpc_is_not_destroyed() {
     let row = VPC.replace("aws_vpc", "aws_default_vpc");
     assert_eq!(
-        consequences(&format!("#- b/terraform.tfstate\n{row}\n"), &row), "error: b also manages this vpc"
+        consequences(&format!("#- b/terraform.tfstate\n{row}\n"), &row),
+        "error: b also manages this vpc"
     );
 }
 

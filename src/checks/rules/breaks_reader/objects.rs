@@ -1,0 +1,126 @@
+//! Reports the readers of an object that the next apply removes.
+
+use crate::analysis::Snapshot;
+use crate::checks::fixes::keep_fix::keep_fix;
+use crate::checks::rules::harm_wording::{describe_change, with_article};
+use crate::checks::{Finding, RelatedLocation, Severity, join_names, limit_related};
+use crate::claims::{Harm, ObjectKey, ObjectRemoval, RowRef};
+use crate::eval::Location;
+use crate::plan::{Action, object_noun};
+
+use super::CHECK;
+
+/// A data source or an argument that names the object.
+struct BrokenUse {
+    row: RowRef,
+    location: Option<Location>,
+    description: String,
+}
+
+pub(super) fn check(snapshot: &Snapshot, object: &ObjectKey) -> Vec<Finding> {
+    let removals = snapshot.claims.removals(object).into_iter();
+    removals
+        .filter_map(|removal| finding(snapshot, object, &removal))
+        .collect()
+}
+
+fn finding(snapshot: &Snapshot, object: &ObjectKey, removal: &ObjectRemoval) -> Option<Finding> {
+    let readers = removal.broken_readers.iter().map(|&row| BrokenUse {
+        row,
+        location: snapshot.target_location(row),
+        description: format!("{} of {} reads it", snapshot.address(row), row.stack),
+    });
+    let uses: Vec<_> = readers
+        .chain(broken_arguments(snapshot, object, removal))
+        .collect();
+    let (first, owner) = (uses.first()?, removal.row());
+    let (severity, verb, consequence) = if removal.broken_readers.is_empty() {
+        (Severity::Warning, "use", "that id then names no object")
+    } else {
+        (Severity::Error, "read", "its next plan then fails")
+    };
+    let mut stacks: Vec<_> = uses.iter().map(|broken| broken.row.stack).collect();
+    stacks.sort();
+    stacks.dedup();
+    let title = format!(
+        "The next apply {} {} that {} {verb}{}",
+        if snapshot.row(owner).change.action == Action::Rename {
+            "renames"
+        } else {
+            "destroys"
+        },
+        with_article(object_noun(&object.resource_type)),
+        join_names(stacks.len(), stacks.iter().map(ToString::to_string)),
+        if stacks.len() == 1 { "s" } else { "" },
+    );
+    let location = snapshot
+        .change_location(owner)
+        .or_else(|| snapshot.state_location(owner))?;
+    let mut finding = CHECK
+        .finding(location, title)
+        .with_severity(severity)
+        .with_harm(Harm::Breaks)
+        .with_label(describe_change(snapshot, owner))
+        .with_note(format!("the object is {}", object.id))
+        .with_note(format!("{}; {consequence}", first.description))
+        .with_help(format!(
+            "change {} first, or keep the object",
+            first.row.stack
+        ))
+        .with_fix(keep_fix(snapshot, owner))
+        .with_row(snapshot, owner);
+    let related = uses
+        .into_iter()
+        .filter_map(|broken| Some(RelatedLocation::new(broken.description, broken.location?)));
+    finding.related = limit_related(related.collect());
+    finding.source_stacks = [&stacks[..], &[owner.stack]].concat();
+    finding.is_cause = true;
+    Some(finding)
+}
+
+/// The arguments of other stacks whose value is the id of the object.
+fn broken_arguments(
+    snapshot: &Snapshot,
+    object: &ObjectKey,
+    removal: &ObjectRemoval,
+) -> Vec<BrokenUse> {
+    let mut uses = Vec::new();
+    for stack in &snapshot.stacks {
+        // An id in an argument has no realm of its own.
+        let is_in_realm = object
+            .realm
+            .as_ref()
+            .map_or(stack.realms.is_empty(), |realm| {
+                stack.realms.contains(realm)
+            });
+        if !is_in_realm
+            || !stack.may_mention_id(&object.id)
+            || !removal.breaks(stack.id, &object.id)
+        {
+            continue;
+        }
+        for argument in stack.arguments_with_id(&object.id) {
+            let row = RowRef {
+                stack: stack.id,
+                row: argument.row,
+            };
+            let record = stack.record(row.row);
+            if record.is_none_or(|record| snapshot.supports(Some(&record.row.provider))) {
+                uses.push(BrokenUse {
+                    row,
+                    location: Some(argument.location.clone()),
+                    description: format!(
+                        "{} of {} has its id in `{}`",
+                        snapshot.address(row),
+                        stack.id,
+                        argument.name
+                    ),
+                });
+            }
+        }
+    }
+    uses
+}
+
+#[cfg(test)]
+mod tests;

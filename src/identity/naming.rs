@@ -1,0 +1,131 @@
+//! The conventions by which arguments name an object, in all supported providers.
+
+/// Arguments that name the object of their own block.
+const NAME_ARGUMENTS: [&str; 5] = ["name", "identifier", "id", "arn", "self_link"];
+
+/// Endings that make the last words of a type the name of its object, as in `function_name`.
+const NAME_SUFFIXES: [&str; 5] = ["_name", "_identifier", "_id", "_arn", ""];
+
+/// Arguments and blocks with which a data source searches among several objects.
+pub(crate) const SEARCH_ARGUMENTS: [&str; 6] = [
+    "filter",
+    "tags",
+    "labels",
+    "most_recent",
+    "name_prefix",
+    "name_regex",
+];
+
+/// Arguments whose value is a part of the object's id, unless the object is global.
+pub(crate) const SCOPE_ARGUMENTS: [&str; 5] = [
+    "region",
+    "zone",
+    "project",
+    "resource_group_name",
+    "virtual_network_name",
+];
+
+/// The start of a full id in each provider.
+pub(crate) const ID_PREFIXES: [&str; 3] = ["arn:", "projects/", "/subscriptions/"];
+
+/// Arguments and blocks that end with one of these words can have the id of an object that does not
+/// exist.
+const FREE_TEXT_WORDS: [&str; 13] = [
+    "tags",
+    "tag",
+    "labels",
+    "annotations",
+    "description",
+    "comment",
+    "policy",
+    "document",
+    "statement",
+    "condition",
+    "lifecycle",
+    "provisioner",
+    "triggers",
+];
+
+/// Whether an argument names the object of a block of this type, and not another object.
+pub(crate) fn is_name_argument(resource_type: &str, argument: &str) -> bool {
+    let mut nouns = NAME_SUFFIXES
+        .iter()
+        .filter_map(|suffix| argument.strip_suffix(suffix));
+    NAME_ARGUMENTS.contains(&argument)
+        || nouns.any(|noun| {
+            resource_type
+                .strip_suffix(noun)
+                .is_some_and(|rest| rest.ends_with('_'))
+        })
+}
+
+/// Whether an id is this name, or ends with it after a separator. Case and the last dot of a domain
+/// do not count.
+pub(crate) fn id_has_name(id: &str, name: &str) -> bool {
+    let (id, name) = (
+        id.trim_end_matches('.'),
+        name.trim_end_matches('.').trim_start_matches('/'),
+    );
+    let parts = id
+        .len()
+        .checked_sub(name.len())
+        .and_then(|start| id.split_at_checked(start));
+    parts.is_some_and(|(before, end)| {
+        !name.is_empty()
+            && end.eq_ignore_ascii_case(name)
+            && (before.is_empty() || before.ends_with([':', '/']))
+    })
+}
+
+/// Whether an id in an argument is the id of an identity.
+pub(crate) fn is_same_id(written: &str, id: &str) -> bool {
+    written == id || super::normalize_azure_id(written).is_ok_and(|normal| normal == id)
+}
+
+/// The parts of an id between its separators.
+pub(crate) fn id_segments(id: &str) -> impl DoubleEndedIterator<Item = &str> {
+    id.split([':', '/'])
+}
+
+/// Whether an id in this argument or block needs no existing object.
+pub(crate) fn is_free_text(argument: &str) -> bool {
+    argument
+        .rsplit('_')
+        .next()
+        .is_some_and(|word| FREE_TEXT_WORDS.contains(&word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_own_noun_of_a_type_makes_a_name() {
+        for (resource_type, argument, expected) in [
+            ("aws_lambda_function", "function_name", true),
+            ("aws_s3_bucket", "bucket", true),
+            ("aws_db_instance", "db_instance_identifier", true),
+            ("google_bigquery_dataset", "dataset_id", true),
+            ("aws_subnet", "vpc_id", false),
+            ("aws_subnet", "net_id", false),
+            ("aws_s3_object", "bucket", false),
+            ("azurerm_key_vault", "resource_group_name", false),
+        ] {
+            assert_eq!(
+                is_name_argument(resource_type, argument),
+                expected,
+                "{argument}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_name_starts_after_a_separator() {
+        assert!(id_has_name("arn:aws:ssm:r:1:parameter/app/db", "/app/db"));
+        assert!(id_has_name("/subscriptions/s/resourcegroups/shop", "Shop"));
+        assert!(id_has_name("shop.test", "shop.test."));
+        assert!(!id_has_name("arn:aws:s3:::old-shop", "shop"));
+        assert!(!id_has_name("arn:aws:s3:::", ""));
+        assert!(!id_has_name("ä", "a"));
+    }
+}

@@ -1,0 +1,52 @@
+//! `check` on the workspaces in `tests/cases/incidents`, in which one stack is about to hurt another.
+
+use std::fs;
+use std::path::Path;
+
+use crate::support::example::Example;
+use crate::{json, run};
+
+#[test]
+fn each_incident_is_reported_and_its_harmless_twin_is_not() {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases/incidents");
+    let cases: Vec<_> = fs::read_dir(directory).unwrap().collect();
+    assert!(!cases.is_empty());
+    for case in cases {
+        check_incident(&case.unwrap().path());
+    }
+}
+
+fn check_incident(path: &Path) {
+    let text = fs::read_to_string(path).unwrap();
+    let (files, expectations) = text.split_once("#- EXPECT\n").unwrap();
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    for file in files.split("\n#- ").skip(1) {
+        let (name, content) = file.split_once('\n').unwrap_or((file, ""));
+        workspace.write(name, format!("{content}\n"));
+    }
+    let checked = run(workspace.root(), &["check", "--format", "json"]);
+    let context = format!("{}: {}", path.display(), checked.out);
+    let is_quiet = expectations.trim() == "quiet";
+    assert_eq!(checked.code, Some(i32::from(!is_quiet)), "{context}");
+    let report = json(&checked);
+    for expected in expectations.lines().filter(|_| !is_quiet) {
+        let expected = expected.strip_prefix("finding in ").unwrap();
+        let (directory, names) = expected.split_once(" naming ").unwrap();
+        let is_found = report["findings"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|finding| {
+                let texts = format!("{} {}", finding["message"], finding["related"]);
+                matches!(finding["severity"].as_str(), Some("error" | "warning"))
+                    && Path::new(finding["path"].as_str().unwrap()).starts_with(directory)
+                    && names
+                        .split('"')
+                        .skip(1)
+                        .step_by(2)
+                        .all(|name| texts.contains(name))
+            });
+        assert!(is_found, "{expected} in {context}");
+    }
+}
