@@ -45,9 +45,16 @@ pub struct WorkflowInputs {
     /// The inputs that `-var` sets. They override all `.tfvars` files, and are unknown.
     pub overridden: BTreeSet<Box<str>>,
     unknown_sources: BTreeSet<UnknownSource>,
+    may_get_unknown_variable: bool,
+    may_get_unknown_file: bool,
 }
 
 impl WorkflowInputs {
+    /// Whether a call that is not followed may set any variable. It may also be for another stack.
+    pub(crate) fn may_get_any_value(&self, has_var_files: bool) -> bool {
+        self.may_get_unknown_variable || self.may_get_unknown_file && !has_var_files
+    }
+
     /// Whether a workflow may override any default with an environment variable.
     pub fn may_override_defaults(&self) -> bool {
         self.unknown_sources.contains(&UnknownSource::Environment)
@@ -93,8 +100,11 @@ impl GithubRepository {
             .all(|(_, step)| step.may_be_skipped || step.applies_to(stack).is_none())
         {
             // A script or an action may apply the stack, with any input that a workflow sets.
-            let names = self.input_names.iter();
+            let names = self.mentioned.environment.iter();
             inputs.entries = names.map(|name| (name.clone(), None)).collect();
+            inputs.overridden.clone_from(&self.mentioned.variables);
+            inputs.may_get_unknown_variable = self.mentioned.has_unknown_variable;
+            inputs.may_get_unknown_file = self.mentioned.has_unknown_file;
         }
         let mut is_certain = true;
         for (_, step) in &steps {

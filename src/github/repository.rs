@@ -13,7 +13,7 @@ use super::file::{ManagedScope, SettingPath, SettingsFile};
 use super::names::is_same_environment;
 use super::paths::{is_workflow, owning_directory};
 use super::scope::SettingScope;
-use super::workflows::{StackApply, Workflow};
+use super::workflows::{MentionedInputs, StackApply, Workflow};
 
 /// The repositories of a workspace that have a settings file or a workflow. Usually one or none.
 #[derive(Default)]
@@ -34,8 +34,8 @@ pub struct GithubRepository {
     pub variables: Vec<DeclaredVariable>,
     /// The steps that apply each absolute directory, with the path of their workflow.
     pub applies: HashMap<PathBuf, Vec<(Arc<Path>, StackApply)>>,
-    /// The input variables that any workflow sets.
-    pub(super) input_names: BTreeSet<Box<str>>,
+    /// The inputs that any workflow mentions.
+    pub(super) mentioned: MentionedInputs,
 }
 
 /// A variable in the settings file.
@@ -115,8 +115,7 @@ impl GithubRepository {
             let steps = self.applies.entry(self.root.join(&apply.directory));
             steps.or_default().push((path.clone(), apply.clone()));
         }
-        self.input_names
-            .extend(workflow.input_names.iter().cloned());
+        self.mentioned.merge(&workflow.mentioned);
         self.workflows.insert(path, workflow);
     }
 

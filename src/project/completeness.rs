@@ -35,8 +35,8 @@ pub(crate) enum InputsGap {
     /// A pipeline or Terragrunt completes the backend, or a service runs the stack. They usually
     /// set variables too.
     ConfiguredElsewhere,
-    /// The user may pass a `.tfvars` file from another directory.
-    OtherVarFile,
+    /// The command may get a `.tfvars` file from another directory, or unknown options of a workflow.
+    CommandLine,
 }
 
 /// Why the real state may have more rows than were read. The first reason that applies counts.
@@ -136,7 +136,7 @@ fn find_overriding_inputs(
     } else {
         variables
             .has_overridable_values()
-            .then_some(InputsGap::OtherVarFile)
+            .then_some(InputsGap::CommandLine)
     }
 }
 
@@ -179,7 +179,7 @@ mod tests {
             (workspace, "", "Complete Partial(Environment) Complete"),
             (remote, "", "Complete Complete Partial(NotFetched)"),
             (remote, state, "Complete Complete Partial(RemoteCopy)"),
-            (remote, "#- x.tfvars\nv = 1\n", "Complete Partial(OtherVarFile) Partial(NotFetched)"),
+            (remote, "#- x.tfvars\nv = 1\n", "Complete Partial(CommandLine) Partial(NotFetched)"),
             (partial, "", "Complete Partial(ConfiguredElsewhere) Partial(NotFetched)"),
             (partial, "#- a/x.tfbackend\n", "Complete Partial(MissingVarFiles) Partial(NotFetched)"),
             (state, "#- a/errored.tfstate\n{\n", "Complete Complete Partial(Unreadable)"),

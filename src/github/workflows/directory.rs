@@ -12,6 +12,13 @@ pub(super) struct CommandDirectory {
     pub(super) may_be_below: bool,
 }
 
+/// A directory into which a step checks out a repository.
+pub(super) struct Checkout {
+    pub(super) path: PathBuf,
+    /// Whether it certainly has the files of this repository.
+    pub(super) is_own: bool,
+}
+
 impl CommandDirectory {
     fn anywhere() -> Self {
         Self {
@@ -48,6 +55,19 @@ impl CommandDirectory {
                 .collect(),
             _ => vec![Self::anywhere()],
         }
+    }
+
+    /// The same directory, relative to the innermost checkout around it. `None` if that has other
+    /// files than this repository.
+    pub(super) fn in_repository(self, checkouts: &[Checkout]) -> Option<Self> {
+        let around = checkouts
+            .iter()
+            .filter(|it| self.path.starts_with(&it.path));
+        let Some(checkout) = around.max_by_key(|it| &it.path) else {
+            return Some(self);
+        };
+        let path = self.path.strip_prefix(&checkout.path).ok()?.to_owned();
+        checkout.is_own.then_some(Self { path, ..self })
     }
 
     pub(super) fn may_equal(&self, other: &Self) -> bool {

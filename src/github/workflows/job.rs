@@ -1,7 +1,7 @@
 //! Follows the steps of a job up to those that apply a stack.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::LazyLock;
 
 use regex::Regex;
@@ -9,7 +9,7 @@ use regex::Regex;
 use crate::syntax::Expression;
 use crate::text::Source;
 
-use super::directory::{CommandDirectory, join};
+use super::directory::{Checkout, CommandDirectory, join};
 use super::environment_variables::{EarlierSteps, EnvironmentVariables};
 use super::matrix::{MatrixRun, matrix_runs};
 use super::shell::UNKNOWN;
@@ -168,7 +168,7 @@ impl<'a> JobRun<'a> {
             .unwrap_or_default()
         {
             if let Some(inputs) = step.get("with") {
-                checkouts.extend(self.foreign_directory(step, inputs));
+                checkouts.extend(self.checkout(step, inputs));
                 earlier_steps.add_action(self.source.slice(inputs.span));
             }
             let Some(run) = step.get("run") else {
@@ -182,10 +182,8 @@ impl<'a> JobRun<'a> {
                     .into_iter()
                     .flat_map(|start| start.after_changes(&call.directory_changes))
                     .filter_map(|directory| directory.enter(&call.directory));
-                for directory in directories {
-                    if !checkouts.iter().any(|it| directory.path.starts_with(it)) {
-                        self.add_call(&call, directory, step, &variables, &mut calls);
-                    }
+                for directory in directories.filter_map(|it| it.in_repository(&checkouts)) {
+                    self.add_call(&call, directory, step, &variables, &mut calls);
                 }
             }
             earlier_steps.add_script(&script);
@@ -283,8 +281,8 @@ impl<'a> JobRun<'a> {
         CommandDirectory::default().enter(&path.unwrap_or_default())
     }
 
-    /// The directory into which a step checks out another repository.
-    fn foreign_directory(&self, step: &Expression, inputs: &Expression) -> Option<PathBuf> {
+    /// The checkout of a step, unless it puts this repository into the usual directory.
+    fn checkout(&self, step: &Expression, inputs: &Expression) -> Option<Checkout> {
         let action = step.get("uses")?.literal()?.0;
         if !action.starts_with("actions/checkout@") {
             return None;
@@ -292,7 +290,10 @@ impl<'a> JobRun<'a> {
         let path = inputs.get("path");
         inputs.get("repository").or(path)?;
         let path = path.and_then(|path| evaluate(path, self.source, &()).as_literal());
-        join(Path::new(""), &path.unwrap_or_default())
+        Some(Checkout {
+            is_own: path.is_some() && inputs.get("repository").or(inputs.get("ref")).is_none(),
+            path: join(Path::new(""), &path.unwrap_or_default())?,
+        })
     }
 }
 

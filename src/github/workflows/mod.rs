@@ -7,6 +7,7 @@ mod directory;
 mod environment_variables;
 mod job;
 mod matrix;
+mod mentions;
 mod references;
 mod shell;
 mod terraform_call;
@@ -20,6 +21,7 @@ use crate::config::ConfigFile;
 
 use super::scope::SettingScope;
 
+pub(crate) use mentions::MentionedInputs;
 pub use references::JobReferences;
 pub use text::{TextPart, WorkflowText};
 
@@ -29,8 +31,7 @@ pub struct Workflow {
     /// Whether other workflows can call it, also those of other repositories.
     pub is_reusable: bool,
     pub applies: Vec<StackApply>,
-    /// The `NAME` of each `TF_VAR_NAME` in the file.
-    pub input_names: BTreeSet<Box<str>>,
+    pub(crate) mentioned: MentionedInputs,
     pub jobs: Vec<JobReferences>,
 }
 
@@ -123,15 +124,11 @@ impl Workflow {
             // the text behind a syntax error may have another `env` entry or another job
             apply.may_have_other_inputs |= is_reusable || !file.is_complete();
         }
-        let words = source
-            .text()
-            .split(|c: char| !c.is_alphanumeric() && !"_-".contains(c));
-        let input_names = words.filter_map(|word| word.strip_prefix("TF_VAR_"));
         Self {
             file: file.clone(),
             is_reusable,
             applies,
-            input_names: input_names.map(Box::from).collect(),
+            mentioned: MentionedInputs::find(root, source),
             jobs: references::find_references(root, source),
         }
     }
@@ -277,6 +274,8 @@ mod tests {
         };
         assert_eq!(checkout("fetch-depth: 0"), ["a", "b/c"]);
         assert_eq!(checkout("repository: acme/b, path: b"), ["a"]);
+        assert_eq!(checkout("path: b"), ["a", "c"]);
+        assert_eq!(checkout("path: b, ref: old"), ["a"]);
         assert_eq!(checkout("repository: acme/infra"), [""; 0]);
     }
 
