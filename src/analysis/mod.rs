@@ -1,15 +1,19 @@
 //! Analyses a workspace: configuration and states → an immutable [`Snapshot`], its update after an
 //! edit, and the difference between two of them.
 
+mod configuration_digest;
 mod deleted_blocks;
 mod diff;
 mod indexes;
 mod module_nodes;
+mod skipped_files;
 mod snapshot;
+mod state_conflicts;
 mod tag_destination;
 mod update;
 
 pub use diff::SnapshotDiff;
 pub use snapshot::{ModuleNodeRef, Snapshot};
+pub(crate) use state_conflicts::StateConflict;
 pub use tag_destination::TagDestination;
 pub use update::{Analyzer, MAX_ACTIVE_STACKS, analyze};

@@ -50,6 +50,8 @@ pub struct Snapshot {
     /// The nodes of each module, by directory, sorted by stack.
     pub(super) module_nodes: ImHashMap<Arc<Path>, Arc<[ModuleNodeRef]>>,
     pub(super) sources: Arc<InputSources>,
+    /// See [`Self::is_skipped`].
+    pub(super) skipped_files: Arc<BTreeSet<Arc<Path>>>,
 }
 
 impl Snapshot {

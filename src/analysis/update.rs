@@ -77,6 +77,7 @@ impl Analyzer {
         let mut diff = cache.snapshot.update_indexes(&previous);
         diff.files = changes.files;
         cache.update_data_files(&previous, &mut diff);
+        cache.update_skipped_files(&mut diff);
         cache.drop_inactive_bodies(&diff);
 
         let snapshot = cache.visible_snapshot(workspace);
@@ -156,6 +157,7 @@ impl AnalysisCache {
                 symlinks: Arc::default(),
                 module_nodes: ImHashMap::new(),
                 sources: Arc::default(),
+                skipped_files: Arc::default(),
             },
             modules: HashMap::new(),
             files_by_module: HashMap::new(),
@@ -417,6 +419,17 @@ impl AnalysisCache {
             }
         }
         self.snapshot.data_files = Arc::new(files);
+    }
+
+    /// Finds the files that no stack reads. Adds those that join or leave this set to the diff.
+    fn update_skipped_files(&mut self, diff: &mut SnapshotDiff) {
+        let skipped = self.snapshot.find_skipped_files(self.modules.values());
+        diff.files.extend(
+            skipped
+                .symmetric_difference(&self.snapshot.skipped_files)
+                .cloned(),
+        );
+        self.snapshot.skipped_files = Arc::new(skipped);
     }
 
     /// Drops the parsed bodies of stacks that the user no longer edits.

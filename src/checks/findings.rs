@@ -117,7 +117,7 @@ impl Findings {
         self.check_files_alone(snapshot, &paths);
         let check_file = |path: Arc<Path>| {
             let findings = self.run_checks(snapshot, |scope| match scope {
-                CheckScope::File(check) => check(snapshot, &path),
+                CheckScope::File(check) if !snapshot.is_skipped(&path) => check(snapshot, &path),
                 _ => Vec::new(),
             });
             (FindingSource::File(path), findings)
@@ -134,6 +134,7 @@ impl Findings {
             for check in enabled_checks(&self.settings) {
                 if let CheckScope::StackOrFile(_, run) = check.scope
                     && let Some(file) = snapshot.file(path)
+                    && !snapshot.is_skipped(path)
                 {
                     findings.code = check.code;
                     run(snapshot, file)

@@ -143,13 +143,38 @@ impl GithubRepository {
         inputs
     }
 
+    /// The Terraform workspaces in which workflows may apply a directory.
+    pub(crate) fn selected_workspaces(&self, directory: &Path) -> Vec<SelectedWorkspace> {
+        if !self.mentioned.selects_workspace {
+            return Vec::new();
+        }
+        let steps = self
+            .steps_in(directory)
+            .filter(|(_, it)| it.is_directory_known);
+        let selected: Vec<_> = steps.map(|(_, step)| step.workspace.clone()).collect();
+        if selected.is_empty() {
+            // The selection may belong to a call that is not followed.
+            return vec![SelectedWorkspace::Unknown];
+        }
+        selected
+    }
+
+    /// Whether any workflow sets this argument with `-backend-config`.
+    pub(crate) fn may_pass_to_backend(&self, argument: &str) -> bool {
+        self.mentioned.backend_arguments.contains(argument)
+    }
+
+    /// The steps that may run in a directory, with the path of their workflow.
+    fn steps_in(&self, directory: &Path) -> impl Iterator<Item = &(Arc<Path>, StackApply)> {
+        directory.ancestors().flat_map(move |above| {
+            let steps = self.applies.get(above).into_iter().flatten();
+            steps.filter(move |(_, step)| step.may_be_below || above == directory)
+        })
+    }
+
     /// The steps that may apply a stack, with the path of their workflow.
     fn possible_steps(&self, stack: &AppliedStack) -> Vec<&(Arc<Path>, StackApply)> {
-        let steps = stack.directory.ancestors().flat_map(|directory| {
-            let steps = self.applies.get(directory).into_iter().flatten();
-            steps.filter(move |(_, step)| step.may_be_below || directory == stack.directory)
-        });
-        steps
+        self.steps_in(stack.directory)
             .filter(|(_, step)| step.applies_to(stack) != Some(false))
             .collect()
     }

@@ -10,9 +10,8 @@ use crate::github::inputs::SiblingStacks;
 use super::layout::BackendFiles;
 use super::paths::{is_editable, normalize, relative};
 use super::root_modules::RootModules;
-use super::state_files::{
-    DirectoryStates, default_state, newest_by_lineage, states_by_directory, to_stack_state,
-};
+use super::same_state::remove_copies;
+use super::state_files::{DirectoryStates, default_state, states_by_directory, to_stack_state};
 use super::tree::local_directories;
 use super::{
     StackDefinition, StackId, StackOrigin, StackState, UnreadableState, Workspace, external,
@@ -132,9 +131,9 @@ pub(crate) fn discover(
     for candidate in errored {
         attach_errored_state(candidate, &mut stacks);
     }
+    stacks.extend(external::find_external_stacks(workspace));
     remove_copies(&mut stacks);
-    remove_former_names(&mut stacks);
-    external::add_external_stacks(workspace, &mut stacks);
+    external::use_inventory_names(&mut stacks);
     define_stacks(workspace, stacks)
 }
 
@@ -186,11 +185,13 @@ fn find_in_directory<'a>(
     }
     let is_only_stack = is_root && stacks.len() == 1;
     stacks.retain(|it| is_only_stack || it.has_state_file() || it.origin.is_backend_file());
-    let named = newest_by_lineage(states).into_iter().map(|(path, file)| {
+    let named = states.named.iter().map(|(path, file)| {
         let origin = StackOrigin::StateOnly(relative(&workspace.root, &path.with_extension("")));
         FoundStack::new(origin, directory, None, to_stack_state(path, file))
     });
     stacks.extend(named.filter(FoundStack::has_state_file));
+    // An inventory may later replace the state that these files are copies of.
+    remove_copies(&mut stacks);
     stacks
 }
 
@@ -219,38 +220,6 @@ fn define_stacks(workspace: &Workspace, mut stacks: Vec<FoundStack>) -> Vec<Stac
         definitions.push(stack.define(workspace, id, in_directory));
     }
     definitions
-}
-
-/// Removes stacks that exist only as a cached state under an old name. Adding or renaming a backend
-/// file renames its stack. With both names, all its resources would be duplicates.
-fn remove_former_names(stacks: &mut Vec<FoundStack>) {
-    let state_key = |stack: &FoundStack| {
-        let lineage = stack.state.as_ref()?.file.lineage.clone();
-        Some((
-            stack.directory.clone(),
-            lineage.filter(|it| !it.is_empty())?,
-        ))
-    };
-    let current = stacks.iter().filter(|it| it.origin.is_backend_file());
-    let current: HashSet<_> = current.filter_map(state_key).collect();
-    stacks.retain(|stack| {
-        stack.origin.is_backend_file() || state_key(stack).is_none_or(|key| !current.contains(&key))
-    });
-}
-
-/// Removes backups and downloaded copies: states without configuration that have the lineage of a
-/// stack with configuration. This includes the inventory of a directory that was renamed.
-fn remove_copies(stacks: &mut Vec<FoundStack>) {
-    let lineage = |state: &StackState| {
-        let lineage = state.file.lineage.clone();
-        lineage.filter(|it| !it.is_empty())
-    };
-    let configured = stacks.iter().filter(|it| it.module.is_some());
-    let configured: HashSet<_> = configured
-        .filter_map(|stack| lineage(stack.state.as_ref()?))
-        .collect();
-    let is_copy = |state: &StackState| lineage(state).is_some_and(|it| configured.contains(&it));
-    stacks.retain(|stack| stack.module.is_some() || !stack.state.as_ref().is_some_and(is_copy));
 }
 
 /// The directories that modules of this workspace call.

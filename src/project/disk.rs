@@ -37,6 +37,8 @@ pub(crate) struct Listing {
     pub(crate) schemas: BTreeSet<PathBuf>,
     /// `.terraform/modules/modules.json`.
     pub(crate) manifests: BTreeSet<PathBuf>,
+    /// The Terraform workspace in `.terraform/environment`, by directory.
+    pub(super) selected_workspaces: BTreeMap<PathBuf, Box<str>>,
     /// Directories with a dependency lock file.
     pub(crate) locked_directories: BTreeSet<PathBuf>,
     /// Directories with a Terragrunt configuration.
@@ -118,10 +120,7 @@ impl Listing {
             path.parent().is_some_and(|it| configured.contains(it)) && is_show_json(path)
         }));
         for directory in &configured {
-            let manifest = directory.join(".terraform/modules/modules.json");
-            if manifest.is_file() {
-                listing.manifests.insert(manifest);
-            }
+            listing.add_data_directory(directory);
         }
         listing
             .directories
@@ -133,6 +132,24 @@ impl Listing {
         listing.inventories = listing.list_cache(&root.join(".gantrycd/state"));
         listing.schemas = listing.list_cache(&root.join(".gantrycd/schemas"));
         listing
+    }
+
+    /// Adds the files that Terraform has written into `.terraform`.
+    fn add_data_directory(&mut self, directory: &Path) {
+        let data = directory.join(".terraform");
+        if !data.is_dir() {
+            return;
+        }
+        self.manifests
+            .extend(Some(data.join("modules/modules.json")).filter(|it| it.is_file()));
+        let selection = data.join("environment");
+        if selection.is_file()
+            && let Ok(name) = fs::read_to_string(selection)
+            && !name.trim().is_empty()
+        {
+            self.selected_workspaces
+                .insert(directory.to_owned(), name.trim().into());
+        }
     }
 
     /// Skips entries that were removed during the walk, and records directories that cannot be
@@ -194,6 +211,7 @@ impl Listing {
     /// Whether the links, inventories, lock files or Terragrunt directories differ.
     pub(super) fn other_files_differ(&self, other: &Self) -> bool {
         self.symlinks != other.symlinks
+            || self.selected_workspaces != other.selected_workspaces
             || self.inventories != other.inventories
             || self.locked_directories != other.locked_directories
             || self.terragrunt_directories != other.terragrunt_directories
@@ -218,7 +236,9 @@ pub(super) fn is_walked(below: &Path) -> bool {
         Some(name) if name == ".gantrycd" => names
             .next()
             .is_none_or(|part| part == "state" || part == "schemas" || part == "github.json"),
-        Some(name) if name == ".terraform" => names.next().is_none_or(|part| part == "modules"),
+        Some(name) if name == ".terraform" => names
+            .next()
+            .is_none_or(|part| part == "modules" || part == "environment"),
         Some(_) => false,
     }
 }

@@ -1,7 +1,7 @@
 //! States outside of the workspace, which the `states` block of the workspace file names. Their
 //! resources can be duplicates and owners, but they have no configuration here.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
@@ -151,57 +151,42 @@ impl Workspace {
     }
 }
 
-/// Adds a stack for each external state. Skips states that a stack of this workspace has. Of two
-/// states with one lineage, the newer one counts.
-pub(super) fn add_external_stacks(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
-    let lineage = |stack: &FoundStack| {
-        let lineage = stack.state.as_ref()?.file.lineage.clone();
-        lineage.filter(|it| !it.is_empty())
-    };
-    let known_lineages: BTreeSet<_> = stacks.iter().filter_map(lineage).collect();
-    let mut added: Vec<FoundStack> = Vec::new();
-    let mut by_lineage: HashMap<Box<str>, usize> = HashMap::new();
-    let mut names: BTreeSet<Box<str>> = stacks.iter().map(|it| it.name.clone()).collect();
-    for (path, (external, base)) in &workspace.external_files.files {
-        let Some((path, file)) = workspace.states.get_key_value(&**path) else {
-            continue;
+/// A stack for each external state, named after its file.
+pub(super) fn find_external_stacks<'a>(workspace: &Workspace) -> Vec<FoundStack<'a>> {
+    let files = workspace.external_files.files.iter();
+    let stacks = files.filter_map(|(path, (block, base))| {
+        let (path, file) = workspace.states.get_key_value(&**path)?;
+        let origin = StackOrigin::External {
+            block: block.clone(),
+            name: relative(base, &path.with_extension("")),
         };
-        let (state, unreadable) = to_stack_state(path, file);
-        if state.is_none() && unreadable.is_empty() {
-            continue;
+        Some(FoundStack::new(
+            origin,
+            &path.parent()?.into(),
+            None,
+            to_stack_state(path, file),
+        ))
+    });
+    stacks.filter(FoundStack::has_state_file).collect()
+}
+
+/// Gives each external stack the name in its inventory, unless an earlier stack has that name.
+pub(super) fn use_inventory_names(stacks: &mut [FoundStack]) {
+    let mut taken = BTreeSet::new();
+    for stack in stacks {
+        if let StackOrigin::External { block, .. } = &stack.origin
+            && let Some(name) = stack.state.as_ref().and_then(|it| it.file.name.clone())
+            && let origin = (StackOrigin::External {
+                block: block.clone(),
+                name,
+            })
+            && !taken.contains(&*origin.to_string())
+        {
+            stack.name = origin.to_string().into();
+            stack.origin = origin;
         }
-        let by_path = relative(base, &path.with_extension(""));
-        let own_name = state.as_ref().and_then(|it| it.file.name.clone());
-        let origin = |name| StackOrigin::External {
-            block: external.clone(),
-            name,
-        };
-        let origin = own_name
-            .map(origin)
-            .filter(|it| !names.contains(&*it.to_string()))
-            .unwrap_or_else(|| origin(by_path));
-        let directory: Arc<Path> = path.parent().unwrap_or(path).into();
-        let stack = FoundStack::new(origin, &directory, None, (state, unreadable));
-        if let Some(lineage) = lineage(&stack) {
-            if known_lineages.contains(&lineage) {
-                continue;
-            }
-            let serial = |stack: &FoundStack| stack.state.as_ref().and_then(|it| it.file.serial);
-            match by_lineage.get(&lineage) {
-                Some(same) if serial(&added[*same]) >= serial(&stack) => continue,
-                Some(same) => {
-                    names.remove(&added[*same].name);
-                    names.insert(stack.name.clone());
-                    added[*same] = stack;
-                    continue;
-                }
-                None => _ = by_lineage.insert(lineage, added.len()),
-            }
-        }
-        names.insert(stack.name.clone());
-        added.push(stack);
+        taken.insert(stack.name.clone());
     }
-    stacks.extend(added);
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ use crate::eval::{ValueEntry, ValueOrigin};
 use crate::github::inputs::WorkflowInputs;
 use crate::github::repository::GithubRepositories;
 
+use super::state_selection::StateSelection;
 use super::variable_files::VariableFiles;
 use super::variables::{InputVariables, VariableLayer};
 use super::workflow_inputs::entry_values;
@@ -63,7 +64,9 @@ impl InputSources {
         let backend = module.and_then(|it| self.backend(&stack, it));
         let variables = module.map(|it| self.variables(&stack, it, backend.as_deref()));
         let variables = variables.unwrap_or_default();
+        let github = self.github.applying(&stack.directory);
         StackInput {
+            state_selection: StateSelection::new(workspace, github, &stack, backend.as_deref()),
             completeness: Completeness::new(
                 &stack,
                 module,

@@ -26,6 +26,7 @@ mod stamp;
 mod state_address;
 mod state_cache;
 mod state_files;
+mod state_selection;
 mod tool;
 mod tree;
 mod variable_files;
@@ -53,6 +54,7 @@ pub use paths::{is_editable, normalize, relative};
 pub(crate) use pending_changes::PendingChanges;
 pub use progress::{Phase, Progress};
 pub(crate) use root_modules::RootEvidence;
+pub(crate) use same_state::are_checkouts_of_one_repository;
 pub(crate) use same_state::{OtherClaim, StateIdentity};
 pub use schemas::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
@@ -66,6 +68,7 @@ pub(crate) use stack_trees::StackTrees;
 pub(crate) use stamp::FileStamp;
 pub use state_address::StateAddress;
 pub(crate) use state_files::{local_state_path, workspace_dir};
+pub(crate) use state_selection::{WrittenStates, locating_arguments};
 pub use tool::StackTool;
 pub(crate) use tool::{lock_file_tool, version_file_tool};
 pub use tree::{ModuleNode, ModuleTree, ProviderLookup, ResourceId};

@@ -101,6 +101,7 @@ impl Workspace {
             || self.layout.may_be_passed(&name)
             || name.ends_with(".tfstate")
             || name.ends_with(".json")
+            || path.ends_with(".terraform/environment")
             || matches!(&*name, ".terraform.lock.hcl" | "terragrunt.hcl");
         let is_excluded = path
             .parent()

@@ -17,7 +17,7 @@ pub(crate) struct RootEvidence {
     has_provider: bool,
     /// Whether it has a `resource`, `data` or `module` block, or one such as `import`. A folder of
     /// shared files has none.
-    has_resources: bool,
+    pub(crate) has_resources: bool,
     /// An encrypted file, or one that Terragrunt adds, may have the backend.
     has_missing_files: bool,
 }

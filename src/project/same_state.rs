@@ -1,5 +1,8 @@
 //! Decides whether two stacks have, or may have, the same state.
 
+use std::cmp::Reverse;
+use std::collections::HashMap;
+use std::fs;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
 use std::sync::Arc;
@@ -7,8 +10,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::config::BackendConfig;
+use crate::github::paths::find_repository_root;
 
-use super::{StackId, StackInput, StateAddress};
+use super::discover::FoundStack;
+use super::{StackId, StackInput, StackOrigin, StateAddress};
 
 /// The properties of a stack that show which state it has.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -24,9 +29,7 @@ pub(crate) struct StateIdentity {
     has_rows: bool,
     /// The directories of its modules. Empty for a stack without configuration.
     modules: Box<[Arc<Path>]>,
-    is_external: bool,
-    has_name_suffix: bool,
-    has_own_backend_file: bool,
+    origin: StackOrigin,
 }
 
 /// Stands for the configuration of a backend, whose arguments can be credentials.
@@ -86,9 +89,7 @@ impl StateIdentity {
             lineage: state.and_then(|state| state.file.lineage.clone()),
             has_rows: stack.records().len() > 0,
             modules: nodes.map(|node| node.module.directory.clone()).collect(),
-            is_external: stack.origin.is_external(),
-            has_name_suffix: stack.origin.suffix().is_some(),
-            has_own_backend_file: stack.origin.is_backend_file(),
+            origin: stack.origin.clone(),
         }
     }
 
@@ -139,13 +140,15 @@ impl StateIdentity {
             // renamed. An external stack is neither.
             return self.file.is_none()
                 && self.backend.is_some()
-                && !other.is_external
+                && !other.origin.is_external()
                 && claim.has_same_address;
         }
         if self.directory == other.directory {
             // An unused `default` workspace, or a state that belongs to one of the backend files.
-            return !self.has_name_suffix
-                || self.has_own_backend_file && !other.has_name_suffix && claim.is_recorded;
+            return self.origin.suffix().is_none()
+                || self.origin.is_backend_file()
+                    && other.origin.suffix().is_none()
+                    && claim.is_recorded;
         }
         // Terraform ignores the backend of a called module.
         let is_called = other.modules.contains(&self.directory);
@@ -159,4 +162,67 @@ impl StateIdentity {
             && Path::new(self.stack.name()).ends_with(other.stack.name());
         is_called || is_checkout && claim.has_same_address
     }
+}
+
+/// Removes each stack whose state is only a copy or an earlier version of another stack's state.
+/// With both, all its resources would be duplicates.
+pub(super) fn remove_copies(stacks: &mut Vec<FoundStack>) {
+    let mut by_lineage: HashMap<&str, Vec<_>> = HashMap::new();
+    for (position, stack) in stacks.iter().enumerate() {
+        if let Some(state) = &stack.state
+            && let Some(lineage) = state.lineage()
+        {
+            // Of two equal versions, the first counts as newer.
+            let version = (state.file.serial, Reverse(position));
+            by_lineage
+                .entry(lineage)
+                .or_default()
+                .push((stack, version));
+        }
+    }
+    let mut is_copy = vec![false; stacks.len()];
+    for versions in by_lineage.values() {
+        for (stack, version @ (_, Reverse(position))) in versions {
+            let mut others = versions.iter();
+            is_copy[*position] =
+                others.any(|(other, theirs)| is_copy_of(stack, other, version < theirs));
+        }
+    }
+    let mut is_copy = is_copy.into_iter();
+    stacks.retain(|_| is_copy.next() == Some(false));
+}
+
+/// Decides between two stacks whose states have one lineage. A copied directory stays a stack,
+/// because the user can apply it.
+fn is_copy_of(stack: &FoundStack, other: &FoundStack, is_older: bool) -> bool {
+    use StackOrigin::{BackendFile, External, StateOnly};
+    let is_beside = stack.directory == other.directory;
+    match (&stack.origin, &other.origin) {
+        (External { .. }, External { .. }) => is_older,
+        (External { .. }, _) => true,
+        (_, External { .. }) | (BackendFile { .. }, _) => false,
+        // A backup, a download, or the inventory of a directory that was renamed.
+        _ if stack.module.is_none() && other.module.is_some() => true,
+        (StateOnly(_), StateOnly(_)) => is_beside && is_older,
+        // Adding or renaming a backend file renames its stack, and leaves the old inventory.
+        (StateOnly(_), _) | (_, BackendFile { .. }) => is_beside,
+        _ => false,
+    }
+}
+
+/// Whether two directories are in two git worktrees, or at the same path in two clones. They are
+/// then versions of one configuration.
+pub(crate) fn are_checkouts_of_one_repository(first: &Path, second: &Path) -> bool {
+    match [first, second].map(find_repository_root) {
+        [a, b] if a == b => false,
+        [Some(a), Some(b)] if first.strip_prefix(a) == second.strip_prefix(b) => true,
+        roots => roots.into_iter().flatten().any(is_linked_worktree),
+    }
+}
+
+/// In a linked worktree, `.git` is a file with the line `gitdir: …/worktrees/NAME`.
+fn is_linked_worktree(root: &Path) -> bool {
+    let file = root.join(".git");
+    file.is_file()
+        && fs::read_to_string(file).is_ok_and(|it| it.rsplit('/').nth(1) == Some("worktrees"))
 }

@@ -84,6 +84,11 @@ pub struct StackState {
 }
 
 impl StackState {
+    /// The id that all versions and copies of a state share.
+    pub(crate) fn lineage(&self) -> Option<&str> {
+        self.file.lineage.as_deref().filter(|it| !it.is_empty())
+    }
+
     /// Does not compare rows: a state that is read again is another version.
     fn is_same_version(&self, other: &Self) -> bool {
         self.path == other.path && Arc::ptr_eq(&self.file, &other.file)

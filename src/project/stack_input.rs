@@ -12,6 +12,7 @@ use crate::state::RecordedRow;
 use crate::text::Span;
 
 use super::schemas::ProviderSchema;
+use super::state_selection::StateSelection;
 use super::tool::{StackTool, tool_files};
 use super::tree::{ModuleTree, ResourceId};
 use super::{Completeness, DEFAULT_WORKSPACE, InputVariables, StackDefinition};
@@ -25,6 +26,7 @@ pub struct StackInput {
     pub tree: Option<Arc<ModuleTree>>,
     /// Where the state is stored. `None` without a `backend` or `cloud` block.
     pub backend: Option<Arc<BackendConfig>>,
+    pub(super) state_selection: StateSelection,
     pub completeness: Completeness,
     /// The cached schemas of its providers.
     pub(crate) schemas: Box<[Arc<ProviderSchema>]>,

@@ -119,6 +119,15 @@ impl StateAddress {
 impl StackInput {
     /// Where the stack stores its state. `None` if that is unknown.
     pub(crate) fn find_state_address(&self) -> Option<StateAddress> {
+        self.address_in(&self.workspace).or_else(|| {
+            let is_local = self.backend.as_ref().is_none_or(|it| it.is_local());
+            let state = self.state.as_ref().filter(|_| is_local)?;
+            Some(StateAddress::File(state.path.to_path_buf()))
+        })
+    }
+
+    /// Where the backend of the stack stores the state of a Terraform workspace.
+    pub(super) fn address_in(&self, workspace: &str) -> Option<StateAddress> {
         let implicit = BackendConfig {
             kind: "local".into(),
             arguments: BTreeMap::new(),
@@ -126,10 +135,7 @@ impl StackInput {
             is_complete: self.has_all_files(),
         };
         let backend = self.backend.as_deref().unwrap_or(&implicit);
-        StateAddress::new(backend, &self.workspace, &self.directory).or_else(|| {
-            let state = self.state.as_ref().filter(|_| backend.is_local())?;
-            Some(StateAddress::File(state.path.to_path_buf()))
-        })
+        StateAddress::new(backend, workspace, &self.directory)
     }
 }
 

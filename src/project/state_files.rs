@@ -37,7 +37,7 @@ pub(super) struct DirectoryStates<'a> {
     pub(super) errored: Option<(&'a Arc<Path>, &'a StateFile)>,
     pub(super) show_json: Vec<(&'a Arc<Path>, &'a StateFile)>,
     pub(super) workspaces: BTreeMap<Box<str>, (&'a Arc<Path>, &'a StateFile)>,
-    named: Vec<(&'a Arc<Path>, &'a StateFile)>,
+    pub(super) named: Vec<(&'a Arc<Path>, &'a StateFile)>,
 }
 
 /// Assigns every state file to a directory.
@@ -162,44 +162,4 @@ pub(super) fn default_state(
         }
     }
     (state, unreadable)
-}
-
-/// The newest state of each lineage among states with their own names. The others are earlier
-/// versions. Skips lineages of the directory's stacks, because these files are copies.
-pub(super) fn newest_by_lineage<'a>(
-    states: &DirectoryStates<'a>,
-) -> Vec<(&'a Arc<Path>, &'a StateFile)> {
-    let stamp = |file: &StateFile| {
-        let state = file.loaded.state.as_ref()?;
-        let lineage = state.lineage.clone().filter(|it| !it.is_empty())?;
-        Some((lineage, state.serial))
-    };
-    let stack_states = states.main.iter().chain(&states.errored);
-    let stack_states = stack_states.chain(states.workspaces.values());
-    let taken: HashSet<_> = stack_states
-        .filter_map(|(_, file)| Some(stamp(file)?.0))
-        .collect();
-    let mut newest: Vec<(&Arc<Path>, &StateFile)> = Vec::new();
-    for (path, file) in &states.named {
-        let Some((lineage, serial)) = stamp(file) else {
-            newest.push((path, file));
-            continue;
-        };
-        if taken.contains(&lineage) {
-            continue;
-        }
-        let same_lineage = newest
-            .iter_mut()
-            .find(|(_, file)| stamp(file).is_some_and(|(other, _)| other == lineage));
-        match same_lineage {
-            Some(same_lineage)
-                if stamp(same_lineage.1).is_some_and(|(_, other)| other < serial) =>
-            {
-                *same_lineage = (path, file);
-            }
-            Some(_) => {}
-            None => newest.push((path, file)),
-        }
-    }
-    newest
 }

@@ -19,6 +19,7 @@ mod malformed_ignore;
 mod malformed_realm;
 mod misplaced_ignore;
 mod sensitive_declaration;
+mod shared_state;
 pub(super) mod syntax;
 mod tag_keys;
 mod unknown_gantrycd_tag;
@@ -39,6 +40,7 @@ pub const ALL: &[Check] = &[
     duplicate_identity::CHECK,
     duplicate_in_stack::CHECK,
     breaks_reader::CHECK,
+    shared_state::CHECK,
     untaggable_type::CHECK,
     declaration_does_not_reach::CHECK,
     identity_in_default_tags::CHECK,

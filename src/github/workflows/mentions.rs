@@ -31,6 +31,8 @@ pub(crate) struct MentionedInputs {
     pub(crate) variables: BTreeSet<Box<str>>,
     /// The arguments of `-backend-config`.
     pub(crate) backend_arguments: BTreeSet<Box<str>>,
+    /// Whether a workflow selects a Terraform workspace.
+    pub(crate) selects_workspace: bool,
     /// Whether a `-var` has a computed name.
     pub(crate) has_unknown_variable: bool,
     /// Whether a `-var-file` may be another file than the `.tfvars` files, which are all read.
@@ -40,7 +42,16 @@ pub(crate) struct MentionedInputs {
 impl MentionedInputs {
     pub(super) fn find(workflow: &Expression, source: &Source) -> Self {
         let text = source.text();
-        let mut inputs = Self::default();
+        let selections = [
+            "TF_WORKSPACE",
+            "workspace select",
+            "workspace new",
+            "workspace:",
+        ];
+        let mut inputs = Self {
+            selects_workspace: selections.iter().any(|it| text.contains(it)),
+            ..Self::default()
+        };
         if text.contains("TF_VAR_") {
             let names = ENVIRONMENT_NAME.captures_iter(text);
             inputs.environment.extend(names.map(|it| it[1].into()));
@@ -66,8 +77,10 @@ impl MentionedInputs {
                 .filter_map(|it| it.get("with"))
                 .flat_map(Expression::entries)
             {
-                inputs
-                    .add_action_input(source.slice(entry.key.span), source.slice(entry.value.span));
+                inputs.add_action_input(
+                    source.slice(entry.key.span()),
+                    source.slice(entry.value.span),
+                );
             }
         }
         inputs
@@ -102,6 +115,7 @@ impl MentionedInputs {
         self.variables.extend(other.variables.clone());
         self.backend_arguments
             .extend(other.backend_arguments.clone());
+        self.selects_workspace |= other.selects_workspace;
         self.has_unknown_variable |= other.has_unknown_variable;
         self.has_unknown_file |= other.has_unknown_file;
     }

@@ -1,0 +1,177 @@
+//! Finds different configurations that write one state, and what the apply of each destroys.
+
+use std::cell::OnceCell;
+use std::sync::Arc;
+
+use rustc_hash::FxHashSet;
+
+use crate::claims::{Harm, Usage, harm};
+use crate::identity::{Address, Mode};
+use crate::plan::{Stack, plan_stack};
+use crate::project::{
+    RootEvidence, StackId, StackState, StateAddress, WrittenStates, are_checkouts_of_one_repository,
+};
+
+use super::Snapshot;
+use super::configuration_digest::ConfigurationDigest;
+
+/// One stack writes the state of another configuration. Each pair has a conflict in both directions.
+pub(crate) struct StateConflict {
+    pub(crate) stack: StackId,
+    pub(crate) other: StackId,
+    /// The recorded resources that the next apply of `stack` destroys, and that `other` keeps.
+    pub(crate) destroyed: Vec<Address>,
+}
+
+/// A stack that may write the state at its address.
+struct StateWriter<'a> {
+    stack: &'a Arc<Stack>,
+    written: WrittenStates,
+    digest: OnceCell<ConfigurationDigest>,
+}
+
+impl Snapshot {
+    /// The conflicts between the owners of a state, sorted by stack.
+    pub(crate) fn state_conflicts(&self, address: &StateAddress) -> Vec<StateConflict> {
+        let owners = self.claims.states.owners(address);
+        if owners.len() < 2 {
+            return Vec::new();
+        }
+        let stacks = owners.iter().map(|id| &self.stacks[*id]);
+        let writers = stacks.filter(|stack| self.is_applied_as_written(stack));
+        let writers: Vec<_> = writers.map(StateWriter::new).collect();
+        let mut conflicts = Vec::new();
+        for (position, first) in writers.iter().enumerate() {
+            for second in &writers[position + 1..] {
+                conflicts.extend(
+                    self.compare_writers(address, first, second)
+                        .into_iter()
+                        .flatten(),
+                );
+            }
+        }
+        conflicts.sort_by_key(|it| (it.stack, it.other));
+        conflicts
+    }
+
+    /// Whether a stack is more than a template, a folder of shared files or a called module.
+    fn is_applied_as_written(&self, stack: &Stack) -> bool {
+        stack.module().is_some_and(|module| {
+            let mut nodes = self.nodes_of_directory(&module.directory).iter();
+            RootEvidence::new(module).has_resources
+                && !stack.completeness.files.is_partial()
+                && !stack.is_template()
+                && nodes.all(|node| self.module_node(*node).caller.is_none())
+        })
+    }
+
+    fn compare_writers(
+        &self,
+        address: &StateAddress,
+        first: &StateWriter,
+        second: &StateWriter,
+    ) -> Option<[StateConflict; 2]> {
+        let stacks = [first.stack, second.stack];
+        if first.stack.directory == second.stack.directory || !have_one_backend(stacks) {
+            return None;
+        }
+        let mut shared = first.addresses(second).to_vec();
+        shared.retain(|it| second.addresses(first).contains(it));
+        if shared.is_empty()
+            || !first.digest().differs_from(second.digest())
+            || are_checkouts_of_one_repository(&first.stack.directory, &second.stack.directory)
+        {
+            return None;
+        }
+        // The known states belong to `address`, not to another selected workspace.
+        let states = stacks.iter().filter_map(|it| it.state.as_ref());
+        let newest = states
+            .max_by_key(|it| it.file.serial)
+            .filter(|_| shared.contains(address));
+        let planned = newest.map(|state| stacks.map(|it| self.plan_with_state(it, state)));
+        Some([(0, 1), (1, 0)].map(|(own, other)| {
+            StateConflict {
+                stack: stacks[own].id,
+                other: stacks[other].id,
+                destroyed: planned
+                    .as_ref()
+                    .map_or_else(Vec::new, |it| find_destroyed(&it[own], &it[other])),
+            }
+        }))
+    }
+
+    /// The stack after it has loaded the shared state.
+    fn plan_with_state(&self, stack: &Arc<Stack>, state: &StackState) -> Arc<Stack> {
+        let own = stack.state.as_ref();
+        // The state in a real plan has no serial, but is current.
+        if own.is_some_and(|own| own.file.serial.is_none() || own.file.serial >= state.file.serial)
+        {
+            return stack.clone();
+        }
+        let mut input = stack.input.clone();
+        Arc::make_mut(&mut input.definition).state = Some(state.clone());
+        Arc::new(plan_stack(input, &self.registry, None))
+    }
+}
+
+impl<'a> StateWriter<'a> {
+    fn new(stack: &'a Arc<Stack>) -> Self {
+        Self {
+            stack,
+            written: stack.written_states(),
+            digest: OnceCell::new(),
+        }
+    }
+
+    fn digest(&self) -> &ConfigurationDigest {
+        self.digest
+            .get_or_init(|| ConfigurationDigest::new(self.stack))
+    }
+
+    /// The states that it writes. `other` may be its original, and show how both are used.
+    fn addresses(&self, other: &Self) -> &[StateAddress] {
+        match &self.written {
+            WrittenStates::Selected(addresses) => addresses,
+            WrittenStates::AnyWorkspace
+                if !self.disproves_workspaces() && !other.disproves_workspaces() =>
+            {
+                &[]
+            }
+            WrittenStates::AnyWorkspace | WrittenStates::Own => self.stack.state_address.as_slice(),
+        }
+    }
+
+    /// Whether it seems to be made for Terraform workspaces, but was applied in `default`.
+    fn disproves_workspaces(&self) -> bool {
+        matches!(self.written, WrittenStates::AnyWorkspace)
+            && kept_resources(self.stack).next().is_some()
+    }
+}
+
+/// Whether equal addresses mean one state. The lineages decide, if both are known.
+fn have_one_backend(stacks: [&Arc<Stack>; 2]) -> bool {
+    match stacks.map(|stack| stack.state.as_ref()?.lineage()) {
+        [Some(first), Some(second)] => first == second,
+        _ => !stacks.iter().any(|it| it.may_have_partial_backend()),
+    }
+}
+
+fn kept_resources(stack: &Stack) -> impl Iterator<Item = &Address> {
+    let rows = stack.records().zip(&stack.rows);
+    let kept =
+        rows.filter(|(record, row)| record.row.address.mode == Mode::Managed && row.keeps_object());
+    kept.map(|(record, _)| &record.row.address)
+}
+
+fn find_destroyed(stack: &Stack, other: &Stack) -> Vec<Address> {
+    let kept: FxHashSet<_> = kept_resources(other).collect();
+    let usage = Usage::Manages { on_conflict: None };
+    let destroyed = stack.records().zip(&stack.rows).filter(|(record, row)| {
+        harm(row.change.action, usage) == Some(Harm::Destroys)
+            && record.row.deposed.is_none()
+            && kept.contains(&record.row.address)
+    });
+    destroyed
+        .map(|(record, _)| record.row.address.clone())
+        .collect()
+}
