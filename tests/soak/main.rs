@@ -20,7 +20,7 @@ mod script;
 #[path = "../support/mod.rs"]
 mod support;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::thread::panicking;
 use std::time::Duration;
 
@@ -122,16 +122,33 @@ fn compare(script: &mut Script) {
 
 type Diagnostics = BTreeMap<String, Vec<Value>>;
 
-/// All diagnostics, sorted.
+/// All diagnostics, sorted. Only the server that saw an edit knows where a deleted block was, so
+/// findings about such blocks are compared by their titles.
 fn all_diagnostics(editor: &Editor) -> Diagnostics {
-    let diagnostics = editor.all_diagnostics().into_iter();
-    diagnostics
-        .map(|(file, list)| {
-            let mut list = list.to_vec();
-            list.sort_by_cached_key(Value::to_string);
-            (file.to_owned(), list)
-        })
-        .collect()
+    let mut all = Diagnostics::new();
+    let mut deletions = BTreeSet::new();
+    for (file, list) in editor.all_diagnostics() {
+        for diagnostic in list {
+            let range = &diagnostic["range"];
+            if diagnostic["code"] == "breaks-reader"
+                || diagnostic.to_string().contains("its block is gone")
+            {
+                deletions.extend(diagnostic["message"].as_str().unwrap().lines().next());
+            } else if diagnostic["code"] != "missing-output" || range["start"] != range["end"] {
+                all.entry(file.to_owned())
+                    .or_default()
+                    .push(diagnostic.clone());
+            }
+        }
+    }
+    all.insert(
+        "deleted blocks".into(),
+        deletions.into_iter().map(Value::from).collect(),
+    );
+    for list in all.values_mut() {
+        list.sort_by_cached_key(Value::to_string);
+    }
+    all
 }
 
 fn difference(warm: &Diagnostics, fresh: &Diagnostics) -> String {
