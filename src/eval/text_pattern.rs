@@ -3,11 +3,25 @@
 /// Stands for an unknown part. If a known part has this character, the pattern only matches more.
 const GAP: char = '\0';
 
+/// Patterns that contain each other could grow exponentially.
+const MAX_LENGTH: usize = 4096;
+
 /// Known parts of a text, with gaps between them that can have any content.
 #[derive(Default, Debug)]
 pub(crate) struct TextPattern(String);
 
+impl From<&str> for TextPattern {
+    fn from(text: &str) -> Self {
+        Self(text.to_owned())
+    }
+}
+
 impl TextPattern {
+    /// Matches every text.
+    pub(crate) fn unknown() -> Self {
+        Self(GAP.into())
+    }
+
     pub(crate) fn push_text(&mut self, text: &str) {
         self.0.push_str(text);
     }
@@ -17,11 +31,23 @@ impl TextPattern {
     }
 
     pub(crate) fn append(&mut self, other: &Self) {
-        self.0.push_str(&other.0);
+        if self.0.len() + other.0.len() <= MAX_LENGTH {
+            self.push_text(&other.0);
+        } else {
+            self.push_gap();
+        }
     }
 
     pub(crate) fn make_lowercase(&mut self) {
         self.0.make_ascii_lowercase();
+        if !self.0.is_ascii() {
+            *self = Self::unknown();
+        }
+    }
+
+    /// The text, if it has no gaps.
+    pub(crate) fn as_whole_text(&self) -> Option<&str> {
+        (!self.contains(GAP)).then_some(&self.0)
     }
 
     /// Whether a known part has this character.

@@ -30,6 +30,9 @@ impl RecordedName<'_> {
 
     /// Whether every value with this pattern certainly gives another name.
     pub(crate) fn is_excluded_by(&self, pattern: TextPattern) -> bool {
-        self.spelling.excludes(self.text, pattern)
+        match pattern.as_whole_text() {
+            Some(text) => text != self.text && self.differs_from(&Value::text(text)),
+            None => self.spelling.excludes(self.text, pattern),
+        }
     }
 }

@@ -49,6 +49,7 @@ pub(crate) struct Evaluation<'a> {
     /// Has the Terraform workspace, the tool and the state.
     stack: &'a Stack,
     placements: PlacementCache,
+    symbol_patterns: patterns::SymbolPatterns,
     instances: RefCell<Vec<ModuleInstance>>,
     /// The position in `instances`, by parent instance, node and key.
     instance_ids: RefCell<FxHashMap<(usize, usize, RepetitionKey), usize>>,
@@ -87,6 +88,7 @@ impl<'a> Evaluation<'a> {
             inputs,
             stack,
             placements: PlacementCache::default(),
+            symbol_patterns: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),
             instances: RefCell::new(vec![root]),
             instance_ids: RefCell::default(),

@@ -175,7 +175,13 @@ fn with_planner<T>(
     let known_inputs = inputs.without_defaults(&tree.nodes()[0].module);
     let evaluation = Evaluation::new(tree, inputs, stack);
     let without_defaults = Evaluation::new(tree, &known_inputs, stack);
-    let mut planner = Planner::new(stack, tree, registry, [&evaluation, &without_defaults]);
+    // If every variable has a value, one evaluation serves both purposes.
+    let without_defaults = if known_inputs == *inputs {
+        &evaluation
+    } else {
+        &without_defaults
+    };
+    let mut planner = Planner::new(stack, tree, registry, [&evaluation, without_defaults]);
     planner.mentions_gantrycd = planner.find_gantrycd_mention(inputs);
     Some(action(planner))
 }

@@ -19,14 +19,16 @@ pub struct Arn<'a> {
 impl<'a> Arn<'a> {
     /// Splits an ARN into its fields without checking them, which is much faster.
     pub fn split(text: &'a str) -> Option<Self> {
-        // For short fields, an array is a faster pattern than a character.
-        let mut fields = text.strip_prefix("arn:")?.splitn(5, [':']);
+        let (partition, rest) = split_field(text.strip_prefix("arn:")?)?;
+        let (service, rest) = split_field(rest)?;
+        let (region, rest) = split_field(rest)?;
+        let (account, resource) = split_field(rest)?;
         Some(Self {
-            partition: fields.next()?,
-            service: fields.next()?,
-            region: fields.next()?,
-            account: fields.next()?,
-            resource: fields.next()?,
+            partition,
+            service,
+            region,
+            account,
+            resource,
         })
     }
 
@@ -97,6 +99,12 @@ impl<'a> Arn<'a> {
             _ => false,
         }
     }
+}
+
+/// Splits at the first colon. For short fields, this is faster than `split_once`.
+fn split_field(text: &str) -> Option<(&str, &str)> {
+    let end = text.as_bytes().iter().position(|byte| *byte == b':')?;
+    Some((&text[..end], &text[end + 1..]))
 }
 
 /// The partitions, with the prefixes of their regions.

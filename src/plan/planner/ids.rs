@@ -1,5 +1,6 @@
 //! Predicts the id of a new object, and finds recorded objects whose id no longer fits their block.
 
+use crate::eval::{Type, Value};
 use crate::identity::{
     Address, Mode, OnConflict, PlacementPart, ProviderBehavior, ProviderRules, RecordedName,
     RowAttributes, StateRow,
@@ -164,13 +165,14 @@ impl IdComparison<'_> {
     }
 
     fn has_other_name(&self, name: &RecordedName) -> bool {
-        let value = self.evaluation.argument(&self.resource, name.argument);
-        if value.is_known() || self.proof == NameProof::KnownValues {
-            return name.differs_from(&value);
+        let (evaluation, resource) = (self.evaluation, &self.resource);
+        if self.proof == NameProof::KnownParts
+            && let Some(pattern) = evaluation.argument_pattern(resource, name.argument)
+            // A pattern cannot show a null value, which stands for the default.
+            && (pattern.has_text() || !name.differs_from(&Value::null(Type::Unknown)))
+        {
+            return name.is_excluded_by(pattern) && resource.block.is_complete();
         }
-        let pattern = self
-            .evaluation
-            .argument_pattern(&self.resource, name.argument);
-        pattern.is_some_and(|it| name.is_excluded_by(it) && self.resource.block.is_complete())
+        name.differs_from(&evaluation.argument(resource, name.argument))
     }
 }

@@ -88,6 +88,8 @@ fn some_types_are_renamed_in_place() {
             (r#"name = "ci";path = "/a/b/""#, Keep, ""),
             (r#"name = "i";path = "/a/b/""#, Rename, "name changes"),
             (r#"name = "ci""#, Rename, "path changes"),
+            ("path = null", Rename, "path changes"),
+            ("path = var.p", Keep, ""),
             (
                 r#"name = "ci";lifecycle { ignore_changes = [path] }"#,
                 Keep,
