@@ -137,7 +137,9 @@ fn split_name<'a>(text: &'a str, following: &[(&str, Placeholder)]) -> Option<(&
         [] => Some((text, "")),
         // A path ends with its own separator.
         [("", _), ..] => Some(text.split_at(text.rfind('/').map_or(0, |at| at + 1))),
-        [(separator, last)] if last.argument.is_none() => text.rsplit_once(separator),
+        [(separator, last)] if last.argument.is_none() => text
+            .rsplit_once(separator)
+            .filter(|(_, rest)| last.length.is_none_or(|it| it == rest.len())),
         [(separator, last)] if !last.is_path() => text
             .split_once(separator)
             .filter(|(_, rest)| !rest.contains(separator)),

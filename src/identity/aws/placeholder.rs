@@ -10,12 +10,13 @@ use crate::identity::Arn;
 use crate::identity::recorded_name::{NameSpelling, RecordedName};
 
 /// `argument`, `argument=default` or `argument?default`, and then perhaps `|filter`. A default after
-/// `?` counts only for a new object. `*` is a part that AWS generates.
+/// `?` counts only for a new object. `*` is a part that AWS generates, and `*6` one with this length.
 #[derive(Deserialize)]
 #[serde(from = "&'static str")]
 pub(super) struct Placeholder {
     /// `None` for a generated part.
     pub argument: Option<&'static str>,
+    pub length: Option<usize>,
     pub ignores_case: bool,
     default: Option<&'static str>,
     keeps_value_if_unset: bool,
@@ -52,7 +53,8 @@ impl From<&'static str> for Placeholder {
             .expect("the table has only known filters");
         let (argument, default) = text.split_once(['=', '?']).unzip();
         Self {
-            argument: argument.or(Some(text)).filter(|it| *it != "*"),
+            argument: argument.or(Some(text)).filter(|it| !it.starts_with('*')),
+            length: text.strip_prefix('*').and_then(|it| it.parse().ok()),
             ignores_case: filter == NameFilter::Lower,
             default,
             keeps_value_if_unset: text.contains('?'),

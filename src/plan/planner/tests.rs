@@ -137,6 +137,12 @@ fn a_name_is_found_beside_a_generated_part() {
 }
 
 #[test]
+fn the_end_of_a_name_is_not_taken_for_a_generated_part() {
+    let row = "aws_secretsmanager_secret.x arn=arn:aws:secretsmanager:HERE:secret:shop-db";
+    check_causes(row, &[(r#"name = "shop-db""#, Keep, "")]);
+}
+
+#[test]
 fn spellings_of_one_domain_are_no_new_name() {
     for recorded in ["www", "www.shop.test"] {
         let row = format!(
