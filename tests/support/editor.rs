@@ -515,6 +515,10 @@ fn fits(diagnostic: &Value, text: &str) -> bool {
             // the range of an empty realm includes the quotes
             !is_literal || there == "\"\"" || message.contains(&format!("{there:?}"))
         }
+        // without a block: at the backend, in the first line, or where the block was
+        Some("duplicate-identity" | "duplicate-in-stack") if message.contains("is gone") => {
+            place["start"]["character"] == 0 || there.starts_with("backend")
+        }
         Some("duplicate-identity" | "duplicate-in-stack" | "declaration-does-not-reach") => {
             let blocks = ["resource", "module", "removed", "import"];
             blocks.iter().any(|it| there.starts_with(it))
