@@ -143,7 +143,7 @@ fn read_each_type_as_data(tool: Tool) {
 }
 
 #[test]
-fn destroyed_objects_are_forgotten_instead() {
+fn destroyed_objects_are_forgotten_or_moved_instead() {
     if cloud::can_test(FEATURE) {
         with_each_tool(FEATURE, keep_destroyed_objects);
     }
@@ -155,6 +155,7 @@ resource "aws_sns_topic" "deleted" {}
 resource "aws_sns_topic" "counted" {}
 resource "aws_sns_topic" "removed" {}
 resource "aws_sns_topic" "moved" {}
+resource "aws_cloudwatch_log_group" "old_label" { name = "/app" }
 module "deleted" {
   source   = "./m"
   for_each = toset(["k"])
@@ -169,6 +170,7 @@ resource "aws_sns_topic" "q" {}
 resource "aws_sns_topic" "counted" {
   count = 0
 }
+resource "aws_cloudwatch_log_group" "new_label" { name = "/app" }
 removed {
   from = aws_sns_topic.removed
 }
@@ -192,8 +194,8 @@ module "emptied" {
             .collect()
     };
     // For OpenTofu, a `removed` block without `destroy` forgets.
-    let destroyed = if tool == Tool::OpenTofu { 5 } else { 6 };
-    assert_eq!(count_actions()[0], format!(r#"{destroyed} ["delete"]"#));
+    let destroyed = if tool == Tool::OpenTofu { 6 } else { 7 };
+    assert_eq!(count_actions()[1], format!(r#"{destroyed} ["delete"]"#));
     assert_eq!(apply_fixes(&workspace, "Keep the object"), destroyed);
-    assert_eq!(count_actions(), [r#"6 ["forget"]"#]);
+    assert_eq!(count_actions(), [r#"6 ["forget"]"#, r#"1 ["no-op"]"#]);
 }
