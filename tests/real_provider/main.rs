@@ -2,6 +2,7 @@
 
 #![cfg(unix)]
 
+mod arn_forms;
 mod cloud;
 mod fixes;
 #[path = "../support/mod.rs"]
