@@ -1,6 +1,6 @@
 //! Baselines: the fingerprints of known findings, so that `check` reports only new ones.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::Path;
 
@@ -9,9 +9,12 @@ use sha2::{Digest, Sha256};
 
 use crate::analysis::Snapshot;
 use crate::checks::Finding;
-use crate::report::json::FORMAT_VERSION;
+use crate::claims::Harm;
 
 use super::apply::create_replacement;
+
+const VERSION: u32 = 2;
+const VERSION_WITHOUT_HARM: u32 = 1;
 
 /// The content of a baseline file.
 #[derive(Serialize, Deserialize)]
@@ -19,18 +22,27 @@ pub(super) struct Baseline {
     version: u32,
     /// Sorted, so that a new baseline has a small diff.
     fingerprints: BTreeSet<String>,
+    /// The accepted harm of each fingerprint that has one.
+    #[serde(default)]
+    harm: BTreeMap<String, Harm>,
 }
 
 impl Baseline {
     pub(super) fn new(snapshot: &Snapshot, findings: &[Finding]) -> Self {
+        let fingerprints = fingerprints(snapshot, findings);
+        let harm = fingerprints
+            .iter()
+            .zip(findings)
+            .filter_map(|(fingerprint, finding)| Some((fingerprint.clone(), finding.harm?)));
         Self {
-            version: FORMAT_VERSION,
-            fingerprints: fingerprints(snapshot, findings).into_iter().collect(),
+            version: VERSION,
+            harm: harm.collect(),
+            fingerprints: fingerprints.into_iter().collect(),
         }
     }
 
     /// # Errors
-    /// The file cannot be read, or is not a baseline of this version.
+    /// The file cannot be read, or is not a baseline of a known version.
     pub(super) fn read(path: &Path) -> Result<Self, String> {
         let error = |reason: String| {
             let path = path.display();
@@ -40,7 +52,7 @@ impl Baseline {
         let baseline: Self =
             serde_json::from_slice(&bytes).map_err(|cause| error(cause.to_string()))?;
         match baseline.version {
-            FORMAT_VERSION => Ok(baseline),
+            VERSION_WITHOUT_HARM | VERSION => Ok(baseline),
             version => Err(error(format!("version {version} is not supported"))),
         }
     }
@@ -59,14 +71,27 @@ impl Baseline {
         write().map_err(|error| format!("cannot write the baseline {}: {error}", path.display()))
     }
 
-    /// Removes the findings that are in the baseline.
+    /// Removes the findings that the baseline accepts.
     pub(super) fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) {
         let mut fingerprints = fingerprints(snapshot, findings).into_iter();
-        findings.retain(|_| {
+        findings.retain(|finding| {
             fingerprints
                 .next()
-                .is_some_and(|it| !self.fingerprints.contains(&it))
+                .is_some_and(|it| !self.accepts(&it, finding.harm))
         });
+    }
+
+    /// Whether the finding is known, and its harm is not new.
+    fn accepts(&self, fingerprint: &str, harm: Option<Harm>) -> bool {
+        let accepted = self.harm.get(fingerprint).copied();
+        let is_harm_known = match harm {
+            None => true,
+            Some(harm) if self.version == VERSION_WITHOUT_HARM => !harm.is_loss(),
+            // An accepted takeover becomes a plain duplicate when it is applied.
+            Some(Harm::Overwrites) => accepted.is_some(),
+            Some(_) => harm == accepted,
+        };
+        is_harm_known && self.fingerprints.contains(fingerprint)
     }
 }
 

@@ -34,6 +34,8 @@ fn finding_json(snapshot: &Snapshot, finding: &Finding) -> Value {
     let fields = json!({
         "code": finding.code,
         "severity": finding.severity.as_str(),
+        "harm": finding.harm,
+        "title": finding.title,
         "message": finding.message(),
         "stack": finding.stack,
         "address": finding.address,

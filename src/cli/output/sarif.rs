@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
 use crate::checks::{self, Check, Finding, Fix, Severity};
+use crate::claims::Harm;
 use crate::cli::baseline::fingerprints;
 use crate::eval::Location;
 
@@ -93,6 +94,7 @@ fn result(
             "physicalLocation": physical_location(paths, &related.location),
         })
     });
+    let harm = finding.harm.map_or("none", Harm::as_str);
     let fixes = finding.fixes(snapshot);
     let rule = checks::ALL
         .iter()
@@ -105,13 +107,20 @@ fn result(
         "locations": [location],
         "relatedLocations": related.collect::<Vec<_>>(),
         "fixes": fixes.iter().map(|it| fix(paths, it)).collect::<Vec<_>>(),
-        "partialFingerprints": { FINGERPRINT: fingerprint },
+        "partialFingerprints": {
+            FINGERPRINT: fingerprint,
+            FINGERPRINT_WITH_HARM: format!("{fingerprint}:{harm}"),
+        },
+        "properties": { "harm": finding.harm, "title": finding.title },
     })
 }
 
 /// The name and version of our [`fingerprints`]. GitHub's own name is avoided: its upload computes
 /// that fingerprint itself and warns about differences.
 const FINGERPRINT: &str = "gantrycdFinding/v1";
+
+/// Changes with the harm, so that a dismissed duplicate does not hide its later destruction.
+const FINGERPRINT_WITH_HARM: &str = "gantrycdFinding/v2";
 
 fn physical_location(paths: &RepositoryPaths, location: &Location) -> Value {
     json!({
