@@ -15,6 +15,7 @@ use crate::text::escape_control_characters;
 
 use super::apply;
 use super::baseline::Baseline;
+use super::coverage::require_states;
 use super::output::{self, CheckFormat, CheckReport, OutputOptions};
 
 /// Arguments of `check`.
@@ -45,6 +46,9 @@ pub(super) struct CheckArgs {
     /// Write all problems of the workspace to a baseline instead of reporting them
     #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "fix"])]
     write_baseline: Option<PathBuf>,
+    /// Exit with 2 if a stack has no readable state, or one older than `states.max_age_days`
+    #[arg(long)]
+    require_states: bool,
     /// When to print colours: `auto` means on a terminal, unless NO_COLOR is set
     #[arg(long, value_name = "WHEN", value_enum, default_value_t)]
     color: ColorChoice,
@@ -141,6 +145,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     if arguments.stats {
         eprint!("{}", read.stats.with_phase("checks", duration.get()));
     }
+    arguments.check_states(&read.snapshot)?;
     let threshold = arguments.fail_on.severity();
     let fails = |finding: &Finding| threshold.is_some_and(|least| finding.severity >= least);
     Ok(if has_write_errors {
@@ -161,6 +166,7 @@ fn find_all(snapshot: &Snapshot) -> Vec<Finding> {
 
 fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String> {
     let read = super::load_workspace(&arguments.paths[0])?;
+    arguments.check_states(&read.snapshot)?;
     let findings = find_all(&read.snapshot);
     Baseline::new(&read.snapshot, &findings).write(file)?;
     if !arguments.quiet {
@@ -182,6 +188,13 @@ impl CheckArgs {
             // with `--fail-on never`, a test report still shows failures
             failing: self.fail_on.severity().unwrap_or(Severity::Warning),
         }
+    }
+
+    fn check_states(&self, snapshot: &Snapshot) -> Result<(), String> {
+        if !self.require_states {
+            return Ok(());
+        }
+        require_states(snapshot).map_err(|error| error.to_string())
     }
 
     fn is_coloured(&self) -> bool {

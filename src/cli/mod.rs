@@ -4,6 +4,7 @@ mod affected;
 mod apply;
 mod baseline;
 mod check;
+mod coverage;
 mod explain;
 mod export;
 mod github;

@@ -5,6 +5,7 @@ use serde::Serialize;
 use crate::analysis::Snapshot;
 use crate::checks::{Finding, Severity};
 use crate::cli::LoadedWorkspace;
+use crate::cli::coverage::count_rows_not_compared;
 
 use super::finding_group::{FindingGroup, group_findings};
 
@@ -41,6 +42,8 @@ pub(super) struct CheckSummary {
     pub(super) stacks: usize,
     pub(super) files: usize,
     pub(super) rows: usize,
+    pub(super) stacks_without_state: usize,
+    pub(super) rows_not_compared: usize,
     pub(super) errors: usize,
     pub(super) warnings: usize,
 }
@@ -58,6 +61,8 @@ impl CheckSummary {
             stacks: stacks.len(),
             files: read.files,
             rows: stacks.iter().map(|stack| stack.records().len()).sum(),
+            stacks_without_state: stacks.iter().filter(|stack| stack.state.is_none()).count(),
+            rows_not_compared: count_rows_not_compared(&read.snapshot),
             errors: count(Severity::Error),
             warnings: count(Severity::Warning),
         }

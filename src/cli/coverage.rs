@@ -1,0 +1,65 @@
+//! Finds the resources and stacks that `check` cannot compare.
+
+use std::time::SystemTime;
+
+use crate::analysis::Snapshot;
+use crate::identity::{Mode, NoIdentity};
+use crate::plan::{IdentityAfter, ResolvedRow};
+use crate::report::{count_noun, join_names};
+use crate::settings::Settings;
+use crate::text::escape_control_characters;
+
+/// Counts the managed resources of supported providers that have no identity and do not opt out.
+pub(super) fn count_rows_not_compared(snapshot: &Snapshot) -> usize {
+    let rows = snapshot.stacks.iter().flat_map(|stack| {
+        let rows = stack.rows.iter().enumerate();
+        rows.filter(|(index, row)| {
+            lacks_identity(row) && stack.address(*index).mode == Mode::Managed
+        })
+    });
+    rows.count()
+}
+
+fn lacks_identity(row: &ResolvedRow) -> bool {
+    match (&row.claim, &row.change.identity_after) {
+        (Some(Ok(_)), _) | (_, IdentityAfter::Changed(Ok(_))) => false,
+        (_, IdentityAfter::Changed(Err(reason))) | (Some(Err(reason)), _) => !matches!(
+            reason,
+            NoIdentity::UnsupportedProvider
+                | NoIdentity::ProviderOff(_)
+                | NoIdentity::OptedOutByTag(_)
+                | NoIdentity::OptedOutByComment
+        ),
+        (None, identity_after) => *identity_after == IdentityAfter::UnknownId,
+    }
+}
+
+/// The stacks that fail `--require-states`, each with its reason.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "--require-states needs a current state of every stack:\n  {}\n\
+     Fetch them with `gantrycd-ls refresh --all`, or use `gantrycd-ls import-state`",
+    join_names(.0.iter().cloned(), "\n  ")
+)]
+pub(super) struct MissingStates(Vec<String>);
+
+/// # Errors
+/// A stack has no readable state, or one that is older than the settings allow.
+pub(super) fn require_states(snapshot: &Snapshot) -> Result<(), MissingStates> {
+    let settings = Settings::merged(snapshot, &Settings::default()).states;
+    let now = SystemTime::now();
+    let reasons = snapshot.stacks.iter().filter_map(|stack| {
+        let name = escape_control_characters(&stack.name);
+        if stack.state.is_none() {
+            return Some(format!("{name} has no readable state"));
+        }
+        let days = count_noun(settings.is_old(stack, now)? as usize, "day");
+        Some(format!("the state of {name} is older than {days}"))
+    });
+    let reasons: Vec<_> = reasons.collect();
+    if reasons.is_empty() {
+        Ok(())
+    } else {
+        Err(MissingStates(reasons))
+    }
+}
