@@ -329,6 +329,14 @@ pub fn escape_control_characters(text: &str) -> String {
     escaped
 }
 
+/// Adds a full stop, unless the text is a question or has one.
+pub(crate) fn end_sentence(mut text: String) -> String {
+    if !text.ends_with(['.', '?']) {
+        text.push('.');
+    }
+    text
+}
+
 /// A phrase as the start of a sentence.
 pub fn capitalize(phrase: &str) -> String {
     let mut letters = phrase.chars();

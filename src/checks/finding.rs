@@ -8,6 +8,7 @@ use crate::analysis::Snapshot;
 use crate::claims::{Harm, ObjectKey, RowRef};
 use crate::eval::Location;
 use crate::project::StackId;
+use crate::text::end_sentence;
 
 use super::{Check, Fix};
 
@@ -71,10 +72,19 @@ pub struct Finding {
     pub is_unnecessary: bool,
     /// Whether the severity comes from the settings.
     pub(super) has_custom_severity: bool,
-    /// A quick fix that the check already knows when it reports the problem.
-    pub(super) prepared_fix: Option<Fix>,
+    pub(super) fix_data: FixData,
     /// The symbolic link through which a stack uses the file, if the finding has its real name.
     pub(super) link: Option<Arc<Path>>,
+}
+
+/// Data that a check passes to its quick fixes.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum FixData {
+    None,
+    /// A fix that the check already knows when it reports the problem.
+    Prepared(Fix),
+    /// The finding is about a realm tag with this key.
+    RealmKey(&'static str),
 }
 
 /// A location that explains a finding.
@@ -113,7 +123,7 @@ impl Check {
             source_stacks: Vec::new(),
             is_unnecessary: false,
             has_custom_severity: false,
-            prepared_fix: None,
+            fix_data: FixData::None,
             link: None,
         }
     }
@@ -148,7 +158,11 @@ impl Finding {
         }
         let check = Check::by_code(self.code);
         let fixes = check.map_or_else(Vec::new, |check| (check.fixes)(snapshot, self));
-        let fixes = self.prepared_fix.iter().cloned().chain(fixes);
+        let prepared = match &self.fix_data {
+            FixData::Prepared(fix) => Some(fix.clone()),
+            _ => None,
+        };
+        let fixes = prepared.into_iter().chain(fixes);
         let fixes = fixes.filter(|it| it.is_lasting(snapshot));
         fixes.map(|it| it.with_stack_count(snapshot)).collect()
     }
@@ -199,7 +213,7 @@ impl Finding {
 
     /// Adds a quick fix that the check already knows.
     pub(super) fn with_fix(mut self, fix: impl Into<Option<Fix>>) -> Self {
-        self.prepared_fix = fix.into();
+        self.fix_data = fix.into().map_or(FixData::None, FixData::Prepared);
         self
     }
 
@@ -220,11 +234,4 @@ impl Finding {
             &self.notes,
         )
     }
-}
-
-fn end_sentence(mut text: String) -> String {
-    if !text.ends_with(['.', '?']) {
-        text.push('.');
-    }
-    text
 }

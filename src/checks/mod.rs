@@ -33,6 +33,7 @@ use crate::config::ConfigFile;
 use crate::project::StackId;
 use crate::settings::Settings;
 
+use finding::FixData;
 use stack_findings::StackFindings;
 
 /// One kind of finding.

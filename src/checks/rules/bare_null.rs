@@ -28,7 +28,7 @@
 
 use crate::analysis::Snapshot;
 use crate::checks::fixes::object_editor::{ObjectEditor, is_unescaped};
-use crate::checks::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings};
+use crate::checks::{Check, CheckScope, Edit, Finding, Fix, FixData, Severity, StackFindings};
 use crate::eval::Location;
 use crate::identity::TagScheme;
 use crate::plan::{IgnoredTags, SectionTags};
@@ -93,23 +93,34 @@ fn finding(
     if !matches!(value.kind, ExpressionKind::Null) || !is_editable(&key_location.path) {
         return None;
     }
-    let advice = if key == scheme.identity_key {
-        "To opt out, write `\"null\"` in quotes."
+    let noun = scheme.noun;
+    let (help, fix_data) = if key == scheme.identity_key {
+        (
+            "to opt out, write `\"null\"` in quotes".to_owned(),
+            FixData::None,
+        )
     } else {
-        "Write the name of a realm in quotes, or remove the tag."
+        (
+            format!("write the name of a realm in quotes, or remove the {noun}"),
+            FixData::RealmKey(scheme.realm_key),
+        )
     };
-    let (noun, advice) = (scheme.noun, scheme.reword(advice));
-    let message = format!("{key} is null, so Terraform ignores the {noun}. {advice}");
     let location = Location::new(&key_location.path, value.span);
-    Some(CHECK.finding(location, message))
+    let finding = CHECK
+        .finding(location, format!("Terraform ignores this {noun}"))
+        .with_label(format!("{key} is null"))
+        .with_help(help);
+    Some(Finding {
+        fix_data,
+        ..finding
+    })
 }
 
 fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let path = &finding.location.path;
     let file = snapshot.file(path)?;
     let found = file.entry_at(finding.location.span)?;
-    let (name, _) = finding.title.split_once(' ')?;
-    if name.ends_with("-realm") {
+    if let FixData::RealmKey(name) = finding.fix_data {
         return Some(Fix {
             title: format!("Remove {name} = null"),
             edits: ObjectEditor::new(file, &found.object)?.remove(found.index)?,
@@ -138,9 +149,9 @@ resource "aws_sqs_queue" "q" {
   tags = {
     Name                               = null
     "gantrycd:resource-identity"       = null
-                                         ^^^^ bare-null: gantrycd:resource-identity is null, so Terraform ignores the tag. To opt out, write `"null"` in quotes.
+                                         ^^^^ bare-null: gantrycd:resource-identity is null. Help: to opt out, write `"null"` in quotes.
     "gantrycd:resource-identity-realm" = null
-                                         ^^^^ bare-null: gantrycd:resource-identity-realm is null, so Terraform ignores the tag. Write the name of a realm in quotes, or remove the tag.
+                                         ^^^^ bare-null: gantrycd:resource-identity-realm is null. Help: write the name of a realm in quotes, or remove the tag.
   }
 }
 provider "aws" {
@@ -341,9 +352,9 @@ resource "aws_sqs_queue" "q" {
 locals {
   tags = {
     "gantrycd:resource-identity" = null
-                                   ^^^^ bare-null: This affects 3 resources in 1 stack.
+                                   ^^^^ bare-null: this affects 3 resources in 1 stack.
     "gantrycd:realm"             = "a"
-    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: This affects 3 resources in 1 stack.
+    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: this affects 3 resources in 1 stack.
   }
 }
 provider "aws" {

@@ -191,17 +191,19 @@ fn describe_declaration(scheme: &TagScheme, key: &str, value: &str) -> Option<St
 
 fn finding(snapshot: &Snapshot, row_ref: RowRef, tag: &UnreachedTag) -> Option<Finding> {
     let address = snapshot.address(row_ref);
-    let message = format!(
-        "The {} in {} does not reach {address}: {} {} ({}). Its identity is {} without a \
-         realm. To exclude it, add an ignore comment.",
+    let title = format!(
+        "The {} in {} does not reach {address}",
         tag.declaration,
-        tag.section(),
-        address.resource_type,
-        tag.tagging.describe(&address.resource_type),
-        tag.evidence,
-        snapshot.row(row_ref).recorded_claim()?.id
+        tag.section()
     );
-    let mut finding = CHECK.finding(snapshot.location(row_ref)?, message);
+    let resource_type = &address.resource_type;
+    let tagging = tag.tagging.describe(resource_type);
+    let id = &snapshot.row(row_ref).recorded_claim()?.id;
+    let mut finding = CHECK
+        .finding(snapshot.location(row_ref)?, title)
+        .with_label(format!("{resource_type} {tagging} ({})", tag.evidence))
+        .with_note(format!("its identity is {id} without a realm"))
+        .with_help("to exclude it, add an ignore comment");
     finding.source_stacks = vec![row_ref.stack];
     let related = match &tag.provider {
         Some(provider) => format!("the {} of provider {provider:?}", tag.declaration),
@@ -266,7 +268,7 @@ provider "aws" {
 #- main.tf
 {EMULATOR}
 resource "aws_kms_alias" "a" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not reach aws_kms_alias.a[0]: aws_kms_alias takes no tags (as aws_kms_alias.a[0] in this stack's state shows). Its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. To exclude it, add an ignore comment.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not reach aws_kms_alias.a[0]: aws_kms_alias takes no tags (as aws_kms_alias.a[0] in this stack's state shows). Note: its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. Help: to exclude it, add an ignore comment.
   count = 2
 }}
 resource "aws_sqs_queue" "q" {{}}

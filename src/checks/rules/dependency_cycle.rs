@@ -196,24 +196,32 @@ fn finding(
     });
     let steps: Vec<&StackDependency> = steps.collect();
     let mut dependencies = steps.iter().copied().chain([dependency]);
-    let explanation = if !is_planned {
-        "The next apply resolves this."
-    } else if dependencies.all(|it| it.timing.is_recorded()) {
-        "gantrycd finds no order to apply them in. Remove one of these dependencies."
+    let owner = name(dependency.owner.stack);
+    let mut finding = if is_planned {
+        let title = if dependencies.all(|it| it.timing.is_recorded()) {
+            format!("This stack and {owner} depend on each other")
+        } else {
+            format!("The next apply causes a cycle with {owner}")
+        };
+        CHECK
+            .finding(location, title)
+            .with_note("gantrycd finds no order to apply them in")
+            .with_help("remove one of these dependencies")
     } else {
-        "The next apply causes this. Then gantrycd finds no order to apply them in."
+        CHECK
+            .finding(
+                location,
+                format!("The next apply resolves the cycle with {owner}"),
+            )
+            .with_severity(Severity::Information)
     };
-    let message = format!(
-        "{} reads {}, which depends on {}: {}. {explanation}",
+    finding.label = Some(format!(
+        "{} reads {}, which depends on {}: {}",
         snapshot.address(dependency.reader),
         describe_owner(snapshot, dependency),
         name(reader),
         cycle.join(" → ")
-    );
-    let mut finding = CHECK.finding(location, message);
-    if !is_planned {
-        finding.severity = Severity::Information;
-    }
+    ));
     let related = steps.into_iter().filter_map(|step| {
         let message = format!(
             "{} of {} reads {}",

@@ -111,13 +111,18 @@ fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding>
     if all_have_realm || !has_no_declaration(&provider.default_tags) {
         return None;
     }
-    let message = format!(
-        "The endpoint {endpoint:?} is a local or private address, but provider {:?} sets no realm. Its \
-         objects look the same as those with equal ids elsewhere. Set a realm in {}.",
-        provider.block.block().label().unwrap_or_default(),
-        provider.scheme.defaults_name()
-    );
-    let mut finding = CHECK.finding(location, message);
+    let name = provider.block.block().label().unwrap_or_default();
+    let mut finding = CHECK
+        .finding(
+            location,
+            format!("Provider {name:?} has a local endpoint, but no realm"),
+        )
+        .with_label(format!("{endpoint:?} is a local or private address"))
+        .with_note("its objects look the same as those with equal ids elsewhere")
+        .with_help(format!(
+            "set a realm in {}",
+            provider.scheme.defaults_name()
+        ));
     finding.related.push(tag_keys::related_provider(provider));
     Some(finding)
 }
@@ -158,12 +163,15 @@ fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
     rows.sort_by_cached_key(|row| snapshot.address(*row).to_string());
     let with_location = |row: &RowRef| Some((*row, provider_location(snapshot, *row)?));
     let (row, location) = rows.iter().find_map(with_location)?;
-    let message = format!(
-        "{} is in account {EMULATOR_ACCOUNT}, which every emulator uses, and has no realm. It looks the \
-         same as objects with an equal ARN elsewhere. Set a realm in default_tags.",
-        snapshot.address(row)
-    );
-    Some(CHECK.finding(location, message).with_row(snapshot, row))
+    let address = snapshot.address(row);
+    let finding = CHECK
+        .finding(location, "A resource in an emulator has no realm")
+        .with_label(format!(
+            "{address} is in account {EMULATOR_ACCOUNT}, which every emulator uses"
+        ))
+        .with_note("it looks the same as objects with an equal ARN elsewhere")
+        .with_help("set a realm in default_tags");
+    Some(finding.with_row(snapshot, row))
 }
 
 fn is_emulated(snapshot: &Snapshot, row_ref: RowRef) -> bool {
@@ -254,7 +262,7 @@ variable "port" {
 }
 locals {
   url = "http://localhost:${var.port}"
-        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm: The endpoint "http://localhost:4566" is a local or private address, but provider "aws" sets no realm. Its objects look the same as those with equal ids elsewhere. Set a realm in default_tags.
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm: Provider "aws" has a local endpoint, but no realm: "http://localhost:4566" is a local or private address. Note: its objects look the same as those with equal ids elsewhere. Help: set a realm in default_tags.
 }
 provider "aws" {
   endpoints {
@@ -282,7 +290,7 @@ provider "aws" {
             r#"
 #- with_a_block/main.tf
 provider "aws" {{
-^^^^^^^^^^^^^^ emulator-without-realm: aws_sqs_queue.a is in account 000000000000, which every emulator uses, and has no realm. It looks the same as objects with an equal ARN elsewhere. Set a realm in default_tags.
+^^^^^^^^^^^^^^ emulator-without-realm: aws_sqs_queue.a is in account 000000000000, which every emulator uses. Note: it looks the same as objects with an equal ARN elsewhere. Help: set a realm in default_tags.
   region = "us-east-1"
 }}
 resource "aws_sqs_queue" "a" {{}}

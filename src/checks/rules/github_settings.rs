@@ -31,7 +31,7 @@ use std::sync::Arc;
 use crate::analysis::Snapshot;
 use crate::checks::{Check, CheckScope, Finding, Fix, RelatedLocation, Severity, no_fixes};
 use crate::eval::Location;
-use crate::github::file::{DeclarationProblem, TWO_SETTINGS_FILES};
+use crate::github::file::DeclarationProblem;
 use crate::github::repository::GithubRepository;
 use crate::github::scope::SettingScope;
 use crate::github::workflows::{JobEnvironment, Workflow};
@@ -57,10 +57,14 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Vec<Finding>> {
     if file.file.path != *path {
         let source = snapshot.source(path)?;
         let first_line = source.first_line(Span::new(0, source.text().len()));
-        return Some(vec![CHECK.finding(
-            Location::new(path, first_line),
-            TWO_SETTINGS_FILES.to_owned(),
-        )]);
+        let finding = CHECK
+            .finding(
+                Location::new(path, first_line),
+                "The repository has two settings files",
+            )
+            .with_label("`github apply` rejects both")
+            .with_help("move these settings to `settings.hcl`, then delete this file");
+        return Some(vec![finding]);
     }
     let errors = file.problems.iter().map(|problem| error(path, problem));
     Some(errors.chain(check_total_size(repository)).collect())
@@ -68,18 +72,13 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Vec<Finding>> {
 
 fn error(path: &Arc<Path>, problem: &DeclarationProblem) -> Finding {
     let first = |span| RelatedLocation::new("the first declaration", Location::new(path, span));
-    Finding {
-        related: Vec::from_iter(problem.first_declaration.map(first)),
-        prepared_fix: problem.fix.clone().map(|fix| Fix::in_settings(path, fix)),
-        ..CHECK.finding(Location::new(path, problem.span), problem.message.clone())
-    }
-}
-
-fn warning(location: Location, message: String) -> Finding {
-    Finding {
-        severity: Severity::Warning,
-        ..CHECK.finding(location, message)
-    }
+    let mut finding = CHECK
+        .finding(Location::new(path, problem.span), &problem.title)
+        .with_label("`github apply` rejects the file")
+        .with_help(&problem.help)
+        .with_fix(problem.fix.clone().map(|fix| Fix::in_settings(path, fix)));
+    finding.related.extend(problem.first_declaration.map(first));
+    finding
 }
 
 /// GitHub also counts the variables of the organisation, which are not known here.
@@ -97,11 +96,14 @@ fn check_total_size(repository: &GithubRepository) -> Option<Finding> {
         bytes += variable.value.len();
         bytes > max_bytes
     })?;
-    let message = format!(
-        "The variables of the repository have more than {limit} in total, so workflows see only \
-         some of them. Move some to environments."
-    );
-    Some(warning(first_beyond.name_location.clone(), message))
+    let finding = CHECK
+        .finding(
+            first_beyond.name_location.clone(),
+            "Workflows see only some variables of the repository",
+        )
+        .with_label(format!("the variables have more than {limit} in total"))
+        .with_help("move some to environments");
+    Some(finding.with_severity(Severity::Warning))
 }
 
 fn find_pruned_environments(repository: &GithubRepository, workflow: &Workflow) -> Vec<Finding> {
@@ -111,11 +113,16 @@ fn find_pruned_environments(repository: &GithubRepository, workflow: &Workflow) 
             if let (JobEnvironment::Named(name), Some(span)) = (environment, job.environment_span)
                 && repository.find_environment(name).is_none()
             {
-                let message = format!(
-                    "Environment `{name}` is not declared, so `github apply` deletes it with its \
-                     protection rules and secrets. Declare it in the settings file."
-                );
-                findings.push(warning(Location::new(&workflow.file.path, span), message));
+                let location = Location::new(&workflow.file.path, span);
+                let finding = CHECK
+                    .finding(
+                        location,
+                        format!("`github apply` deletes the environment `{name}`"),
+                    )
+                    .with_label(format!("`{name}` is not declared"))
+                    .with_note("its protection rules and secrets are deleted too")
+                    .with_help("declare it in the settings file");
+                findings.push(finding.with_severity(Severity::Warning));
             }
         }
     }

@@ -59,11 +59,13 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             && let Some(location) = tag_keys::editable_location(location, provider)
         {
             let (defaults, own) = (provider.scheme.defaults_name(), provider.scheme.own);
-            let message = format!(
-                "The id {id:?} in {defaults} applies to every resource of this provider, so gantrycd \
-                 gives none of them an identity. Set the id in the {own} of one resource."
-            );
-            let mut finding = CHECK.finding(location, message);
+            let mut finding = CHECK
+                .finding(
+                    location,
+                    format!("The id {id:?} in {defaults} applies to every resource"),
+                )
+                .with_label("gantrycd gives no resource of this provider an identity")
+                .with_help(format!("set the id in the {own} of one resource"));
             finding.related.push(tag_keys::related_provider(provider));
             findings.report(finding);
         }
@@ -83,7 +85,7 @@ provider "aws" {
   default_tags {
     tags = {
       "gantrycd:resource-identity" = "net/a"
-                                      ^^^^^ identity-in-default-tags: The id "net/a" in default_tags applies to every resource of this provider, so gantrycd gives none of them an identity. Set the id in the tags of one resource.
+                                      ^^^^^ identity-in-default-tags: The id "net/a" in default_tags applies to every resource: gantrycd gives no resource of this provider an identity. Help: set the id in the tags of one resource.
     }
   }
 }

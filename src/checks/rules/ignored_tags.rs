@@ -83,11 +83,11 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 /// Reports a tag that `ignore_tags` of the provider removes.
 fn ignored_tag(ignored: &IgnoredTags, key: &str, location: &Location) -> Option<Finding> {
     let (entry, entry_location) = ignored.matching_entry(key)?;
-    let message = format!(
-        "{key} has no effect: ignore_tags of the provider has {entry:?}, which keeps the tag out of the \
-         state. Remove {entry:?} from ignore_tags."
-    );
-    let mut finding = CHECK.finding(location.clone(), message);
+    let mut finding = CHECK
+        .finding(location.clone(), format!("{key} has no effect"))
+        .with_label(format!("ignore_tags of the provider has {entry:?}"))
+        .with_note("this keeps the tag out of the state")
+        .with_help(format!("remove {entry:?} from ignore_tags"));
     let related = entry_location
         .map(|location| RelatedLocation::new("the entry in ignore_tags", location.clone()));
     finding.related.extend(related);
@@ -127,12 +127,11 @@ fn ignored_change(
         Some(recorded) => format!("still has {recorded:?}"),
         None => format!("does not have the {noun}"),
     };
-    let message = format!(
-        "{key} = {planned:?} is never applied, because ignore_changes has this {noun}. The state of {} \
-         {recorded}. Remove the {noun} from ignore_changes.",
-        stack.name
-    );
-    let mut finding = CHECK.finding(location, message);
+    let mut finding = CHECK
+        .finding(location, format!("{key} = {planned:?} is never applied"))
+        .with_label(format!("ignore_changes has this {noun}"))
+        .with_note(format!("the state of {} {recorded}", stack.name))
+        .with_help(format!("remove the {noun} from ignore_changes"));
     finding.related.push(RelatedLocation::new(
         "the entry in ignore_changes",
         Location::new(&entry.file.path, entry.value.span),
@@ -155,7 +154,7 @@ provider "aws" {
   default_tags {
     tags = {
       "gantrycd:resource-identity-realm" = "é"
-      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity-realm has no effect: ignore_tags of the provider has "gantrycd:resource-identity-realm", which keeps the tag out of the state. Remove "gantrycd:resource-identity-realm" from ignore_tags.
+      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity-realm has no effect: ignore_tags of the provider has "gantrycd:resource-identity-realm". Note: this keeps the tag out of the state. Help: remove "gantrycd:resource-identity-realm" from ignore_tags.
     }
   }
   ignore_tags {
@@ -236,7 +235,7 @@ resource "aws_sqs_queue" "default" {
 #- main.tf
 resource "aws_sqs_queue" "new" {{
   tags = {{ "gantrycd:resource-identity" = "x" }}
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity = "x" is never applied, because ignore_changes has this tag. The state of . does not have the tag. Remove the tag from ignore_changes.
+           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity = "x" is never applied: ignore_changes has this tag. Note: the state of . does not have the tag. Help: remove the tag from ignore_changes.
   lifecycle {{
     ignore_changes = {ignored}
   }}

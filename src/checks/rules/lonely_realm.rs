@@ -131,12 +131,15 @@ fn finding(
 ) -> Finding {
     let name = |stack: StackId| &snapshot.stacks[stack].name;
     let names = others.iter().map(|stack| name(*stack).to_string());
-    let message = format!(
-        "Only this stack uses the realm {realm:?}, but {} use {similar:?}. gantrycd finds no duplicates \
-         between different realms. If this is a typo, write {similar:?}.",
-        join_names(others.len(), names)
-    );
-    let mut finding = CHECK.finding(location.clone(), message);
+    let names = join_names(others.len(), names);
+    let mut finding = CHECK
+        .finding(
+            location.clone(),
+            format!("Only this stack uses the realm {realm:?}"),
+        )
+        .with_label(format!("{names} use {similar:?}"))
+        .with_note("gantrycd finds no duplicates between different realms")
+        .with_help(format!("if this is a typo, write {similar:?}"));
     finding.stack = Some(name(stack).clone());
     let first_use = |stack: &StackId| realm_locations(snapshot, *stack, similar).pop_first();
     if let Some(example) = others.iter().find_map(first_use) {
@@ -145,7 +148,7 @@ fn finding(
     }
     let source = snapshot.file(&location.path).map(|it| it.source());
     if source.is_some_and(|source| source.slice(location.span) == realm) {
-        finding.prepared_fix = Some(Fix {
+        finding = finding.with_fix(Fix {
             title: format!("Write {similar:?}"),
             edits: vec![Edit::new(location.clone(), similar)],
             is_safe: false,

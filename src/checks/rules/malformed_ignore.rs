@@ -47,8 +47,15 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         let IgnoreDirective::NearMiss { error, .. } = &comment.directive else {
             return None;
         };
-        let message = format!("This comment has no effect: {error}. Write `{IGNORE_TRUE}`.");
-        Some(CHECK.finding(Location::new(path, comment.span), message))
+        let finding = CHECK.finding(
+            Location::new(path, comment.span),
+            "This comment has no effect",
+        );
+        Some(
+            finding
+                .with_label(error)
+                .with_help(format!("write `{IGNORE_TRUE}`")),
+        )
     });
     findings.collect()
 }
@@ -89,7 +96,7 @@ mod tests {
             r#"
 #- main.tf
 # gantrycd.resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: This comment has no effect: the key is `gantrycd:resource-identity`, not `gantrycd.resource-identity`. Write `gantrycd:resource-identity: ignore=true`.
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: This comment has no effect: the key is `gantrycd:resource-identity`, not `gantrycd.resource-identity`. Help: write `gantrycd:resource-identity: ignore=true`.
 resource "aws_vpc" "v" { # gantrycd:resource-identity: ignore=yes
                            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: takes `true` or `false`, not `yes`
   # é gantrycd:resource-identity ignore=true

@@ -61,7 +61,6 @@ use crate::plan::{
 };
 use crate::project::{StackId, is_editable};
 use crate::syntax::string_literal;
-use crate::text::capitalize;
 
 use super::tag_keys;
 
@@ -172,26 +171,33 @@ fn finding(
 ) -> Option<Finding> {
     let error = scheme.parse_realm(realm).err()?;
     // A computed realm does not appear literally in the text.
-    let subject = if origin.is_computed {
-        format!("The realm evaluates to {realm:?}, which")
+    let title = if origin.is_computed {
+        format!("The realm evaluates to {realm:?}, which is malformed")
     } else {
-        format!("The realm {realm:?}")
+        format!("The realm {realm:?} is malformed")
     };
     let consequence = match realm_use {
         RealmUse::Unread => return None,
-        RealmUse::Unknown => "gantrycd does not accept it.",
+        RealmUse::Unknown => "gantrycd does not accept it",
         RealmUse::Read => {
-            "Resources with this realm have no identity, so their duplicates are not found."
+            "resources with this realm have no identity, so their duplicates are not found"
         }
     };
-    let message = match scheme.refusal_by_cloud(realm) {
-        Some(refusal) => format!(
-            "{subject} is malformed. {}, so the apply would fail. Use only `a-z`, `0-9`, `_` and `-`.",
-            capitalize(&refusal)
-        ),
-        None => format!("{subject} is malformed: {error}. {consequence}"),
-    };
-    Some(CHECK.finding(origin.location.clone(), message))
+    let finding = CHECK.finding(origin.location.clone(), title);
+    Some(match scheme.refusal_by_cloud(realm) {
+        Some(refusal) => finding
+            .with_label(refusal)
+            .with_note("the apply would fail")
+            .with_help("use only `a-z`, `0-9`, `_` and `-`"),
+        None => finding
+            .with_label(error.to_string())
+            .with_note(consequence)
+            .with_help(if scheme.has_strict_values {
+                "use 1 to 63 characters of `a-z 0-9 _ -`"
+            } else {
+                "use 1 to 64 characters of `A-Z a-z 0-9 . _ -`"
+            }),
+    })
 }
 
 fn resource_realm_use(snapshot: &Snapshot, stack: &Stack, configured: &ResourceConfig) -> RealmUse {
@@ -362,7 +368,7 @@ resource "aws_sqs_queue" "q" {
   tags = {
     Name                               = "q"
     "gantrycd:resource-identity-realm" = "two words"
-                                          ^^^^^^^^^ malformed-realm: The realm "two words" is malformed: it has a space. Resources with this realm have no identity, so their duplicates are not found.
+                                          ^^^^^^^^^ malformed-realm: The realm "two words" is malformed: it has a space. Note: resources with this realm have no identity, so their duplicates are not found.
   }
 }
 resource "aws_sqs_queue" "empty" {
@@ -914,8 +920,8 @@ resource "aws_sqs_queue" "q" {
 variable "tags" {}
 locals {
   realms = ["a b", "c d", "e f"]
-             ^^^ malformed-realm: it has a space. gantrycd does not accept it.
-                    ^^^ malformed-realm: it has a space. gantrycd does not accept it.
+             ^^^ malformed-realm: it has a space. Note: gantrycd does not accept it.
+                    ^^^ malformed-realm: it has a space. Note: gantrycd does not accept it.
 }
 provider "aws" {
   default_tags {
@@ -981,9 +987,9 @@ resource "acme_zone" "unsupported" {
         };
         assert_eq!(
             ending(crate::fixture::TWO_STACKS, 3),
-            " This affects 6 resources in 2 stacks."
+            " this affects 6 resources in 2 stacks."
         );
-        assert_eq!(ending("", 2), " This affects 2 resources in 1 stack.");
+        assert_eq!(ending("", 2), " this affects 2 resources in 1 stack.");
         assert_eq!(ending("", 1), "");
     }
 }

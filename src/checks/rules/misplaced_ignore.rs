@@ -50,11 +50,14 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     };
     let findings = file.comments.iter().filter_map(|comment| {
         let reason = misplaced_reason(file, comment)?;
-        let message = format!(
-            "This comment has no effect: {reason}. Write it directly above a resource or data block, at \
-             the end of its first line, or directly in its body."
+        let finding = CHECK.finding(
+            Location::new(path, comment.span),
+            "This comment has no effect",
         );
-        Some(CHECK.finding(Location::new(path, comment.span), message))
+        Some(finding.with_label(reason).with_help(
+            "write it directly above a resource or data block, at the end of its first line, or \
+             directly in its body",
+        ))
     });
     findings.collect()
 }

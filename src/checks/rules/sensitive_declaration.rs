@@ -119,16 +119,16 @@ fn finding(
         return None;
     }
     let consequence = if key == scheme.identity_key {
-        "All resources with a sensitive id look like one object."
+        "all resources with a sensitive id look like one object"
     } else {
-        "Resources with a sensitive realm have no identity."
+        "resources with a sensitive realm have no identity"
     };
-    let message = format!(
-        "The value of {key} is sensitive, so gantrycd only sees {SENSITIVE:?}. {consequence} Use a value \
-         that is not sensitive."
-    );
     let variable = sensitive_variable(snapshot, stack, &location);
-    let mut finding = CHECK.finding(location, message);
+    let mut finding = CHECK
+        .finding(location, format!("The value of {key} is sensitive"))
+        .with_label(format!("gantrycd only sees {SENSITIVE:?}"))
+        .with_note(consequence)
+        .with_help("use a value that is not sensitive");
     finding.related.extend(
         variable.map(|location| RelatedLocation::new("the variable is sensitive", location)),
     );
@@ -218,9 +218,9 @@ locals {
 resource "aws_vpc" "v" {
   tags = {
     "gantrycd:resource-identity" = var.secret
-                                   ^^^^^^^^^^ sensitive-declaration: The value of gantrycd:resource-identity is sensitive, so gantrycd only sees "(sensitive value)". All resources with a sensitive id look like one object. Use a value that is not sensitive.
+                                   ^^^^^^^^^^ sensitive-declaration: The value of gantrycd:resource-identity is sensitive: gantrycd only sees "(sensitive value)". Note: all resources with a sensitive id look like one object. Help: use a value that is not sensitive.
     "gantrycd:resource-identity-realm" = "é-${local.realm}"
-                                         ^^^^^^^^^^^^^^^^^^ sensitive-declaration: Resources with a sensitive realm have no identity.
+                                         ^^^^^^^^^^^^^^^^^^ sensitive-declaration: resources with a sensitive realm have no identity.
   }
 }
 resource "aws_vpc" "function" {

@@ -50,10 +50,9 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         .filter(|_| workspace_file.is_none_or(|file| file.path != *path));
     let errors = file.into_iter().flat_map(|it| it.main_syntax_errors());
     let findings = errors.map(|(error, span)| {
-        let message = capitalize(&format!(
-            "{error}. Values that depend on this code are unknown."
-        ));
-        let mut finding = CHECK.finding(Location::new(path, span), message);
+        let mut finding = CHECK
+            .finding(Location::new(path, span), capitalize(&error.to_string()))
+            .with_note("values that depend on this code are unknown");
         if matches!(error, SyntaxError::TooDeep(_) | SyntaxError::InvalidYaml(_)) {
             // Terraform accepts deeper nesting than our parser, and GitHub some invalid YAML.
             finding.severity = Severity::Hint;
@@ -74,7 +73,7 @@ mod tests {
 #- a.tf
 resource "aws_vpc" "quote" {
   cidr_block = "10.0.0.0/16
-               ^^^^^^^^^^^^ syntax: This quote is not closed on its line. Values that depend on this code are unknown.
+               ^^^^^^^^^^^^ syntax: This quote is not closed on its line. Note: values that depend on this code are unknown.
 }
 #- b.tf
 resource "aws_vpc" "bracket" {

@@ -57,7 +57,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         for unrecognized in &tags.unrecognized_keys {
             let location = &unrecognized.location;
             if is_editable(&location.path) && !is_being_typed(snapshot, location) {
-                let finding = CHECK.finding(location.clone(), message(unrecognized, scheme));
+                let finding = finding(unrecognized, scheme);
                 findings.report_for_resources(finding, counts.take(snapshot, stack, location));
             }
         }
@@ -70,18 +70,22 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     }
 }
 
-fn message(unrecognized: &UnrecognizedKey, scheme: &TagScheme) -> String {
+fn finding(unrecognized: &UnrecognizedKey, scheme: &TagScheme) -> Finding {
     let advice = match unrecognized.intended_key {
-        Some(intended) => format!("Did you mean {intended}?"),
-        None => format!("It only reads {}.", scheme.keys().join(" and ")),
+        Some(intended) => format!("did you mean {intended}?"),
+        None => format!("write {}", scheme.keys().join(" or ")),
     };
     let (noun, key) = (scheme.noun, &unrecognized.key);
     let consequence = if scheme.has_strict_values && key.contains(':') {
-        "and the apply would fail, because a key cannot contain `:`"
+        "the apply would fail, because a key cannot contain `:`"
     } else {
-        "so it has no effect"
+        "it has no effect"
     };
-    format!("gantrycd does not read the {noun} {key:?}, {consequence}. {advice}")
+    let title = format!("gantrycd does not read the {noun} {key:?}");
+    CHECK
+        .finding(unrecognized.location.clone(), title)
+        .with_label(consequence)
+        .with_help(advice)
 }
 
 /// Whether a syntax error touches the key, such as a quote that is still open.
@@ -143,9 +147,9 @@ mod tests {
 resource "aws_sqs_queue" "q" {
   tags = {
     "gantrycd:resource-identiy" = "net/a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: gantrycd does not read the tag "gantrycd:resource-identiy", so it has no effect. Did you mean gantrycd:resource-identity?
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: gantrycd does not read the tag "gantrycd:resource-identiy": it has no effect. Help: did you mean gantrycd:resource-identity?
     "Gantrycd:Owner"            = "team é"
-    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: It only reads gantrycd:resource-identity and gantrycd:resource-identity-realm.
+    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: write gantrycd:resource-identity or gantrycd:resource-identity-realm.
     gantrycd-team               = "x"
     ^^^^^^^^^^^^^ unknown-gantrycd-tag
     Name                        = "q"
@@ -154,7 +158,7 @@ resource "aws_sqs_queue" "q" {
 provider "aws" {
   default_tags {
     tags = { "gantrcyd:resource-identity-realm" = "x" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Did you mean gantrycd:resource-identity-realm?
+             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: did you mean gantrycd:resource-identity-realm?
   }
 }
 "#,

@@ -50,20 +50,20 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     for unreadable in &stack.unreadable {
         let consequence = match &stack.state {
             Some(state) if state.path == unreadable.path => {
-                "The last state that could be read is used instead.".to_owned()
+                "the last state that could be read is used instead".to_owned()
             }
-            Some(state) => format!("{} is used instead.", snapshot.relative(&state.path)),
-            None => "Its resources are unknown, so their duplicates are not found.".to_owned(),
+            Some(state) => format!("{} is used instead", snapshot.relative(&state.path)),
+            None => "its resources are unknown, so their duplicates are not found".to_owned(),
         };
-        let message = format!(
-            "The state {} of {} cannot be read: {}. {consequence}",
-            snapshot.relative(&unreadable.path),
-            stack.name,
-            unreadable.problem
-        );
+        let path = snapshot.relative(&unreadable.path);
+        let title = format!("The state {path} of {} cannot be read", stack.name);
         let state = Location::new(&unreadable.path, Span::empty_at(0));
         let location = stack.backend_location().unwrap_or_else(|| state.clone());
-        findings.report_about(CHECK.finding(location, message), Some(state));
+        let finding = CHECK
+            .finding(location, title)
+            .with_label(unreadable.problem.to_string())
+            .with_note(consequence);
+        findings.report_about(finding, Some(state));
     }
 }
 
@@ -78,7 +78,7 @@ mod tests {
 #- a/main.tf
 terraform {
   backend "local" {
-  ^^^^^^^^^^^^^^^ unreadable-state: The state a/terraform.tfstate of a cannot be read: state format 3 is not read: run `terraform apply -refresh-only` once. Its resources are unknown, so their duplicates are not found.
+  ^^^^^^^^^^^^^^^ unreadable-state: The state a/terraform.tfstate of a cannot be read: state format 3 is not read: run `terraform apply -refresh-only` once. Note: its resources are unknown, so their duplicates are not found.
   }
 }
 #- a/terraform.tfstate

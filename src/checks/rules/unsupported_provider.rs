@@ -85,15 +85,16 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 }
 
 fn finding(snapshot: &Snapshot, key: &str, source: &str, location: Location) -> Finding {
-    let message = match snapshot.registry.provider(source) {
-        Err(reason @ NoIdentity::ProviderOff(_)) => format!("{key} has no effect: {reason}."),
-        _ => format!(
-            "{key} has no effect: gantrycd does not support the provider {source}. It supports these \
-             providers of the public registries: {}.",
-            IdentityRegistry::sources().join(", ")
-        ),
-    };
-    CHECK.finding(location, message)
+    let finding = CHECK.finding(location, format!("{key} has no effect"));
+    match snapshot.registry.provider(source) {
+        Err(reason @ NoIdentity::ProviderOff(_)) => finding.with_label(reason.to_string()),
+        _ => finding
+            .with_label(format!("gantrycd does not support the provider {source}"))
+            .with_note(format!(
+                "it supports these providers of the public registries: {}",
+                IdentityRegistry::sources().join(", ")
+            )),
+    }
 }
 
 #[cfg(test)]
@@ -119,7 +120,7 @@ provider "mirror" {
 resource "azuread_storage_account" "s" {
   tags = {
     "gantrycd:resource-identity"       = "x"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider: gantrycd:resource-identity has no effect: gantrycd does not support the provider registry.terraform.io/hashicorp/azuread. It supports these providers of the public registries: hashicorp/aws, hashicorp/google, hashicorp/google-beta, hashicorp/azurerm.
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider: gantrycd:resource-identity has no effect: gantrycd does not support the provider registry.terraform.io/hashicorp/azuread. Note: it supports these providers of the public registries: hashicorp/aws, hashicorp/google, hashicorp/google-beta, hashicorp/azurerm.
     "gantrycd:resource-identity-realm" = var.realm
     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
   }

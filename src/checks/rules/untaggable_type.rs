@@ -86,15 +86,17 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
             });
             unused_ignore::refusal_of_all_rows(snapshot, rows)
         });
-        let advice = match refusal {
-            None => "To exclude this resource, use an ignore comment.".to_owned(),
-            Some(reason) => format!("This resource has no identity anyway: {reason}."),
-        };
         let tagging = tagging.describe(resource_type);
         for (key, location) in keys {
-            let message =
-                format!("{key} has no effect: {resource_type} {tagging} ({evidence}). {advice}");
-            let mut finding = CHECK.finding(location.clone(), message);
+            let finding = CHECK
+                .finding(location.clone(), format!("{key} has no effect"))
+                .with_label(format!("{resource_type} {tagging} ({evidence})"));
+            let mut finding = match refusal {
+                None => finding.with_help("to exclude this resource, use an ignore comment"),
+                Some(reason) => {
+                    finding.with_note(format!("this resource has no identity anyway: {reason}"))
+                }
+            };
             let related = tag_keys::related_resource(snapshot, stack, configured, &finding);
             finding.related.extend(related);
             finding.address = configured.row.map(|row| stack.address(row).to_string());
@@ -137,7 +139,7 @@ mod tests {
 resource "aws_kms_alias" "a" {
   tags = {
     "gantrycd:resource-identity"       = "null"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity has no effect: aws_kms_alias takes no tags (according to hashicorp/aws 6.61.0 of 2026-11-29). To exclude this resource, use an ignore comment.
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity has no effect: aws_kms_alias takes no tags (according to hashicorp/aws 6.61.0 of 2026-11-29). Help: to exclude this resource, use an ignore comment.
     "gantrycd:resource-identity-realm" = var.realm
     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity-realm has no effect
   }
@@ -283,7 +285,7 @@ resource "oracle_kms_alias" "x" {
         check_no_action(&format!("#- main.tf\n{block}{state}"));
         let block = block.replace("$0", "").replace(
             "null\" }",
-            "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: This resource has no identity anyway:",
+            "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this resource has no identity anyway:",
         );
         check(&format!("#- main.tf\n{block}{state}"));
         // one instance of the block has an identity
@@ -293,7 +295,7 @@ resource "oracle_kms_alias" "x" {
 resource "aws_kms_alias" "a" {
   count = 2
   tags  = { "gantrycd:resource-identity" = "null" }
-            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: To exclude this resource, use an ignore comment.
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: Help: to exclude this resource, use an ignore comment.
 }
 #- terraform.tfstate
 aws_kms_alias.a[0] untaggable
@@ -332,7 +334,7 @@ output "tags" {{
             )
         };
         let finding =
-            "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: This affects 2 resources in 2 stacks.";
+            "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this affects 2 resources in 2 stacks.";
         check(&module(finding, ""));
         for other_use in [
             "resource \"aws_sqs_queue\" \"q\" {\n  tags = local.tags\n}\n",

@@ -60,12 +60,14 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
                 findings.suppress(location);
                 continue;
             };
-            let message = format!(
-                "This comment has no effect: {} has no identity anyway, because {reason}. You can remove \
-                 the comment.",
-                snapshot.address(row)
-            );
-            let mut finding = CHECK.finding(location, message).with_row(snapshot, row);
+            let address = snapshot.address(row);
+            let mut finding = CHECK
+                .finding(location, "This comment has no effect")
+                .with_label(format!(
+                    "{address} has no identity anyway, because {reason}"
+                ))
+                .with_help("you can remove the comment")
+                .with_row(snapshot, row);
             finding.is_unnecessary = true;
             finding.source_stacks = vec![stack];
             findings.report(finding);
@@ -142,7 +144,7 @@ mod tests {
         let text = r#"
 #- a/main.tf
 # gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: This comment has no effect: aws_security_group_rule.r[0] has no identity anyway, because the state records no arn. You can remove the comment.
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: This comment has no effect: aws_security_group_rule.r[0] has no identity anyway, because the state records no arn. Help: you can remove the comment.
 resource "aws_security_group_rule" "r" {
   count = 2
 }

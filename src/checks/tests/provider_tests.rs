@@ -20,21 +20,21 @@ fn mistakes_in_labels() {
 provider "google-beta" {
   default_labels = {
     gantrycd_resource-identity = "all"
-                                  ^^^ identity-in-default-tags: in default_labels applies to every resource of this provider, so gantrycd gives none of them an identity. Set the id in the labels of one resource.
+                                  ^^^ identity-in-default-tags: in default_labels applies to every resource: gantrycd gives no resource of this provider an identity. Help: set the id in the labels of one resource.
   }
 }
 resource "google_pubsub_topic" "a" {
   labels = {
     gantrycd_resource-identity       = null
-                                       ^^^^ bare-null: gantrycd_resource-identity is null, so Terraform ignores the label.
+                                       ^^^^ bare-null: Terraform ignores this label: gantrycd_resource-identity is null.
     gantrycd_resource-identity-realm = "a.b"
-                                        ^^^ malformed-realm: A label value cannot contain `.`, so the apply would fail. Use only `a-z`, `0-9`, `_` and `-`.
+                                        ^^^ malformed-realm: a label value cannot contain `.`. Note: the apply would fail. Help: use only `a-z`, `0-9`, `_` and `-`.
   }
 }
 resource "google_container_cluster" "b" {
   resource_labels = {
     "gantrycd:resource-identity"     = "b"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: the label "gantrycd:resource-identity", and the apply would fail, because a key cannot contain `:`. Did you mean gantrycd_resource-identity?
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: the label "gantrycd:resource-identity": the apply would fail, because a key cannot contain `:`. Help: did you mean gantrycd_resource-identity?
     gantrycd_resource-identity-realm = sensitive("b")
                                        ^^^^^^^^^^^^^^ sensitive-declaration: a sensitive realm
   }
@@ -45,7 +45,7 @@ resource "google_monitoring_notification_channel" "c" {
 }
 resource "google_pubsub_topic" "d" {
   labels = { gantrycd_resource-identity = "d" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: Remove the label from ignore_changes.
+             ^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: remove the label from ignore_changes.
   lifecycle {
     ignore_changes = [labels]
   }
@@ -142,9 +142,9 @@ fn mistakes_in_tags_of_azure() {
 resource "azurerm_resource_group" "a" {
   tags = {
     "GantryCD:Resource-Identity"     = "a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Did you mean gantrycd:resource-identity?
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean gantrycd:resource-identity?
     gantrycd_resource-identity-realm = "a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Did you mean gantrycd:resource-identity-realm?
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean gantrycd:resource-identity-realm?
   }
 }
 resource "azurerm_subnet" "b" {

@@ -181,7 +181,7 @@ pub(super) fn problem_text(file: &SettingsFile, problem: &DeclarationProblem) ->
         .annotation(AnnotationKind::Primary.span(problem.span.range()))
         .annotations(first.map(|first| first.label("the first declaration")));
     Renderer::styled().render(&[Level::ERROR
-        .primary_title(&problem.message)
+        .primary_title(problem.message())
         .element(snippet)])
 }
 

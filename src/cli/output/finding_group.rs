@@ -6,10 +6,14 @@ use crate::checks::Finding;
 
 /// One problem: all findings about one duplicate object, or any other finding alone.
 pub(super) struct FindingGroup<'a> {
-    /// The first of its most severe findings.
+    /// The first of its most severe findings. One in the stack that does the harm is preferred.
     pub(super) main: &'a Finding,
     /// Its findings at other blocks.
     pub(super) others: Vec<&'a Finding>,
+}
+
+fn rank(finding: &Finding) -> impl Ord {
+    (finding.severity, finding.harm, finding.is_cause)
 }
 
 /// Groups findings. The problems have the order of their first findings.
@@ -28,7 +32,7 @@ pub(super) fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
             });
             continue;
         };
-        if finding.severity > problem.main.severity {
+        if rank(finding) > rank(problem.main) {
             std::mem::swap(&mut problem.main, &mut finding);
         }
         problem.others.push(finding);

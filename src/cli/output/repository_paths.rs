@@ -59,7 +59,7 @@ impl<'a> RepositoryPaths<'a> {
 
     /// The message, and a line `path:line: text` for each related location.
     pub(super) fn message(&self, finding: &Finding) -> String {
-        let mut message = finding.message();
+        let mut message = finding.multiline_message();
         for related in &finding.related {
             let path = self.path(&related.location);
             let line = self.region(&related.location).start_line;

@@ -16,6 +16,8 @@ use super::report::CheckReport;
 /// The output shows at most this many locations of one object, and counts the rest.
 const MAX_LOCATIONS: usize = 10;
 
+type StacksByLocation<'a> = BTreeMap<Location, BTreeSet<&'a str>>;
+
 /// Renders all problems, and a summary with their number.
 pub(super) fn render(checked: &CheckReport, coloured: bool) -> String {
     let renderer = if coloured {
@@ -42,14 +44,17 @@ pub(super) fn render_summary(checked: &CheckReport) -> String {
 fn summary_line(checked: &CheckReport) -> String {
     let summary = &checked.summary;
     let others = checked.problems.len() - summary.errors - summary.warnings;
-    let stacks = checked.snapshot.stacks.iter();
     // a stack without a state has no duplicates, so it would look clean without this note
-    let stateless = match stacks.filter(|it| it.state.is_none()).count() {
+    let stateless = match summary.stacks_without_state {
         0 => String::new(),
         count => format!(", {count} without a state"),
     };
+    let not_compared = match summary.rows_not_compared {
+        0 => String::new(),
+        count => format!("; {} could not be compared", count_noun(count, "resource")),
+    };
     format!(
-        "{}, {}, {} in {} ({}, {}{stateless})\n",
+        "{}, {}, {} in {} ({}, {}{stateless}){not_compared}\n",
         count_noun(summary.errors, "error"),
         count_noun(summary.warnings, "warning"),
         count_noun(others, "note"),
@@ -68,49 +73,68 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec
         Severity::Hint => Level::HELP.with_name("hint"),
     };
     let locations = problem_locations(snapshot, problem);
-    let underline = |location| snippet(snapshot, location, AnnotationKind::Primary);
-    let title = level
-        .clone()
-        .primary_title(finding.message())
-        .id(finding.code);
-    let others = locations
-        .keys()
-        .filter(|location| **location != finding.location);
-    let others = others.map(|location| (Group::with_level(level.clone()), location));
-    let all = [(Group::with_title(title), &finding.location)]
-        .into_iter()
-        .chain(others);
-    let shown = all.take(MAX_LOCATIONS).map(|(group, location)| {
-        let stacks = locations.get(location).filter(|stacks| stacks.len() > 1);
-        let names = stacks
-            .map(|stacks| join_names(stacks.iter().map(|it| escape_control_characters(it)), ", "));
-        let note = names.map(|names| Level::NOTE.message(format!("in the stacks {names}")));
-        group.element(underline(location)).elements(note)
-    });
-    let mut groups: Vec<_> = shown.collect();
+    let title = level.clone().primary_title(&finding.title).id(finding.code);
+    let label = finding.label.as_deref();
+    let mut groups = Vec::new();
+    let mut last = Group::with_title(title)
+        .elements(snippet(
+            snapshot,
+            &finding.location,
+            AnnotationKind::Primary,
+            label,
+        ))
+        .elements(stacks_note(locations.get(&finding.location)));
+    for (location, label) in secondary_labels(problem, &locations) {
+        groups.push(last);
+        last = Group::with_level(level.clone())
+            .elements(snippet(snapshot, location, AnnotationKind::Context, label))
+            .elements(stacks_note(locations.get(location)));
+    }
     if locations.len() > MAX_LOCATIONS {
         let omitted = format!("and {} more", locations.len() - MAX_LOCATIONS);
-        groups.push(Group::with_title(
-            Level::NOTE.no_name().secondary_title(omitted),
-        ));
+        last = last.element(Level::NOTE.no_name().message(omitted));
     }
-    let related = finding.related.iter();
-    for related in related.filter(|related| !locations.contains_key(&related.location)) {
-        let title = Level::NOTE.secondary_title(&*related.message);
-        groups.push(title.element(snippet(
-            snapshot,
-            &related.location,
-            AnnotationKind::Context,
-        )));
-    }
+    let notes = finding.notes.iter().map(|note| footer(Level::NOTE, note));
+    let help = finding.help.iter().map(|help| footer(Level::HELP, help));
+    groups.push(last.elements(notes).elements(help));
     groups
 }
 
+/// The renderer passes control characters of a footer to the terminal, so they are escaped here.
+fn footer<'a>(level: Level<'a>, text: &str) -> Element<'a> {
+    level.message(escape_control_characters(text)).into()
+}
+
+/// Names the stacks of a block that several stacks use.
+fn stacks_note<'a>(stacks: Option<&BTreeSet<&str>>) -> Option<Element<'a>> {
+    let stacks = stacks.filter(|stacks| stacks.len() > 1)?;
+    let names = join_names(stacks.iter().map(ToString::to_string), ", ");
+    Some(footer(Level::NOTE, &format!("in the stacks {names}")))
+}
+
+/// The locations after the main one, with their labels: other blocks of the object, then the rest.
+fn secondary_labels<'a>(
+    problem: &'a FindingGroup,
+    locations: &'a StacksByLocation,
+) -> impl Iterator<Item = (&'a Location, Option<&'a str>)> {
+    let related = &problem.main.related;
+    let blocks = locations
+        .keys()
+        .filter(|location| **location != problem.main.location)
+        .take(MAX_LOCATIONS - 1)
+        .map(|location| {
+            let label = related.iter().find(|related| related.location == *location);
+            (location, label.map(|related| &*related.message))
+        });
+    let rest = related
+        .iter()
+        .filter(|related| !locations.contains_key(&related.location))
+        .map(|related| (&related.location, Some(&*related.message)));
+    blocks.chain(rest)
+}
+
 /// All locations of a problem. Those of claims have the names of their stacks.
-fn problem_locations<'a>(
-    snapshot: &'a Snapshot,
-    problem: &FindingGroup,
-) -> BTreeMap<Location, BTreeSet<&'a str>> {
+fn problem_locations<'a>(snapshot: &'a Snapshot, problem: &FindingGroup) -> StacksByLocation<'a> {
     let findings = problem.others.iter().chain([&problem.main]);
     let findings = findings.map(|finding| (finding.location.clone(), BTreeSet::new()));
     let mut locations: BTreeMap<_, _> = findings.collect();
@@ -128,8 +152,13 @@ fn problem_locations<'a>(
     locations
 }
 
-/// The line of a location with its span underlined. For a state, only its path.
-fn snippet<'a>(snapshot: &'a Snapshot, location: &Location, kind: AnnotationKind) -> Element<'a> {
+/// The line of a location with its span underlined. For a state, only its path and the label.
+fn snippet<'a>(
+    snapshot: &'a Snapshot,
+    location: &Location,
+    kind: AnnotationKind,
+    label: Option<&str>,
+) -> Vec<Element<'a>> {
     let path = escape_control_characters(&snapshot.relative(&location.path));
     match snapshot.source(&location.path) {
         Some(source) => {
@@ -143,12 +172,19 @@ fn snippet<'a>(snapshot: &'a Snapshot, location: &Location, kind: AnnotationKind
             let line = source
                 .position(location.span.start, Default::default())
                 .line;
-            Snippet::source(&source.text()[from..to])
+            let underline = kind.span(location.span.range().start - from..end - from);
+            let snippet = Snippet::source(&source.text()[from..to])
                 .line_start(line as usize + 1)
                 .path(path)
-                .annotation(kind.span(location.span.range().start - from..end - from))
-                .into()
+                .annotation(underline.label(label.map(escape_control_characters)));
+            vec![snippet.into()]
         }
-        None => Origin::path(path).into(),
+        None => {
+            let label = label.map(|label| footer(Level::NOTE, label));
+            [Origin::path(path).into()]
+                .into_iter()
+                .chain(label)
+                .collect()
+        }
     }
 }

@@ -11,7 +11,7 @@ pub(super) fn environment_name_error(name: &str) -> TextError {
     let is_valid = (1..=255).contains(&name.chars().count()) && !matches!(name, "." | "..");
     (!is_valid).then_some([
         "GitHub does not accept this environment name",
-        "Use 1 to 255 characters, but not `.` or `..`.",
+        "use 1 to 255 characters, but not `.` or `..`",
     ])
 }
 
@@ -19,7 +19,7 @@ pub(super) fn variable_name_error(name: &str) -> TextError {
     if name.to_ascii_uppercase().starts_with("GITHUB_") {
         return Some([
             "Names with `GITHUB_` at the start are reserved",
-            "Choose another name.",
+            "choose another name",
         ]);
     }
     let is_valid = name.len() <= 300
@@ -29,7 +29,7 @@ pub(super) fn variable_name_error(name: &str) -> TextError {
             .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
     (!is_valid).then_some([
         "GitHub does not accept this name of a variable",
-        "Use at most 300 letters, digits and `_`, with no digit at the start.",
+        "use at most 300 letters, digits and `_`, with no digit at the start",
     ])
 }
 
@@ -37,9 +37,9 @@ pub(super) fn variable_value_error(value: &str) -> TextError {
     match value.len() {
         0 => Some([
             "The value is empty",
-            "Write a value, or remove the variable.",
+            "write a value, or remove the variable",
         ]),
         1..=48_000 => None,
-        _ => Some(["The value has more than 48,000 bytes", "Shorten it."]),
+        _ => Some(["The value has more than 48,000 bytes", "shorten it"]),
     }
 }

@@ -19,7 +19,7 @@ use crate::config::ConfigFile;
 use crate::eval::Location;
 use crate::settings::SettingsFix;
 use crate::syntax::Expression;
-use crate::text::Span;
+use crate::text::{Span, capitalize, end_sentence};
 
 use super::scope::SettingScope;
 
@@ -53,12 +53,22 @@ pub struct SettingsFile {
 pub struct DeclarationProblem {
     /// The text to underline.
     pub span: Span,
-    /// What is wrong, what happens because of it, and what to do.
-    pub message: String,
+    /// The mistake, without a full stop.
+    pub(crate) title: String,
+    /// Tells the user what to do. Starts in lower case, and has no full stop.
+    pub(crate) help: String,
     /// The first declaration of something that is declared twice.
     pub first_declaration: Option<Span>,
     /// The correction, if there is only one.
     pub fix: Option<SettingsFix>,
+}
+
+impl DeclarationProblem {
+    /// The mistake, its consequence and the help, as sentences.
+    pub(crate) fn message(&self) -> String {
+        let help = end_sentence(capitalize(&self.help));
+        format!("{}, so `github apply` rejects the file. {help}", self.title)
+    }
 }
 
 impl SettingsFile {

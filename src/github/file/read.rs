@@ -172,7 +172,7 @@ impl<'a> SettingsReader<'a> {
             && let Some((_, flag)) = values.get("prevent_self_review")
         {
             let what = "`prevent_self_review` has no effect without reviewers";
-            self.report(flag.span, what, "Add a reviewer, or set it to false.");
+            self.report(flag.span, what, "add a reviewer, or set it to false");
         }
         name.map(|name| Environment {
             name,
@@ -187,7 +187,7 @@ impl<'a> SettingsReader<'a> {
     ) -> Option<Vec<Variable>> {
         let (key, value) = values.get("variables")?;
         if let Some(prune) = value.entry("prune") {
-            let help = "Set `environments.prune` instead.";
+            let help = "set `environments.prune` instead";
             self.report(prune.key.span(), "`prune` is not allowed here", help);
             return None;
         }
@@ -209,7 +209,7 @@ impl<'a> SettingsReader<'a> {
         let list = self.list(key, value)?;
         if let Some(extra) = list.get(MAX_REVIEWERS) {
             let what = format!("An environment can have at most {MAX_REVIEWERS} reviewers");
-            self.report(extra.span, &what, "Remove some, or use a team.");
+            self.report(extra.span, &what, "remove some, or use a team");
         }
         let path = path.join("reviewers");
         let written = self.provenance.resolve(&path);
@@ -219,8 +219,7 @@ impl<'a> SettingsReader<'a> {
             let team = reader.read_text(values, "team").map(Reviewer::Team);
             if values.get("user").is_some() == values.get("team").is_some() {
                 let what = "A reviewer is either a user or a team";
-                let help =
-                    "Write one object for each, with only one of the keys `user` and `team`.";
+                let help = "write one object for each, with only one of the keys `user` and `team`";
                 reader.report(values.object.span, what, help);
                 return None;
             }
@@ -235,7 +234,7 @@ impl<'a> SettingsReader<'a> {
             ExpressionKind::Null if value.span.is_empty() => {
                 let span = values.object.entry(key.name)?.key.span();
                 let help =
-                    "Write `null` to allow all branches, or remove the key to keep the policy.";
+                    "write `null` to allow all branches, or remove the key to keep the policy";
                 self.report(span, "`deployment_branch_policy` has no value", help);
                 None
             }
@@ -288,7 +287,7 @@ impl<'a> SettingsReader<'a> {
         if variables.len() > max {
             let span = self.span(&path.join(max).join("name"));
             let what = format!("GitHub allows at most {max} variables here");
-            self.report(span, &what, "Remove some of them.");
+            self.report(span, &what, "remove some of them");
         }
     }
 
@@ -307,7 +306,7 @@ impl<'a> SettingsReader<'a> {
             if first_index != index {
                 let fix = self.removal_fix(&path.join(index));
                 let what = format!("{what} `{name}` is declared twice");
-                let problem = self.report(span, &what, "Remove one declaration.");
+                let problem = self.report(span, &what, "remove one declaration");
                 (problem.first_declaration, problem.fix) = (Some(first_span), fix);
             }
         }
@@ -336,7 +335,7 @@ impl<'a> SettingsReader<'a> {
             if !self.has_syntax_error(value) {
                 let names: Vec<_> = keys.iter().map(|(name, _)| format!("`{name}`")).collect();
                 let what = format!("{what} must be an object");
-                let help = format!("Its keys are {}.", names.join(", "));
+                let help = format!("its keys are {}", names.join(", "));
                 self.report(value.span, &what, &help);
             }
             return None;
@@ -345,7 +344,7 @@ impl<'a> SettingsReader<'a> {
         let problem_count = self.problems.len();
         for entry in entries {
             let Some((name, span)) = entry.key.literal() else {
-                let help = "Write the name.";
+                let help = "write the name";
                 self.report(entry.key.span(), "A key must be a constant name", help);
                 continue;
             };
@@ -359,7 +358,7 @@ impl<'a> SettingsReader<'a> {
                 self.report(
                     span,
                     &format!("`{name}` is set twice"),
-                    "Remove one of them.",
+                    "remove one of them",
                 );
             }
         }
@@ -368,9 +367,9 @@ impl<'a> SettingsReader<'a> {
             for (name, _) in keys.iter().filter(|(_, key)| key.is_required) {
                 if !values.iter().any(|(key, _)| key.name == name) {
                     let help = if name == "items" {
-                        "Add it. An empty list declares that there are none."
+                        "add it. An empty list declares that there are none"
                     } else {
-                        "Add it."
+                        "add it"
                     };
                     self.report(value.span, &format!("`{name}` is missing here"), help);
                 }
@@ -403,17 +402,17 @@ impl<'a> SettingsReader<'a> {
         }
         if is_root_of_yaml && matches!(name, "extends" | "_extends") {
             let what = "gantrycd-ls does not read inherited settings";
-            self.report(span, what, "Copy them into this file, and remove this key.");
+            self.report(span, what, "copy them into this file, and remove this key");
             return;
         }
         let free = keys.iter().map(|(known, _)| known);
         let free = free.filter(|known| object.get(known).is_none());
         let near = nearest(name, free);
         let help = match &near {
-            Some(near) => format!("Did you mean `{}`?", near.word),
+            Some(near) => format!("did you mean `{}`?", near.word),
             None => {
                 let names: Vec<_> = keys.iter().map(|(name, _)| format!("`{name}`")).collect();
-                format!("The known keys are {}.", names.join(", "))
+                format!("the known keys are {}", names.join(", "))
             }
         };
         let problem = self.report(span, &format!("There is no key `{name}` here"), &help);

@@ -36,7 +36,7 @@ impl SettingsFile {
             let tree = read_tree(&file);
             let Some((path, edit)) = finder.in_object(&root, &tree, exported) else {
                 return match Self::read(&file).problems.first() {
-                    Some(problem) => Err(format!("the result has an error: {}", problem.message)),
+                    Some(problem) => Err(format!("the result has an error: {}", problem.message())),
                     None => Ok(text),
                 };
             };

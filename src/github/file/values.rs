@@ -86,9 +86,9 @@ impl<'a> SettingsReader<'a> {
             _ if self.has_syntax_error(value) => return,
             ExpressionKind::Null => {
                 let help = if key.is_required {
-                    "Write a value."
+                    "write a value"
                 } else {
-                    "Remove the key to keep the value on GitHub."
+                    "remove the key to keep the value on GitHub"
                 };
                 self.report(value.span, &format!("`{name}` is null"), help);
                 return;
@@ -104,8 +104,8 @@ impl<'a> SettingsReader<'a> {
             );
             let template = source.text()[..span.range().start].strip_suffix("${");
             let help = match template {
-                Some(_) => "Write `$${` for the text `${`.",
-                None => "Write the value itself. Text needs quotes.",
+                Some(_) => "write `$${` for the text `${`",
+                None => "write the value itself. Text needs quotes",
             };
             let fix = template.map(|before| escape_template(before.len(), false));
             self.report(span, &what, help).fix = fix;
@@ -113,7 +113,7 @@ impl<'a> SettingsReader<'a> {
         }
         let span = source.first_line(value.text_span());
         let what = format!("`{name}` cannot be `{}`", source.slice(span));
-        self.report(span, &what, &format!("It takes {}.", key.value));
+        self.report(span, &what, &format!("it takes {}", key.value));
     }
 
     /// Whether a syntax error already explains why a value is wrong.
@@ -136,12 +136,12 @@ impl<'a> SettingsReader<'a> {
                 Some(start) => {
                     let what = "`${{` starts a template of HCL";
                     let span = Span::new(start, start + 3);
-                    let problem = self.report(span, what, "Write `$${{` for the text `${{`.");
+                    let problem = self.report(span, what, "write `$${{` for the text `${{`");
                     problem.fix = Some(escape_template(start, true));
                 }
                 None => {
                     let what = capitalize(&error.to_string());
-                    self.report(span, &what, "Correct the syntax.");
+                    self.report(span, &what, "correct the syntax");
                 }
             }
         }
@@ -159,22 +159,22 @@ impl<'a> SettingsReader<'a> {
         let (what, help) = match ignored {
             IgnoredYaml::Tag => (
                 "YAML tags are not supported",
-                "Remove the tag, or put the text in quotes.",
+                "remove the tag, or put the text in quotes",
             ),
             IgnoredYaml::Document => (
                 "A second YAML document is not supported",
-                "Merge the documents.",
+                "merge the documents",
             ),
         };
         self.report(span, what, help);
     }
 
-    /// Adds an error. Its message is `what`, then that the file is rejected, then `help`.
+    /// Adds an error.
     pub(super) fn report(&mut self, span: Span, what: &str, help: &str) -> &mut DeclarationProblem {
-        let message = format!("{what}, so `github apply` rejects the file. {help}");
         self.problems.push(DeclarationProblem {
             span: self.file.source().first_line(span),
-            message,
+            title: what.to_owned(),
+            help: help.to_owned(),
             first_declaration: None,
             fix: None,
         });

@@ -80,13 +80,13 @@ fn errors_of_variables() {
     let long = |count| "x".repeat(count);
     for (items, message) in [
         (r#"{ name: "region", value: 1 }, { name: "«REGION»", value: 2 }"#,
-            "Variable `REGION` is declared twice, so `github apply` rejects the file. Remove one declaration."),
+            "Variable `REGION` is declared twice: `github apply` rejects the file. Help: remove one declaration."),
         (r#"{ name: "«github_x»", value: 1 }"#, "are reserved"),
         (r#"{ name: "A", value: «""» }"#, "The value is empty"),
         (r#"{ name: "A", value: «null» }"#, "`value` is null"),
-        (r#"{ name: "A", value: «[1]» }"#, "It takes text"),
+        (r#"{ name: "A", value: «[1]» }"#, "it takes text"),
         (r#"«{ name: "A" }»"#, "`value` is missing"),
-        (r#"{ name: "A", «valeu»: 1 }"#, "Did you mean `value`?"),
+        (r#"{ name: "A", «valeu»: 1 }"#, "did you mean `value`?"),
         (r#"{ name: "A", value: 1, «value»: 2 }"#, "`value` is set twice"),
         ("«1»", "must be an object"),
         (&format!(r#"{{ name: "«{}»", value: 1 }}"#, long(301)), "at most 300"),
@@ -103,11 +103,11 @@ fn errors_of_environments() {
     let six = r#"{ user: "a" }, "#.repeat(6);
     for (keys, message) in [
         ("variables: { «prune»: true, items: [] }",
-            "`prune` is not allowed here, so `github apply` rejects the file. Set `environments.prune` instead."),
+            "`prune` is not allowed here: `github apply` rejects the file. Set `environments.prune` instead."),
         ("wait_timer: «43200»", "from 0 to 43199"),
         ("wait_timer: «null»", "Remove the key"),
         ("wait_timer: 43199, deployment_branch_policy: null", ""),
-        (r#"deployment_branch_policy: "«all»""#, r#"It takes "protected""#),
+        (r#"deployment_branch_policy: "«all»""#, r#"it takes "protected""#),
         (r#"can_admins_bypass: "«no»""#, "true or false"),
         ("reviewers: [], prevent_self_review: «true»", "without reviewers"),
         (r#"reviewers: [«{ user: "a", team: "b" }»]"#, "either a user or a team"),
@@ -149,7 +149,7 @@ labels = []
 ^^^^^^ github-settings: There is no key `labels`
 #- .github/settings.yml
 variables: []
-^^^^^^^^^^^^^ github-settings: The repository has two settings files, so `github apply` rejects both.
+^^^^^^^^^^^^^ github-settings: The repository has two settings files: `github apply` rejects both.
 #- vendor/.github/settings.hcl
 not = "a repository"
 #- clone/.git/HEAD
