@@ -183,7 +183,7 @@ checks {
 checks {
   duplicate-identity = "off"
   syntax             = )
-                       ^ workspace-file: A value is missing here. This block is ignored.
+                       ^ workspace-file: A value is missing here. Note: this block is ignored.
 }"#,
             [HINT, ""],
         ));
@@ -196,13 +196,13 @@ checks {
   duplicate-identity = { severity = "hint", exclude = ["sandbox/**"] }
 }
 checks {
-^^^^^^ workspace-file: `checks` is in this file twice. If both set a key, the last one counts.
+^^^^^^ workspace-file: `checks` is in this file twice. Note: if both set a key, the last one counts.
   duplicate-identity = "warning"
 }
 checks {
   duplicate-identity = "off"
   duplicate-identity = "hint"
-  ^^^^^^^^^^^^^^^^^^ workspace-file: This argument is already set. This block is ignored.
+  ^^^^^^^^^^^^^^^^^^ workspace-file: This argument is already set. Note: this block is ignored.
 }"#,
             [WARNING, ""],
         ));

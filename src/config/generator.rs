@@ -32,9 +32,9 @@ impl Generator {
     pub fn describe(self) -> String {
         match self.name {
             Some(name) => {
-                format!("{name} generated this file. Change the source and generate it again.")
+                format!("{name} generated this file, so change the source and generate it again")
             }
-            None => "This file is generated.".to_owned(),
+            None => "this file is generated".to_owned(),
         }
     }
 }
@@ -105,10 +105,10 @@ aws_s3_bucket.b arn=arn:aws:s3:::b
 "#
             )
         };
-        let advice = "Terramate generated this file. Change the source and generate it again.";
+        let advice = "Terramate generated this file, so change the source and generate it again.";
         let generated = text(TERRAMATE, advice);
         check(&generated);
-        check(&text("# generated, do not edit", "This file is generated."));
+        check(&text("# generated, do not edit", "this file is generated."));
         for (code, with_cursor) in [("null }", "$0null }"), ("\"b\"", "$0\"b\"")] {
             assert_eq!(actions(&generated.replace(code, with_cursor)), [""; 0]);
             assert_eq!(actions(&text("", "").replace(code, with_cursor)).len(), 1);

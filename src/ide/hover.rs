@@ -44,7 +44,7 @@ pub fn hover(
 ) -> Option<Hover> {
     let mut hover = find_hover(snapshot, editor, snapshot.used_path(path), offset, link)?;
     if let Some(generator) = snapshot.generator(path) {
-        hover.markdown += &format!("\n\n{}", generator.describe());
+        hover.markdown += &format!("\n\n{}.", capitalize(&generator.describe()));
     }
     Some(hover)
 }

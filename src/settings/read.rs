@@ -40,10 +40,10 @@ fn parse_valid_items(file: &ConfigFile) -> (Body, Vec<SettingsProblem>) {
             if let ChunkKind::Block(_) = chunk.kind {
                 let at = error.location().offset().min(text.len());
                 let length = text[at..].chars().next().map_or(0, char::len_utf8);
+                let span = Span::new(at, at + length).shifted(chunk.span.start);
                 problems.push(SettingsProblem {
-                    span: Span::new(at, at + length).shifted(chunk.span.start),
-                    message: format!("Syntax error: {}. This block is ignored.", error.message()),
-                    fix: None,
+                    label: Some(error.message().to_owned()),
+                    ..SettingsProblem::new(span, "Syntax error", "this block is ignored")
                 });
             }
         }
@@ -99,7 +99,7 @@ impl Settings {
         let variables = json.get("variables").map(json_to_value);
         settings.variables =
             variables.map_or_else(Default::default, |value| value.entries().into());
-        let messages = problems.into_iter().map(|problem| problem.message);
+        let messages = problems.into_iter().map(|problem| problem.message());
         (settings, messages.collect())
     }
 

@@ -9,8 +9,8 @@ use hcl::{Map, Value};
 use crate::config::ConfigFile;
 use crate::eval::{Location, ValueData, constant};
 use crate::syntax::{self, ExpressionKind, parse_expression, string_literal};
-use crate::text::Span;
 use crate::text::nearest::nearest;
+use crate::text::{Span, capitalize, end_sentence};
 
 use super::globs::{compile_glob, is_below_root, parse_glob};
 use super::keys::SettingsValue::{
@@ -23,10 +23,41 @@ use super::{StackName, label_directory};
 pub struct SettingsProblem {
     /// What to underline; empty for settings of an editor.
     pub span: Span,
-    /// What is wrong, and what happens because of it.
-    pub message: String,
+    /// The mistake. Like the other texts, it has no full stop.
+    pub(crate) title: String,
+    /// Details of the mistake.
+    pub(crate) label: Option<String>,
+    pub(crate) consequence: String,
+    pub(crate) help: Option<String>,
     /// The correction, if there is only one.
     pub fix: Option<SettingsFix>,
+}
+
+impl SettingsProblem {
+    pub(super) fn new(span: Span, title: &str, consequence: &str) -> Self {
+        Self {
+            span,
+            title: title.to_owned(),
+            label: None,
+            consequence: consequence.to_owned(),
+            help: None,
+            fix: None,
+        }
+    }
+
+    /// The mistake and its consequence, as two sentences.
+    pub(super) fn message(&self) -> String {
+        let parts = [&self.title]
+            .into_iter()
+            .chain(&self.label)
+            .chain(&self.help);
+        let mistake = Vec::from_iter(parts.map(String::as_str)).join(": ");
+        format!(
+            "{} {}.",
+            end_sentence(mistake),
+            capitalize(&self.consequence)
+        )
+    }
 }
 
 /// A correction in a settings file.
@@ -75,8 +106,8 @@ enum Quotes {
     Missing,
 }
 
-const IGNORED: &str = "It is ignored.";
-const OTHER_GLOBS: &str = "The other globs count.";
+const IGNORED: &str = "it is ignored";
+const OTHER_GLOBS: &str = "the other globs count";
 
 impl SettingsValidator<'_> {
     /// Returns the valid settings of a block or a file. `path` is the path of its key.
@@ -111,7 +142,7 @@ impl SettingsValidator<'_> {
                     span: self.text_span(key),
                     content: ItemContent::Value(value.expr()),
                 }),
-                None => _ = self.report(self.span(key), "A key must be a constant name.", IGNORED),
+                None => _ = self.report(self.span(key), "A key must be a constant name", IGNORED),
             }
         }
         items
@@ -133,8 +164,8 @@ impl SettingsValidator<'_> {
                     let labels: Vec<_> = block.labels.iter().map(|it| it.as_str()).collect();
                     if !headers.insert((item.name, labels)) {
                         let header = self.header(block);
-                        let what = format!("`{}` is in this file twice.", self.text(header));
-                        self.report(header, &what, "If both set a key, the last one counts.");
+                        let what = format!("`{}` is in this file twice", self.text(header));
+                        self.report(header, &what, "if both set a key, the last one counts");
                     }
                     self.read_block(path, keys.within(key), *label, block)
                 }
@@ -160,7 +191,7 @@ impl SettingsValidator<'_> {
         let name = item.name;
         if keys.is_only_elsewhere(name) {
             let allowed_source = self.file.map_or("gantrycd.hcl", |_| "an editor's settings");
-            let what = format!("`{name}` can only be set in {allowed_source}.");
+            let what = format!("`{name}` can only be set in {allowed_source}");
             self.report(item.span, &what, IGNORED);
             return;
         }
@@ -205,12 +236,12 @@ impl SettingsValidator<'_> {
         let keyword = block.ident.as_str();
         if let Some(extra) = block.labels.get(usize::from(label.is_some())) {
             let allowed = label.map_or("no label", |_| "one label");
-            let what = format!("`{keyword}` takes {allowed}.");
+            let what = format!("`{keyword}` takes {allowed}");
             self.report(self.text_span(extra), &what, IGNORED);
         }
         for (name, _) in keys.iter().filter(|(_, key)| key.is_required) {
             if !block.body.has_attribute(name) {
-                let what = format!("`{}` has no `{name}`.", self.text(header));
+                let what = format!("`{}` has no `{name}`", self.text(header));
                 self.report(header, &what, IGNORED);
             }
         }
@@ -221,7 +252,7 @@ impl SettingsValidator<'_> {
         let name = block.labels.first();
         let span = name.map_or(header, |it| self.text_span(it));
         let Some(name) = name.filter(|it| !it.is_empty()) else {
-            let what = format!("`{keyword}` needs a name in quotes.");
+            let what = format!("`{keyword}` needs a name in quotes");
             self.report(span, &what, IGNORED);
             return None;
         };
@@ -321,34 +352,35 @@ impl SettingsValidator<'_> {
 
     /// Whether a glob is valid. Those in a list must match paths below the workspace root.
     fn check_glob(&mut self, glob: &Expression, consequence: &str) -> bool {
-        let what = match glob.as_str().map(|text| (text, parse_glob(text))) {
-            None => "A glob must be in quotes.".to_owned(),
-            Some((text, Err(error))) => {
-                format!("\"{text}\" is not a valid glob: {}.", error.kind())
-            }
-            Some((text, Ok(_))) if consequence == OTHER_GLOBS && !is_below_root(text) => format!(
-                "\"{text}\" matches no file: it is not a path below the workspace root, such as \
-                 \"sandbox/**\"."
+        let (what, label) = match glob.as_str().map(|text| (text, parse_glob(text))) {
+            None => ("A glob must be in quotes".to_owned(), None),
+            Some((text, Err(error))) => (
+                format!("\"{text}\" is not a valid glob"),
+                Some(error.kind().to_string()),
+            ),
+            Some((text, Ok(_))) if consequence == OTHER_GLOBS && !is_below_root(text) => (
+                format!("\"{text}\" matches no file"),
+                Some("it is not a path below the workspace root, such as \"sandbox/**\"".into()),
             ),
             Some(_) => return true,
         };
-        self.report(self.text_span(glob), &what, consequence);
+        self.report(self.text_span(glob), &what, consequence).label = label;
         false
     }
 
     /// Whether an element of `var_files` or `backend_files` is valid.
     fn check_stack_file(&mut self, path: &Expression) -> bool {
         let what = match path.as_str() {
-            None => "A path must be in quotes.".to_owned(),
+            None => "A path must be in quotes".to_owned(),
             Some(text) if text.is_empty() || text.starts_with('/') => {
-                format!("\"{text}\" is not a path relative to the directory of the stack.")
+                format!("\"{text}\" is not a path relative to the directory of the stack")
             }
             Some(text) if text.contains("**") || text.contains(['?', '[', '{']) => {
-                format!("\"{text}\" has a wildcard other than `*`.")
+                format!("\"{text}\" has a wildcard other than `*`")
             }
             Some(_) => return true,
         };
-        self.report(self.text_span(path), &what, "The list is ignored.");
+        self.report(self.text_span(path), &what, "the list is ignored");
         false
     }
 
@@ -373,8 +405,8 @@ impl SettingsValidator<'_> {
                 let span = file.source().first_line(span);
                 let unknown = self.text(span);
                 let what =
-                    format!("The value of `{name}` must be constant, but `{unknown}` is not.");
-                self.report(span, &what, "The variable is unknown to gantrycd-ls.");
+                    format!("The value of `{name}` must be constant, but `{unknown}` is not");
+                self.report(span, &what, "the variable is unknown to gantrycd-ls");
             }
         }
     }
@@ -383,7 +415,7 @@ impl SettingsValidator<'_> {
     fn report_value(&mut self, name: &str, expected: &SettingsValue, value: &Expression) {
         let span = self.text_span(value);
         if let (BlockOf(..), Some(_)) = (expected, self.file) {
-            let what = format!("`{name}` is a block: write it without `=`.");
+            let what = format!("`{name}` is a block: write it without `=`");
             self.report(span, &what, IGNORED);
             return;
         }
@@ -394,9 +426,10 @@ impl SettingsValidator<'_> {
             Expression::Variable(word) => (format!("`{code}`"), word.as_str(), Quotes::Missing),
             _ => (format!("`{code}`"), "", Quotes::Missing),
         };
-        let what = format!("`{name}` takes {expected}, not {written}");
+        let what = format!("`{name}` has an invalid value");
         let words = expected.words().iter().map(|word| word.name);
-        self.report_word(span, &what, word, words, quotes);
+        self.report_word(span, &what, word, words, quotes).label =
+            Some(format!("it takes {expected}, not {written}"));
     }
 
     /// Reports a block whose key takes a value.
@@ -406,7 +439,7 @@ impl SettingsValidator<'_> {
         let takes_object = matches!(key.value, Variables | Word(_, [_, ..]));
         let is_object = block.labels.is_empty() && block.body.blocks().next().is_none();
         let is_only = items.iter().filter(|item| item.name == name).count() == 1;
-        let what = format!("`{name}` must be set with `=`.");
+        let what = format!("`{name}` must be set with `=`");
         let problem = self.report(self.header(block), &what, IGNORED);
         problem.fix = (takes_object && is_object && is_only).then(|| SettingsFix {
             title: format!("Write `{name} = {{`"),
@@ -426,7 +459,7 @@ impl SettingsValidator<'_> {
         quotes: Quotes,
     ) -> &mut SettingsProblem {
         let Some(near) = nearest(word, known) else {
-            return self.report(span, &format!("{what}."), IGNORED);
+            return self.report(span, what, IGNORED);
         };
         let literal = string_literal(near.word);
         let (meant, new_text) = match quotes {
@@ -440,17 +473,15 @@ impl SettingsValidator<'_> {
             new_text,
             is_safe: true,
         });
-        let problem = self.report(span, &format!("{what}: did you mean {meant}?"), IGNORED);
+        let problem = self.report(span, what, IGNORED);
+        problem.help = Some(format!("did you mean {meant}?"));
         problem.fix = fix;
         problem
     }
 
     fn report(&mut self, span: Span, what: &str, consequence: &str) -> &mut SettingsProblem {
-        self.problems.push(SettingsProblem {
-            span,
-            message: format!("{what} {consequence}"),
-            fix: None,
-        });
+        self.problems
+            .push(SettingsProblem::new(span, what, consequence));
         self.problems.last_mut().expect("it was just added")
     }
 

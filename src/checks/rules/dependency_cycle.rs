@@ -273,7 +273,7 @@ mod tests {
             stack(
                 "a",
                 &["b"],
-                "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. gantrycd finds no order to apply them in. Remove one of these dependencies.",
+                "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: gantrycd finds no order to apply them in. Help: remove one of these dependencies.",
             ),
             stack("b", &["a"], "dependency-cycle: b → a → b"),
         ]
@@ -381,23 +381,19 @@ data.aws_sqs_queue.q {a}
         let reads = |arn: &str| format!("data \"aws_sqs_queue\" \"x\" {{\n  {arn}\n}}");
         let reads_from = |name: &str| reads(&format!("arn = \"{}\"", &arn(name)["arn=".len()..]));
         let row = format!("data.aws_sqs_queue.x {}", arn("a"));
-        let cycle = |explanation: &str| {
-            [
+        let cycle = |title: &str, ending: &str| {
+            [("a", "b"), ("b", "a")].map(|(reader, owner)| {
                 format!(
-                    "data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. \
-                     {explanation}"
-                ),
-                format!(
-                    "data.aws_sqs_queue.x reads an object of a, which depends on b: b → a → b. \
-                     {explanation}"
-                ),
-            ]
+                    "{}: data.aws_sqs_queue.{owner} reads an object of {owner}, which depends on \
+                     {reader}: {reader} → {owner} → {reader}.{ending}",
+                    title.replace("OWNER", owner)
+                )
+            })
         };
-        let stays =
-            cycle("gantrycd finds no order to apply them in. Remove one of these dependencies.");
-        let closes =
-            cycle("The next apply causes this. Then gantrycd finds no order to apply them in.");
-        let opens = cycle("The next apply resolves this.");
+        let advice = " Note: gantrycd finds no order to apply them in. Help: remove one of these dependencies.";
+        let stays = cycle("This stack and OWNER depend on each other", advice);
+        let closes = cycle("The next apply causes a cycle with OWNER", advice);
+        let opens = cycle("The next apply resolves the cycle with OWNER", "");
         let warning = |message: [String; 2]| message.map(|it| format!("warning: {it}"));
         assert_eq!(
             finding_lines(&with_edited_b(&reads_from("a"), "")),
@@ -460,9 +456,9 @@ data.aws_sqs_queue.q {a}
         .concat();
         let found = finding_lines(&text);
         assert_eq!(found.len(), 4);
-        assert!(found[0].contains("a → b → c → a. gantrycd"), "{found:#?}");
+        assert!(found[0].contains("a → b → c → a. Note"), "{found:#?}");
         assert!(
-            found[2].contains("b → a → b. The next apply causes"),
+            found[2].contains("causes a cycle with a") && found[2].contains("b → a → b"),
             "{found:#?}"
         );
     }

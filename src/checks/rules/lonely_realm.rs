@@ -236,7 +236,7 @@ mod tests {
 provider "aws" {{
   default_tags {{
     tags = {{ "gantrycd:resource-identity-realm" = "{typo}" }}
-                                                   {mark} lonely-realm: Only this stack uses the realm "{typo}", but a and b use "live-eu". gantrycd finds no duplicates between different realms. If this is a typo, write "live-eu".
+                                                   {mark} lonely-realm: Only this stack uses the realm "{typo}": a and b use "live-eu". Note: gantrycd finds no duplicates between different realms. Help: if this is a typo, write "live-eu".
   }}
 }}
 "#

@@ -119,7 +119,7 @@ terraform {
         assert!(
             findings[1]
                 .message()
-                .contains("The last state that could be read"),
+                .contains("the last state that could be read"),
             "{}",
             findings[1].message()
         );
@@ -143,7 +143,7 @@ terraform {
             (
                 "b/state.json",
                 shown,
-                Some("Its resources are unknown, so their duplicates are not found."),
+                Some("its resources are unknown, so their duplicates are not found."),
             ),
             ("a/state.json", shown, None),
             (".gantrycd/state/a.json", &inventory(4_000_000_000), None),

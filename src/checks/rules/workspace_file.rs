@@ -9,7 +9,7 @@
 //! #- gantrycd.hcl
 //! checks {
 //!   untagable-type     = "off"
-//!   ^^^^^^^^^^^^^^ workspace-file: There is no check `untagable-type`: did you mean `untaggable-type`? It is ignored.
+//!   ^^^^^^^^^^^^^^ workspace-file: There is no check `untagable-type`. Note: it is ignored. Help: did you mean `untaggable-type`?
 //!   duplicate-identity = { severity = "warn", exclude = ["sandbox/**"] }
 //!                                      ^^^^ workspace-file: did you mean "warning"?
 //! }
@@ -44,13 +44,18 @@ pub(super) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
-    let finding =
-        |span, message: &str| CHECK.finding(Location::new(path, span), capitalize(message));
     if let Some((unread_file, reason)) = snapshot.unread_workspace_file()
         && unread_file == path
     {
-        let message = format!("{reason}. All settings in it are ignored.");
-        return vec![finding(Span::empty_at(0), &message)];
+        let finding = CHECK.finding(
+            Location::new(path, Span::empty_at(0)),
+            "The settings cannot be read",
+        );
+        return vec![
+            finding
+                .with_label(reason.to_string())
+                .with_note("all settings in it are ignored"),
+        ];
     }
     let file = snapshot.workspace_file();
     let Some(file) = file.filter(|file| file.path == *path) else {
@@ -58,16 +63,24 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     };
     let syntax_errors = file.main_syntax_errors().map(|(error, span)| {
         let consequence = match (error, file.block_at(span.start)) {
-            (_, Some(_)) => "This block is ignored.",
-            (SyntaxError::RepeatedAttribute(_), None) => "The last one counts.",
-            (_, None) => "It is ignored.",
+            (_, Some(_)) => "this block is ignored",
+            (SyntaxError::RepeatedAttribute(_), None) => "the last one counts",
+            (_, None) => "it is ignored",
         };
-        finding(span, &format!("{error}. {consequence}"))
+        CHECK
+            .finding(Location::new(path, span), capitalize(&error.to_string()))
+            .with_note(consequence)
     });
     let problems = settings_problems(snapshot).into_iter().map(|problem| {
-        let mut finding = finding(problem.span, &problem.message);
-        finding.prepared_fix = problem.fix.map(|fix| Fix::in_settings(path, fix));
-        finding
+        let finding = CHECK
+            .finding(Location::new(path, problem.span), problem.title)
+            .with_note(problem.consequence)
+            .with_fix(problem.fix.map(|fix| Fix::in_settings(path, fix)));
+        Finding {
+            label: problem.label,
+            help: problem.help,
+            ..finding
+        }
     });
     syntax_errors.chain(problems).collect()
 }
@@ -110,23 +123,23 @@ stack "live/account@prod" {}
             r#"
 #- gantrycd.hcl
 state {
-^^^^^ error workspace-file: There is no setting `state`: did you mean `states`? It is ignored.
+^^^^^ error workspace-file: There is no setting `state`. Note: it is ignored. Help: did you mean `states`?
   max_age_days = 7
 }
 modules {}
-^^^^^^^ workspace-file: There is no setting `modules`. It is ignored.
+^^^^^^^ workspace-file: There is no setting `modules`. Note: it is ignored.
 codeLens { enable = false }
-^^^^^^^^ workspace-file: `codeLens` can only be set in an editor's settings. It is ignored.
+^^^^^^^^ workspace-file: `codeLens` can only be set in an editor's settings. Note: it is ignored.
 varables = {}
 ^^^^^^^^ workspace-file: did you mean `variables`?
 checks {
   duplicate-identiy = "off"
-  ^^^^^^^^^^^^^^^^^ workspace-file: There is no check `duplicate-identiy`: did you mean `duplicate-identity`? It is ignored.
+  ^^^^^^^^^^^^^^^^^ workspace-file: There is no check `duplicate-identiy`. Note: it is ignored. Help: did you mean `duplicate-identity`?
   everything        = "off"
-  ^^^^^^^^^^ workspace-file: There is no check `everything`. It is ignored.
+  ^^^^^^^^^^ workspace-file: There is no check `everything`. Note: it is ignored.
   malformed-realm   = { level = "hint", excludes = [] }
-                        ^^^^^ workspace-file: `malformed-realm` has no key `level`. It is ignored.
-                                        ^^^^^^^^ workspace-file: `malformed-realm` has no key `excludes`: did you mean `exclude`?
+                        ^^^^^ workspace-file: `malformed-realm` has no key `level`. Note: it is ignored.
+                                        ^^^^^^^^ workspace-file: `malformed-realm` has no key `excludes`. Note: it is ignored. Help: did you mean `exclude`?
 }
 "#,
         );
@@ -135,9 +148,9 @@ checks {
 #- gantrycd.hcl
 states {
   max-age-days = 7
-  ^^^^^^^^^^^^ workspace-file: `states` has no key `max-age-days`: did you mean `max_age_days`?
+  ^^^^^^^^^^^^ workspace-file: `states` has no key `max-age-days`. Note: it is ignored. Help: did you mean `max_age_days`?
   externals "a" {}
-  ^^^^^^^^^ workspace-file: `states` has no key `externals`: did you mean `external`?
+  ^^^^^^^^^ workspace-file: `states` has no key `externals`. Note: it is ignored. Help: did you mean `external`?
 }
 "#,
         );
@@ -150,36 +163,36 @@ states {
 #- gantrycd.hcl
 checks {
   malformed-realm      = "warn"
-                          ^^^^ workspace-file: `malformed-realm` takes "off", "hint", "information", "warning" or "error", or an object with `severity` and `exclude`, not "warn": did you mean "warning"? It is ignored.
+                          ^^^^ workspace-file: `malformed-realm` has an invalid value: it takes "off", "hint", "information", "warning" or "error", or an object with `severity` and `exclude`, not "warn". Note: it is ignored. Help: did you mean "warning"?
   duplicate-identity   = off
-                         ^^^ workspace-file: not `off`: did you mean "off"? It is ignored.
+                         ^^^ workspace-file: not `off`. Note: it is ignored. Help: did you mean "off"?
   duplicate-in-stack   = true
-                         ^^^^ workspace-file: `duplicate-in-stack` takes "off", "hint"
+                         ^^^^ workspace-file: `duplicate-in-stack` has an invalid value: it takes "off", "hint"
   untaggable-type      = ""
                          ^^ workspace-file: not ""
   misplaced-ignore     = ["sandbox/**"]
                          ^^^^^^^^^^^^^^ workspace-file: not `["sandbox/**"]`
   malformed-ignore     = { severity = { }, exclude = "sandbox/**" }
-                                      ^^^ workspace-file: `severity` takes "off", "hint", "information", "warning" or "error", not `{ }`.
-                                                      ^^^^^^^^^^ workspace-file: `exclude` takes a list of globs, as in `["sandbox/**"]`, not "sandbox/**".
+                                      ^^^ workspace-file: `severity` has an invalid value: it takes "off", "hint", "information", "warning" or "error", not `{ }`.
+                                                      ^^^^^^^^^^ workspace-file: `exclude` has an invalid value: it takes a list of globs, as in `["sandbox/**"]`, not "sandbox/**".
   unreadable-state {
-  ^^^^^^^^^^^^^^^^ workspace-file: `unreadable-state` must be set with `=`. It is ignored.
+  ^^^^^^^^^^^^^^^^ workspace-file: `unreadable-state` must be set with `=`. Note: it is ignored.
     severity = "off"
   }
   syntax               = "${"off"}x"
-                         ^^^^^^^^^^^ workspace-file: `syntax` takes
+                         ^^^^^^^^^^^ workspace-file: `syntax` has an invalid value: it takes
 }
 states "cached" {
         ^^^^^^ workspace-file: `states` takes no label.
   max_age_days = -1
-                 ^^ workspace-file: `max_age_days` takes a whole number from 0 upward, not `-1`. It is ignored.
+                 ^^ workspace-file: `max_age_days` has an invalid value: it takes a whole number from 0 upward, not `-1`. Note: it is ignored.
 }
 stack "a" "b" {
            ^ workspace-file: `stack` takes one label.
   tool      = "terragrunt"
-               ^^^^^^^^^^ workspace-file: `tool` takes "tofu" or "terraform", not "terragrunt". It is ignored.
+               ^^^^^^^^^^ workspace-file: `tool` has an invalid value: it takes "tofu" or "terraform", not "terragrunt". Note: it is ignored.
   variables = ["alice"]
-              ^^^^^^^^^ workspace-file: `variables` takes an object of names and constant values, not `["alice"]`.
+              ^^^^^^^^^ workspace-file: `variables` has an invalid value: it takes an object of names and constant values, not `["alice"]`.
 }
 variables {
 ^^^^^^^^^ workspace-file: `variables` must be set with `=`.
@@ -198,7 +211,7 @@ states {
                   ^ workspace-file: not "7"
   external "a" {
     path = 7
-           ^ workspace-file: `path` takes a glob in quotes, not `7`.
+           ^ workspace-file: `path` has an invalid value: it takes a glob in quotes, not `7`.
   }
 }
 stack "." {
@@ -217,18 +230,18 @@ stack "." {
 #- gantrycd.hcl
 checks {
   syntax = { exclude = ["sand[box/**", "{a,b", "/a/**", "./a/**", "../a/**", "a/", "", 7, "a/{b,c}/*.tf"] }
-                         ^^^^^^^^^^^ workspace-file: "sand[box/**" is not a valid glob: unclosed character class; missing ']'. The other globs count.
+                         ^^^^^^^^^^^ workspace-file: "sand[box/**" is not a valid glob: unclosed character class; missing ']'. Note: the other globs count.
                                         ^^^^ workspace-file: "{a,b" is not a valid glob
-                                                ^^^^^ workspace-file: "/a/**" matches no file: it is not a path below the workspace root, such as "sandbox/**". The other globs count.
+                                                ^^^^^ workspace-file: "/a/**" matches no file: it is not a path below the workspace root, such as "sandbox/**". Note: the other globs count.
                                                          ^^^^^^ workspace-file
                                                                    ^^^^^^^ workspace-file
                                                                               ^^ workspace-file
                                                                                    ^^ workspace-file: "" matches no file
-                                                                                       ^ workspace-file: A glob must be in quotes. The other globs count.
+                                                                                       ^ workspace-file: A glob must be in quotes. Note: the other globs count.
 }
 states {
   external "a" { path = "[" }
-                         ^ workspace-file: "[" is not a valid glob: unclosed character class; missing ']'. It is ignored.
+                         ^ workspace-file: "[" is not a valid glob: unclosed character class; missing ']'. Note: it is ignored.
 }
 "#,
         );
@@ -240,21 +253,21 @@ states {
             r#"
 #- gantrycd.hcl
 stack "live/acount" {}
-       ^^^^^^^^^^^ workspace-file: No stack of this workspace is called "live/acount": did you mean "live/account"? It is ignored.
+       ^^^^^^^^^^^ workspace-file: No stack of this workspace is called "live/acount". Note: it is ignored. Help: did you mean "live/account"?
 stack "account" {}
        ^^^^^^^ workspace-file: did you mean "live/account"?
 stack "elsewhere@prod" {}
-       ^^^^^^^^^^^^^^ workspace-file: No stack of this workspace is called "elsewhere@prod". It is ignored.
+       ^^^^^^^^^^^^^^ workspace-file: No stack of this workspace is called "elsewhere@prod". Note: it is ignored.
 stack "live/account" {}
 stack "live/account" {}
-^^^^^^^^^^^^^^^^^^^^ workspace-file: `stack "live/account"` is in this file twice. If both set a key, the last one counts.
+^^^^^^^^^^^^^^^^^^^^ workspace-file: `stack "live/account"` is in this file twice. Note: if both set a key, the last one counts.
 stack {}
-^^^^^ workspace-file: `stack` needs a name in quotes. It is ignored.
+^^^^^ workspace-file: `stack` needs a name in quotes. Note: it is ignored.
 stack "" {}
       ^^ workspace-file: `stack` needs a name in quotes.
 states {
   external "a" {}
-  ^^^^^^^^^^^^ workspace-file: `external "a"` has no `path`. It is ignored.
+  ^^^^^^^^^^^^ workspace-file: `external "a"` has no `path`. Note: it is ignored.
   external "b" {
     path = "b/**"
   }
@@ -281,7 +294,7 @@ states {}
 #- gantrycd.hcl
 variables = {
   who   = var.developer
-          ^^^^^^^^^^^^^ workspace-file: The value of `who` must be constant, but `var.developer` is not. The variable is unknown to gantrycd-ls.
+          ^^^^^^^^^^^^^ workspace-file: The value of `who` must be constant, but `var.developer` is not. Note: the variable is unknown to gantrycd-ls.
   where = "eu-${local.zone}"
                 ^^^^^^^^^^ workspace-file: The value of `where` must be constant, but `local.zone` is not.
   list  = ["a", data.x.y]
@@ -289,12 +302,12 @@ variables = {
   now   = timestamp()
           ^^^^^^^^^^^ workspace-file
   (x)   = 1
-  ^^^ workspace-file: A key must be a constant name. It is ignored.
+  ^^^ workspace-file: A key must be a constant name. Note: it is ignored.
   fine  = upper("a")
 }
 stack "." {
   variables = var.all
-              ^^^^^^^ workspace-file: `variables` takes an object of names and constant values, not `var.all`.
+              ^^^^^^^ workspace-file: `variables` has an invalid value: it takes an object of names and constant values, not `var.all`.
 }
 #- main.tf
 "#,
@@ -308,18 +321,18 @@ stack "." {
 #- gantrycd.hcl
 checks {
   malformed-realm = "off
-                    ^^^^ error workspace-file: This quote is not closed on its line. This block is ignored.
+                    ^^^^ error workspace-file: This quote is not closed on its line. Note: this block is ignored.
 }
 stack "." {
   tool = "tofu"
   tool = "terraform"
-  ^^^^ workspace-file: This argument is already set. This block is ignored.
+  ^^^^ workspace-file: This argument is already set. Note: this block is ignored.
 }
 whatever
-^^^^^^^^ workspace-file: It is ignored.
+^^^^^^^^ workspace-file: Note: it is ignored.
 variables = { a = 1 }
 variables = { b = 1 }
-^^^^^^^^^ workspace-file: This argument is already set. The last one counts.
+^^^^^^^^^ workspace-file: This argument is already set. Note: the last one counts.
 #- main.tf
 locals {
   x = "
@@ -444,9 +457,11 @@ locals {
         let findings = crate::checks::run(&fixture.snapshot(), &Default::default());
         let messages: Vec<_> = findings
             .iter()
-            .map(|finding| (finding.code, &*finding.title))
+            .map(|finding| (finding.code, finding.message()))
             .collect();
-        let expected = "The file is UTF-16; save it as UTF-8. All settings in it are ignored.";
+        let expected = "The settings cannot be read: the file is UTF-16; save it as UTF-8. \
+                        Note: all settings in it are ignored."
+            .to_owned();
         assert_eq!(messages, [("workspace-file", expected)]);
     }
 }

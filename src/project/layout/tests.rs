@@ -256,7 +256,7 @@ stack "a*" {
 stack "nothing/*" {
        ^^^^^^^^^ workspace-file
   var_files = ["**/x"]
-                ^^^^ error workspace-file: has a wildcard other than `*`. The list is ignored.
+                ^^^^ error workspace-file: has a wildcard other than `*`. Note: the list is ignored.
   backend_files = ["/etc/x"]
                     ^^^^^^ error workspace-file: is not a path relative
 }

@@ -105,7 +105,7 @@ fn errors_of_environments() {
         ("variables: { «prune»: true, items: [] }",
             "`prune` is not allowed here: `github apply` rejects the file. Set `environments.prune` instead."),
         ("wait_timer: «43200»", "from 0 to 43199"),
-        ("wait_timer: «null»", "Remove the key"),
+        ("wait_timer: «null»", "remove the key"),
         ("wait_timer: 43199, deployment_branch_policy: null", ""),
         (r#"deployment_branch_policy: "«all»""#, r#"it takes "protected""#),
         (r#"can_admins_bypass: "«no»""#, "true or false"),
