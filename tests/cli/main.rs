@@ -3,6 +3,7 @@
 mod affected;
 mod cache;
 mod cases;
+mod coverage;
 mod explain;
 mod fix;
 mod flags;
@@ -11,6 +12,7 @@ mod graph;
 mod incidents;
 mod many_findings;
 mod providers;
+mod released;
 mod remote_state;
 mod repository;
 #[path = "../support/mod.rs"]

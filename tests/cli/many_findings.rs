@@ -143,7 +143,7 @@ fn a_baseline_hides_known_findings_only() {
 fn a_baseline_that_cannot_be_used_is_an_error() {
     let example = workspace(&[("logs", 2)]);
     example.write("cut.json", r#"{"version": 1, "fingerprints": ["#);
-    example.write("newer.json", r#"{"version": 2, "fingerprints": []}"#);
+    example.write("newer.json", r#"{"version": 3, "fingerprints": []}"#);
     for (option, file, verb) in [
         ("--baseline", "missing.json", "read"),
         ("--baseline", "cut.json", "read"),

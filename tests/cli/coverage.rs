@@ -1,0 +1,58 @@
+//! `check` says what it could not compare.
+
+use crate::released::workspace;
+use crate::{json, run};
+
+const REQUIRE: [&str; 4] = ["check", "--require-states", "--fail-on", "never"];
+
+#[test]
+fn the_summary_counts_stacks_without_a_state_and_resources_without_an_identity() {
+    let workspace = workspace();
+    workspace.remove(".gantrycd/state/web.json");
+    let text = run(workspace.root(), &["check", "--quiet"]).out;
+    assert!(
+        text.ends_with("1 without a state); 1 resource could not be compared\n"),
+        "{text}"
+    );
+    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+    assert_eq!(report["summary"]["stacks_without_state"], 1);
+    assert_eq!(report["summary"]["rows_not_compared"], 1);
+
+    let ignored = "# gantrycd:resource-identity: ignore=true\nresource ";
+    workspace.write(
+        "legacy/main.tf",
+        workspace
+            .read("legacy/main.tf")
+            .replace("resource ", ignored),
+    );
+    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+    assert_eq!(report["summary"]["rows_not_compared"], 0);
+}
+
+#[test]
+fn required_states_must_exist_be_readable_and_be_recent() {
+    let workspace = workspace();
+    assert_eq!(run(workspace.root(), &REQUIRE).code, Some(0));
+
+    workspace.remove(".gantrycd/state/web.json");
+    workspace.write(".gantrycd/state/legacy.json", "{");
+    let account = ".gantrycd/state/account.json";
+    let mut inventory: serde_json::Value = workspace.read(account).parse().unwrap();
+    inventory["cached_at"] = 1.into();
+    workspace.write(account, inventory.to_string());
+    workspace.write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
+    let done = run(workspace.root(), &REQUIRE);
+    assert_eq!(done.code, Some(2));
+    assert!(done.out.contains("[bare-null]"), "{done:?}");
+    for reason in [
+        "the state of account is older than 7 days",
+        "legacy has no readable state",
+        "web has no readable state",
+    ] {
+        assert!(done.err.contains(reason), "{done:?}");
+    }
+
+    let write = ["check", "--require-states", "--write-baseline", "new.json"];
+    assert_eq!(run(workspace.root(), &write).code, Some(2));
+    assert!(!workspace.path("new.json").exists());
+}
