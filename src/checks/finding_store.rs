@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
+use crate::analysis::Snapshot;
 use crate::claims::SharedKey;
 
 use super::Finding;
@@ -68,6 +69,8 @@ pub(super) struct FindingStore {
     pub(super) uncommitted_files: BTreeSet<Arc<Path>>,
     /// The files that show findings of their links.
     pub(super) shared_files: BTreeSet<Arc<Path>>,
+    /// The files with a finding that a comment in another file can hide.
+    files_allowed_elsewhere: BTreeSet<Arc<Path>>,
     /// The files whose findings changed since the last `take_changed`.
     changed_files: BTreeSet<Arc<Path>>,
 }
@@ -91,18 +94,31 @@ impl FindingStore {
         }
     }
 
-    /// Updates the lists of the files whose findings were replaced.
-    pub(super) fn commit(&mut self) {
+    /// Lets the next `commit` apply the `allow` comments of edited files.
+    pub(super) fn reread_comments(&mut self, edited: &BTreeSet<Arc<Path>>) {
+        self.uncommitted_files.extend(edited.iter().cloned());
+        self.uncommitted_files
+            .append(&mut self.files_allowed_elsewhere);
+    }
+
+    /// Updates the lists of the files whose findings were replaced. Leaves out allowed findings.
+    pub(super) fn commit(&mut self, snapshot: &Snapshot) {
         for path in std::mem::take(&mut self.uncommitted_files) {
             let sources = self.by_source.get(&path).into_iter().flatten();
             let mut findings: Vec<_> = sources.flat_map(|(_, it)| it).cloned().collect();
+            if findings.is_empty() {
+                self.by_source.remove(&path);
+            }
+            if findings.iter().any(Finding::may_be_allowed_elsewhere) {
+                self.files_allowed_elsewhere.insert(path.clone());
+            }
+            findings.retain(|finding| !finding.is_allowed(snapshot));
             findings.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
             if findings == self.by_file.in_file(&path) {
                 continue;
             }
             self.changed_files.insert(path.clone());
             if findings.is_empty() {
-                self.by_source.remove(&path);
                 self.by_file.0.remove(&path);
             } else {
                 self.by_file.0.insert(path, findings.into());

@@ -3,6 +3,7 @@
 //! [`rules`] has the checks, and [`fixes`] the quick fixes that they share. The other files run the
 //! checks, and update their findings after an edit.
 
+mod allow;
 mod finding;
 mod finding_store;
 mod findings;

@@ -17,7 +17,8 @@ pub(super) fn commit_with_shared_files(
     snapshot: &Snapshot,
     edited: &BTreeSet<Arc<Path>>,
 ) {
-    let changed = store.uncommitted_files.iter().chain(edited);
+    store.reread_comments(edited);
+    let changed = store.uncommitted_files.iter();
     let mut files: BTreeSet<_> = changed
         .filter_map(|it| snapshot.symlinks.get(it))
         .cloned()
@@ -25,7 +26,7 @@ pub(super) fn commit_with_shared_files(
     files.extend(edited.iter().cloned());
     // The target of a removed link is unknown, so update all shared files.
     files.extend(store.shared_files.iter().cloned());
-    store.commit();
+    store.commit(snapshot);
     for path in files {
         let own = store
             .by_file
@@ -50,7 +51,7 @@ pub(super) fn commit_with_shared_files(
         }
         store.replace(&FindingSource::Links(path), copies);
     }
-    store.commit();
+    store.commit(snapshot);
 }
 
 impl Finding {

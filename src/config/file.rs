@@ -14,6 +14,7 @@ use crate::syntax::{
 };
 use crate::text::{Source, Span};
 
+use super::allow_comment::{AllowComment, find_allow_comments};
 use super::block::{BlockHeader, HeaderLabel};
 use super::body_cache::BodyCache;
 
@@ -24,6 +25,7 @@ pub struct ConfigFile {
     pub path: Arc<Path>,
     /// Ignore comments, in order. JSON has none.
     pub comments: Box<[IgnoreComment]>,
+    allow_comments: OnceLock<Box<[AllowComment]>>,
     content: Content,
     /// The bodies of the blocks, followed by the top level.
     bodies: BodyCache,
@@ -70,6 +72,7 @@ impl ConfigFile {
             comments,
             content,
             bodies: BodyCache::default(),
+            allow_comments: OnceLock::new(),
             mentions_gantrycd: OnceLock::new(),
             may_decode_data: OnceLock::new(),
             syntax_errors: OnceLock::new(),
@@ -101,6 +104,7 @@ impl ConfigFile {
             comments: Box::default(),
             content: Content::Json(source, blocks.into()),
             bodies: BodyCache::default(),
+            allow_comments: OnceLock::new(),
             mentions_gantrycd: OnceLock::new(),
             may_decode_data: OnceLock::new(),
             syntax_errors: OnceLock::from(error.into_iter().collect::<Box<[_]>>()),
@@ -136,6 +140,12 @@ impl ConfigFile {
             let error = root_error(errors);
             (error, self.source().first_line(error.span()))
         })
+    }
+
+    /// The comments that hide findings, in order. JSON and YAML have none.
+    pub(crate) fn allow_comments(&self) -> &[AllowComment] {
+        self.allow_comments
+            .get_or_init(|| find_allow_comments(self))
     }
 
     /// The value of a YAML file. `None` for other files.
@@ -390,7 +400,10 @@ fn ignore_comments(file: &syntax::HclFile) -> Box<[IgnoreComment]> {
 
 /// Whether a text may have a gantrycd tag, perhaps misspelt. Fast, with false positives.
 pub fn mentions_gantrycd_tag(text: &str) -> bool {
-    contains_any(text, &["antrycd", "source-identi", "ANTRYCD", "antryCD"])
+    // An `allow` comment must not change how tags are planned.
+    memmem::find_iter(text.as_bytes(), "antrycd")
+        .any(|start| !text[start..].starts_with("antrycd-ls:"))
+        || contains_any(text, &["source-identi", "ANTRYCD", "antryCD"])
 }
 
 /// Whether a text may have an ignore comment: these name the tag or `ignore`.

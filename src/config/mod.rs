@@ -3,6 +3,7 @@
 //!
 //! Does not evaluate expressions; `eval` does.
 
+mod allow_comment;
 mod backend;
 mod block;
 mod body_cache;
@@ -15,6 +16,7 @@ mod provider;
 mod refactoring;
 mod references;
 
+pub(crate) use allow_comment::{ALLOW, AllowComment};
 pub use backend::{Backend, BackendConfig};
 pub use block::{BlockHeader, BlockRef, HeaderLabel};
 pub use file::{ConfigFile, IgnoreComment, mentions_gantrycd_tag};

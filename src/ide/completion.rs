@@ -1,5 +1,6 @@
-//! Completion: settings in `gantrycd.hcl`, gantrycd tags and ignore comments elsewhere.
+//! Completion: settings in `gantrycd.hcl`, gantrycd tags and comments elsewhere.
 
+mod allow_comment;
 mod ignore_comment;
 mod tags;
 
@@ -63,6 +64,7 @@ pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completi
     }
     let mut completions = tags::complete(snapshot, file, offset);
     completions.extend(ignore_comment::complete(snapshot, file, offset));
+    completions.extend(allow_comment::complete(file, offset));
     completions
 }
 

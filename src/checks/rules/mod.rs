@@ -15,6 +15,7 @@ mod harm_wording;
 mod identity_in_default_tags;
 mod ignored_tags;
 mod lonely_realm;
+mod malformed_allow;
 mod malformed_ignore;
 mod malformed_realm;
 mod misplaced_ignore;
@@ -52,6 +53,7 @@ pub const ALL: &[Check] = &[
     malformed_ignore::CHECK,
     misplaced_ignore::CHECK,
     unused_ignore::CHECK,
+    malformed_allow::CHECK,
     lonely_realm::CHECK,
     emulator_without_realm::CHECK,
     dependency_cycle::CHECK,

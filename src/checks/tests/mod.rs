@@ -1,5 +1,6 @@
 //! Tests that concern several checks.
 
+mod allow_comments;
 mod help_pages;
 mod incremental;
 mod provider_tests;
