@@ -98,7 +98,7 @@ mod tests {
 {comment}
 resource "aws_s3_bucket" "b" {{
   tags = {{ "gantrycd:resource-identity" = null }}
-                                          ^^^^ bare-null: in quotes. {advice}
+                                          ^^^^ bare-null: Note: {advice}
 }}
 #- terraform.tfstate
 aws_s3_bucket.b arn=arn:aws:s3:::b

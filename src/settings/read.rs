@@ -257,11 +257,11 @@ mod tests {
         for (json, message) in [
             (
                 json!({ "codeLens": { "enable": "off" } }),
-                "`enable` takes true or false, not \"off\". It is ignored.",
+                "`enable` has an invalid value: it takes true or false, not \"off\". It is ignored.",
             ),
             (
                 json!({ "codeLens": false }),
-                "`codeLens` takes an object, not `false`. It is ignored.",
+                "`codeLens` has an invalid value: it takes an object, not `false`. It is ignored.",
             ),
             (
                 json!({ "inlayHints": { "enabled": true } }),
@@ -291,17 +291,17 @@ mod tests {
             "There is no setting `check`: did you mean `checks`? It is ignored.",
             "There is no check `private`. It is ignored.",
             "There is no check `sintax`: did you mean `syntax`? It is ignored.",
-            "`syntax` takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", or an \
+            "`syntax` has an invalid value: it takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", or an \
              object with `severity` and `exclude`, not \"warn\": did you mean \"warning\"? It is \
              ignored.",
             "\"[\" is not a valid glob: unclosed character class; missing ']'. The other globs count.",
-            "`severity` takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", not \
+            "`severity` has an invalid value: it takes \"off\", \"hint\", \"information\", \"warning\" or \"error\", not \
              `4`. It is ignored.",
             "`stack` can only be set in gantrycd.hcl. It is ignored.",
             "`external` can only be set in gantrycd.hcl. It is ignored.",
-            "`parallelism` takes a whole number from 1 upward, not `0`. It is ignored.",
-            "`refresh_on_save` takes true or false, not `1`. It is ignored.",
-            "`variables` takes an object of names and constant values, not `[\"a\"]`. It is ignored.",
+            "`parallelism` has an invalid value: it takes a whole number from 1 upward, not `0`. It is ignored.",
+            "`refresh_on_save` has an invalid value: it takes true or false, not `1`. It is ignored.",
+            "`variables` has an invalid value: it takes an object of names and constant values, not `[\"a\"]`. It is ignored.",
         ];
         assert_eq!(messages.join("\n"), expected.join("\n"));
         assert_eq!(settings.states.max_age_days, Some(7));
@@ -319,7 +319,7 @@ mod tests {
         let (_, messages) = Settings::of_editor(&json!({ "checks": true }));
         assert_eq!(
             messages,
-            ["`checks` takes an object, not `true`. It is ignored."]
+            ["`checks` has an invalid value: it takes an object, not `true`. It is ignored."]
         );
     }
 }

@@ -978,18 +978,13 @@ resource "acme_zone" "unsupported" {
                 "{stacks}#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  count = {count}\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"a/b\" }}\n}}\n"
             ));
             let findings = crate::checks::run(&fixture.snapshot(), &Default::default());
-            findings[0]
-                .message()
-                .split_once("not found.")
-                .unwrap()
-                .1
-                .to_owned()
+            findings[0].notes[1..].concat()
         };
         assert_eq!(
             ending(crate::fixture::TWO_STACKS, 3),
-            " this affects 6 resources in 2 stacks."
+            "this affects 6 resources in 2 stacks"
         );
-        assert_eq!(ending("", 2), " this affects 2 resources in 1 stack.");
+        assert_eq!(ending("", 2), "this affects 2 resources in 1 stack");
         assert_eq!(ending("", 1), "");
     }
 }

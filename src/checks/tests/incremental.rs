@@ -78,7 +78,7 @@ const BLOCKS: &[&str] = &[
     "}",
     "\"",
     "# gantrycd:resource-identity: ignore=true",
-    "# gantrycd:resource-identity: ignore=yes",
+    "# gantrycd:resource-identity: ignore=yes\n# gantrycd-ls: allow duplicate-identity, bare-null, typo",
     "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {}",
     "# gantrycd:resource-identity: ignore=true\nresource \"aws_iam_policy_attachment\" \"p\" {}",
     "locals {\n  tags = { \"gantrycd:resource-identity-realm\" = \"not a realm\" }\n}",

@@ -113,7 +113,11 @@ mod tests {
 
     fn lines(text: &str) -> Vec<String> {
         let offered = completions(&format!("#- a/main.tf\n{text}"));
-        offered.into_iter().map(|(_, line)| line).collect()
+        offered
+            .into_iter()
+            .map(|(_, line)| line)
+            .filter(|line| !line.contains(crate::config::ALLOW))
+            .collect()
     }
 
     #[test]

@@ -506,7 +506,7 @@ aws_s3_bucket.b arn=arn:aws:s3:::b3 realm=dev
             "resource \"aws_sqs_queue\" \"q\" {\n  tags = { (gan$0) = 1 }\n}\n",
             "resource \"aws_sqs_queue\" \"q\" {\n  tags = { $0\"x\" = 1 }\n}\n",
             "resource \"aws_sqs_queue\" \"q\" {\n  tags = { for k, v in { gan$0 } : k => v if k == \"x\" }\n}\n",
-            "resource \"aws_sqs_queue\" \"q\" {\n  tags = { # gan$0\n  }\n}\n",
+            "resource \"aws_sqs_queue\" \"q\" {\n  tags = { # gantrycd:$0\n  }\n}\n",
             // it is unknown which of the two maps sets the tag
             "resource \"aws_sqs_queue\" \"q\" {\n  tags = merge({ gan$0 }, data.x.y.tags)\n}\n",
             // the variable's type has no such attribute, so Terraform drops the tag

@@ -174,8 +174,8 @@ fn large_variables_are_a_warning_except_on_enterprise_server() {
         "#- .github/settings.yml\nvariables:\n{}",
         String::from_iter(items)
     );
-    let warning = "warning V6: The variables of the repository have more than 256 KB in total, so \
-                   workflows see only some of them. Move some to environments.";
+    let warning = "warning V6: Workflows see only some variables of the repository: the variables \
+                   have more than 256 KB in total. Help: move some to environments.";
     assert_eq!(findings(&file), [warning]);
     let cache =
         r#"{"version": 1, "repository": "a/b", "is_enterprise_server": true, "scopes": []}"#;
@@ -248,7 +248,7 @@ fn yaml_whose_meaning_would_be_lost_is_an_error() {
         ("environments: [{ name: a, deployment_branch_policy: &a }]", policy),
     ] {
         let findings = findings(&format!("#- .github/settings.yml\n{text}\n"));
-        let starts = findings.iter().filter_map(|finding| finding.split(", so").next());
+        let starts = findings.iter().filter_map(|finding| finding.split(": `github").next());
         assert_eq!(String::from_iter(starts), expected, "{text}");
     }
 }
