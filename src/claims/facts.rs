@@ -4,9 +4,10 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::{Address, IdOrigin, Identity, Realm};
-use crate::plan::{Action, IdentityAfter, OnConflict, Stack, Successor};
+use crate::plan::{Action, IdentityAfter, OnConflict, Stack, StackOutputs, Successor};
 use crate::project::{StackId, StateAddress, StateIdentity};
 
+use super::outputs::{OutputUse, output_uses};
 use super::{ObjectKey, Timing};
 
 /// The uses and changes of one stack. They have no spans, so most edits leave them equal.
@@ -19,6 +20,8 @@ pub(crate) struct StackFacts {
     pub(super) objects: Box<[ObjectUse]>,
     pub(super) successors: Box<[Successor]>,
     pub(super) state_reads: Box<[StateRead]>,
+    pub(crate) outputs: StackOutputs,
+    pub(super) output_uses: Box<[OutputUse]>,
 }
 
 /// One row manages or reads one object.
@@ -91,6 +94,8 @@ impl StackFacts {
             objects: objects.into(),
             successors: stack.successors.clone(),
             state_reads: state_reads(stack).collect(),
+            outputs: stack.outputs.clone(),
+            output_uses: output_uses(stack),
         }
     }
 
@@ -101,7 +106,10 @@ impl StackFacts {
 
     /// The states that the stack reads.
     pub(super) fn read_states(&self) -> impl Iterator<Item = &StateAddress> {
-        self.state_reads.iter().map(|read| &read.state)
+        // A data source without a certain instance has no row, but its outputs can be referenced.
+        let by_state = self.output_uses.chunk_by(|a, b| a.state == b.state);
+        let with_rows = self.state_reads.iter().map(|read| &read.state);
+        with_rows.chain(by_state.map(|uses| &*uses[0].state))
     }
 }
 

@@ -1,7 +1,8 @@
-//! Completion: settings in `gantrycd.hcl`, gantrycd tags and comments elsewhere.
+//! Completion: settings in `gantrycd.hcl`, gantrycd tags, comments and outputs elsewhere.
 
 mod allow_comment;
 mod ignore_comment;
+mod outputs;
 mod tags;
 
 use std::path::Path;
@@ -65,6 +66,7 @@ pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completi
     let mut completions = tags::complete(snapshot, file, offset);
     completions.extend(ignore_comment::complete(snapshot, file, offset));
     completions.extend(allow_comment::complete(file, offset));
+    completions.extend(outputs::complete(snapshot, file, offset));
     completions
 }
 

@@ -13,7 +13,7 @@ use crate::config::{BlockHeader, ConfigFile};
 use crate::eval::Location;
 use crate::identity::comment::IgnoreDirective;
 use crate::identity::{DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
-use crate::plan::{ProviderConfig, REMOTE_STATE, Tag};
+use crate::plan::{OutputSource, ProviderConfig, Tag};
 use crate::project::StackId;
 use crate::report::{ReadStates, count_noun, join_names};
 use crate::settings::{Settings, StateSettings};
@@ -186,7 +186,7 @@ impl HoverPrinter<'_> {
 
     fn resource(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
         let rows = self.snapshot.rows_of(file, block.id);
-        if matches!(block.resource(), Some((_, REMOTE_STATE, _))) {
+        if block.label().and_then(OutputSource::from_type).is_some() {
             let states = ReadStates::new(self.snapshot, &rows)?;
             return Some(capitalize(&states.describe(|it| self.stack_link(it))));
         }

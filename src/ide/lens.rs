@@ -9,6 +9,7 @@ use crate::project::StackId;
 use crate::report::{ReadStates, RelatedRow, RowRelation, count_noun, related_rows, timing_prefix};
 use crate::text::Span;
 
+use super::output_readers;
 use super::target::{NavigationTarget, targets};
 
 /// One lens above a block.
@@ -37,7 +38,10 @@ pub fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRelation)> 
         let relations = related.map(|(relation, _)| relation).chain(state_owner);
         relations.map(move |relation| (block.header, relation))
     });
-    spans.collect()
+    let outputs = output_readers::lens_spans(snapshot, file).into_iter();
+    spans
+        .chain(outputs.map(|span| (span, RowRelation::Reader)))
+        .collect()
 }
 
 /// The lens at the block header that starts at byte `start`. `None` if it does not exist any more.
@@ -47,7 +51,9 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
         .block_at(start)
         .filter(|block| block.header.start == start)?;
     let own = snapshot.rows_of(file, block.id);
-    let (title, targets) = if let Some(states) = ReadStates::new(snapshot, &own) {
+    let (title, targets) = if block.keyword == "output" {
+        output_readers::lens(snapshot, file, &block)?
+    } else if let Some(states) = ReadStates::new(snapshot, &own) {
         let title = states.describe(|owner| snapshot.stacks[owner.stack].name.to_string());
         (title, targets(snapshot, states.0.into_keys()))
     } else {

@@ -10,6 +10,7 @@ mod hints;
 mod hover;
 mod lens;
 mod links;
+mod output_readers;
 mod references;
 mod remote_output;
 mod settings;

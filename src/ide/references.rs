@@ -27,7 +27,8 @@ pub fn references(
         return super::github::references(repository, path, offset, declaration);
     }
     let Some(block) = block_at_header(file, offset) else {
-        return Vec::new();
+        return super::output_readers::references(snapshot, file, offset, declaration)
+            .unwrap_or_default();
     };
     let is_data = matches!(block.resource(), Some((Mode::Data, ..)));
     let declared: Vec<RowRef> = if is_data {

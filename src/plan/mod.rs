@@ -34,9 +34,7 @@ pub(crate) use evaluation::{BlockInstances, Evaluation, Repetition};
 pub use evaluation::{UnknownReason, UnknownReference};
 pub use ignored_tags::IgnoredTags;
 pub use outcome::{Exclusion, PlanReason, PlannedOutcome};
-pub(crate) use outputs::{
-    OutputRead, OutputSource, REMOTE_STATE, StackOutputs, find_output_reads_in_block,
-};
+pub(crate) use outputs::{OutputRead, OutputSource, StackOutputs, find_output_reads_in_block};
 pub use planner::{RemoteState, may_ignore_tag_changes};
 pub use resource_config::{ProviderConfig, ResourceConfig};
 pub(crate) use rows::plan_stack;

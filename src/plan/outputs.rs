@@ -22,7 +22,7 @@ use super::{Action, Stack};
 
 pub(super) use blocks::find_output_reads;
 pub(crate) use blocks::find_output_reads_in_block;
-pub(crate) use sources::{OutputSource, REMOTE_STATE};
+pub(crate) use sources::OutputSource;
 
 /// The outputs of a stack's root module.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::analysis::Snapshot;
 use crate::claims::{DuplicateGroup, ObjectKey, RowOrStack, RowRef, Timing};
 use crate::identity::{Identity, Mode};
-use crate::plan::REMOTE_STATE;
+use crate::plan::OutputSource;
 
 use super::{IdentityStatus, Relation, ResourceReport, join_names, timing_prefix};
 
@@ -117,15 +117,13 @@ pub fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<RowRef>)> {
         .collect()
 }
 
-/// The stacks whose states some `terraform_remote_state` data sources read, and when they do.
+/// The stacks whose states some data sources read, and when they do.
 pub struct ReadStates(pub BTreeMap<RowOrStack, Timing>);
 
 impl ReadStates {
     /// `None` if the rows read no state of this workspace.
     pub fn new(snapshot: &Snapshot, readers: &[RowRef]) -> Option<Self> {
-        if snapshot.address(*readers.first()?).resource_type != REMOTE_STATE {
-            return None;
-        }
+        OutputSource::from_type(&snapshot.address(*readers.first()?).resource_type)?;
         let mut owners = BTreeMap::new();
         for dependency in snapshot.dependencies_of_rows(readers) {
             let timing = owners.entry(dependency.owner).or_insert(dependency.timing);

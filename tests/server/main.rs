@@ -3,6 +3,7 @@
 mod completion;
 mod editing;
 mod navigation;
+mod outputs;
 mod overview;
 mod protocol;
 #[path = "../support/mod.rs"]

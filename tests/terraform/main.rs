@@ -8,6 +8,7 @@ mod imports;
 mod installed_modules;
 mod modules;
 mod moved;
+mod outputs;
 mod planned;
 mod providers;
 mod random_edits;

@@ -3,6 +3,7 @@
 pub(super) mod forget_fix;
 pub(super) mod keep_fix;
 pub(super) mod object_editor;
+pub(super) mod output_fix;
 pub(super) mod read_fix;
 pub(super) mod tag_fix;
 

@@ -11,6 +11,10 @@
 //! - A whole argument of a resource, or an element of its list, is the ARN or the full id. This is a
 //!   warning, because no plan fails. Tags, descriptions and policy documents do not count.
 //!
+//! An output is reported if the state has it, and the configuration no longer declares it. The same
+//! references count as for `missing-output`. After you rename an output, a quick fix updates its
+//! readers. Apply the owner before them.
+//!
 //! # Example
 //!
 //! ```hcl
@@ -42,9 +46,11 @@
 //! ```
 
 mod objects;
+pub(super) mod outputs;
 
 use crate::analysis::Snapshot;
-use crate::checks::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::checks::fixes::output_fix::reader_fixes;
+use crate::checks::{Check, CheckScope, Finding, Severity};
 use crate::claims::SharedKey;
 
 pub(super) const CHECK: Check = Check {
@@ -52,12 +58,12 @@ pub(super) const CHECK: Check = Check {
     page: include_str!("../../../docs/checks/breaks-reader.md"),
     severity: Severity::Error,
     scope: CheckScope::Shared(check),
-    fixes: no_fixes,
+    fixes: reader_fixes,
 };
 
 fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
     match key {
         SharedKey::Object(object) => objects::check(snapshot, object),
-        SharedKey::State(_) => Vec::new(),
+        SharedKey::State(state) => outputs::check(snapshot, state),
     }
 }

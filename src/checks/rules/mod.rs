@@ -19,6 +19,7 @@ mod malformed_allow;
 mod malformed_ignore;
 mod malformed_realm;
 mod misplaced_ignore;
+mod missing_output;
 mod sensitive_declaration;
 mod shared_state;
 pub(super) mod syntax;
@@ -41,6 +42,7 @@ pub const ALL: &[Check] = &[
     duplicate_identity::CHECK,
     duplicate_in_stack::CHECK,
     breaks_reader::CHECK,
+    missing_output::CHECK,
     shared_state::CHECK,
     untaggable_type::CHECK,
     declaration_does_not_reach::CHECK,

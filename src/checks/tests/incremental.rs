@@ -25,6 +25,7 @@ module "m" {
 resource "aws_sqs_queue" "q" {}
 data "aws_vpc" "v" {}
 #- a/terraform.tfstate
+output.id
 module.m.aws_s3_bucket.b arn=arn:aws:s3:::one
 aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
 aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/a
@@ -103,6 +104,9 @@ const BLOCKS: &[&str] = &[
     "resource \"aws_iam_policy\" \"new\" {\n  name = \"p\"\n}",
     "import {\n  to = aws_iam_policy.new\n  id = \"arn:aws:iam::111122223333:policy/p\"\n}",
     "removed {\n  from = aws_sqs_queue.q\n  lifecycle {\n    destroy = false\n  }\n}",
+    // an output and its reader
+    "output \"id\" {\n  value = 1\n}",
+    "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  config = { path = \"../a/terraform.tfstate\" }\n}\nlocals {\n  id = data.terraform_remote_state.a.outputs.id\n}",
     // data sources in the state and new ones
     "data \"aws_vpc\" \"v\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/a\"\n}",
     "data \"aws_vpc\" \"v\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/c\"\n}",

@@ -50,12 +50,7 @@ pub(in crate::plan) fn find_output_reads<'a>(
 /// Among the instances of one read, a required one is the first.
 fn sort_key(read: &OutputRead) -> (impl Ord, bool) {
     (
-        (
-            &read.location,
-            &read.name,
-            format!("{:?}", read.state),
-            read.module_node,
-        ),
+        (&read.location, &read.name, &read.state, read.module_node),
         !read.is_required,
     )
 }

@@ -8,8 +8,6 @@ use crate::plan::Stack;
 use crate::plan::evaluation::{BlockInstance, Evaluation, ServingBlock};
 use crate::project::StateAddress;
 
-pub(crate) const REMOTE_STATE: &str = "terraform_remote_state";
-
 /// A type of data source that reads the outputs of another state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum OutputSource {
@@ -31,7 +29,7 @@ impl OutputSource {
 
     pub(super) fn data_type(self) -> &'static str {
         match self {
-            Self::RemoteState => REMOTE_STATE,
+            Self::RemoteState => "terraform_remote_state",
             Self::TfeOutputs => "tfe_outputs",
         }
     }

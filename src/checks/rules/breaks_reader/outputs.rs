@@ -1,0 +1,98 @@
+//! The next apply removes a recorded output that another stack reads.
+
+use crate::analysis::Snapshot;
+use crate::checks::fixes::output_fix::{edit_location, find_new_name, output_address};
+use crate::checks::{Check, Finding, join_names, limit_related};
+use crate::claims::MissingOutput;
+use crate::eval::Location;
+use crate::project::{StackId, StateAddress};
+
+use super::CHECK;
+
+pub(super) fn check(snapshot: &Snapshot, state: &StateAddress) -> Vec<Finding> {
+    let missing = snapshot.claims.missing_outputs(state);
+    let removed = missing.iter().filter(|output| output.harm.is_some());
+    removed
+        .filter_map(|output| report(snapshot, output))
+        .collect()
+}
+
+fn report(snapshot: &Snapshot, output: &MissingOutput) -> Option<Finding> {
+    let owner = &snapshot.stacks[output.owner];
+    // A real plan also removes a declared output: with `-destroy`, or if its value becomes null.
+    let block = owner
+        .module()
+        .and_then(|root| root.outputs.get(output.name));
+    let location = block
+        .map(|block| block.base().header_location())
+        .or_else(|| edit_location(snapshot, output))
+        .or_else(|| owner.backend_location())?;
+    let mut finding = owner_finding(&CHECK, snapshot, output, location);
+    if block.is_some() {
+        finding = finding.with_label(format!(
+            "the plan of {} removes the output {}",
+            owner.name, output.name
+        ));
+    }
+    finding.source_stacks = vec![output.owner];
+    Some(finding)
+}
+
+/// The finding in the stack that removes an output.
+pub(in crate::checks) fn owner_finding(
+    check: &Check,
+    snapshot: &Snapshot,
+    output: &MissingOutput,
+    location: Location,
+) -> Finding {
+    let (owner, name) = (&snapshot.stacks[output.owner].name, output.name);
+    let readers = name_stacks(snapshot, &output.readers);
+    let title = match output.harm {
+        Some(_) => format!("The next apply breaks {readers}: it removes the output {name}"),
+        None => format!("This edit breaks {readers}: it removes the output {name}"),
+    };
+    let help = match find_new_name(snapshot, output) {
+        Some(new) => format!(
+            "keep the output until no stack reads it. If {new} is its new name, update the readers and apply {owner} first"
+        ),
+        None => "keep the output until no stack reads it".to_owned(),
+    };
+    let mut finding = check
+        .finding(location, title)
+        .with_harm(output.harm)
+        .with_label(format!("{owner} no longer declares {name}"))
+        .with_note(format!(
+            "after the apply, each plan of {} fails",
+            join_names(
+                output.readers.len(),
+                output.readers.iter().map(StackId::to_string)
+            )
+        ))
+        .with_help(help);
+    for reader in &output.readers {
+        let reader = &snapshot.stacks[*reader];
+        if let Some(read) = reader
+            .reads_of_output(output.state, name)
+            .find(|read| read.is_required)
+        {
+            finding =
+                finding.with_related(format!("{} reads it", reader.name), read.location.clone());
+        }
+    }
+    Finding {
+        stack: Some(owner.clone()),
+        address: Some(output_address(output)),
+        is_cause: true,
+        related: limit_related(finding.related),
+        ..finding
+    }
+}
+
+/// Names the first of some stacks, and counts the others.
+pub(in crate::checks) fn name_stacks(snapshot: &Snapshot, stacks: &[StackId]) -> String {
+    let first = &snapshot.stacks[stacks[0]].name;
+    match stacks.len() - 1 {
+        0 => first.to_string(),
+        others => format!("{first} and {others} more"),
+    }
+}

@@ -1,0 +1,101 @@
+//! Compares the outputs of a state with the outputs that other stacks read.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::plan::Stack;
+use crate::project::{StackId, StateAddress};
+
+use super::{ClaimIndex, Harm, Usage, harm};
+
+/// A stack reads an output of another stack's state.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub(super) struct OutputUse {
+    pub state: Arc<StateAddress>,
+    name: ArcStr,
+    /// Whether the stack's plan certainly fails without the output.
+    is_required: bool,
+}
+
+/// An output that other stacks need, and that its state lacks after the owner's next apply.
+pub(crate) struct MissingOutput<'a> {
+    pub state: &'a StateAddress,
+    pub name: &'a str,
+    pub owner: StackId,
+    /// Sorted, and not empty.
+    pub readers: Vec<StackId>,
+    /// `None` unless the output is recorded, so that the next apply removes it.
+    pub harm: Option<Harm>,
+}
+
+/// The uses of a stack, sorted, each once.
+pub(super) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
+    let reads = stack.output_reads.iter();
+    let foreign = reads.filter(|read| stack.state_address.as_ref() != Some(&read.state));
+    let uses = foreign.map(|read| OutputUse {
+        state: read.state.clone(),
+        name: read.name.clone(),
+        is_required: read.is_required,
+    });
+    BTreeSet::from_iter(uses).into_iter().collect()
+}
+
+impl ClaimIndex {
+    /// The missing outputs of each owner of a state, sorted by owner and name.
+    pub(crate) fn missing_outputs<'a>(&'a self, state: &'a StateAddress) -> Vec<MissingOutput<'a>> {
+        let mut missing = Vec::new();
+        for &owner in self.states.owners(state) {
+            let outputs = &self.facts(owner).outputs;
+            let mut readers: BTreeMap<&str, Vec<StackId>> = BTreeMap::new();
+            for (reader, used) in self.uses_of_outputs(state) {
+                if used.is_required && outputs.will_lack(&used.name) && *used.state == *state {
+                    readers.entry(&used.name).or_default().push(reader);
+                }
+            }
+            missing.extend(readers.into_iter().map(|(name, readers)| {
+                let usage = Usage::Reads {
+                    may_find_successor: false,
+                };
+                let harm = outputs
+                    .actions
+                    .get(name)
+                    .and_then(|action| harm(*action, usage));
+                MissingOutput {
+                    state,
+                    name,
+                    owner,
+                    readers,
+                    harm,
+                }
+            }));
+        }
+        missing
+    }
+
+    /// The stacks that read each output of a state, also with a fallback.
+    pub(crate) fn output_readers(&self, state: &StateAddress) -> BTreeMap<&str, BTreeSet<StackId>> {
+        let mut readers: BTreeMap<&str, BTreeSet<_>> = BTreeMap::new();
+        for (reader, used) in self.uses_of_outputs(state) {
+            if *used.state == *state {
+                readers.entry(&used.name).or_default().insert(reader);
+            }
+        }
+        readers
+    }
+
+    /// All uses of the stacks that read a state. The caller compares the states last, which is slow.
+    fn uses_of_outputs<'a>(
+        &'a self,
+        state: &StateAddress,
+    ) -> impl Iterator<Item = (StackId, &'a OutputUse)> + use<'a> {
+        self.states.readers(state).iter().flat_map(|&reader| {
+            self.facts(reader)
+                .output_uses
+                .iter()
+                .map(move |used| (reader, used))
+        })
+    }
+}
