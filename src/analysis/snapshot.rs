@@ -426,10 +426,11 @@ impl Snapshot {
     /// `removed` or `import` block of the row.
     pub fn location(&self, row: RowRef) -> Option<Location> {
         let stack = self.stack(row);
-        let row = self.row(row);
+        let (address, row) = (self.address(row), self.row(row));
         match (row.resource_id, &row.refactoring_block) {
             (Some(resource_id), _) => self.resource_location(stack, resource_id),
             (None, Some(block)) => Some(block.header_location()),
+            (None, None) if stack.plan.is_some() => stack.module_call_location(address),
             (None, None) => None,
         }
     }

@@ -67,7 +67,7 @@ pub struct Finding {
     /// Other locations that explain the problem.
     pub related: Vec<RelatedLocation>,
     /// The stacks whose states prove the problem.
-    pub(super) source_stacks: Vec<StackId>,
+    pub(crate) source_stacks: Vec<StackId>,
     /// Whether the underlined text has no effect, so that editors may fade it.
     pub is_unnecessary: bool,
     /// Whether the severity comes from the settings.

@@ -17,6 +17,7 @@ use super::apply;
 use super::baseline::Baseline;
 use super::coverage::require_states;
 use super::output::{self, CheckFormat, CheckReport, OutputOptions};
+use super::plans::{PlanOptions, is_harm_of_plan};
 
 /// Arguments of `check`.
 #[derive(clap::Args)]
@@ -28,8 +29,10 @@ pub(super) struct CheckArgs {
     /// The output format
     #[arg(long, value_enum, default_value_t = CheckFormat::Text)]
     format: CheckFormat,
+    #[command(flatten)]
+    plans: PlanOptions,
     /// Apply all safe fixes, then report the remaining problems
-    #[arg(long)]
+    #[arg(long, conflicts_with = "plan")]
     fix: bool,
     /// Problems of this severity or worse set the exit code to 1
     #[arg(long, value_name = "SEVERITY", value_enum, default_value_t = FailOn::Warning)]
@@ -44,7 +47,7 @@ pub(super) struct CheckArgs {
     #[arg(long, value_name = "FILE")]
     baseline: Option<PathBuf>,
     /// Write all problems of the workspace to a baseline instead of reporting them
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "fix"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "fix", "plan"])]
     write_baseline: Option<PathBuf>,
     /// Exit with 2 if a stack has no readable state, or one older than `states.max_age_days`
     #[arg(long)]
@@ -113,6 +116,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
             // a mistake in gantrycd.hcl affects all paths
             let is_settings_error = finding.code == "workspace-file";
             (is_settings_error
+                || is_harm_of_plan(snapshot, finding)
                 || parts
                     .iter()
                     .any(|part| finding.location.path.starts_with(part)))
@@ -122,7 +126,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         duration.set(start.elapsed());
         findings
     };
-    let mut read = super::load_workspace(&arguments.paths[0])?;
+    let mut read = arguments.plans.load_workspace(&arguments.paths[0])?;
     let mut has_write_errors = false;
     let findings = if arguments.fix {
         let applied = apply::apply(read, find);

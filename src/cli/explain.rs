@@ -5,9 +5,10 @@ use std::process::ExitCode;
 use serde_json::json;
 
 use crate::checks;
-use crate::report::json::FORMAT_VERSION;
+use crate::report::json::{FORMAT_VERSION, format_json};
 use crate::report::{Explanation, QueryKind, explanation_json, find_resources, render_text};
 
+use super::plans::{PlanOptions, Redaction};
 use super::{OutputFormat, WorkspaceArgs};
 
 /// Arguments of `explain`.
@@ -21,6 +22,8 @@ pub(super) struct ExplainArgs {
     /// Search only the stack with this name
     #[arg(long, value_name = "NAME")]
     stack: Option<String>,
+    #[command(flatten)]
+    plans: PlanOptions,
 }
 
 /// Explains the resources that match the subject. The exit code is 1 if there is none.
@@ -29,15 +32,18 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
         subject,
         workspace,
         stack,
+        plans,
     } = arguments;
-    let loaded = super::load_workspace(&workspace.path)?;
+    let loaded = plans.load_workspace(&workspace.path)?;
     let snapshot = &loaded.snapshot;
+    let redaction = Redaction::new(snapshot).map_err(|it| it.to_string())?;
     super::warn_unreadable_states(snapshot);
     let directory = std::env::current_dir().map_err(|it| it.to_string())?;
     let is_json = workspace.format == OutputFormat::Json;
     let found = match find_resources(snapshot, subject, &directory, stack.as_deref()) {
         Ok(found) => found,
         Err(message) => {
+            let message = redaction.apply(message);
             eprintln!("{message}");
             if is_json {
                 super::print_json(&json!({
@@ -57,9 +63,9 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
     let explanations: Vec<_> = matches
         .map(|it| Explanation::new(snapshot, &findings, it))
         .collect();
-    if is_json {
+    let output = if is_json {
         let resources = explanations.iter();
-        super::print_json(&json!({
+        format_json(&json!({
             "version": FORMAT_VERSION,
             "subject": subject,
             "asked": match found.query_kind {
@@ -70,11 +76,11 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
             "not_found": null,
             "resources": resources.map(|it| explanation_json(snapshot, it)).collect::<Vec<_>>(),
             "more": found.omitted,
-        }))?;
+        }))
     } else {
         let coloured = super::is_stdout_coloured();
-        let text = render_text(snapshot, subject, &found, &explanations, coloured);
-        super::print(&text)?;
-    }
+        render_text(snapshot, subject, &found, &explanations, coloured)
+    };
+    super::print(&redaction.apply(output))?;
     Ok(ExitCode::SUCCESS)
 }

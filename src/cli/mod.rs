@@ -10,6 +10,7 @@ mod export;
 mod github;
 mod graph;
 mod output;
+mod plans;
 mod progress;
 mod refresh;
 mod stats;
@@ -26,7 +27,7 @@ use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
 use crate::analysis::{Snapshot, analyze};
 use crate::identity::IdentityRegistry;
 use crate::plan::Stack;
-use crate::project::{Workspace, find_root};
+use crate::project::{GivenPlan, Workspace, find_root};
 use stats::Stats;
 
 /// Find cloud resources that are managed by more than one OpenTofu or Terraform stack.
@@ -204,14 +205,15 @@ impl LoadedWorkspace {
 
     /// Reads the workspace again, without warnings.
     fn reload(&self) -> Self {
-        Self::new(&mut open_workspace(&self.snapshot.root))
+        Self::new(&mut open_workspace(&self.snapshot.root, &[]))
     }
 }
 
-fn open_workspace(root: &Path) -> Workspace {
+fn open_workspace(root: &Path, plans: &[Arc<GivenPlan>]) -> Workspace {
     let registry = Arc::new(IdentityRegistry::built_in());
     progress::with_progress_bar(|progress| {
         let mut workspace = Workspace::open_without_states(root, registry, progress);
+        workspace.use_plans(plans);
         workspace.use_cache();
         workspace.load_all();
         workspace
@@ -241,8 +243,15 @@ fn workspace_root(path: &Path) -> PathBuf {
 /// # Errors
 /// It has neither configuration nor states, or none of them can be read.
 fn load_workspace(path: &Path) -> Result<LoadedWorkspace, String> {
+    load_workspace_with_plans(path, &[])
+}
+
+fn load_workspace_with_plans(
+    path: &Path,
+    plans: &[Arc<GivenPlan>],
+) -> Result<LoadedWorkspace, String> {
     let root = workspace_root(&resolve(path)?);
-    let mut workspace = open_workspace(&root);
+    let mut workspace = open_workspace(&root, plans);
     for warning in workspace.warnings() {
         eprintln!("warning: {warning}");
     }

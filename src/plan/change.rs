@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::identity::{Identity, NoIdentity, OnConflict};
 
 use super::outcome::PlanReason;
+use super::real_plan::PlanEvidence;
 
 /// The change that the next apply makes to one resource.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -56,9 +57,26 @@ pub enum IdentityAfter {
 pub enum ChangeEvidence {
     /// It is predicted from the configuration and the state.
     Prediction(PlanReason),
+    /// A real plan has it, or leaves the resource alone.
+    Plan(PlanEvidence),
 }
 
 impl Action {
+    /// The verb for the action, and its name in JSON output.
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Action::Keep => "keep",
+            Action::Update => "update",
+            Action::Rename => "rename",
+            Action::Create => "create",
+            Action::Import => "import",
+            Action::Replace => "replace",
+            Action::Destroy => "destroy",
+            Action::Forget => "forget",
+            Action::Unknown => "unknown",
+        }
+    }
+
     /// Whether the recorded object no longer exists under its name afterwards.
     pub(crate) fn removes_object(self) -> bool {
         match self {
@@ -78,6 +96,7 @@ impl Change {
     pub fn reason(&self) -> Option<PlanReason> {
         match self.evidence {
             ChangeEvidence::Prediction(reason) => Some(reason),
+            ChangeEvidence::Plan(_) => None,
         }
     }
 
@@ -100,6 +119,7 @@ impl ChangeEvidence {
     pub fn describe_cause(&self) -> Option<String> {
         match self {
             ChangeEvidence::Prediction(reason) => reason.describe_cause(),
+            ChangeEvidence::Plan(evidence) => evidence.cause.as_deref().map(String::from),
         }
     }
 }

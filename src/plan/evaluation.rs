@@ -34,6 +34,7 @@ use scope::EvaluationScope;
 pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use instances::is_repeated;
 pub(crate) use instances::{BlockInstances, Repetition};
+pub(super) use placement::PlacedProvider;
 pub(super) use placement::StatePlacement;
 pub(crate) use read_files::find_read_files;
 pub use unknown_references::{UnknownReason, UnknownReference};

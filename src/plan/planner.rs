@@ -2,6 +2,7 @@
 
 mod declarations;
 mod existing_resources;
+mod given_plan;
 mod ids;
 mod imports;
 mod new_resources;
@@ -37,6 +38,7 @@ use super::successor::Successor;
 
 use declarations::ModuleContext;
 use existing_resources::ExistingResource;
+pub(super) use existing_resources::{change_to, has_gantrycd_tag, is_independent_of_id};
 
 pub use remote_states::RemoteState;
 
@@ -117,8 +119,22 @@ impl<'a> Planner<'a> {
 
     /// Plans every row. Reuses the results of the last plan that are still valid.
     pub(super) fn plan(&mut self, reusable: Option<&ReusableResults>) -> StackPlan {
-        let stack = self.stack;
         let mut plan = StackPlan::default();
+        match self.stack.saved_plan() {
+            Some(saved) => self.follow_plan(saved, &mut plan),
+            None => self.predict_rows(reusable, &mut plan),
+        }
+        self.plan_remote_states(reusable, &mut plan);
+        for (at, configured) in plan.resource_configs.iter().enumerate() {
+            if let Some(row) = configured.row {
+                plan.rows[row].config_index = Some(at);
+            }
+        }
+        plan
+    }
+
+    fn predict_rows(&mut self, reusable: Option<&ReusableResults>, plan: &mut StackPlan) {
+        let stack = self.stack;
         plan.rows.reserve(stack.records().len());
         let reused = |at| reusable?.row(at);
         let mut addresses: FxHashSet<Address> = FxHashSet::default();
@@ -158,18 +174,11 @@ impl<'a> Planner<'a> {
             plan.rows.push(row);
         }
         plan.successors = self.successors(&plan.rows);
-        self.plan_imports(&mut addresses, &mut plan);
-        self.plan_new_data_sources(&addresses, reusable, &mut plan);
+        self.plan_imports(&mut addresses, plan);
+        self.plan_new_data_sources(&addresses, reusable, plan);
         if self.mentions_gantrycd || self.stack.completeness.is_deployed() {
-            self.plan_new_resources(&addresses, reusable, &mut plan);
+            self.plan_new_resources(&addresses, reusable, plan);
         }
-        self.plan_remote_states(reusable, &mut plan);
-        for (at, configured) in plan.resource_configs.iter().enumerate() {
-            if let Some(row) = configured.row {
-                plan.rows[row].config_index = Some(at);
-            }
-        }
-        plan
     }
 
     /// The configuration of every provider block.

@@ -13,6 +13,7 @@ use super::evaluation::{BlockInstances, Evaluation};
 use super::outcome::{PlanReason, PlannedOutcome};
 use super::outputs::StackOutputs;
 use super::planner::Planner;
+use super::real_plan;
 use super::resource_config::ResourceConfig;
 use super::reuse::ReusableResults;
 use super::stack::Stack;
@@ -101,7 +102,10 @@ pub(crate) fn plan_stack(
         // The tree depends on the tool, so a change of the tool must be noticed.
         stack.tool();
     }
-    stack.outputs = StackOutputs::predict(&stack);
+    stack.outputs = match stack.saved_plan() {
+        Some(plan) => real_plan::resolve_outputs(&stack, plan),
+        None => StackOutputs::predict(&stack),
+    };
     plan_rows(&mut stack, registry, before);
     let claims = stack.rows.iter().filter_map(ResolvedRow::planned_claim);
     stack.realms = claims.filter_map(|it| it.realm.clone()).collect();
@@ -143,7 +147,14 @@ fn plan_rows(stack: &mut Stack, registry: &IdentityRegistry, before: Option<&Sta
         let from_state = |record: &RecordedRow| {
             resolve_row(registry, record, None, record.is_ignored_by_comment())
         };
-        stack.rows = stack.records().map(from_state).collect();
+        if let Some(saved) = stack.saved_plan() {
+            let plan = real_plan::resolve_rows(stack, registry, saved, &|_| (None, None));
+            stack.rows = plan.rows;
+            stack.planned_rows = plan.planned_rows;
+            stack.successors = plan.successors.into();
+        } else {
+            stack.rows = stack.records().map(from_state).collect();
+        }
         stack.index_rows();
         return;
     };

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use crate::config::Module;
 use crate::github::inputs::SiblingStacks;
 
+use super::given_plans::{add_planned_workspaces, attach_plans};
 use super::layout::BackendFiles;
 use super::paths::{is_editable, normalize, relative};
 use super::root_modules::RootModules;
@@ -72,6 +73,7 @@ impl<'a> FoundStack<'a> {
             directory: self.directory,
             state: self.state,
             unreadable: self.unreadable,
+            plan: None,
         }
     }
 }
@@ -134,7 +136,10 @@ pub(crate) fn discover(
     stacks.extend(external::find_external_stacks(workspace));
     remove_copies(&mut stacks);
     external::use_inventory_names(&mut stacks);
-    define_stacks(workspace, stacks)
+    add_planned_workspaces(workspace, &mut stacks);
+    let mut stacks = define_stacks(workspace, stacks);
+    attach_plans(workspace, &mut stacks);
+    stacks
 }
 
 /// The stacks of one directory: its own, and one for each backend file, Terraform workspace and

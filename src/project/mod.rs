@@ -6,6 +6,7 @@ mod completeness;
 pub(crate) mod discover;
 mod disk;
 mod external;
+mod given_plans;
 mod input_sources;
 mod layout;
 mod load;
@@ -47,6 +48,7 @@ use crate::state::State;
 use crate::text::Source;
 
 pub(crate) use completeness::Completeness;
+pub(crate) use given_plans::GivenPlan;
 pub(crate) use input_sources::InputSources;
 pub(crate) use load::is_encrypted;
 pub(crate) use paths::is_module_file;
@@ -117,6 +119,7 @@ pub struct Workspace {
     pub(crate) schemas: SchemaCache,
     pub(crate) github_cache: Option<Arc<GithubCache>>,
     external_files: ExternalFiles,
+    plans: Vec<Arc<GivenPlan>>,
     /// Values of root variables from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
     progress: Arc<Progress>,
@@ -197,6 +200,7 @@ impl Workspace {
             schemas: SchemaCache::default(),
             github_cache: None,
             external_files: ExternalFiles::default(),
+            plans: Vec::new(),
             editor_variables: Arc::default(),
             progress,
             state_cache: None,

@@ -26,7 +26,8 @@ pub(crate) struct StateIdentity {
     /// The file with the state, or with its inventory. `None` without a state.
     file: Option<Arc<Path>>,
     lineage: Option<Box<str>>,
-    has_rows: bool,
+    /// Whether recorded rows or a real plan show that the stack is applied.
+    is_applied: bool,
     /// The directories of its modules. Empty for a stack without configuration.
     modules: Box<[Arc<Path>]>,
     origin: StackOrigin,
@@ -77,7 +78,7 @@ pub(crate) struct OtherClaim {
 
 impl StateIdentity {
     pub(crate) fn new(stack: &StackInput, address: Option<StateAddress>) -> Self {
-        let state = stack.state.as_ref();
+        let state = stack.stored_state().or(stack.state.as_ref());
         let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
         Self {
             stack: stack.id,
@@ -87,7 +88,7 @@ impl StateIdentity {
             backend: stack.backend.as_deref().map(BackendDigest::new),
             file: state.map(|state| state.path.clone()),
             lineage: state.and_then(|state| state.file.lineage.clone()),
-            has_rows: stack.records().len() > 0,
+            is_applied: stack.records().len() > 0 || stack.plan.is_some(),
             modules: nodes.map(|node| node.module.directory.clone()).collect(),
             origin: stack.origin.clone(),
         }
@@ -132,7 +133,7 @@ impl StateIdentity {
     /// Whether a stack without recorded rows may be the other stack under another name, or a part of
     /// it. Its predicted object is then not a second claim.
     pub(crate) fn may_be_applied_as(&self, other: &Self, claim: OtherClaim) -> bool {
-        if self.has_rows {
+        if self.is_applied {
             return false;
         }
         if other.modules.is_empty() {

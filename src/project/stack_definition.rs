@@ -8,6 +8,7 @@ use crate::github::inputs::{AppliedStack, SiblingStacks};
 use crate::settings::StackName;
 use crate::state::State;
 
+use super::given_plans::AttachedPlan;
 use super::{StackId, StackOrigin};
 
 /// A stack as it was discovered. Most edits of its configuration leave this valid.
@@ -33,6 +34,8 @@ pub struct StackDefinition {
     pub state: Option<StackState>,
     /// States that exist but could not be read.
     pub unreadable: Vec<UnreadableState>,
+    /// The real plan that replaces the prediction. `state` is then its prior state.
+    pub(crate) plan: Option<AttachedPlan>,
 }
 
 impl StackDefinition {

@@ -121,7 +121,7 @@ impl StackInput {
     pub(crate) fn find_state_address(&self) -> Option<StateAddress> {
         self.address_in(&self.workspace).or_else(|| {
             let is_local = self.backend.as_ref().is_none_or(|it| it.is_local());
-            let state = self.state.as_ref().filter(|_| is_local)?;
+            let state = self.stored_state().filter(|_| is_local)?;
             Some(StateAddress::File(state.path.to_path_buf()))
         })
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 use arcstr::ArcStr;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::de::{IgnoredAny, MapAccess};
 use serde_json::Number;
 use smallvec::SmallVec;
@@ -50,6 +50,14 @@ static KNOWN_NAMES: LazyLock<FxHashMap<&str, NameKind>> = LazyLock::new(|| {
     names.extend(KEEPING_ARGUMENTS.map(|(name, value)| (name, NameKind::Keeps(value))));
     names
 });
+
+/// Whether the reader may keep an attribute or a tag with this name.
+#[inline]
+pub(super) fn is_known_name(name: &[u8]) -> bool {
+    static NAMES: LazyLock<FxHashSet<&[u8]>> =
+        LazyLock::new(|| KNOWN_NAMES.keys().map(|name| name.as_bytes()).collect());
+    NAMES.contains(name)
+}
 
 /// Values by name. If a name is repeated, the last value counts.
 type Candidates<T> = SmallVec<[(&'static str, Field<T>); 2]>;

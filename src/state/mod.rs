@@ -6,12 +6,15 @@
 
 mod attributes;
 pub mod binary;
+mod brackets;
 mod error;
 mod interner;
 mod inventory;
 mod inventory_writer;
 mod json;
+mod json_stream;
 mod output_names;
+pub(crate) mod saved_plan;
 mod sensitive;
 mod show_json;
 mod v4;

@@ -141,6 +141,18 @@ impl FromJson for SensitivityMarks {
     }
 }
 
+impl SensitivityMarks {
+    /// Whether a part that `is_wanted` accepts is marked as a whole.
+    pub fn marks_any(&self, is_wanted: fn(&str) -> bool) -> bool {
+        match self {
+            Self::Whole(is_sensitive) => *is_sensitive,
+            Self::Parts(parts) => parts.iter().any(|(name, part)| {
+                matches!(part, Field::Value(Self::Whole(true))) && is_wanted(name)
+            }),
+        }
+    }
+}
+
 impl Field<SensitivityMarks> {
     pub fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
         hide(address, attributes, |path| self.covers(path));

@@ -38,7 +38,7 @@ json_object! {
 
 json_object! {
     // `address` is not used: in Terraform 0.12 it has neither module nor key.
-    struct ShowResource {
+    pub(super) struct ShowResource {
         mode: Field<Mode> = "mode",
         resource_type: Field<ArcStr> = "type",
         name: Field<ArcStr> = "name",
@@ -92,7 +92,14 @@ impl ShowValues {
 }
 
 impl ShowResource {
-    fn into_row(self, module: &ModulePath, interner: &mut Interner) -> Option<StateRow> {
+    /// Whether an attribute that `is_wanted` accepts is marked as a whole.
+    pub fn has_sensitive_attribute(&self, is_wanted: fn(&str) -> bool) -> bool {
+        self.sensitive
+            .value()
+            .is_some_and(|marks| marks.marks_any(is_wanted))
+    }
+
+    pub fn into_row(self, module: &ModulePath, interner: &mut Interner) -> Option<StateRow> {
         let address = Address {
             module: module.clone(),
             mode: self.mode.get()?,

@@ -11,6 +11,7 @@ mod formats;
 mod graph;
 mod incidents;
 mod many_findings;
+mod plans;
 mod providers;
 mod released;
 mod remote_state;

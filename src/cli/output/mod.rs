@@ -12,7 +12,9 @@ mod text;
 
 use clap::ValueEnum;
 
+use super::plans::Redaction;
 use crate::checks::Severity;
+use crate::report::json::format_json;
 
 pub(super) use report::CheckReport;
 
@@ -40,15 +42,16 @@ pub(super) struct OutputOptions {
 
 /// Prints the report on standard output.
 pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(), String> {
-    match options.format {
-        CheckFormat::Text if options.is_quiet => super::print(&text::render_summary(report)),
+    let output = match options.format {
+        CheckFormat::Text if options.is_quiet => text::render_summary(report),
         CheckFormat::Text => {
-            super::print(&text::render(report, options.is_coloured))?;
-            super::print(&closing_notes::render(report))
+            text::render(report, options.is_coloured) + &closing_notes::render(report)
         }
-        CheckFormat::Json => super::print_json(&json::report_json(report)),
-        CheckFormat::Sarif => super::print_json(&sarif::log(report)),
-        CheckFormat::Github => super::print(&github_annotations::render(report)),
-        CheckFormat::Junit => super::print(&junit::render(report, options.failing)?),
-    }
+        CheckFormat::Json => format_json(&json::report_json(report)),
+        CheckFormat::Sarif => format_json(&sarif::log(report)),
+        CheckFormat::Github => github_annotations::render(report),
+        CheckFormat::Junit => junit::render(report, options.failing)?,
+    };
+    let redaction = Redaction::new(report.snapshot).map_err(|it| it.to_string())?;
+    super::print(&redaction.apply(output))
 }

@@ -70,7 +70,11 @@ impl<'a> Evaluation<'a> {
         provider
     }
 
-    fn read_provider(&self, instance: usize, wanted: &ProviderRef) -> Option<Rc<PlacedProvider>> {
+    pub(in crate::plan) fn read_provider(
+        &self,
+        instance: usize,
+        wanted: &ProviderRef,
+    ) -> Option<Rc<PlacedProvider>> {
         let module = &self.tree.nodes()[self.module_node(instance)].module;
         let source = module.provider_source(&wanted.name)?;
         let rules = ProviderRules::in_any_registry(&source)?;

@@ -68,7 +68,7 @@ impl Planner<'_> {
             resource_id,
             ..
         } = resource;
-        if new_id.is_none() && !self.mentions_gantrycd && !has_gantrycd_tag(record) {
+        if new_id.is_none() && !self.mentions_gantrycd && !has_gantrycd_tag(&record.row) {
             return PlannedOutcome::kept(PlanReason::NoGantrycdTags);
         }
         let plan = |planner: &Self, configured: &ResourceConfig| match new_id {
@@ -82,7 +82,7 @@ impl Planner<'_> {
         });
         if matches!(outcome.change.identity_after, IdentityAfter::Changed(_))
             && changes_tags
-            && has_gantrycd_tag(record)
+            && has_gantrycd_tag(&record.row)
         {
             let reader = &mut self.reader_without_defaults;
             let certain_config = reader.resource_config(resource_id, address, Some(at));
@@ -217,7 +217,7 @@ impl Planner<'_> {
 }
 
 /// The change from the recorded identity of a row to a planned one.
-fn change_to(planned: IdentityResult, row: &ResolvedRow) -> IdentityAfter {
+pub(in crate::plan) fn change_to(planned: IdentityResult, row: &ResolvedRow) -> IdentityAfter {
     let is_same = match (&planned, &row.claim) {
         (Ok(after), Some(Ok(recorded))) => {
             (&after.id, &after.realm) == (&recorded.id, &recorded.realm)
@@ -233,7 +233,7 @@ fn change_to(planned: IdentityResult, row: &ResolvedRow) -> IdentityAfter {
 }
 
 /// Whether this reason for a missing identity still holds if the resource gets another id.
-fn is_independent_of_id(refusal: &NoIdentity) -> bool {
+pub(in crate::plan) fn is_independent_of_id(refusal: &NoIdentity) -> bool {
     matches!(
         refusal,
         NoIdentity::OptedOutByTag(_)
@@ -242,8 +242,8 @@ fn is_independent_of_id(refusal: &NoIdentity) -> bool {
     )
 }
 
-fn has_gantrycd_tag(record: &RecordedRow) -> bool {
-    let attributes = &record.row.attributes;
+pub(in crate::plan) fn has_gantrycd_tag(row: &StateRow) -> bool {
+    let attributes = &row.attributes;
     let mut tags = attributes.tags.iter().chain(&attributes.tags_all);
     tags.any(|tags| **tags != RowTags::default())
 }

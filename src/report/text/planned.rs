@@ -1,7 +1,7 @@
 //! The configured tags of a resource, and its identity after the next apply.
 
 use crate::identity::{DefaultTagsSyntax, TagScheme};
-use crate::plan::{PlanReason, ResolvedTagValue};
+use crate::plan::{Action, Change, IdentityAfter, PlanReason, ResolvedTagValue};
 use crate::text::escape_control_characters;
 
 use super::super::{ConfiguredTag, ConfiguredTags, Explanation, IdentityStatus, Markup};
@@ -9,7 +9,7 @@ use super::{EFFECTIVE_MARK, ReportPrinter};
 
 impl ReportPrinter<'_> {
     pub(super) fn write_planned(&mut self, explanation: &Explanation) {
-        if explanation.plan_reason.is_none() && explanation.tags.is_none() {
+        if explanation.report.is_none() && explanation.tags.is_none() {
             return;
         }
         let scheme = explanation.scheme();
@@ -28,9 +28,12 @@ impl ReportPrinter<'_> {
             let text = format!("the {declaration} at {location} does not reach it");
             self.write_inner_field("", &text);
         }
-        let text = match explanation.plan_reason {
-            Some(reason) => describe_outcome(explanation, reason),
-            None => match self.planned_refusal(explanation) {
+        let text = match (explanation.plan_reason, &explanation.report) {
+            (Some(reason), _) => describe_outcome(explanation, reason),
+            (None, Some(report)) => {
+                describe_real_change(&self.snapshot.row(report.row).change, report.planned)
+            }
+            (None, None) => match self.planned_refusal(explanation) {
                 Some(reason) => format!("no identity: {reason} ({})", reason.name()),
                 None => "unknown until it is created".to_owned(),
             },
@@ -163,6 +166,25 @@ impl ReportPrinter<'_> {
             self.write_inner_field("", &format!("{reference} {} ({location})", unknown.reason));
         }
     }
+}
+
+/// The identity and the action that a real plan gives.
+fn describe_real_change(change: &Change, planned: Option<IdentityStatus>) -> String {
+    let status = match (planned, change.action, &change.identity_after) {
+        (_, Action::Unknown, _) => return "unknown: the plan does not show the result".to_owned(),
+        (_, Action::Create, IdentityAfter::UnknownId) => "unknown until it is created".to_owned(),
+        (Some(planned), ..) => planned.describe(Markup::Plain),
+        (None, ..) => "the same".to_owned(),
+    };
+    let cause = change
+        .evidence
+        .describe_cause()
+        .map(|cause| format!(", because {cause}"));
+    format!(
+        "{status}: the plan {}s it{}",
+        change.action.as_str(),
+        cause.unwrap_or_default()
+    )
 }
 
 fn describe_outcome(explanation: &Explanation, reason: PlanReason) -> String {

@@ -1,0 +1,219 @@
+//! The option `--plan STACK=FILE` of `check` and `explain`.
+
+mod notes;
+mod redaction;
+
+use std::fs::File;
+use std::io::{self, IsTerminal};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+pub(super) use redaction::Redaction;
+
+use super::LoadedWorkspace;
+use crate::analysis::Snapshot;
+use crate::checks::Finding;
+use crate::claims::Harm;
+use crate::plan::is_needed_argument;
+use crate::project::{GivenPlan, normalize, relative};
+use crate::state::saved_plan::{PlanFileError, read_plan};
+use crate::text::{escape_control_characters, nearest::nearest};
+
+const STANDARD_INPUT: &str = "-";
+
+#[derive(clap::Args)]
+pub(super) struct PlanOptions {
+    /// Use the real plan of a stack instead of a prediction. FILE is the output of `show -json
+    /// plan.bin`, or - for standard input. Repeat the option for more stacks
+    #[arg(long, value_name = "STACK=FILE", value_parser = PlanOption::parse)]
+    plan: Vec<PlanOption>,
+}
+
+#[derive(Clone)]
+struct PlanOption {
+    stack: String,
+    file: String,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum PlanOptionError {
+    #[error("name the stack and the file, as in --plan live/web=plan.json")]
+    Malformed,
+    #[error("only one plan can come from standard input. Save the others in files")]
+    RepeatedInput,
+    #[error("standard input is a terminal")]
+    Terminal,
+    #[error("{0}")]
+    Unreadable(#[from] io::Error),
+    #[error(transparent)]
+    File(#[from] PlanFileError),
+    #[error("this stack already has a plan. Pass one plan for each stack")]
+    RepeatedStack,
+    #[error("there is no such stack. {0}`gantrycd-ls status` lists all stacks")]
+    UnknownStack(String),
+}
+
+impl PlanOptions {
+    /// Reads the plans and the workspace that contains `path`. Prints the notes about the plans.
+    pub(super) fn load_workspace(&self, path: &Path) -> Result<LoadedWorkspace, String> {
+        if let Some(second) = self
+            .plan
+            .iter()
+            .filter(|it| it.file == STANDARD_INPUT)
+            .nth(1)
+        {
+            return Err(second.describe(&PlanOptionError::RepeatedInput));
+        }
+        let root = super::workspace_root(&super::resolve(path)?);
+        let plans = self
+            .plan
+            .iter()
+            .map(|option| option.read(&root).map_err(|error| option.describe(&error)));
+        let plans: Vec<_> = plans.collect::<Result<_, _>>()?;
+        let loaded = super::load_workspace_with_plans(path, &plans)?;
+        for (option, plan) in self.plan.iter().zip(&plans) {
+            check_attached(&loaded.snapshot, plan).map_err(|error| option.describe(&error))?;
+        }
+        for note in notes::find_notes(&loaded.snapshot) {
+            eprintln!("note: {}", escape_control_characters(&note));
+        }
+        Ok(loaded)
+    }
+}
+
+impl PlanOption {
+    fn parse(text: &str) -> Result<Self, PlanOptionError> {
+        // Both parts may contain `=`, as in `env=prod`.
+        let splits = text
+            .match_indices('=')
+            .map(|(at, _)| (&text[..at], &text[at + 1..]));
+        let mut splits = splits.filter(|(stack, file)| !stack.is_empty() && !file.is_empty());
+        let existing = splits
+            .clone()
+            .find(|(_, file)| *file == STANDARD_INPUT || Path::new(file).exists());
+        let (stack, file) = existing
+            .or(splits.next())
+            .ok_or(PlanOptionError::Malformed)?;
+        Ok(Self {
+            stack: stack.into(),
+            file: file.into(),
+        })
+    }
+
+    fn read(&self, root: &Path) -> Result<Arc<GivenPlan>, PlanOptionError> {
+        let current = Path::new(".").canonicalize()?;
+        let (path, (state, saved)) = match &*self.file {
+            STANDARD_INPUT if io::stdin().is_terminal() => return Err(PlanOptionError::Terminal),
+            STANDARD_INPUT => {
+                // After `< FILE`, this link leads to the file, which must not count as a state.
+                let file = Path::new("/dev/stdin")
+                    .canonicalize()
+                    .ok()
+                    .filter(|it| it.starts_with(root));
+                (
+                    file.unwrap_or_else(|| root.join(STANDARD_INPUT)),
+                    read_plan(&mut io::stdin().lock(), is_needed_argument)?,
+                )
+            }
+            file => (
+                normalize(&current.join(file)),
+                read_plan(&mut File::open(file)?, is_needed_argument)?,
+            ),
+        };
+        Ok(Arc::new(GivenPlan {
+            stack_names: self.stack_names(root, &current),
+            path: path.into(),
+            prior_state: state.into(),
+            saved,
+        }))
+    }
+
+    /// The text as the name of a stack, and as a path from the current directory.
+    fn stack_names(&self, root: &Path, current: &Path) -> Vec<Box<str>> {
+        let (directory, suffix) = self.split_stack();
+        let suffix = if suffix == "@default" { "" } else { suffix };
+        let path = normalize(&current.join(directory));
+        let is_path =
+            Path::new(directory).starts_with(".") || Path::new(directory).starts_with("..");
+        let paths: [Option<PathBuf>; _] = [
+            (!is_path).then(|| normalize(&root.join(directory))),
+            Some(path.clone()),
+            path.canonicalize().ok(),
+        ];
+        let names = paths
+            .into_iter()
+            .flatten()
+            .map(|path| format!("{}{suffix}", relative(root, &path)).into());
+        // The name of an external stack is no path.
+        (!is_path)
+            .then(|| self.stack.as_str().into())
+            .into_iter()
+            .chain(names)
+            .collect()
+    }
+
+    /// The directory, and `@NAME` or nothing.
+    fn split_stack(&self) -> (&str, &str) {
+        let suffix = self
+            .stack
+            .rfind('@')
+            .filter(|at| !self.stack[*at..].contains('/'));
+        self.stack.split_at(suffix.unwrap_or(self.stack.len()))
+    }
+
+    /// The message for an error. If the file is wrong, it has the commands that write the right one.
+    fn describe(&self, error: &PlanOptionError) -> String {
+        let Self { stack, file } = self;
+        let message = format!("--plan {stack}={file}: {error}");
+        let directory = self.split_stack().0;
+        match error {
+            PlanOptionError::File(
+                PlanFileError::NewFormat(_) | PlanFileError::UnknownAction(_),
+            ) => message,
+            PlanOptionError::File(_)
+            | PlanOptionError::Terminal
+            | PlanOptionError::Unreadable(_) => format!(
+                "{message}\nhelp: pass the JSON of a saved plan, from `tofu` or `terraform`:\n  \
+                 tofu -chdir={directory} plan -out=plan.bin\n  \
+                 tofu -chdir={directory} show -json plan.bin | gantrycd-ls check --plan {stack}=-"
+            ),
+            _ => message,
+        }
+    }
+}
+
+fn check_attached(snapshot: &Snapshot, plan: &Arc<GivenPlan>) -> Result<(), PlanOptionError> {
+    let mut attached = snapshot
+        .stacks
+        .iter()
+        .filter_map(|stack| stack.plan.as_ref());
+    if attached.any(|it| Arc::ptr_eq(&it.given, plan)) {
+        return Ok(());
+    }
+    if snapshot
+        .stacks
+        .iter()
+        .any(|stack| plan.stack_names.contains(&stack.name))
+    {
+        return Err(PlanOptionError::RepeatedStack);
+    }
+    let similar = nearest(
+        &plan.stack_names[0],
+        snapshot.stacks.iter().map(|stack| &*stack.name),
+    );
+    let suggestion = similar.map(|it| format!("Did you mean {}? ", it.word));
+    Err(PlanOptionError::UnknownStack(
+        suggestion.unwrap_or_default(),
+    ))
+}
+
+/// Whether a passed plan does the harm of a finding. Its block can be in a module outside of the
+/// checked paths, and the check must still fail.
+pub(super) fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
+    finding.is_cause
+        && finding.harm > Some(Harm::Overwrites)
+        && finding
+            .source_stacks
+            .iter()
+            .any(|id| snapshot.stacks[*id].plan.is_some())
+}

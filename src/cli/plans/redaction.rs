@@ -1,0 +1,105 @@
+//! Hides the ids that contain a sensitive name of a plan, also those of other stacks.
+//!
+//! The analysis needs these ids to find the harm. So they are removed from the finished output,
+//! which covers every check and every format.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use aho_corasick::{AhoCorasick, BuildError, MatchKind};
+use percent_encoding::percent_decode_str;
+
+use crate::analysis::Snapshot;
+use crate::identity::SENSITIVE;
+use crate::plan::Stack;
+use crate::text::escape_control_characters;
+
+/// Finds the texts to hide. `None` if there are none.
+pub(in crate::cli) struct Redaction(Option<AhoCorasick>);
+
+impl Redaction {
+    pub(in crate::cli) fn new(snapshot: &Snapshot) -> Result<Self, BuildError> {
+        let plans = snapshot
+            .stacks
+            .iter()
+            .filter_map(|stack| stack.saved_plan());
+        let names: Vec<_> = plans.flat_map(|plan| &plan.sensitive_names).collect();
+        if names.is_empty() {
+            return Ok(Self(None));
+        }
+        let names = AhoCorasick::new(names)?;
+        let ids = snapshot.stacks.iter().flat_map(|stack| ids_of_stack(stack));
+        let hidden = ids.filter(|id| {
+            let decoded = percent_decode_str(id).decode_utf8_lossy();
+            [&**id, &*decoded]
+                .iter()
+                .any(|text| names.is_match(&text.to_lowercase()))
+        });
+        let patterns: BTreeSet<_> = hidden.flat_map(|id| spellings(&id)).collect();
+        let finder = AhoCorasick::builder()
+            .match_kind(MatchKind::LeftmostLongest)
+            .build(patterns)?;
+        Ok(Self(Some(finder)))
+    }
+
+    pub(in crate::cli) fn apply(&self, output: String) -> String {
+        match &self.0 {
+            Some(finder) => finder.replace_all(&output, &vec![SENSITIVE; finder.patterns_len()]),
+            None => output,
+        }
+    }
+}
+
+/// The ids of all rows, and the recorded attributes that `explain` shows.
+fn ids_of_stack(stack: &Stack) -> impl Iterator<Item = Cow<'_, str>> {
+    let identities = stack.rows.iter().flat_map(|row| row.objects()).flatten();
+    let attributes = stack.records().flat_map(|record| {
+        let attributes = &record.row.attributes;
+        let ids = attributes
+            .others
+            .iter()
+            .map(|(_, text)| text)
+            .chain(attributes.arn.as_deref());
+        // A bare name may also be a word of the output, so it is found only with its key.
+        let pairs = attributes
+            .terraform_identity
+            .iter()
+            .flat_map(|identity| identity.iter());
+        ids.map(Cow::from)
+            .chain(pairs.map(|(key, value)| format!("{key} = {value:?}").into()))
+    });
+    identities
+        .map(|identity| identity.id.as_str().into())
+        .chain(attributes)
+}
+
+/// An id as messages write it, in text, JSON, XML and the commands of GitHub workflows.
+fn spellings(id: &str) -> impl Iterator<Item = String> + use<> {
+    let in_messages = [
+        id.to_owned(),
+        escape_control_characters(id).to_string(),
+        unquote(&format!("{id:?}")),
+    ];
+    in_messages.into_iter().flat_map(|text| {
+        let xml = text
+            .replace('&', "&amp;")
+            .replace('<', "&lt;")
+            .replace('>', "&gt;");
+        let command = text
+            .replace('%', "%25")
+            .replace('\r', "%0D")
+            .replace('\n', "%0A");
+        [
+            unquote(&serde_json::Value::from(&*text).to_string()),
+            xml.replace('"', "&quot;").replace('\'', "&apos;"),
+            xml,
+            command.replace(':', "%3A").replace(',', "%2C"),
+            command,
+            text,
+        ]
+    })
+}
+
+fn unquote(quoted: &str) -> String {
+    quoted[1..quoted.len() - 1].to_owned()
+}

@@ -1,0 +1,94 @@
+//! Reads the output of `show -json` for a saved plan.
+//!
+//! A plan repeats each resource four times, and most resources do not change. So the reader walks
+//! through the file once, and parses only the prior state and the entries that change something.
+//!
+//! Unlike a state, a plan with a malformed entry is an error: that entry could be the harmful one.
+
+mod batches;
+mod changes;
+mod configuration;
+mod error;
+mod prior_state;
+mod reader;
+mod secrets;
+#[cfg(test)]
+mod tests;
+mod trim;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Read;
+
+use arcstr::ArcStr;
+use rustc_hash::FxHashSet;
+
+pub(crate) use changes::{ObjectValues, ResourceAction, ResourceChange};
+pub(crate) use configuration::ProviderKeys;
+pub(crate) use error::PlanFileError;
+pub(crate) use secrets::ID_ATTRIBUTES;
+
+use super::State;
+use super::json_stream::{JsonStream, StreamError};
+use crate::eval::Value;
+use crate::identity::Address;
+use crate::text;
+
+/// Decides by resource type and name whether a rule reads an argument.
+pub(crate) type ArgumentFilter = fn(&str, &str) -> bool;
+
+/// The parts of a plan that rules need. It has secrets, so it is never stored.
+#[derive(Debug)]
+pub(crate) struct SavedPlan {
+    /// The managed resources that the apply changes or imports.
+    pub changes: Vec<ResourceChange>,
+    /// The resources whose objects were deleted outside of this stack.
+    pub vanished: FxHashSet<Address>,
+    pub outputs: BTreeMap<ArcStr, ResourceAction>,
+    /// The values of the root variables. Provider blocks and tags may need them.
+    pub variables: Vec<(Box<str>, Value)>,
+    pub provider_keys: ProviderKeys,
+    /// The sensitive values that are part of an id.
+    pub sensitive_names: BTreeSet<String>,
+}
+
+/// Reads a plan in UTF-8 or UTF-16.
+///
+/// The state is the one before the apply, with moved addresses. It has an imported object only if the
+/// plan also replaces it.
+///
+/// # Errors
+/// The input is not one whole plan, or the plan failed.
+pub(crate) fn read_plan(
+    input: &mut dyn Read,
+    is_needed: ArgumentFilter,
+) -> Result<(State, SavedPlan), PlanFileError> {
+    let mut head = Vec::new();
+    input
+        .take(4)
+        .read_to_end(&mut head)
+        .map_err(StreamError::from)?;
+    if head == b"PK\x03\x04" {
+        return Err(PlanFileError::Binary);
+    }
+    // Windows PowerShell redirects output as UTF-16.
+    if text::is_utf16(&head) {
+        input.read_to_end(&mut head).map_err(StreamError::from)?;
+        head = decode_utf16(&head).into_bytes();
+    }
+    let mut input = head
+        .strip_prefix(b"\xef\xbb\xbf")
+        .unwrap_or(&head)
+        .chain(input);
+    reader::read_document(&mut JsonStream::new(&mut input), is_needed)
+}
+
+fn decode_utf16(bytes: &[u8]) -> String {
+    let to_unit = match bytes {
+        [0xfe | 0, ..] => u16::from_be_bytes,
+        _ => u16::from_le_bytes,
+    };
+    let units = bytes.as_chunks().0.iter().copied().map(to_unit);
+    char::decode_utf16(units)
+        .map(|it| it.unwrap_or(char::REPLACEMENT_CHARACTER))
+        .collect()
+}

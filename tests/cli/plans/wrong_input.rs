@@ -1,0 +1,120 @@
+//! A wrong file or option never passes the check.
+
+use super::{case, run_with_plan};
+use crate::run;
+
+#[test]
+fn a_wrong_file_gets_its_cause_and_the_right_command() {
+    let example = case("forget");
+    let plan = example.read("plan.json");
+    for (content, cause) in [
+        ("PK\x03\x04\x14\0not-a-real-secret", "binary plan"),
+        (
+            "{\"@level\":\"info\",\"type\":\"version\"}\n{\"@level\":\"info\"}\n",
+            "log of `plan -json`",
+        ),
+        (
+            &example.read("live/b/terraform.tfstate"),
+            "a state, not a plan",
+        ),
+        (
+            r#"{"format_version":"1.0","values":{}}"#,
+            "a state, not a plan",
+        ),
+        (r#"{"format_version":"1.0"}"#, "a state, not a plan"),
+        (
+            r#"{"meta":{},"encrypted_data":"not-a-real-secret"}"#,
+            "encrypted",
+        ),
+        (r#"{"format_version":"1.0","valid":true}"#, "not a plan"),
+        ("{}", "not a plan"),
+        ("\n", "empty"),
+        (
+            "Terraform will perform the following actions",
+            "does not start with a JSON object",
+        ),
+        (&plan[..plan.len() - 20], "ends before"),
+        (&plan.repeat(2), "more text after the plan"),
+        (
+            &plan.replace("\"errored\":false", "\"errored\":true"),
+            "the plan failed",
+        ),
+        (
+            &plan.replace("[\"forget\"]", "\"not-a-real-secret\""),
+            "unexpected content at byte",
+        ),
+    ] {
+        example.write("plan.json", content);
+        let checked = run_with_plan(&example, "check --fail-on never");
+        assert_eq!((checked.code, &*checked.out), (Some(2), ""), "{cause}");
+        assert!(checked.err.contains(cause), "{cause}: {}", checked.err);
+        assert!(checked.err.contains(
+            "tofu -chdir=live/b show -json plan.bin | gantrycd-ls check --plan live/b=-"
+        ));
+    }
+}
+
+#[test]
+fn only_a_new_minor_version_is_read() {
+    let example = case("forget");
+    let plan = example.read("plan.json");
+    for (old, new, code) in [
+        ("\"1.2\"", "\"2.0\"", 2),
+        ("[\"forget\"]", "[\"shred\"]", 2),
+        ("\"1.2\"", "\"1.9\",\"new\":[{}]", 0),
+    ] {
+        example.write("plan.json", plan.replace(old, new));
+        let checked = run_with_plan(&example, "check");
+        assert_eq!(checked.code, Some(code), "{checked:?}");
+        assert_eq!(checked.err.contains("Update gantrycd-ls"), code == 2);
+    }
+}
+
+#[test]
+fn wrong_options_are_refused() {
+    let example = case("forget");
+    for (options, cause) in [
+        ("plan.json", "name the stack and the file"),
+        ("=plan.json", "name the stack and the file"),
+        ("live/b=missing.json", "live/b=missing.json"),
+        ("live/b=live", "live/b=live"),
+        ("live/b=-", "empty"),
+        ("lve/b=plan.json", "no such stack. Did you mean live/b?"),
+        ("live/c@prod=plan.json", "no such stack"),
+        ("live/b@=plan.json", "no such stack"),
+        (
+            "live/b=plan.json --plan ./live/b/=plan.json",
+            "already has a plan",
+        ),
+        ("live/a=- --plan live/b=-", "only one plan"),
+        ("live/b=plan.json --fix", "cannot be used with"),
+        (
+            "live/b=plan.json --write-baseline known.json",
+            "cannot be used with",
+        ),
+    ] {
+        let arguments: Vec<_> = ["check", "--plan"]
+            .into_iter()
+            .chain(options.split(' '))
+            .collect();
+        let checked = run(example.root(), &arguments);
+        assert!(
+            checked.code == Some(2) && checked.err.contains(cause),
+            "{options}: {checked:?}"
+        );
+    }
+}
+
+#[test]
+fn the_plan_of_another_stack_gets_a_note() {
+    let example = case("replace-option");
+    example.write("plan.json", case("force-new-argument").read("plan.json"));
+    let note = run_with_plan(&example, "check").err;
+    assert!(
+        note.contains("another stack: it lacks most objects"),
+        "{note}"
+    );
+    example.remove("live/b/terraform.tfstate");
+    let note = run_with_plan(&example, "check").err;
+    assert!(note.contains("another stack: most of its blocks"), "{note}");
+}
