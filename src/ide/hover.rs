@@ -278,12 +278,18 @@ impl HoverPrinter<'_> {
     fn provider(&self, provider: &ProviderConfig, nodes: &[ModuleNodeRef]) -> String {
         let tags = &provider.default_tags;
         let scheme = provider.scheme;
-        let subject = scheme.reword("every resource of this provider that has tags");
+        let subject = format!("every resource of this provider that has {}s", scheme.noun);
         let mut lines = describe_tags(scheme, Some(&tags.identity), Some(&tags.realm), &subject);
         if tags.realm.unknown_references().is_some() {
-            lines.push(scheme.reword("The value of its default_tags is unknown"));
+            lines.push(format!(
+                "The value of its {} is unknown",
+                scheme.defaults_name()
+            ));
         } else if scheme.defaults == DefaultTagsSyntax::None {
-            lines.push(scheme.reword("Has no default tags: each resource declares its own realm"));
+            lines.push(format!(
+                "Has no default {}s: each resource declares its own realm",
+                scheme.noun
+            ));
         } else if lines.is_empty() {
             lines.push("Declares no realm".to_owned());
         }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::eval::Value;
 
-use super::{RecordedNames, RowAttributes, StateRow};
+use super::{DataSourceType, RecordedNames, RowAttributes, StateRow};
 
 /// Finds an argument of a block by its name. An argument that is not set is null.
 pub(crate) type ArgumentLookup<'a> = &'a dyn Fn(&str) -> Value;
@@ -106,14 +106,14 @@ pub(crate) trait ProviderBehavior: Sync {
         Some(row.attributes.survives_destroy)
     }
 
-    /// The types for which the hooks read arguments.
-    fn named_types(&self) -> Vec<&'static str> {
-        Vec::new()
-    }
-
     /// All arguments of a type that the hooks read.
     fn used_arguments(&self, _resource_type: &str) -> Vec<&'static str> {
         Vec::new()
+    }
+
+    /// The attribute that a key of the Terraform identity repeats.
+    fn attribute_of_key<'a>(&self, _resource_type: &str, key: &'a str) -> &'a str {
+        key
     }
 
     /// The noun for an object in messages, if that is not the last word of its type.
@@ -147,6 +147,11 @@ pub(crate) trait ProviderBehavior: Sync {
     }
 
     fn placement_source(&self, _data_type: &str) -> Option<&'static PlacementSource> {
+        None
+    }
+
+    /// The data source that can replace a resource of this type.
+    fn data_source(&self, _resource_type: &str) -> Option<&'static DataSourceType> {
         None
     }
 

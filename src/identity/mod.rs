@@ -14,6 +14,7 @@ mod aws;
 mod azurerm;
 mod behavior;
 pub mod comment;
+mod data_source_type;
 mod declaration;
 mod google;
 pub(crate) mod naming;
@@ -32,6 +33,7 @@ pub use aws::{Arn, ParentObject};
 pub use azurerm::normalize_azure_id;
 pub use behavior::OnConflict;
 pub(crate) use behavior::{ArgumentLookup, Placement, PlacementPart, ProviderBehavior};
+pub(crate) use data_source_type::{DataSourceType, IdPart};
 pub use declaration::{Declaration, IDENTITY_TAG, LookalikeKey, REALM_TAG, Section, opts_out};
 pub(crate) use provider::object_noun;
 pub use provider::{IdSource, IdentityKeys, PROVIDERS, ProviderRules};
@@ -198,8 +200,11 @@ impl std::fmt::Display for NoIdentity {
             }
             NoIdentity::OptedOutByComment => "an ignore comment opts this resource out",
             NoIdentity::IdentityInDefaultTags(scheme) => {
-                let text = "its id is in default_tags, and one id cannot identify all resources";
-                return f.write_str(&scheme.reword(text));
+                let defaults = scheme.defaults_name();
+                return write!(
+                    f,
+                    "its id is in {defaults}, and one id cannot identify all resources"
+                );
             }
             NoIdentity::MalformedRealm(_) => "the realm is malformed",
             NoIdentity::ForeignArn(_) => "the arn of this resource type belongs to another object",

@@ -20,6 +20,8 @@ pub struct ProviderRules {
     pub(super) id_source: fn(&str, Mode) -> IdSource,
     /// The types whose rules read more than the provider's usual attributes.
     pub(super) special_types: fn() -> Vec<&'static str>,
+    /// Pairs of argument and value that make the provider keep the object of a destroyed resource.
+    pub(crate) keeping_arguments: &'static [(&'static str, &'static str)],
     /// The JSON table of the types that take tags.
     pub(crate) tag_table: fn() -> &'static str,
     /// The hooks for the next apply.
@@ -51,14 +53,6 @@ impl ProviderRules {
     /// The hooks of the provider with this full source.
     pub(crate) fn behavior_for(source: &str) -> &'static dyn ProviderBehavior {
         Self::in_any_registry(source).map_or(&DefaultBehavior, |it| it.behavior)
-    }
-
-    /// The arguments that the hooks read for any type. Names are repeated.
-    pub(crate) fn all_used_arguments() -> impl Iterator<Item = &'static str> {
-        PROVIDERS.iter().flat_map(|provider| {
-            let types = provider.behavior.named_types().into_iter();
-            types.flat_map(|name| provider.behavior.used_arguments(name))
-        })
     }
 
     /// The provider with this full source. Mirrors in other registries have no rules.

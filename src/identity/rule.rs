@@ -14,8 +14,8 @@ pub type InventoryVerdict<'a> = Result<&'a Identity, &'a NoIdentity>;
 pub struct IdentityRule {
     /// The name of the rule in all output formats. It must never change.
     pub name: &'static str,
-    /// The question that the rule answers, for [`TagScheme::reword`].
-    pub question: &'static str,
+    /// The question that the rule answers, in the words of a provider.
+    pub question: fn(&TagScheme) -> String,
     /// The answer if the rule does not decide.
     pub answer_if_passed: &'static str,
     /// The sections that the rule consults, with their values.
@@ -44,7 +44,7 @@ pub enum SectionValue {
     /// The literal value. Sensitive values were replaced before.
     Text(Box<str>),
     /// There is no value. Has the reason.
-    Absent(&'static str),
+    Absent(Box<str>),
 }
 
 /// A row and the rules for it.
@@ -149,7 +149,7 @@ impl<'a> RuleInput<'a> {
 
 impl ConsultedSection {
     /// A section without a key. If it has a value, that counts. Otherwise `absent` is the reason.
-    pub fn new(section: &'static str, value: Option<&str>, absent: &'static str) -> Self {
+    pub fn new(section: &'static str, value: Option<&str>, absent: &str) -> Self {
         Self {
             section,
             key: None,
@@ -161,10 +161,10 @@ impl ConsultedSection {
 
 impl SectionValue {
     /// The value or, if there is none, the reason.
-    pub fn new(value: Option<&str>, absent: &'static str) -> Self {
+    pub fn new(value: Option<&str>, absent: &str) -> Self {
         match value {
             Some(text) => SectionValue::Text(text.into()),
-            None => SectionValue::Absent(absent),
+            None => SectionValue::Absent(absent.into()),
         }
     }
 }
@@ -177,7 +177,7 @@ const INVENTORY_RULES: &[IdentityRule] = &[COMMENT_RULE, INVENTORY_RULE];
 
 const PROVIDER_RULE: IdentityRule = IdentityRule {
     name: "provider",
-    question: "Does gantrycd have rules for its provider?",
+    question: |_| "Does gantrycd have rules for its provider?".into(),
     answer_if_passed: "yes",
     consulted_sections: |input| {
         let provider = ConsultedSection::new("provider", Some(&input.row.provider), "");
@@ -188,7 +188,7 @@ const PROVIDER_RULE: IdentityRule = IdentityRule {
 
 const COMMENT_RULE: IdentityRule = IdentityRule {
     name: "comment",
-    question: "Does an ignore comment opt its block out?",
+    question: |_| "Does an ignore comment opt its block out?".into(),
     answer_if_passed: "no",
     consulted_sections: |input| {
         let comment = input.is_ignored.then_some(super::comment::IGNORE_TRUE);
@@ -207,7 +207,7 @@ const COMMENT_RULE: IdentityRule = IdentityRule {
 
 const INVENTORY_RULE: IdentityRule = IdentityRule {
     name: "inventory",
-    question: "Which identity does the inventory have?",
+    question: |_| "Which identity does the inventory have?".into(),
     answer_if_passed: "none",
     consulted_sections: |input| {
         let id = input

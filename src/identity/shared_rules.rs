@@ -11,7 +11,7 @@ use super::{
 
 pub(super) const OPT_OUT_TAG: IdentityRule = IdentityRule {
     name: "opt-out-tag",
-    question: "Does its identity tag opt it out?",
+    question: |scheme| format!("Does its identity {} opt it out?", scheme.noun),
     answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.identity_key),
     apply: |input| {
@@ -22,7 +22,7 @@ pub(super) const OPT_OUT_TAG: IdentityRule = IdentityRule {
 
 pub(super) const DEFAULT_TAGS_ID: IdentityRule = IdentityRule {
     name: "default-tags-id",
-    question: "Is its id only in default_tags?",
+    question: |scheme| format!("Is its id only in {}?", scheme.defaults_name()),
     answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.identity_key),
     apply: |input| {
@@ -33,7 +33,7 @@ pub(super) const DEFAULT_TAGS_ID: IdentityRule = IdentityRule {
 
 pub(super) const REALM: IdentityRule = IdentityRule {
     name: "realm",
-    question: "Is its realm malformed?",
+    question: |_| "Is its realm malformed?".into(),
     answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.realm_key),
     apply: |input| Some(Err(input.declaration().realm(input.scheme).err()?)),
@@ -41,7 +41,7 @@ pub(super) const REALM: IdentityRule = IdentityRule {
 
 pub(super) const DECLARED_ID: IdentityRule = IdentityRule {
     name: "declared-id",
-    question: "Does its own tag declare an id?",
+    question: |scheme| format!("Does its own {} declare an id?", scheme.noun),
     answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.identity_key),
     apply: |input| {
@@ -54,7 +54,7 @@ pub(super) const DECLARED_ID: IdentityRule = IdentityRule {
 pub(super) const fn foreign_id(apply: fn(&RuleInput) -> Option<IdentityResult>) -> IdentityRule {
     IdentityRule {
         name: "foreign-id",
-        question: "Can other resources have the same id?",
+        question: |_| "Can other resources have the same id?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| vec![input.consulted_type()],
         apply,
@@ -137,22 +137,28 @@ impl RuleInput<'_> {
     fn consulted_tags(&self, key: &'static str) -> Vec<ConsultedSection> {
         let RowAttributes { tags, tags_all, .. } = &self.row.attributes;
         if self.has_unread_tags() {
-            let reason = "not read: the resource has no tags_all";
+            let reason = &format!(
+                "not read: the resource has no {}",
+                self.scheme.all.unwrap_or(self.scheme.own)
+            );
             return vec![ConsultedSection::new(self.scheme.own, None, reason)];
         }
+        let noun = self.scheme.noun;
         let is_identity = key == self.scheme.identity_key;
         let Declaration { identity, realm } = self.declaration();
         let declared = if is_identity { identity } else { realm };
         let section = |section, tags: &Option<Arc<RowTags>>, source| {
             let (value, absent) = match tags {
-                Some(tags) if is_identity => (tags.identity.as_deref(), "no identity tag"),
-                Some(tags) => (tags.realm.as_deref(), "no realm tag"),
-                None => (None, "absent or null"),
+                Some(tags) if is_identity => {
+                    (tags.identity.as_deref(), format!("no identity {noun}"))
+                }
+                Some(tags) => (tags.realm.as_deref(), format!("no realm {noun}")),
+                None => (None, "absent or null".to_owned()),
             };
             ConsultedSection {
                 section,
                 key: Some(key),
-                value: SectionValue::new(value, absent),
+                value: SectionValue::new(value, &absent),
                 is_decisive: declared.is_some_and(|(_, counted)| counted == source),
             }
         };

@@ -70,14 +70,6 @@ impl TagScheme {
         }
     }
 
-    /// Translates a fixed sentence about the tags of AWS into the words of this provider.
-    pub fn reword(&self, sentence: &'static str) -> String {
-        sentence
-            .replace("tags_all", self.all.unwrap_or(self.own))
-            .replace("default_tags", self.defaults_name())
-            .replace(" tag", &format!(" {}", self.noun))
-    }
-
     /// Parses a realm that the cloud accepts as the value of a tag.
     ///
     /// # Errors

@@ -1,5 +1,6 @@
 //! The reasons for predicted changes.
 
+use crate::config::MissingFiles;
 use crate::identity;
 
 use super::change::{Action, Change, IdentityAfter};
@@ -47,7 +48,7 @@ pub enum PlanReason {
     /// The configuration does not declare it.
     Undeclared,
     /// Its block was not found, but some files could not be read.
-    BlockNotFound,
+    BlockNotFound(MissingFiles),
     /// The installed module differs from the called one.
     OutdatedModule,
     /// The stack has no configuration.
@@ -69,7 +70,7 @@ pub enum PlanReason {
     /// A module call above it gained or lost `count`, and the tool is unknown.
     UnknownTool,
     /// Its block excludes it, but a file that could not be read may move it.
-    UnreadFiles,
+    UnreadFiles(MissingFiles),
     /// The configuration asks to destroy its object, but `prevent_destroy` makes the plan fail.
     PreventDestroy,
 }
@@ -92,7 +93,7 @@ impl PlanReason {
             PlanReason::InstanceExcluded(_) => "counted-out",
             PlanReason::Removed => "removed",
             PlanReason::Undeclared => "undeclared",
-            PlanReason::BlockNotFound => "unfound",
+            PlanReason::BlockNotFound(_) => "unfound",
             PlanReason::OutdatedModule => "outdated",
             PlanReason::NoConfiguration => "no-configuration",
             PlanReason::Declared => "declared",
@@ -103,7 +104,7 @@ impl PlanReason {
             PlanReason::Renamed(_) => "renamed",
             PlanReason::OtherRegionOrAccount => "other-region-or-account",
             PlanReason::UnknownTool => "unknown-tool",
-            PlanReason::UnreadFiles => "unread-files",
+            PlanReason::UnreadFiles(_) => "unread-files",
             PlanReason::PreventDestroy => "prevent-destroy",
         }
     }
@@ -152,12 +153,18 @@ impl PlanReason {
             PlanReason::IdArgument => "an argument has the id of its object",
             PlanReason::Deposed => "its object is deposed",
             PlanReason::InstanceExcluded(_) => "count, for_each or enabled excludes this instance",
-            PlanReason::UnreadFiles => {
+            PlanReason::UnreadFiles(MissingFiles::Terragrunt) => {
+                "its block excludes it, but Terragrunt may add a file that moves it"
+            }
+            PlanReason::UnreadFiles(MissingFiles::Unreadable) => {
                 "its block excludes it, but a file that could not be read may move it"
             }
             PlanReason::Removed => "a removed block covers it",
             PlanReason::Undeclared => "the configuration does not declare it",
-            PlanReason::BlockNotFound => {
+            PlanReason::BlockNotFound(MissingFiles::Terragrunt) => {
+                "its block was not found, but Terragrunt may add files"
+            }
+            PlanReason::BlockNotFound(MissingFiles::Unreadable) => {
                 "its block was not found, but some files could not be read"
             }
             PlanReason::OutdatedModule => {

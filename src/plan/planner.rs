@@ -253,7 +253,7 @@ impl<'a> Planner<'a> {
             None if self.is_undeclared(address) => {
                 PlannedOutcome::destroyed(PlanReason::Undeclared)
             }
-            None => PlannedOutcome::unknown(PlanReason::BlockNotFound),
+            None => PlannedOutcome::unknown(PlanReason::BlockNotFound(self.missing_files())),
         };
         if record.row.deposed.is_some() {
             outcome = PlannedOutcome {
@@ -298,7 +298,7 @@ impl<'a> Planner<'a> {
     /// The outcome of a recorded instance that its block or a module call excludes.
     fn excluded_outcome(&self, address: &Address, resource_id: ResourceId) -> PlannedOutcome {
         if self.tree.has_unread_files_above(resource_id.module_node) {
-            PlannedOutcome::unknown(PlanReason::UnreadFiles)
+            PlannedOutcome::unknown(PlanReason::UnreadFiles(self.missing_files()))
         } else if self.may_move_with_module(address) {
             PlannedOutcome::unknown(PlanReason::UnknownTool)
         } else {

@@ -79,13 +79,14 @@ impl std::fmt::Display for Evidence {
 impl TagSupport {
     /// Completes a sentence that begins with the resource type.
     pub fn describe(self, resource_type: &str) -> String {
-        TagScheme::for_type(resource_type).reword(match self {
-            TagSupport::Map => "takes tags",
-            TagSupport::None => "takes no tags",
-            TagSupport::Blocks => "takes tags as blocks, which gantrycd does not read",
-            TagSupport::Selector => "uses its tags to select other objects",
-            TagSupport::Other => "has no tags that gantrycd reads",
-        })
+        let noun = TagScheme::for_type(resource_type).noun;
+        match self {
+            TagSupport::Map => format!("takes {noun}s"),
+            TagSupport::None => format!("takes no {noun}s"),
+            TagSupport::Blocks => format!("takes {noun}s as blocks, which gantrycd does not read"),
+            TagSupport::Selector => format!("uses its {noun}s to select other objects"),
+            TagSupport::Other => format!("has no {noun}s that gantrycd reads"),
+        }
     }
 }
 

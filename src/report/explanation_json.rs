@@ -114,7 +114,7 @@ fn steps_json(snapshot: &Snapshot, explanation: &Explanation, trace: &Trace) -> 
         let consulted = step.consulted.iter().map(|section| {
             let (value, absent) = match &section.value {
                 SectionValue::Text(text) => (Some(&**text), None),
-                SectionValue::Absent(how) => (None, Some(explanation.scheme().reword(how))),
+                SectionValue::Absent(how) => (None, Some(how)),
             };
             let comment = comment.filter(|_| section.section == "comment");
             json!({
@@ -128,7 +128,7 @@ fn steps_json(snapshot: &Snapshot, explanation: &Explanation, trace: &Trace) -> 
         });
         let fields = json!({
             "rule": step.rule.name,
-            "question": explanation.scheme().reword(step.rule.question),
+            "question": (step.rule.question)(explanation.scheme()),
             "consulted": consulted.collect::<Vec<_>>(),
             "outcome": if step.result.is_some() { "decided" } else { "passed" },
         });

@@ -18,18 +18,9 @@ enum NameKind {
     Text,
     TagMap,
     TagKey,
-    /// One of [`KEEPING_ARGUMENTS`], with its value.
+    /// An argument, with the value that keeps the object of a destroyed resource.
     Keeps(&'static str),
 }
-
-/// Pairs of argument and value that make a provider keep the object of a destroyed resource.
-const KEEPING_ARGUMENTS: [(&str, &str); 5] = [
-    ("deletion_policy", "ABANDON"),
-    ("disable_on_destroy", "false"),
-    ("noop_on_destroy", "true"),
-    ("retain_on_delete", "true"),
-    ("skip_destroy", "true"),
-];
 
 const NAME: &str = "name";
 
@@ -47,7 +38,8 @@ static KNOWN_NAMES: LazyLock<FxHashMap<&str, NameKind>> = LazyLock::new(|| {
         names.extend(maps.map(|name| (name, NameKind::TagMap)));
         names.extend(scheme.keys().map(|key| (key, NameKind::TagKey)));
     }
-    names.extend(KEEPING_ARGUMENTS.map(|(name, value)| (name, NameKind::Keeps(value))));
+    let keeping = PROVIDERS.iter().flat_map(|it| it.keeping_arguments);
+    names.extend(keeping.map(|&(name, value)| (name, NameKind::Keeps(value))));
     names
 });
 

@@ -8,7 +8,7 @@ use arcstr::ArcStr;
 use serde::de::MapAccess;
 
 use super::json::{Field, FromJson, Key, json_object};
-use crate::identity::{Address, RowAttributes, SENSITIVE, TagScheme};
+use crate::identity::{Address, ProviderRules, RowAttributes, SENSITIVE, TagScheme};
 
 /// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` gets the path of a value: an
 /// attribute, and a tag if the attribute is a map of tags.
@@ -19,14 +19,10 @@ fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn
         }
     };
     hide_value(&mut attributes.arn, &["arn"]);
+    let behavior = ProviderRules::for_type(&address.resource_type).behavior;
     // A key of the Terraform identity is as sensitive as the attribute that it repeats.
     for (name, value) in attributes.named_texts_mut() {
-        let attribute = match (&*address.resource_type, &**name) {
-            ("aws_organizations_delegated_administrator", "delegated_account_id")
-            | ("aws_securityhub_member", "member_account_id") => "account_id",
-            ("aws_osis_pipeline", "name") => "pipeline_name",
-            (_, name) => name,
-        };
+        let attribute = behavior.attribute_of_key(&address.resource_type, name);
         if !value.is_empty() && is_sensitive(&[attribute]) {
             *value = SENSITIVE.into();
         }

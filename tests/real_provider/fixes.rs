@@ -12,7 +12,7 @@ use crate::{arn_or_id, check, items, read_state, text};
 
 const FEATURE: &str = "quick fixes in real plans";
 const SHARED_OBJECTS: &str = include_str!("shared_objects.tf");
-const DATA_SOURCES: &str = include_str!("../../src/checks/fixes/aws-data-sources.json");
+const DATA_SOURCES: &str = include_str!("../../src/identity/aws/data-sources.json");
 
 /// The stacks `a` and `b`, which are applied and manage the same objects.
 fn apply_twice(aws: &Cloud, tool: Tool, files: &str) -> Example {

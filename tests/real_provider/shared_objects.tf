@@ -11,10 +11,6 @@ locals {
   })
 }
 
-resource "aws_api_gateway_rest_api" "this" {
-  name = "shop"
-}
-
 resource "aws_apigatewayv2_api" "this" {
   name          = "shop"
   protocol_type = "HTTP"

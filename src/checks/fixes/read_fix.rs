@@ -1,16 +1,13 @@
 //! The quick fix "Read it here, manage it in STACK": it turns a resource into a data source.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::LazyLock;
-
-use serde::Deserialize;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::analysis::Snapshot;
 use crate::checks::{Edit, Finding, Fix, unreached_tag};
 use crate::claims::{ObjectKey, RowRef};
 use crate::config::{BlockRef, MergedBlock, Module, ReferencedPart};
 use crate::eval::Location;
-use crate::identity::{Arn, IdOrigin, InstanceKey};
+use crate::identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ProviderRules};
 use crate::plan::IdentityAfter;
 use crate::project::StackId;
 use crate::syntax::string_literal;
@@ -18,36 +15,8 @@ use crate::text::Span;
 
 use super::forget_fix::{can_forget, removed_block, takes_blocks, write_lines};
 
-/// The data sources of the most used resource types.
-static DATA_SOURCES: LazyLock<HashMap<String, DataSourceType>> = LazyLock::new(|| {
-    serde_json::from_str(include_str!("aws-data-sources.json"))
-        .expect("the table ships with the build")
-});
-
 /// If more stacks manage the object, only the first ones are offered.
 const MAX_OWNERS: usize = 5;
-
-/// The data source that has the same name as a resource type.
-#[derive(Deserialize)]
-struct DataSourceType {
-    /// The arguments that find the object, each with the argument of the resource that has its value.
-    #[serde(default)]
-    lookup: BTreeMap<String, String>,
-    /// An argument that finds the object by its recorded ARN, if the resource lacks those of `lookup`.
-    fallback: Option<(String, ArnPart)>,
-    /// The attributes that have the same value as those of the resource, separated by spaces. An
-    /// equal name is not enough: the `id` of an IAM user differs between the resource and the data
-    /// source.
-    attributes: String,
-}
-
-#[derive(Clone, Copy, Deserialize)]
-#[serde(rename_all = "lowercase")]
-enum ArnPart {
-    Arn,
-    /// The text after the last `/` or `:`.
-    Id,
-}
 
 /// The names of arguments, with their values as source text.
 type Arguments<'a> = Vec<(&'a str, String)>;
@@ -84,7 +53,10 @@ struct ReadableResource<'a> {
 impl<'a> ReadableResource<'a> {
     fn at(snapshot: &'a Snapshot, location: &Location) -> Option<Self> {
         let block = snapshot.block_at(location)?;
-        let data_source = DATA_SOURCES.get(block.block().resource()?.1)?;
+        let (_, resource_type, _) = block.block().resource()?;
+        let data_source = ProviderRules::for_type(resource_type)
+            .behavior
+            .data_source(resource_type)?;
         let mut rows = snapshot.rows_of(&block.file, block.id());
         let may_be_recorded = rows.iter().any(|at| {
             let stack = snapshot.stack(*at);
@@ -294,8 +266,8 @@ impl<'a> ReadableResource<'a> {
         for row in &self.rows {
             let arn = self.planned_arn(*row)?;
             let literal = string_literal(match part {
-                ArnPart::Arn => arn,
-                ArnPart::Id => arn.rsplit(['/', ':']).next()?,
+                IdPart::Whole => arn,
+                IdPart::Last => arn.rsplit(['/', ':']).next()?,
             });
             let key = &self.snapshot.planned_address(*row).key;
             if *literals.entry(key).or_insert_with(|| literal.clone()) != literal {

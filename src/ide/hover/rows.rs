@@ -51,21 +51,24 @@ impl HoverPrinter<'_> {
     fn describe_identity_source(&self, at: RowRef, identity: &Identity) -> String {
         let address = self.snapshot.address(at);
         let scheme = TagScheme::for_type(&address.resource_type);
-        let source = IdSource::for_type(&address.resource_type, address.mode);
+        let record = self.snapshot.stack(at).record(at.row);
+        let source = match record {
+            Some(record) => IdSource::for_row(&record.row),
+            None => IdSource::for_type(&address.resource_type, address.mode),
+        };
         let id = match identity.origin {
-            IdOrigin::Declared => scheme.reword("declared by its tag"),
+            IdOrigin::Declared => format!("declared by its {}", scheme.noun),
             IdOrigin::Discovered => format!("discovered from its `{}`", source.name()),
             IdOrigin::Inventory => "from the inventory".to_owned(),
         };
         let Some(realm) = &identity.realm else {
             return format!("{id}, no realm");
         };
-        let record = self.snapshot.stack(at).record(at.row);
         let attributes = record.map(|it| &it.row.attributes);
         let own = attributes.and_then(|it| it.tags.as_deref());
         let all = attributes.and_then(|it| it.tags_all.as_deref());
         let source = match Declaration::overlay(own, all).realm {
-            Some((_, Section::Own)) => scheme.reword(" from its own tags"),
+            Some((_, Section::Own)) => format!(" from its own {}s", scheme.noun),
             Some((_, Section::Default)) => match self.default_realm_location(at, realm) {
                 Some(location) => {
                     format!(
@@ -73,7 +76,7 @@ impl HoverPrinter<'_> {
                         self.markdown_link(scheme.defaults_name(), &location)
                     )
                 }
-                None => scheme.reword(" from default_tags"),
+                None => format!(" from {}", scheme.defaults_name()),
             },
             None => String::new(),
         };

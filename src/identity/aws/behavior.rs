@@ -2,12 +2,13 @@
 
 use crate::identity::behavior::{PlacementLookup, PlacementSource};
 use crate::identity::{
-    ArgumentLookup, IdSource, Mode, OnConflict, Placement, PlacementPart, ProviderBehavior,
-    RecordedNames, RowAttributes, StateRow,
+    ArgumentLookup, DataSourceType, IdSource, Mode, OnConflict, Placement, PlacementPart,
+    ProviderBehavior, RecordedNames, RowAttributes, StateRow,
 };
 
 use super::arn::Arn;
-use super::names::{ArnTemplate, NAMES, TypeNames};
+use super::data_sources::DATA_SOURCES;
+use super::names::{ArnTemplate, TypeNames};
 use super::terraform_identity::REGION;
 use super::{id_source, placement};
 
@@ -94,16 +95,21 @@ impl ProviderBehavior for AwsBehavior {
             .then(|| row.attributes.survives_destroy || PERMANENT_TYPES.contains(&resource_type))
     }
 
-    fn named_types(&self) -> Vec<&'static str> {
-        NAMES.keys().copied().collect()
-    }
-
     fn used_arguments(&self, resource_type: &str) -> Vec<&'static str> {
         let Some(names) = TypeNames::find(resource_type) else {
             return Vec::new();
         };
         let own = names.arguments().chain(names.adopts_with);
         own.chain([REGION]).chain(ACCOUNT_ARGUMENTS).collect()
+    }
+
+    fn attribute_of_key<'a>(&self, resource_type: &str, key: &'a str) -> &'a str {
+        match (resource_type, key) {
+            ("aws_organizations_delegated_administrator", "delegated_account_id")
+            | ("aws_securityhub_member", "member_account_id") => "account_id",
+            ("aws_osis_pipeline", "name") => "pipeline_name",
+            _ => key,
+        }
     }
 
     fn noun(&self, resource_type: &str) -> Option<&'static str> {
@@ -128,6 +134,10 @@ impl ProviderBehavior for AwsBehavior {
 
     fn placement_source(&self, data_type: &str) -> Option<&'static PlacementSource> {
         placement::find_source(data_type)
+    }
+
+    fn data_source(&self, resource_type: &str) -> Option<&'static DataSourceType> {
+        DATA_SOURCES.get(resource_type)
     }
 
     fn lookup_argument(&self) -> Option<&'static str> {

@@ -2,6 +2,7 @@
 
 mod arn;
 mod behavior;
+mod data_sources;
 mod names;
 mod parents;
 mod placeholder;
@@ -34,6 +35,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     },
     id_source,
     special_types: || ID_SOURCES.keys().copied().collect(),
+    keeping_arguments: &[("retain_on_delete", "true"), ("skip_destroy", "true")],
     tag_table: || include_str!("tags.json"),
     behavior: &behavior::AwsBehavior,
 };
@@ -134,14 +136,14 @@ const RULES: &[IdentityRule] = &[
     DECLARED_ID,
     IdentityRule {
         name: "terraform-identity",
-        question: "Does its Terraform identity decide?",
+        question: |_| "Does its Terraform identity decide?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| vec![consulted_terraform_identity(input)],
         apply: identity_from_terraform_identity,
     },
     IdentityRule {
         name: "foreign-arn",
-        question: "Does its arn belong to another object?",
+        question: |_| "Does its arn belong to another object?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| vec![input.consulted_type()],
         apply: |input| {
@@ -151,7 +153,7 @@ const RULES: &[IdentityRule] = &[
     },
     IdentityRule {
         name: "other-catalog",
-        question: "Is it in the catalog of another account?",
+        question: |_| "Is it in the catalog of another account?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| {
             let mut consulted = vec![input.consulted_type()];
@@ -164,14 +166,14 @@ const RULES: &[IdentityRule] = &[
     },
     IdentityRule {
         name: "arn-attribute",
-        question: "Does an ARN in another attribute decide?",
+        question: |_| "Does an ARN in another attribute decide?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| consulted_id(input, has_arn_attribute(input)),
         apply: |input| has_arn_attribute(input).then(|| identity_from_arn(input)),
     },
     IdentityRule {
         name: "queue-url",
-        question: "Does the URL of its queue decide?",
+        question: |_| "Does the URL of its queue decide?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| consulted_id(input, input.id_source.name() == QUEUE_URL),
         apply: |input| {
@@ -185,7 +187,7 @@ const RULES: &[IdentityRule] = &[
     },
     IdentityRule {
         name: "arn",
-        question: "Does its arn identify one object?",
+        question: |_| "Does its arn identify one object?".into(),
         answer_if_passed: "yes",
         consulted_sections: |input| vec![input.consulted_attribute("arn")],
         apply: |input| Some(identity_from_arn(input)),
@@ -476,7 +478,7 @@ mod tests {
                 let consulted = rule_step.consulted.iter().map(|section| {
                     let heard = match &section.value {
                         SectionValue::Text(text) => text,
-                        SectionValue::Absent(how) => *how,
+                        SectionValue::Absent(how) => how,
                     };
                     let counts = if section.is_decisive { "!" } else { "" };
                     format!("{}{counts} {heard}", section.section)

@@ -11,7 +11,7 @@ use crate::identity::{ArgumentLookup, Arn, NamedTexts, OnConflict, RecordedNames
 
 use super::placeholder::Placeholder;
 
-pub(super) static NAMES: LazyLock<FxHashMap<&str, TypeNames>> = LazyLock::new(|| {
+static NAMES: LazyLock<FxHashMap<&str, TypeNames>> = LazyLock::new(|| {
     serde_json::from_str(include_str!("names.json")).expect("the table ships with the build")
 });
 

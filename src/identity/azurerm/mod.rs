@@ -19,6 +19,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
         None => IdSource::Attributes(&["id"]),
     },
     special_types: Vec::new,
+    keeping_arguments: &[],
     tag_table: || include_str!("tags.json"),
     behavior: &DefaultBehavior,
 };
@@ -48,7 +49,7 @@ const RULES: &[IdentityRule] = &[
     }),
     IdentityRule {
         name: "id",
-        question: "Does its id identify one object?",
+        question: |_| "Does its id identify one object?".into(),
         answer_if_passed: "yes",
         consulted_sections: |input| vec![input.consulted_attribute("id")],
         apply: |input| Some(input.identity_from_id("id", |id| normalize_azure_id(id))),

@@ -20,6 +20,11 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
         _ => IdSource::Attributes(&["id", "self_link"]),
     },
     special_types: || vec![CLUSTER],
+    keeping_arguments: &[
+        ("deletion_policy", "ABANDON"),
+        ("disable_on_destroy", "false"),
+        ("noop_on_destroy", "true"),
+    ],
     tag_table: || include_str!("tags.json"),
     behavior: &GoogleBehavior,
 };
@@ -75,7 +80,7 @@ const RULES: &[IdentityRule] = &[
     }),
     IdentityRule {
         name: "other-universe",
-        question: "Is it outside googleapis.com?",
+        question: |_| "Is it outside googleapis.com?".into(),
         answer_if_passed: "no",
         consulted_sections: |input| vec![input.consulted_attribute("self_link")],
         apply: |input| {
@@ -87,7 +92,7 @@ const RULES: &[IdentityRule] = &[
     },
     IdentityRule {
         name: "id",
-        question: "Does its id identify one object?",
+        question: |_| "Does its id identify one object?".into(),
         answer_if_passed: "yes",
         consulted_sections: |input| vec![input.consulted_attribute(input.id_source.name())],
         apply: |input| {

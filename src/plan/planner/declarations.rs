@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::config::{BlockRef, MergedBlock, MoveEndpoint};
+use crate::config::{BlockRef, MergedBlock, MissingFiles, MoveEndpoint};
 use crate::identity::{Address, InstanceKey, ModulePath};
 use crate::plan::evaluation::{BlockInstance, BlockInstances};
 use crate::plan::moves::recounted_module;
@@ -82,6 +82,12 @@ impl<'a> Planner<'a> {
             None if address.key.is_some() => Exclusion::NoRepetition,
             None => Exclusion::Disabled,
         }
+    }
+
+    /// The cause to name if blocks may be missing.
+    pub(super) fn missing_files(&self) -> MissingFiles {
+        let root = &self.tree.nodes()[0].module;
+        root.missing_files.unwrap_or(MissingFiles::Unreadable)
     }
 
     /// Whether a module instance certainly is declared.

@@ -399,3 +399,17 @@ fn the_arn_of_a_dashboard_counts_without_a_terraform_identity() {
         assert_eq!(action == Replace, expected.is_some());
     }
 }
+
+#[test]
+fn terragrunt_is_not_described_as_an_unreadable_file() {
+    for (file, expected) in [
+        ("terragrunt.hcl", "Terragrunt may add files"),
+        ("broken.tf;resource {", "could not be read"),
+    ] {
+        let reason = changes(&format!("{PROVIDER}#- {file}"), LOGS)[0]
+            .reason()
+            .unwrap();
+        let text = reason.describe(crate::identity::TagScheme::for_provider("aws"));
+        assert!(text.ends_with(expected), "{text}");
+    }
+}

@@ -13,8 +13,10 @@ impl ReportPrinter<'_> {
             return;
         }
         let scheme = explanation.scheme();
-        let heading = "  Planned: the configured tags, and the identity after the next apply";
-        self.write_heading(&scheme.reword(heading));
+        self.write_heading(&format!(
+            "  Planned: the configured {}s, and the identity after the next apply",
+            scheme.noun
+        ));
         if let Some(tags) = &explanation.tags {
             self.write_configured_tags(tags, scheme);
         }
@@ -68,18 +70,18 @@ impl ReportPrinter<'_> {
         for (label, text, location) in [
             (
                 "ignore_changes",
-                "covers its tags, or may do so",
+                format!("covers its {}s, or may do so", scheme.noun),
                 &configured.ignore_changes,
             ),
             (
                 "ignore_tags",
-                "of its provider may cover its tags",
+                format!("of its provider may cover its {}s", scheme.noun),
                 &configured.ignore_tags,
             ),
         ] {
             if let Some(location) = location {
                 let location = self.describe_location(location);
-                self.write_inner_field(label, &format!("{} ({location})", scheme.reword(text)));
+                self.write_inner_field(label, &format!("{text} ({location})"));
             }
         }
     }
@@ -108,7 +110,7 @@ impl ReportPrinter<'_> {
             {
                 self.write_inner_field(
                     label,
-                    &scheme.reword("unknown: it may have gantrycd tags or not"),
+                    &format!("unknown: it may have gantrycd {}s or not", scheme.noun),
                 );
                 self.write_unknowns(a);
             }
@@ -198,9 +200,9 @@ fn describe_outcome(explanation: &Explanation, reason: PlanReason) -> String {
             None,
             PlanReason::DataSource
             | PlanReason::NoConfiguration
-            | PlanReason::BlockNotFound
+            | PlanReason::BlockNotFound(_)
             | PlanReason::UnknownTool
-            | PlanReason::UnreadFiles,
+            | PlanReason::UnreadFiles(_),
         ) => "unknown".to_owned(),
         (None, PlanReason::UnknownTags | PlanReason::DefaultsOnly | PlanReason::IgnoresTags) => {
             "probably the same".to_owned()

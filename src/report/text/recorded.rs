@@ -51,7 +51,7 @@ impl ReportPrinter<'_> {
                 Some(index) => self.dim(&format!("  (see {})", index + 1)),
                 None => String::new(),
             };
-            let (number, question) = (index + 1, explanation.scheme().reword(step.rule.question));
+            let (number, question) = (index + 1, (step.rule.question)(explanation.scheme()));
             self.write_line(&format!(
                 "   {number:>2}  {question:<46}  {answer}{same_as}"
             ));
@@ -76,7 +76,7 @@ impl ReportPrinter<'_> {
             .fold(10, usize::max);
         for section in consulted {
             let mut text = match (&section.value, section.key) {
-                (SectionValue::Absent(how), _) => self.dim(&explanation.scheme().reword(how)),
+                (SectionValue::Absent(how), _) => self.dim(how),
                 (SectionValue::Text(text), Some(key)) => format!("{key} = {text:?}"),
                 (SectionValue::Text(text), None) => escape_control_characters(text),
             };
@@ -95,9 +95,13 @@ impl ReportPrinter<'_> {
             Err(reason) => format!("no identity: {reason} ({})", reason.name()),
             Ok(identity) => {
                 let address = &explanation.address;
-                let source = IdSource::for_type(&address.resource_type, address.mode);
+                let at = explanation.report.as_ref().map(|it| it.row);
+                let source = match at.and_then(|at| self.snapshot.stack(at).record(at.row)) {
+                    Some(record) => IdSource::for_row(&record.row),
+                    None => IdSource::for_type(&address.resource_type, address.mode),
+                };
                 let id = match identity.origin {
-                    IdOrigin::Declared => explanation.scheme().reword("the id in its tag"),
+                    IdOrigin::Declared => format!("the id in its {}", explanation.scheme().noun),
                     IdOrigin::Discovered => format!("this {}", source.name()),
                     IdOrigin::Inventory => "the id in the inventory".to_owned(),
                 };

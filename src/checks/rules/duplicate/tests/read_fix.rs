@@ -169,3 +169,23 @@ fn a_resource_stays_if_a_data_source_cannot_replace_it() {
         assert!(!is_offered(&(bucket("") + more), BUCKET), "{more}");
     }
 }
+
+#[test]
+fn a_name_that_can_repeat_is_no_lookup() {
+    let shared = |resource_type: &str, arn: &str| {
+        let block = format!("resource \"{resource_type}\" \"b\" {{\n  name = \"shop\"\n}}\n");
+        let state = format!("terraform.tfstate\n{resource_type}.b arn={arn}\n");
+        format!("#- a/main.tf\n$0{block}#- a/{state}#- b/main.tf\n{block}#- b/{state}")
+    };
+    let api = shared(
+        "aws_api_gateway_rest_api",
+        "arn:aws:apigateway:eu-west-1::/restapis/a1",
+    );
+    let titles = actions(&api);
+    assert!(!titles.is_empty() && !titles.iter().any(|it| it.starts_with("Read it")));
+
+    let arn = "arn:aws:iam::111122223333:policy/shop";
+    let removed = REMOVED.replace("aws_s3_bucket", "aws_iam_policy");
+    let after = format!("data \"aws_iam_policy\" \"b\" {{\n  arn = \"{arn}\"\n}}\n\n{removed}");
+    check_action(&shared("aws_iam_policy", arn), "Read it here", &after);
+}

@@ -1,0 +1,27 @@
+//! Describes how a data source finds the object of a resource.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+/// The data source that has the same name as a resource type.
+#[derive(Deserialize)]
+pub(crate) struct DataSourceType {
+    /// The arguments that find the object, each with the argument of the resource that has its value.
+    #[serde(default)]
+    pub lookup: BTreeMap<String, String>,
+    /// An argument that finds the object by its recorded id, if the resource lacks those of `lookup`.
+    pub fallback: Option<(String, IdPart)>,
+    /// The attributes that have the same value as those of the resource, separated by spaces. An
+    /// equal name is not enough: the `id` of an IAM user differs between the resource and the data
+    /// source.
+    pub attributes: String,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum IdPart {
+    Whole,
+    /// The text after the last `/` or `:`.
+    Last,
+}
