@@ -2,6 +2,7 @@
 
 #![allow(dead_code)] // each benchmark uses a part of them
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// `--stacks 100,1000 --keep --seconds 60 --quiet 100`.
@@ -14,6 +15,8 @@ pub struct Options {
     pub typing: Duration,
     /// How long the server waits after an edit before it checks other stacks.
     pub quiet: Duration,
+    /// Another build of the binary to compare with.
+    pub against: Option<PathBuf>,
 }
 
 impl Options {
@@ -24,6 +27,7 @@ impl Options {
             keep: false,
             typing: Duration::from_secs(10),
             quiet: Duration::ZERO,
+            against: None,
         };
         let mut arguments = std::env::args().skip(1);
         while let Some(argument) = arguments.next() {
@@ -34,11 +38,16 @@ impl Options {
             };
             match argument.as_str() {
                 "--bench" => {}
+                "--against" => {
+                    options.against = Some(arguments.next().expect("a binary follows").into())
+                }
                 "--keep" => options.keep = true,
                 "--stacks" => options.stacks = numbers(),
                 "--seconds" => options.typing = Duration::from_secs(numbers()[0] as u64),
                 "--quiet" => options.quiet = Duration::from_millis(numbers()[0] as u64),
-                other => panic!("{other} is none of --stacks, --keep, --seconds and --quiet"),
+                other => {
+                    panic!("{other} is none of --stacks, --keep, --against, --seconds and --quiet")
+                }
             }
         }
         options

@@ -46,9 +46,7 @@ impl Typed {
         let mut times = Times::default();
         let begin = Instant::now();
         while times.len() < ENOUGH && begin.elapsed() < BUDGET {
-            let version = self.key(editor);
-            wait_for(editor, &self.file, version);
-            times.add(editor.received - editor.edited);
+            times.add(self.time_key(editor));
             // people pause now and then, and the server uses the pause for cross-stack checks
             let pause = match random.below(10) {
                 0 => random.below(300),
@@ -103,6 +101,13 @@ impl Typed {
             times.add(saved.elapsed());
         }
         times
+    }
+
+    /// The time from one key press to the diagnostics of the new text.
+    pub fn time_key(&mut self, editor: &mut Editor) -> Duration {
+        let version = self.key(editor);
+        wait_for(editor, &self.file, version);
+        editor.received - editor.edited
     }
 
     /// Types a letter, or removes the typed word. Returns the new version.

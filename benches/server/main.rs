@@ -4,10 +4,13 @@
 //! stacks, how long the benchmark types, and how many milliseconds the server waits before it checks
 //! other stacks. `--keep` keeps the workspaces for the next run. The benchmark fails if an answer is
 //! wrong.
+//!
+//! `--against BINARY` compares `check` and key presses with those of another build instead.
 
 #[path = "../../tests/support/client.rs"]
 #[allow(dead_code)]
 mod client;
+mod compare;
 #[path = "../../tests/support/editor.rs"]
 #[allow(dead_code)]
 mod editor;
@@ -43,12 +46,17 @@ fn main() -> std::io::Result<()> {
     for stacks in &options.stacks {
         let workspace = SavedWorkspace::new(Shape::with_stacks(*stacks), options.keep)?;
         let mut column = Column::new(*stacks);
-        measure(&workspace, &options, &mut column)?;
+        match &options.against {
+            Some(other) => compare::measure(&workspace, other, &mut column)?,
+            None => measure(&workspace, &options, &mut column)?,
+        }
         table.columns.push(column);
     }
     println!("\n{table}");
     Ok(())
 }
+
+const SHARED_MODULE: &str = "modules/v0/queue/main.tf";
 
 /// A block whose diagnostics change with each letter at `|`.
 const BLOCK: &str = "\n\nresource \"aws_sqs_queue\" \"typed\" {\n  name = \"typed\"\n\n  tags = {\n    \
@@ -73,11 +81,10 @@ fn measure(
         megabytes(process::memory(server)),
     );
 
-    let module = "modules/v0/queue/main.tf";
     let settings = "gantrycd.hcl";
     for (what, file) in [
         ("a stack's file", &*opened.path),
-        ("a module of 50 stacks", module),
+        ("a module of 50 stacks", SHARED_MODULE),
         ("the largest file", &answers.largest),
         ("gantrycd.hcl", settings),
     ] {

@@ -59,7 +59,21 @@ pub struct FileState {
 impl Editor {
     /// Starts and initializes a server with these folders of `root`.
     pub fn start(root: &Path, folders: &[&str], cache: &Path, options: EditorOptions) -> Self {
-        let mut client = Client::spawn_caching_in(root, cache);
+        Self::connect(
+            Client::spawn_caching_in(root, cache),
+            root,
+            folders,
+            options,
+        )
+    }
+
+    /// Initializes a server that is running.
+    pub fn connect(
+        mut client: Client,
+        root: &Path,
+        folders: &[&str],
+        options: EditorOptions,
+    ) -> Self {
         client.initialize_with(folders, capabilities(options), json!(null));
         client.notify("initialized", json!({}));
         let mut editor = Self {
