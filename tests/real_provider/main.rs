@@ -4,6 +4,7 @@
 
 mod arn_forms;
 mod cloud;
+mod edits;
 mod fixes;
 #[path = "../support/mod.rs"]
 mod support;
