@@ -14,7 +14,7 @@ use crate::project::{ModuleTree, ProviderLookup};
 use crate::syntax::{Attribute, Body, ExpressionKind, NestedBlock};
 
 use super::OutputRead;
-use super::trace::Trace;
+use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope, sources};
 
 /// Parts of a block in which an error does not certainly fail a plan. JSON has nested blocks as
@@ -337,12 +337,12 @@ impl OutputTracer<'_> {
             scope.bind(
                 iterator,
                 Value::object(entries),
-                Trace::object([("value", element.trace)]),
+                OutputTrace::object([("value", element.trace)]),
             );
             for content in body.blocks("content") {
                 self.visit_body(&content.body, &scope);
             }
-            Trace::Empty
+            OutputTrace::Empty
         });
     }
 }

@@ -13,7 +13,7 @@ use crate::syntax::{
 use crate::text::Span;
 
 use super::OutputRead;
-use super::trace::Trace;
+use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope};
 
 /// Deeper expressions and longer chains of references could overflow the thread's stack.
@@ -29,7 +29,7 @@ const SPLAT_ELEMENT: &str = "*";
 pub(super) struct LoopElement {
     pub key: Value,
     pub value: Value,
-    pub trace: Trace,
+    pub trace: OutputTrace,
 }
 
 /// The key by which an expression selects a part of a value.
@@ -41,9 +41,9 @@ struct SelectedKey<'a> {
 
 impl OutputTracer<'_> {
     /// Records the reads in an expression, and returns the trace of its value.
-    pub(super) fn trace(&self, expression: &Expression, scope: &TraceScope) -> Trace {
+    pub(super) fn trace(&self, expression: &Expression, scope: &TraceScope) -> OutputTrace {
         if self.depth.get() >= MAX_DEPTH {
-            return Trace::Empty;
+            return OutputTrace::Empty;
         }
         self.depth.set(self.depth.get() + 1);
         let trace = self.dispatch(expression, scope);
@@ -51,7 +51,7 @@ impl OutputTracer<'_> {
         trace
     }
 
-    fn dispatch(&self, expression: &Expression, scope: &TraceScope) -> Trace {
+    fn dispatch(&self, expression: &Expression, scope: &TraceScope) -> OutputTrace {
         let span = expression.span;
         match &expression.kind {
             ExpressionKind::Variable(name) => scope.find_variable(name).unwrap_or_default(),
@@ -64,7 +64,7 @@ impl OutputTracer<'_> {
                 self.trace_index(&self.trace(source, scope), key, span, scope)
             }
             ExpressionKind::Tuple(elements) => {
-                Trace::list(elements.iter().map(|element| self.trace(element, scope)))
+                OutputTrace::list(elements.iter().map(|element| self.trace(element, scope)))
             }
             ExpressionKind::Object(entries) => self.trace_object(entries, scope),
             ExpressionKind::Template(template) => self.trace_template(&template.parts, scope),
@@ -90,16 +90,16 @@ impl OutputTracer<'_> {
                         if value == neutral {
                             self.trace(operand, scope);
                         }
-                        Trace::Empty
+                        OutputTrace::Empty
                     });
                 }
-                Trace::Empty
+                OutputTrace::Empty
             }
             _ => {
                 for child in expression.children() {
                     self.trace(child, scope);
                 }
-                Trace::Empty
+                OutputTrace::Empty
             }
         }
     }
@@ -110,7 +110,7 @@ impl OutputTracer<'_> {
         name: &Name,
         reference: Span,
         scope: &TraceScope,
-    ) -> Trace {
+    ) -> OutputTrace {
         if let Some(root @ ("local" | "var" | "module")) = root_name(source, scope) {
             return self.trace_symbol(scope.instance, &[root, &name.text]);
         }
@@ -129,14 +129,14 @@ impl OutputTracer<'_> {
 
     fn trace_index(
         &self,
-        source: &Trace,
+        source: &OutputTrace,
         key: &Expression,
         reference: Span,
         scope: &TraceScope,
-    ) -> Trace {
+    ) -> OutputTrace {
         self.trace(key, scope);
         if source.is_empty() {
-            return Trace::Empty;
+            return OutputTrace::Empty;
         }
         let Some(text) = self.evaluate(key, scope).to_visible_text() else {
             self.note_selection(source);
@@ -153,15 +153,16 @@ impl OutputTracer<'_> {
     /// Selects a part of a value. If the value is the outputs of a state, this is a read.
     fn select(
         &self,
-        source: &Trace,
+        source: &OutputTrace,
         key: &SelectedKey,
         reference: Span,
         scope: &TraceScope,
-    ) -> Trace {
+    ) -> OutputTrace {
         self.note_selection(source);
-        let is_certain = scope.mode == ReadMode::Required && matches!(source, Trace::Outputs(_));
+        let is_certain =
+            scope.mode == ReadMode::Required && matches!(source, OutputTrace::Outputs(_));
         for alternative in source.alternatives() {
-            if let Trace::Outputs(outputs) = alternative
+            if let OutputTrace::Outputs(outputs) = alternative
                 && scope.mode > ReadMode::Unrecorded
             {
                 self.reads.borrow_mut().push(OutputRead {
@@ -178,7 +179,7 @@ impl OutputTracer<'_> {
         source.get(Some(key.text))
     }
 
-    fn note_selection(&self, source: &Trace) {
+    fn note_selection(&self, source: &OutputTrace) {
         self.selections
             .set(self.selections.get() + usize::from(!source.is_empty()));
     }
@@ -187,8 +188,8 @@ impl OutputTracer<'_> {
     fn try_without_values(
         &self,
         scope: &TraceScope,
-        part: impl FnOnce(&TraceScope) -> Trace,
-    ) -> Option<Trace> {
+        part: impl FnOnce(&TraceScope) -> OutputTrace,
+    ) -> Option<OutputTrace> {
         let selections = self.selections.get();
         let trace = part(&scope.at_most(ReadMode::Trial));
         let may_read = scope.mode > ReadMode::Unrecorded && self.selections.get() > selections;
@@ -200,10 +201,10 @@ impl OutputTracer<'_> {
         &self,
         condition: &Expression,
         scope: &TraceScope,
-        branch: &dyn Fn(bool, &TraceScope) -> Trace,
-    ) -> Trace {
+        branch: &dyn Fn(bool, &TraceScope) -> OutputTrace,
+    ) -> OutputTrace {
         let trial = self.try_without_values(scope, |scope| {
-            Trace::uncertain([branch(true, scope), branch(false, scope)])
+            OutputTrace::uncertain([branch(true, scope), branch(false, scope)])
         });
         trial.unwrap_or_else(|| {
             let chosen = self.evaluate(condition, scope).as_bool();
@@ -212,7 +213,7 @@ impl OutputTracer<'_> {
             match chosen {
                 Some(true) => then,
                 Some(false) => otherwise,
-                None => Trace::uncertain([then, otherwise]),
+                None => OutputTrace::uncertain([then, otherwise]),
             }
         })
     }
@@ -223,8 +224,8 @@ impl OutputTracer<'_> {
         &self,
         collection: &Expression,
         scope: &TraceScope,
-        body: &mut dyn FnMut(LoopElement, &TraceScope) -> Trace,
-    ) -> Option<Trace> {
+        body: &mut dyn FnMut(LoopElement, &TraceScope) -> OutputTrace,
+    ) -> Option<OutputTrace> {
         let trace = self.trace(collection, scope);
         let trial =
             self.try_without_values(scope, |scope| body(LoopElement::unknown(&trace), scope));
@@ -243,7 +244,7 @@ impl OutputTracer<'_> {
         None
     }
 
-    fn trace_for(&self, node: &ForExpression, scope: &TraceScope) -> Trace {
+    fn trace_for(&self, node: &ForExpression, scope: &TraceScope) -> OutputTrace {
         let mut entries = Vec::new();
         let any = self.trace_loop(&node.collection, scope, &mut |element, scope| {
             let scope = element.bind(node.key.as_ref(), &node.value, scope);
@@ -261,17 +262,17 @@ impl OutputTracer<'_> {
             };
             let mut trace = self.trace(&node.result, &scope);
             if node.is_grouped {
-                trace = Trace::repeated(trace);
+                trace = OutputTrace::repeated(trace);
             }
             if is_included != Some(false) && scope.mode != ReadMode::Trial {
                 entries.push((is_included.and(key), trace.clone()));
             }
             trace
         });
-        any.map_or_else(|| collect_entries(entries), Trace::repeated)
+        any.map_or_else(|| collect_entries(entries), OutputTrace::repeated)
     }
 
-    fn trace_splat(&self, splat: &Splat, scope: &TraceScope) -> Trace {
+    fn trace_splat(&self, splat: &Splat, scope: &TraceScope) -> OutputTrace {
         let source = self.trace(&splat.source, scope);
         let elements = source.splat_elements().into_iter().map(|(index, element)| {
             let mut scope = scope.branch(index.is_some());
@@ -281,7 +282,7 @@ impl OutputTracer<'_> {
         collect_entries(elements.collect())
     }
 
-    fn trace_object(&self, entries: &[EntryExpression], scope: &TraceScope) -> Trace {
+    fn trace_object(&self, entries: &[EntryExpression], scope: &TraceScope) -> OutputTrace {
         let entries = entries.iter().map(|entry| {
             if let KeyExpression::Expression(key) = &entry.key {
                 self.trace(key, scope);
@@ -292,7 +293,7 @@ impl OutputTracer<'_> {
         collect_entries(entries.collect())
     }
 
-    fn trace_template(&self, parts: &[TemplatePart], scope: &TraceScope) -> Trace {
+    fn trace_template(&self, parts: &[TemplatePart], scope: &TraceScope) -> OutputTrace {
         for part in parts {
             match part {
                 TemplatePart::Literal(..) => {}
@@ -316,10 +317,10 @@ impl OutputTracer<'_> {
                 }
             }
         }
-        Trace::Empty
+        OutputTrace::Empty
     }
 
-    fn trace_call(&self, call: &Call, reference: Span, scope: &TraceScope) -> Trace {
+    fn trace_call(&self, call: &Call, reference: Span, scope: &TraceScope) -> OutputTrace {
         let function = call.name.text.trim_start_matches("core::");
         if let ("lookup", [source, key, defaults @ ..]) = (function, &call.arguments[..]) {
             for default in defaults {
@@ -334,20 +335,20 @@ impl OutputTracer<'_> {
             .map(|argument| self.trace(argument, &scope))
             .collect();
         match (function, &traces[..]) {
-            _ if call.expands_last => Trace::Empty,
+            _ if call.expands_last => OutputTrace::Empty,
             ("sensitive" | "nonsensitive" | "tomap" | "tolist", [same])
-            | ("try", [same @ Trace::Outputs(_), ..]) => same.clone(),
+            | ("try", [same @ OutputTrace::Outputs(_), ..]) => same.clone(),
             ("one", [list]) => list.get(Some("0")),
             ("element", [list, _]) => list.get(None),
-            ("values", [object]) => Trace::repeated(object.get(None)),
-            ("try" | "merge" | "coalesce", _) => Trace::uncertain(traces),
-            _ => Trace::Empty,
+            ("values", [object]) => OutputTrace::repeated(object.get(None)),
+            ("try" | "merge" | "coalesce", _) => OutputTrace::uncertain(traces),
+            _ => OutputTrace::Empty,
         }
     }
 }
 
 impl LoopElement {
-    fn unknown(collection: &Trace) -> Self {
+    fn unknown(collection: &OutputTrace) -> Self {
         Self {
             key: Value::unknown(),
             value: Value::unknown(),
@@ -364,7 +365,7 @@ impl LoopElement {
     ) -> TraceScope<'a> {
         let mut scope = outer.clone();
         if let Some(key) = key {
-            scope.bind(&key.text, self.key, Trace::Empty);
+            scope.bind(&key.text, self.key, OutputTrace::Empty);
         }
         scope.bind(&value.text, self.value, self.trace);
         scope
@@ -399,10 +400,10 @@ fn known_elements(collection: &Value) -> Vec<(Value, Value)> {
 }
 
 /// The trace of a collection. One unknown key makes all keys uncertain.
-fn collect_entries(entries: Vec<(Option<Arc<str>>, Trace)>) -> Trace {
+fn collect_entries(entries: Vec<(Option<Arc<str>>, OutputTrace)>) -> OutputTrace {
     let (keys, traces): (Vec<_>, Vec<_>) = entries.into_iter().unzip();
     match keys.into_iter().collect::<Option<Vec<_>>>() {
-        Some(keys) => Trace::object(keys.into_iter().zip(traces)),
-        None => Trace::repeated(Trace::uncertain(traces)),
+        Some(keys) => OutputTrace::object(keys.into_iter().zip(traces)),
+        None => OutputTrace::repeated(OutputTrace::uncertain(traces)),
     }
 }

@@ -25,21 +25,21 @@ impl RemoteOutputs {
 
 /// The position of [`RemoteOutputs`] in a value. Cheap to clone.
 #[derive(Clone, Default)]
-pub(super) enum Trace {
+pub(super) enum OutputTrace {
     /// The value contains none, or they cannot be followed.
     #[default]
     Empty,
     Outputs(Rc<RemoteOutputs>),
     /// An object or a list. The keys of a list are its indexes.
-    Collection(Rc<BTreeMap<Arc<str>, Trace>>),
+    Collection(Rc<BTreeMap<Arc<str>, OutputTrace>>),
     /// A collection with unknown keys. Each element may be this one.
-    Repeated(Rc<Trace>),
+    Repeated(Rc<OutputTrace>),
     /// One of these, or any other value. Never nested directly.
-    Uncertain(Rc<[Trace]>),
+    Uncertain(Rc<[OutputTrace]>),
 }
 
-impl Trace {
-    pub fn object<K: Into<Arc<str>>>(entries: impl IntoIterator<Item = (K, Trace)>) -> Self {
+impl OutputTrace {
+    pub fn object<K: Into<Arc<str>>>(entries: impl IntoIterator<Item = (K, OutputTrace)>) -> Self {
         let entries = entries.into_iter().map(|(key, trace)| (key.into(), trace));
         let mut entries: BTreeMap<_, _> = entries.collect();
         entries.retain(|_, trace| !trace.is_empty());
@@ -50,12 +50,12 @@ impl Trace {
         }
     }
 
-    pub fn list(elements: impl IntoIterator<Item = Trace>) -> Self {
+    pub fn list(elements: impl IntoIterator<Item = OutputTrace>) -> Self {
         let elements = elements.into_iter().enumerate();
         Self::object(elements.map(|(index, trace)| (index.to_string(), trace)))
     }
 
-    pub fn repeated(element: Trace) -> Self {
+    pub fn repeated(element: OutputTrace) -> Self {
         if element.is_empty() {
             Self::Empty
         } else {
@@ -63,7 +63,7 @@ impl Trace {
         }
     }
 
-    pub fn uncertain(traces: impl IntoIterator<Item = Trace>) -> Self {
+    pub fn uncertain(traces: impl IntoIterator<Item = OutputTrace>) -> Self {
         let all = traces
             .into_iter()
             .flat_map(|trace| trace.alternatives().to_vec());
@@ -79,7 +79,7 @@ impl Trace {
         matches!(self, Self::Empty)
     }
 
-    pub fn alternatives(&self) -> &[Trace] {
+    pub fn alternatives(&self) -> &[OutputTrace] {
         match self {
             Self::Empty => &[],
             Self::Uncertain(traces) => traces,
@@ -88,7 +88,7 @@ impl Trace {
     }
 
     /// The elements that a splat visits, each with its index if that is certain.
-    pub fn splat_elements(&self) -> Vec<(Option<Arc<str>>, Trace)> {
+    pub fn splat_elements(&self) -> Vec<(Option<Arc<str>>, OutputTrace)> {
         match self {
             Self::Collection(entries) if entries.contains_key("0") => entries
                 .iter()
@@ -102,12 +102,12 @@ impl Trace {
     }
 
     /// The attribute or element with a key. `None` is an unknown key.
-    pub fn get(&self, key: Option<&str>) -> Trace {
+    pub fn get(&self, key: Option<&str>) -> OutputTrace {
         match (self, key) {
             (Self::Empty | Self::Outputs(_), _) => Self::Empty,
             (Self::Collection(entries), Some(key)) => entries.get(key).cloned().unwrap_or_default(),
             (Self::Collection(entries), None) => Self::uncertain(entries.values().cloned()),
-            (Self::Repeated(element), _) => Self::uncertain([Trace::clone(element)]),
+            (Self::Repeated(element), _) => Self::uncertain([OutputTrace::clone(element)]),
             (Self::Uncertain(traces), _) => {
                 Self::uncertain(traces.iter().map(|trace| trace.get(key)))
             }

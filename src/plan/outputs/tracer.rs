@@ -15,7 +15,7 @@ use crate::plan::evaluation::{BlockInstance, BlockInstances, Evaluation, Repetit
 use crate::project::ModuleTree;
 use crate::syntax::Expression;
 
-use super::trace::{RemoteOutputs, Trace};
+use super::trace::{OutputTrace, RemoteOutputs};
 use super::{OutputRead, OutputSource};
 
 /// Finds the reads of outputs in one stack.
@@ -26,7 +26,7 @@ pub(super) struct OutputTracer<'a> {
     /// By module node: whether it or a module below it has an [`OutputSource`].
     pub contains_source: Vec<bool>,
     /// By module instance and reference, such as `local.network`.
-    symbols: RefCell<FxHashMap<(usize, String), Trace>>,
+    symbols: RefCell<FxHashMap<(usize, String), OutputTrace>>,
     pub reads: RefCell<Vec<OutputRead>>,
     /// The module nodes whose reads from before an edit are still valid.
     pub reused_nodes: RefCell<FxHashSet<usize>>,
@@ -60,7 +60,7 @@ pub(super) struct TraceScope<'a> {
     /// The variables of enclosing loops, the innermost last.
     pub values: Vec<ValueEntry>,
     /// The traces of these variables, and of `each`.
-    pub traces: Vec<(&'a str, Trace)>,
+    pub traces: Vec<(&'a str, OutputTrace)>,
 }
 
 impl<'a> TraceScope<'a> {
@@ -91,23 +91,23 @@ impl<'a> TraceScope<'a> {
         })
     }
 
-    pub fn bind(&mut self, name: &'a str, value: Value, trace: Trace) {
+    pub fn bind(&mut self, name: &'a str, value: Value, trace: OutputTrace) {
         self.values.push(ValueEntry::new(name, value));
         self.traces.push((name, trace));
     }
 
-    pub fn find_variable(&self, name: &str) -> Option<Trace> {
+    pub fn find_variable(&self, name: &str) -> Option<OutputTrace> {
         let (_, trace) = self.traces.iter().rfind(|(bound, _)| *bound == name)?;
         Some(trace.clone())
     }
 
     /// The scope of one instance of a block, whose `for_each` has the trace `collection`.
-    pub fn repeat(&self, repetition: Repetition, collection: &Trace) -> Self {
+    pub fn repeat(&self, repetition: Repetition, collection: &OutputTrace) -> Self {
         let mut scope = self.branch(!matches!(repetition, Repetition::Unknown));
         let element = collection.get(key_text(&repetition).as_deref());
         scope
             .traces
-            .push(("each", Trace::object([("value", element)])));
+            .push(("each", OutputTrace::object([("value", element)])));
         Self {
             repetition,
             ..scope
@@ -145,13 +145,15 @@ impl<'a> OutputTracer<'a> {
     }
 
     /// The trace of a reference such as `["local", "network"]`.
-    pub fn trace_symbol(&self, instance: usize, names: &[&str]) -> Trace {
+    pub fn trace_symbol(&self, instance: usize, names: &[&str]) -> OutputTrace {
         let key = (instance, names.join("."));
         if let Some(known) = self.symbols.borrow().get(&key) {
             return known.clone();
         }
         // A cycle ends at this entry.
-        self.symbols.borrow_mut().insert(key.clone(), Trace::Empty);
+        self.symbols
+            .borrow_mut()
+            .insert(key.clone(), OutputTrace::Empty);
         let trace = match *names {
             ["local", name] => {
                 Some(self.trace_argument(instance, self.module(instance).local(name)))
@@ -167,8 +169,8 @@ impl<'a> OutputTracer<'a> {
     }
 
     /// The trace of an argument that cannot use `each` or `count`.
-    pub fn trace_argument(&self, instance: usize, argument: Option<Argument>) -> Trace {
-        argument.map_or(Trace::Empty, |Argument { file, value }| {
+    pub fn trace_argument(&self, instance: usize, argument: Option<Argument>) -> OutputTrace {
+        argument.map_or(OutputTrace::Empty, |Argument { file, value }| {
             self.trace(
                 &value,
                 &TraceScope::new(instance, file, ReadMode::Unrecorded),
@@ -176,7 +178,7 @@ impl<'a> OutputTracer<'a> {
         })
     }
 
-    fn trace_variable(&self, instance: usize, name: &str) -> Option<Trace> {
+    fn trace_variable(&self, instance: usize, name: &str) -> Option<OutputTrace> {
         let call = self.evaluation.calling_block(instance)?;
         let variable = self.module(instance).variables.get(name)?;
         let input = call.block.attribute(name)?;
@@ -184,12 +186,12 @@ impl<'a> OutputTracer<'a> {
         let scope = TraceScope::new(call.module_instance, input.file, ReadMode::Unrecorded);
         let trace = self.trace(&input.value, &scope.repeat(call.repetition, &each));
         if !trace.is_empty() && may_add_attributes(variable) {
-            return Some(Trace::uncertain([trace]));
+            return Some(OutputTrace::uncertain([trace]));
         }
         Some(trace)
     }
 
-    fn trace_module(&self, instance: usize, name: &str) -> Option<Trace> {
+    fn trace_module(&self, instance: usize, name: &str) -> Option<OutputTrace> {
         let node = self.tree.child(self.evaluation.module_node(instance), name);
         let node = node.filter(|node| self.contains_source[*node])?;
         let call = self.module(instance).calls.get(name)?;
@@ -197,7 +199,7 @@ impl<'a> OutputTracer<'a> {
             let called = self
                 .evaluation
                 .intern_instance(instance, node, |_| repetition);
-            Trace::object(self.module(called).outputs.iter().map(|(name, output)| {
+            OutputTrace::object(self.module(called).outputs.iter().map(|(name, output)| {
                 (
                     &**name,
                     self.trace_argument(called, output.attribute("value")),
@@ -206,7 +208,12 @@ impl<'a> OutputTracer<'a> {
         }))
     }
 
-    fn trace_data_source(&self, instance: usize, data_type: &str, name: &str) -> Option<Trace> {
+    fn trace_data_source(
+        &self,
+        instance: usize,
+        data_type: &str,
+        name: &str,
+    ) -> Option<OutputTrace> {
         let block = self
             .module(instance)
             .resource(Mode::Data, data_type, name)?;
@@ -218,13 +225,13 @@ impl<'a> OutputTracer<'a> {
                 repetition,
             };
             let Some(state) = source.find_state(self.stack, self.evaluation, &data) else {
-                return Trace::Empty;
+                return OutputTrace::Empty;
             };
-            let outputs = Trace::Outputs(Rc::new(RemoteOutputs {
+            let outputs = OutputTrace::Outputs(Rc::new(RemoteOutputs {
                 state: Arc::new(state),
                 defaults: self.evaluation.argument(&data, "defaults"),
             }));
-            Trace::object(
+            OutputTrace::object(
                 source
                     .attributes()
                     .iter()
@@ -238,16 +245,16 @@ impl<'a> OutputTracer<'a> {
         &self,
         instance: usize,
         block: &MergedBlock,
-        trace: impl Fn(Repetition) -> Trace,
-    ) -> Trace {
+        trace: impl Fn(Repetition) -> OutputTrace,
+    ) -> OutputTrace {
         match &self.repetitions(instance, block)[..] {
             [Repetition::Single] => trace(Repetition::Single),
             [Repetition::Unknown] if is_repeated(block) => {
-                Trace::repeated(trace(Repetition::Unknown))
+                OutputTrace::repeated(trace(Repetition::Unknown))
             }
-            [Repetition::Unknown] => Trace::uncertain([trace(Repetition::Unknown)]),
+            [Repetition::Unknown] => OutputTrace::uncertain([trace(Repetition::Unknown)]),
             keyed => {
-                Trace::object(keyed.iter().filter_map(|repetition| {
+                OutputTrace::object(keyed.iter().filter_map(|repetition| {
                     Some((key_text(repetition)?, trace(repetition.clone())))
                 }))
             }
