@@ -8,7 +8,7 @@ use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-pub(super) use redaction::Redaction;
+pub(super) use redaction::{Redaction, printable_fixes};
 
 use super::LoadedWorkspace;
 use crate::analysis::Snapshot;
@@ -210,10 +210,16 @@ fn check_attached(snapshot: &Snapshot, plan: &Arc<GivenPlan>) -> Result<(), Plan
 /// Whether a passed plan does the harm of a finding. Its block can be in a module outside of the
 /// checked paths, and the check must still fail.
 pub(super) fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
-    finding.is_cause
-        && finding.harm > Some(Harm::Overwrites)
-        && finding
-            .source_stacks
-            .iter()
-            .any(|id| snapshot.stacks[*id].plan.is_some())
+    if !finding.is_cause || finding.harm <= Some(Harm::Overwrites) {
+        return false;
+    }
+    // Stacks that share a module also share one finding there.
+    let nodes = snapshot
+        .file(&finding.location.path)
+        .map_or(&[][..], |file| snapshot.nodes_of_file(file));
+    let stacks = finding.source_stacks.iter().map(|id| &snapshot.stacks[*id]);
+    stacks.filter(|stack| stack.plan.is_some()).any(|stack| {
+        finding.stack.as_ref() == Some(&stack.name)
+            || nodes.iter().any(|node| node.stack == stack.id)
+    })
 }

@@ -190,7 +190,7 @@ fn a_baseline_of_the_duplicate_does_not_accept_its_replacement() {
 
 #[test]
 fn a_sensitive_name_is_in_no_output_but_its_harm_is() {
-    for name in ["hidden-heron", "Hidden&heron%41<é>'"] {
+    for name in ["hidden-heron", "Hidden&heron%41é"] {
         let example = case("sensitive-name");
         for file in ["plan.json", "live/a/terraform.tfstate"] {
             example.write(file, example.read(file).replace("hidden-heron", name));

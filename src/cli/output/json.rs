@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
 use crate::checks::Finding;
+use crate::cli::plans::printable_fixes;
 use crate::eval::Location;
 use crate::report::json::{FORMAT_VERSION, location_json};
 use crate::state::merge_objects;
@@ -26,7 +27,7 @@ fn finding_json(snapshot: &Snapshot, finding: &Finding) -> Value {
         |location: &Location, fields| merge_objects([fields, location_json(snapshot, location)]);
     let related = finding.related.iter();
     let related = related.map(|it| at(&it.location, json!({ "message": it.message })));
-    let fixes = finding.fixes(snapshot).into_iter().map(|fix| {
+    let fixes = printable_fixes(snapshot, finding).into_iter().map(|fix| {
         let edits = fix.edits.iter();
         let edits = edits.map(|it| at(&it.location, json!({ "new_text": it.new_text })));
         json!({ "title": fix.title, "edits": edits.collect::<Vec<_>>() })

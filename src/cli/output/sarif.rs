@@ -12,6 +12,7 @@ use crate::analysis::Snapshot;
 use crate::checks::{self, Check, Finding, Fix, Severity};
 use crate::claims::Harm;
 use crate::cli::baseline::fingerprints;
+use crate::cli::plans::printable_fixes;
 use crate::eval::Location;
 
 use super::report::CheckReport;
@@ -95,7 +96,7 @@ fn result(
         })
     });
     let harm = finding.harm.map_or("none", Harm::as_str);
-    let fixes = finding.fixes(snapshot);
+    let fixes = printable_fixes(snapshot, finding);
     let rule = checks::ALL
         .iter()
         .position(|check| check.code == finding.code);

@@ -35,6 +35,11 @@ pub(super) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
         }
         let gaps = [
             (
+                "imports",
+                "without an identity",
+                list_rows(stack, imports_without_identity),
+            ),
+            (
                 "destroys",
                 "without an identity",
                 list_rows(stack, destroys_without_identity),
@@ -62,6 +67,11 @@ pub(super) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
 fn destroys_without_identity(row: &ResolvedRow) -> bool {
     matches!(row.change.action, Action::Destroy | Action::Replace)
         && matches!(&row.claim, Some(Err(reason)) if !is_opted_out(reason))
+}
+
+fn imports_without_identity(row: &ResolvedRow) -> bool {
+    row.change.action == Action::Import
+        && matches!(&row.change.identity_after, IdentityAfter::Changed(Err(reason)) if !is_opted_out(reason))
 }
 
 fn creates_without_id(row: &ResolvedRow) -> bool {

@@ -5,11 +5,13 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use aho_corasick::{AhoCorasick, BuildError, MatchKind};
 use percent_encoding::percent_decode_str;
 
 use crate::analysis::Snapshot;
+use crate::checks::{Finding, Fix};
 use crate::identity::SENSITIVE;
 use crate::plan::Stack;
 use crate::text::escape_control_characters;
@@ -19,11 +21,7 @@ pub(in crate::cli) struct Redaction(Option<AhoCorasick>);
 
 impl Redaction {
     pub(in crate::cli) fn new(snapshot: &Snapshot) -> Result<Self, BuildError> {
-        let plans = snapshot
-            .stacks
-            .iter()
-            .filter_map(|stack| stack.saved_plan());
-        let names: Vec<_> = plans.flat_map(|plan| &plan.sensitive_names).collect();
+        let names: Vec<_> = sensitive_names(snapshot.stacks.iter()).collect();
         if names.is_empty() {
             return Ok(Self(None));
         }
@@ -48,6 +46,28 @@ impl Redaction {
             None => output,
         }
     }
+}
+
+/// The fixes without a sensitive name. A fix can write the bare name of an object.
+pub(in crate::cli) fn printable_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    let mut fixes = finding.fixes(snapshot);
+    let stacks = finding.source_stacks.iter().map(|id| &snapshot.stacks[*id]);
+    for name in sensitive_names(stacks) {
+        fixes.retain(|fix| {
+            !fix.edits
+                .iter()
+                .any(|edit| edit.new_text.to_lowercase().contains(name))
+        });
+    }
+    fixes
+}
+
+fn sensitive_names<'a>(
+    stacks: impl Iterator<Item = &'a Arc<Stack>>,
+) -> impl Iterator<Item = &'a String> {
+    stacks
+        .filter_map(|stack| stack.saved_plan())
+        .flat_map(|plan| &plan.sensitive_names)
 }
 
 /// The ids of all rows, and the recorded attributes that `explain` shows.

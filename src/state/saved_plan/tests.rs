@@ -147,3 +147,30 @@ fn a_deleted_object_needs_no_prior_state() {
     let (state, plan) = read(json.to_string().as_bytes()).unwrap();
     assert_eq!((state.rows.len(), plan.changes[0].row), (1, Some(0)));
 }
+
+#[test]
+fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
+    for case in [
+        "deposed",
+        "destroy-option",
+        "force-new-argument",
+        "moved",
+        "names-from-outside",
+        "replace-option",
+    ] {
+        let path = format!(
+            "{}/tests/cases/plans/{case}/plan.json",
+            env!("CARGO_MANIFEST_DIR")
+        );
+        let mut json: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        let first = &mut json["prior_state"]["values"]["root_module"]["resources"][0];
+        first["values"]["tags"] = json!({ "a": "b", "gantrycd:resource-identity": "c" });
+        let text = json.to_string().replace("gantrycd:", "gantrycd\\u003a");
+        let expected = crate::state::read(text.as_bytes()).unwrap().rows;
+        assert_eq!(
+            format!("{:?}", read(text.as_bytes()).unwrap().0.rows),
+            format!("{expected:?}"),
+            "{case}"
+        );
+    }
+}

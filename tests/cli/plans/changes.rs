@@ -325,3 +325,20 @@ fn a_reader_breaks_unless_it_may_find_the_new_object() {
         assert_eq!(harms(&example), expected, "{name:?} {argument}");
     }
 }
+
+#[test]
+fn a_copied_backend_key_fails_without_any_stored_state() {
+    let example = workspace(&user(), json!({ "actions": ["delete"] }));
+    let backend = "terraform {\n  backend \"gcs\" { bucket = \"shop-states\" }\n}\n";
+    example.write("live/a/backend.tf", backend);
+    example.write(
+        "live/b/main.tf",
+        format!("{backend}resource \"aws_vpc\" \"v\" {{}}\n"),
+    );
+    example.remove("live/a/terraform.tfstate");
+    assert!(
+        findings(&example)
+            .iter()
+            .any(|it| it["code"] == "shared-state" && it["harm"] == "destroys")
+    );
+}
