@@ -8,9 +8,10 @@ mod placement;
 mod successors;
 
 use crate::config::BlockRef;
+use crate::eval::{Type, Value, json_to_value};
 use crate::identity::{Address, IdentityRegistry, ProviderRules};
 use crate::project::ResourceId;
-use crate::state::saved_plan::{ResourceAction, ResourceChange, SavedPlan};
+use crate::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange, SavedPlan};
 
 pub use evidence::PlanEvidence;
 
@@ -30,6 +31,17 @@ pub(crate) fn is_needed_argument(resource_type: &str, argument: &str) -> bool {
     let behavior = ProviderRules::for_type(resource_type).behavior;
     behavior.used_arguments(resource_type).contains(&argument)
         || successors::is_successor_name(resource_type, argument)
+}
+
+impl ChangedObject {
+    /// An argument as the hooks of providers take it.
+    fn argument(&self, name: &str) -> Value {
+        match self.arguments.get(name) {
+            Some(Some(value)) => json_to_value(value),
+            Some(None) => Value::unknown(),
+            None => Value::null(Type::Any),
+        }
+    }
 }
 
 /// All rows of a stack, the addresses of the new ones, and the successors of removed objects.
@@ -55,7 +67,11 @@ pub(super) fn resolve_rows(
     }));
 
     let mut inputs = (*stack.input_variables).clone();
-    inputs.values.extend(plan.variables.iter().cloned());
+    inputs.values.extend(
+        plan.variables
+            .iter()
+            .map(|(name, value)| (name.clone(), json_to_value(value))),
+    );
     let evaluation = stack
         .tree
         .as_ref()

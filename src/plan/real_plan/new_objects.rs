@@ -9,7 +9,7 @@ use crate::plan::evaluation::Evaluation;
 use crate::plan::planner::{change_to, has_gantrycd_tag, is_independent_of_id};
 use crate::plan::resource_config::StackConfigReader;
 use crate::plan::{IdentityAfter, ResolvedRow, Stack};
-use crate::state::saved_plan::{ObjectValues, ResourceChange, SavedPlan};
+use crate::state::saved_plan::{ChangedObject, ResourceChange, SavedPlan};
 
 use super::is_ignored;
 use super::placement::PlanPlacements;
@@ -51,7 +51,7 @@ impl<'a> ObjectResolver<'a> {
     pub(super) fn updated_identity(
         &mut self,
         entry: &ResourceChange,
-        after: &ObjectValues,
+        after: &ChangedObject,
         row: &ResolvedRow,
     ) -> IdentityAfter {
         let before = &entry.before.as_ref().unwrap_or(after).row.attributes;
@@ -74,7 +74,7 @@ impl<'a> ObjectResolver<'a> {
     pub(super) fn new_identity(
         &mut self,
         entry: &ResourceChange,
-        after: &ObjectValues,
+        after: &ChangedObject,
         row: &ResolvedRow,
     ) -> (IdentityAfter, Option<OnConflict>) {
         let attributes = self.placements.predict_id(entry, after).unwrap_or_default();
@@ -94,7 +94,7 @@ impl<'a> ObjectResolver<'a> {
 
     fn claim(
         &self,
-        object: &ObjectValues,
+        object: &ChangedObject,
         id: RowAttributes,
         [tags, tags_all]: TagMaps,
         row: &ResolvedRow,
@@ -115,7 +115,7 @@ impl<'a> ObjectResolver<'a> {
 
     /// `None` if a gantrycd tag is unknown. A provider may plan the whole map as unknown if it is
     /// empty, or if any one value is unknown. The configuration then decides.
-    fn planned_tags(&mut self, after: &ObjectValues, row: &ResolvedRow) -> Option<TagMaps> {
+    fn planned_tags(&mut self, after: &ChangedObject, row: &ResolvedRow) -> Option<TagMaps> {
         if !after.has_unknown_tags {
             return Some(tag_maps(&after.row.attributes));
         }

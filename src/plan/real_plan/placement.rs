@@ -11,7 +11,7 @@ use crate::config::{ProviderInstance, ProviderRef};
 use crate::identity::{Address, Mode, PlacementPart, ProviderRules, RowAttributes, StateRow};
 use crate::plan::Stack;
 use crate::plan::evaluation::{Evaluation, PlacedProvider};
-use crate::state::saved_plan::{ObjectValues, ProviderKeys, ResourceChange};
+use crate::state::saved_plan::{ChangedObject, ProviderKeys, ResourceChange};
 
 /// The key of a provider configuration, and a part of its placement.
 type KeyAndPart<'a> = (&'a ArcStr, PlacementPart);
@@ -42,7 +42,7 @@ impl<'a> PlanPlacements<'a> {
     pub(super) fn predict_id(
         &self,
         entry: &ResourceChange,
-        after: &ObjectValues,
+        after: &ChangedObject,
     ) -> Option<RowAttributes> {
         let address = &entry.address;
         let behavior = ProviderRules::behavior_for(&after.row.provider);

@@ -38,9 +38,9 @@ pub(super) fn find_successors(
         successors.extend(names.map(|(argument, value)| Successor {
             resource_type: resource_type.clone(),
             address: Some(entry.address.clone()),
-            name: match value.to_visible_text() {
-                Some(name) => SuccessorName::Known(name),
-                None if value.is_known() || is_unset(stack, row, argument) => SuccessorName::New,
+            name: match value.as_ref().and_then(|it| it.as_str()) {
+                Some(name) => SuccessorName::Known(name.into()),
+                None if value.is_some() || is_unset(stack, row, argument) => SuccessorName::New,
                 None => SuccessorName::Unknown,
             },
         }));

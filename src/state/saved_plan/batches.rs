@@ -6,13 +6,13 @@ const BATCH_SIZE: usize = 64 * 1024;
 
 /// The texts of several entries.
 #[derive(Default)]
-pub(super) struct Batch {
+pub(super) struct EntryBatch {
     bytes: Vec<u8>,
     /// For each entry, its offset in the plan and its range in `bytes`.
     entries: Vec<(usize, std::ops::Range<usize>)>,
 }
 
-impl Batch {
+impl EntryBatch {
     /// The offset in the plan and the text of each entry.
     pub(super) fn entries(&self) -> impl ExactSizeIterator<Item = (usize, &[u8])> {
         self.entries
@@ -23,16 +23,16 @@ impl Batch {
 
 /// Collects entries, and parses each full batch.
 pub(super) struct BatchQueue<T> {
-    parse: Arc<dyn Fn(&Batch) -> T + Send + Sync>,
-    batch: Batch,
+    parse: Arc<dyn Fn(&EntryBatch) -> T + Send + Sync>,
+    batch: EntryBatch,
     results: Vec<Arc<OnceLock<T>>>,
 }
 
 impl<T: Send + Sync + 'static> BatchQueue<T> {
-    pub(super) fn new(parse: impl Fn(&Batch) -> T + Send + Sync + 'static) -> Self {
+    pub(super) fn new(parse: impl Fn(&EntryBatch) -> T + Send + Sync + 'static) -> Self {
         Self {
             parse: Arc::new(parse),
-            batch: Batch::default(),
+            batch: EntryBatch::default(),
             results: Vec::new(),
         }
     }

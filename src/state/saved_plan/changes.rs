@@ -1,12 +1,13 @@
 //! Reads the entries of `resource_changes` and `resource_drift`.
 
+use std::collections::BTreeMap;
+
 use arcstr::ArcStr;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use super::batches::Batch;
+use super::batches::EntryBatch;
 use super::{ArgumentFilter, PlanFileError, secrets};
-use crate::eval::{Type, Value, json_to_value};
 use crate::identity::{Address, StateRow, TagScheme};
 use crate::state::attributes::CandidateAttributes;
 use crate::state::json::{Field, FromJson};
@@ -55,14 +56,14 @@ pub(crate) struct ResourceChange {
     pub reason: Option<ArcStr>,
     /// The top-level arguments that force a replacement, sorted.
     pub replacing_arguments: Vec<ArcStr>,
-    pub before: Option<ObjectValues>,
-    pub after: Option<ObjectValues>,
+    pub before: Option<ChangedObject>,
+    pub after: Option<ChangedObject>,
     pub(super) sensitive_names: Vec<String>,
 }
 
 impl ResourceChange {
     /// The object that counts as recorded. An import that replaces its object destroys it too.
-    pub(super) fn recorded(&self) -> Option<&ObjectValues> {
+    pub(super) fn recorded(&self) -> Option<&ChangedObject> {
         self.before
             .as_ref()
             .filter(|_| !self.is_import || self.action == ResourceAction::Replace)
@@ -71,20 +72,13 @@ impl ResourceChange {
 
 /// An object before or after the apply. Sensitive tags are hidden, sensitive names are not.
 #[derive(Debug)]
-pub(crate) struct ObjectValues {
+pub(crate) struct ChangedObject {
     /// It lacks the unknown attributes.
     pub row: StateRow,
     /// Whether a gantrycd tag may be among the unknown values.
     pub has_unknown_tags: bool,
-    pub arguments: Vec<(Box<str>, Value)>,
-}
-
-impl ObjectValues {
-    /// An argument that the [`ArgumentFilter`] accepts.
-    pub(crate) fn argument(&self, wanted: &str) -> Value {
-        let found = self.arguments.iter().find(|(name, _)| **name == *wanted);
-        found.map_or_else(|| Value::null(Type::Any), |(_, value)| value.clone())
-    }
+    /// The arguments that the [`ArgumentFilter`] accepts. `None` for an unknown value.
+    pub arguments: BTreeMap<Box<str>, Option<Json>>,
 }
 
 #[derive(Deserialize)]
@@ -169,7 +163,7 @@ fn parse_entry(offset: usize, text: &[u8]) -> Result<ResourceEntry, StreamError>
 }
 
 pub(super) fn parse_batch(
-    batch: &Batch,
+    batch: &EntryBatch,
     is_needed: ArgumentFilter,
 ) -> Result<Vec<ResourceChange>, PlanFileError> {
     let mut changes = Vec::new();
@@ -258,7 +252,7 @@ impl ObjectJson<'_> {
         entry: &ResourceEntry,
         address: &Address,
         is_needed: ArgumentFilter,
-    ) -> Option<ObjectValues> {
+    ) -> Option<ChangedObject> {
         let candidates: CandidateAttributes = to_field(self.values).get()?;
         let mut attributes = candidates.select(address, to_field(self.identity));
         let mut hidden = attributes.clone();
@@ -273,7 +267,7 @@ impl ObjectJson<'_> {
         let names = objects
             .flat_map(|it| it.keys())
             .filter(|name| is_needed(&address.resource_type, name));
-        Some(ObjectValues {
+        Some(ChangedObject {
             row,
             has_unknown_tags: self.has_unknown_tags(TagScheme::for_type(&address.resource_type)),
             arguments: names
@@ -282,12 +276,8 @@ impl ObjectJson<'_> {
         })
     }
 
-    fn argument(&self, name: &str) -> Value {
-        if self.unknown[name] == true {
-            Value::unknown()
-        } else {
-            json_to_value(&self.values[name])
-        }
+    fn argument(&self, name: &str) -> Option<Json> {
+        (self.unknown[name] != true).then(|| self.values[name].clone())
     }
 
     fn has_unknown_tags(&self, scheme: &TagScheme) -> bool {

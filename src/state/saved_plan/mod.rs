@@ -22,14 +22,13 @@ use std::io::Read;
 use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
 
-pub(crate) use changes::{ObjectValues, ResourceAction, ResourceChange};
+pub(crate) use changes::{ChangedObject, ResourceAction, ResourceChange};
 pub(crate) use configuration::ProviderKeys;
 pub(crate) use error::PlanFileError;
 pub(crate) use secrets::ID_ATTRIBUTES;
 
 use super::State;
 use super::json_stream::{JsonStream, StreamError};
-use crate::eval::Value;
 use crate::identity::Address;
 use crate::text;
 
@@ -45,7 +44,7 @@ pub(crate) struct SavedPlan {
     pub vanished: FxHashSet<Address>,
     pub outputs: BTreeMap<ArcStr, ResourceAction>,
     /// The values of the root variables. Provider blocks and tags may need them.
-    pub variables: Vec<(Box<str>, Value)>,
+    pub variables: Vec<(Box<str>, serde_json::Value)>,
     pub provider_keys: ProviderKeys,
     /// The sensitive values that are part of an id.
     pub sensitive_names: BTreeSet<String>,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use arcstr::ArcStr;
 use rayon::Scope;
 
-use super::batches::{Batch, BatchQueue};
+use super::batches::{BatchQueue, EntryBatch};
 use super::secrets;
 use super::trim::trim_resource;
 use crate::identity::ModulePath;
@@ -93,7 +93,7 @@ impl PriorStateReader {
     }
 }
 
-fn parse_batch(batch: &Batch) -> Result<ParsedRows, StreamError> {
+fn parse_batch(batch: &EntryBatch) -> Result<ParsedRows, StreamError> {
     let mut parser = RowParser::default();
     parser.parsed.rows.reserve(batch.entries().len());
     for (offset, text) in batch.entries() {

@@ -12,7 +12,6 @@ use super::batches::BatchQueue;
 use super::changes::{self, ResourceAction, ResourceChange};
 use super::prior_state::PriorStateReader;
 use super::{ArgumentFilter, PlanFileError, ProviderKeys, SavedPlan};
-use crate::eval::json_to_value;
 use crate::identity::Address;
 use crate::state::json_stream::JsonStream;
 use crate::state::{RecordedRow, State, StateFormat};
@@ -166,7 +165,7 @@ impl PlanReader {
             vanished: self.vanished,
             outputs,
             variables: variables
-                .filter_map(|(name, entry)| Some((name.into(), json_to_value(&entry.value?))))
+                .filter_map(|(name, entry)| Some((name.into(), entry.value?)))
                 .collect(),
             provider_keys: self.provider_keys,
             sensitive_names,

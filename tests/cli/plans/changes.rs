@@ -329,7 +329,8 @@ fn a_reader_breaks_unless_it_may_find_the_new_object() {
 #[test]
 fn a_copied_backend_key_fails_without_any_stored_state() {
     let example = workspace(&user(), json!({ "actions": ["delete"] }));
-    let backend = "terraform {\n  backend \"gcs\" { bucket = \"shop-states\" }\n}\n";
+    let backend =
+        "terraform {\n  backend \"gcs\" {\nbucket = \"shop-states\"\nprefix = \"a\"\n}\n}\n";
     example.write("live/a/backend.tf", backend);
     example.write(
         "live/b/main.tf",
