@@ -9,6 +9,7 @@ use serde_json::Value as Json;
 use crate::config::{BlockHeader, ConfigFile};
 use crate::eval::value_to_json;
 use crate::project::{StackInput, is_local};
+use crate::syntax::Body;
 use crate::text::Span;
 
 /// The parts of a configuration that decide its resources. Comments, white space, the order of
@@ -67,6 +68,8 @@ fn hash_blocks(file: &ConfigFile) -> Vec<u64> {
     }
     let hashes = file.blocks().filter_map(|block| {
         let span = match block.keyword {
+            // An empty `provider` block changes nothing.
+            "provider" if is_empty(&file.parse_body_uncached(block.id)) => return None,
             "resource" | "data" | "module" | "locals" | "provider" => block.span,
             "variable" => {
                 file.parse_body_uncached(block.id)
@@ -80,6 +83,10 @@ fn hash_blocks(file: &ConfigFile) -> Vec<u64> {
         Some(FxBuildHasher.hash_one((block.label(), text)))
     });
     hashes.collect()
+}
+
+fn is_empty(body: &Body) -> bool {
+    body.attributes.is_empty() && body.blocks.is_empty()
 }
 
 /// The `source` of a call of a local module. A copy at another depth needs another path.

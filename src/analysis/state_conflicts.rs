@@ -8,9 +8,7 @@ use rustc_hash::FxHashSet;
 use crate::claims::{Harm, Usage, harm};
 use crate::identity::{Address, Mode};
 use crate::plan::{Stack, plan_stack};
-use crate::project::{
-    RootEvidence, StackId, StackState, StateAddress, WrittenStates, are_checkouts_of_one_repository,
-};
+use crate::project::{CheckoutPosition, RootEvidence, StackId, StateAddress, WrittenStates};
 
 use super::Snapshot;
 use super::configuration_digest::ConfigurationDigest;
@@ -27,6 +25,7 @@ pub(crate) struct StateConflict {
 struct StateWriter<'a> {
     stack: &'a Arc<Stack>,
     written: WrittenStates,
+    checkout: CheckoutPosition<'a>,
     digest: OnceCell<ConfigurationDigest>,
 }
 
@@ -79,16 +78,14 @@ impl Snapshot {
         shared.retain(|it| second.addresses(first).contains(it));
         if shared.is_empty()
             || !first.digest().differs_from(second.digest())
-            || are_checkouts_of_one_repository(&first.stack.directory, &second.stack.directory)
+            || first.checkout.is_version_of(&second.checkout)
         {
             return None;
         }
         // The known states belong to `address`, not to another selected workspace.
-        let states = stacks.iter().filter_map(|it| it.state.as_ref());
-        let newest = states
-            .max_by_key(|it| it.file.serial)
-            .filter(|_| shared.contains(address));
-        let planned = newest.map(|state| stacks.map(|it| self.plan_with_state(it, state)));
+        let newest = stacks.into_iter().max_by_key(|it| state_version(it));
+        let newest = newest.filter(|it| it.state.is_some() && shared.contains(address));
+        let planned = newest.map(|newest| stacks.map(|it| self.plan_with_state_of(it, newest)));
         Some([(0, 1), (1, 0)].map(|(own, other)| {
             StateConflict {
                 stack: stacks[own].id,
@@ -101,15 +98,14 @@ impl Snapshot {
     }
 
     /// The stack after it has loaded the shared state.
-    fn plan_with_state(&self, stack: &Arc<Stack>, state: &StackState) -> Arc<Stack> {
-        let own = stack.state.as_ref();
-        // The state in a real plan has no serial, but is current.
-        if own.is_some_and(|own| own.file.serial.is_none() || own.file.serial >= state.file.serial)
-        {
+    fn plan_with_state_of(&self, stack: &Arc<Stack>, newest: &Stack) -> Arc<Stack> {
+        if state_version(stack) == state_version(newest) {
             return stack.clone();
         }
         let mut input = stack.input.clone();
-        Arc::make_mut(&mut input.definition).state = Some(state.clone());
+        Arc::make_mut(&mut input.definition)
+            .state
+            .clone_from(&newest.state);
         Arc::new(plan_stack(input, &self.registry, None))
     }
 }
@@ -119,6 +115,7 @@ impl<'a> StateWriter<'a> {
         Self {
             stack,
             written: stack.written_states(),
+            checkout: CheckoutPosition::find(&stack.directory),
             digest: OnceCell::new(),
         }
     }
@@ -148,9 +145,14 @@ impl<'a> StateWriter<'a> {
     }
 }
 
+/// Orders the copies of one state. The state in a real plan has no serial, but is current.
+fn state_version(stack: &Stack) -> Option<(bool, Option<u64>)> {
+    Some((stack.plan.is_some(), stack.state.as_ref()?.file.serial))
+}
+
 /// Whether equal addresses mean one state. The lineages decide, if both are known.
 fn have_one_backend(stacks: [&Arc<Stack>; 2]) -> bool {
-    match stacks.map(|stack| stack.state.as_ref()?.lineage()) {
+    match stacks.map(|stack| stack.stored_state()?.lineage()) {
         [Some(first), Some(second)] => first == second,
         _ => !stacks.iter().any(|it| it.may_have_partial_backend()),
     }

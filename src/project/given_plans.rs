@@ -99,20 +99,20 @@ pub(super) fn add_planned_workspaces(workspace: &Workspace, stacks: &mut Vec<Fou
 }
 
 fn new_workspace<'a>(name: &str, stacks: &[FoundStack<'a>]) -> Option<FoundStack<'a>> {
-    let (directory, name) = name.rsplit_once('@')?;
+    let origin = StackOrigin::parse(name, |prefix| {
+        stacks
+            .iter()
+            .any(|it| it.origin.directory() == Some(prefix))
+    });
     let mut siblings = stacks
         .iter()
-        .filter(|stack| stack.origin.directory() == Some(directory));
-    if ["", DEFAULT_WORKSPACE].contains(&name)
+        .filter(|stack| stack.origin.directory() == origin.directory());
+    if origin.workspace() == DEFAULT_WORKSPACE
         || siblings.clone().any(|stack| stack.origin.is_backend_file())
     {
         return None;
     }
     let sibling = siblings.find(|stack| stack.module.is_some())?;
-    let origin = StackOrigin::Workspace {
-        directory: directory.into(),
-        name: name.into(),
-    };
     Some(FoundStack::new(
         origin,
         &sibling.directory,

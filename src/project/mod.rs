@@ -56,7 +56,7 @@ pub use paths::{is_editable, normalize, relative};
 pub(crate) use pending_changes::PendingChanges;
 pub use progress::{Phase, Progress};
 pub(crate) use root_modules::RootEvidence;
-pub(crate) use same_state::are_checkouts_of_one_repository;
+pub(crate) use same_state::CheckoutPosition;
 pub(crate) use same_state::{OtherClaim, StateIdentity};
 pub use schemas::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,

@@ -211,13 +211,30 @@ fn is_copy_of(stack: &FoundStack, other: &FoundStack, is_older: bool) -> bool {
     }
 }
 
-/// Whether two directories are in two git worktrees, or at the same path in two clones. They are
-/// then versions of one configuration.
-pub(crate) fn are_checkouts_of_one_repository(first: &Path, second: &Path) -> bool {
-    match [first, second].map(find_repository_root) {
-        [a, b] if a == b => false,
-        [Some(a), Some(b)] if first.strip_prefix(a) == second.strip_prefix(b) => true,
-        roots => roots.into_iter().flatten().any(is_linked_worktree),
+/// The position of a directory in a checkout of a git repository.
+pub(crate) struct CheckoutPosition<'a> {
+    /// `None` outside of a repository.
+    root: Option<&'a Path>,
+    /// Relative to `root`, if there is one.
+    path: &'a Path,
+    is_linked_worktree: bool,
+}
+
+impl<'a> CheckoutPosition<'a> {
+    pub(crate) fn find(directory: &'a Path) -> Self {
+        let root = find_repository_root(directory);
+        let path = root.and_then(|root| directory.strip_prefix(root).ok());
+        Self {
+            root,
+            path: path.unwrap_or(directory),
+            is_linked_worktree: root.is_some_and(is_linked_worktree),
+        }
+    }
+
+    /// Whether the directories are in two git worktrees, or at the same path in two clones.
+    pub(crate) fn is_version_of(&self, other: &Self) -> bool {
+        self.root != other.root
+            && (self.path == other.path || self.is_linked_worktree || other.is_linked_worktree)
     }
 }
 

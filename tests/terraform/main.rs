@@ -12,6 +12,7 @@ mod outputs;
 mod planned;
 mod providers;
 mod random_edits;
+mod shared_state;
 #[path = "../support/mod.rs"]
 mod support;
 

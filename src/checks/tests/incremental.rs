@@ -13,7 +13,7 @@ use crate::project::Workspace;
 use crate::settings::Settings;
 use crate::text::Source;
 
-/// Six stacks. Three share a module, and three depend on each other in a cycle.
+/// Seven stacks. Three share a module, two a state, and three depend on each other in a cycle.
 const STACKS: &str = r#"
 #- gantrycd.hcl
 #- .github/settings.hcl
@@ -64,6 +64,11 @@ aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q all-realm=dev
 aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable
 #- f/terraform.tfstate
 aws_sqs_queue.f arn=arn:aws:sqs:eu-west-1:111122223333:q realm=devs
+#- z/main.tf
+terraform {
+  backend "local" { path = "../b/terraform.tfstate" }
+}
+resource "aws_sqs_queue" "z" {}
 #- m/main.tf
 resource "aws_s3_bucket" "b" {
   tags = local.tags

@@ -156,7 +156,7 @@ fn an_unedited_copy_is_quiet() {
         &[
             &original,
             &stack("b", S3, &formatted),
-            "output \"o\" { value = 1 }\n",
+            "output \"o\" { value = 1 }\nprovider \"http\" {}\n",
             STATE,
         ],
         "",
@@ -301,6 +301,8 @@ fn templates_are_quiet() {
             check(&[&pair(&backend.replace("NAME", name))], "");
         }
     }
+    let prefixed = S3.replace("key =", "workspace_key_prefix = \"$name\"\nkey =");
+    check(&[&pair(&prefixed), STATE], "");
     for key in ["$application/k", "<key>", "{{ key }}"] {
         check(&[&pair(&S3.replace("\"k\"", &format!("\"{key}\"")))], "");
     }
