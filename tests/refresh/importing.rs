@@ -184,7 +184,7 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
     }
     let raw = world.run(&["check"]);
     assert!(
-        raw.out.contains("The next apply causes this."),
+        raw.out.contains("the next apply causes this"),
         "{}",
         raw.out
     );

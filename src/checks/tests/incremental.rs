@@ -68,7 +68,13 @@ aws_sqs_queue.f arn=arn:aws:sqs:eu-west-1:111122223333:q realm=devs
 terraform {
   backend "local" { path = "../b/terraform.tfstate" }
 }
-resource "aws_sqs_queue" "z" {}
+resource "aws_sqs_queue" "z" {
+  name = data.terraform_remote_state.a.outputs.id
+}
+data "terraform_remote_state" "a" {
+  backend = "local"
+  config  = { path = "../a/terraform.tfstate" }
+}
 #- m/main.tf
 resource "aws_s3_bucket" "b" {
   tags = local.tags

@@ -13,7 +13,7 @@ pub(super) struct CommandDirectory {
 }
 
 /// A directory into which a step checks out a repository.
-pub(super) struct Checkout {
+pub(super) struct StepCheckout {
     pub(super) path: PathBuf,
     /// Whether it certainly has the files of this repository.
     pub(super) is_own: bool,
@@ -59,7 +59,7 @@ impl CommandDirectory {
 
     /// The same directory, relative to the innermost checkout around it. `None` if that has other
     /// files than this repository.
-    pub(super) fn in_repository(self, checkouts: &[Checkout]) -> Option<Self> {
+    pub(super) fn in_repository(self, checkouts: &[StepCheckout]) -> Option<Self> {
         let around = checkouts
             .iter()
             .filter(|it| self.path.starts_with(&it.path));

@@ -9,7 +9,7 @@ use regex::Regex;
 use crate::syntax::Expression;
 use crate::text::Source;
 
-use super::directory::{Checkout, CommandDirectory, join};
+use super::directory::{CommandDirectory, StepCheckout, join};
 use super::environment_variables::{EarlierSteps, EnvironmentVariables};
 use super::matrix::{MatrixRun, matrix_runs};
 use super::shell::UNKNOWN;
@@ -282,7 +282,7 @@ impl<'a> JobRun<'a> {
     }
 
     /// The checkout of a step, unless it puts this repository into the usual directory.
-    fn checkout(&self, step: &Expression, inputs: &Expression) -> Option<Checkout> {
+    fn checkout(&self, step: &Expression, inputs: &Expression) -> Option<StepCheckout> {
         let action = step.get("uses")?.literal()?.0;
         if !action.starts_with("actions/checkout@") {
             return None;
@@ -290,7 +290,7 @@ impl<'a> JobRun<'a> {
         let path = inputs.get("path");
         inputs.get("repository").or(path)?;
         let path = path.and_then(|path| evaluate(path, self.source, &()).as_literal());
-        Some(Checkout {
+        Some(StepCheckout {
             is_own: path.is_some() && inputs.get("repository").or(inputs.get("ref")).is_none(),
             path: join(Path::new(""), &path.unwrap_or_default())?,
         })
