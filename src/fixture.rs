@@ -12,6 +12,8 @@
 //!
 //! A `main.tf` with a `provider` block and no resources gets a lock file, so that it is a stack.
 
+mod wording;
+
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -312,6 +314,9 @@ fn assert_findings(fixture: Fixture, editor: &Settings, is_counted: impl Fn(&Fin
     workspace.set_variables(&editor.variables);
     let snapshot = analyze(&mut workspace);
     let mut findings = checks::run(&snapshot, editor);
+    for finding in &findings {
+        wording::assert_well_worded(&snapshot, finding);
+    }
     findings.retain(is_counted);
     let found: Vec<_> = findings
         .iter()

@@ -115,13 +115,22 @@ fn fingerprint(
     let source = snapshot.source(&finding.location.path);
     let path = snapshot.relative(&finding.location.path);
     let mut hash = Sha256::new();
-    for part in [
+    // A further reader has no finding of its own, but it is new harm.
+    let readers = finding
+        .related
+        .iter()
+        .filter(|_| finding.harm == Some(Harm::Breaks));
+    let readers: Vec<_> = readers
+        .map(|reader| snapshot.relative(&reader.location.path))
+        .collect();
+    let parts = [
         finding.code,
         &path,
         finding.stack.as_deref().unwrap_or_default(),
         finding.address.as_deref().unwrap_or_default(),
         source.map_or("", |it| it.slice(finding.location.span)),
-    ] {
+    ];
+    for part in parts.into_iter().chain(readers.iter().map(|path| &**path)) {
         // the lengths keep different lists of parts apart
         hash.update((part.len() as u64).to_le_bytes());
         hash.update(part);

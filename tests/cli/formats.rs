@@ -336,7 +336,7 @@ fn sarif_fixes_equal_those_of_json_and_of_check_fix() {
 fn fingerprints(log: &Value) -> Vec<String> {
     let of = |it: &Value| {
         let all = it["partialFingerprints"].as_object().unwrap();
-        assert_eq!(all.len(), 1);
+        assert_eq!(all.len(), 2);
         all["gantrycdFinding/v1"].as_str().unwrap().to_owned()
     };
     results(log).iter().map(of).collect()
@@ -391,9 +391,9 @@ fn github_gets_a_command_for_each_finding() {
     let annotations = checked(&tricky(), "github");
     let lines: Vec<_> = annotations.lines().collect();
     assert_eq!(lines.len(), 7);
-    let near_miss = "This comment has no effect: the key is `gantrycd:resource-identity`, not \
-                     `gantrycd.resource-identity`. Write `gantrycd:resource-identity: \
-                     ignore=true`.";
+    let near_miss = "This comment has no effect%0Athe key is `gantrycd:resource-identity`, not \
+                     `gantrycd.resource-identity`%0Ahelp: write `gantrycd:resource-identity: \
+                     ignore=true`";
     assert_eq!(
         lines[0],
         format!(
@@ -405,7 +405,7 @@ fn github_gets_a_command_for_each_finding() {
                  title=unreadable-state::The state broken/terraform.tfstate of broken cannot be read";
     assert!(lines[3].starts_with(state), "{}", lines[3]);
     let queue = "::error file=infra/one/main.tf,line=1,endLine=1,col=1,endColumn=29,\
-                 title=duplicate-identity::aws_sqs_queue.é of one manages the same object";
+                 title=duplicate-identity::two also manages this queue%0A";
     assert!(lines[5].starts_with(queue), "{}", lines[5]);
     let related = "%0Ainfra/two/main.tf:1: aws_sqs_queue.é of two manages the same object";
     assert!(lines[5].ends_with(related), "{}", lines[5]);
@@ -539,7 +539,19 @@ fn all_formats_have_the_same_messages() {
                 "text" if is_second => continue,
                 "sarif" => json!(message).to_string(),
                 "junit" => message.replace('\'', "&apos;").replace('"', "&quot;"),
-                _ => message.to_owned(),
+                _ => {
+                    for part in message
+                        .split(". Note: ")
+                        .flat_map(|it| it.split(". Help: "))
+                        .skip(1)
+                    {
+                        assert!(
+                            out.contains(part.trim_end_matches('.')),
+                            "{part} in {format}"
+                        );
+                    }
+                    finding["title"].as_str().unwrap().to_owned()
+                }
             };
             assert!(out.contains(&written), "{written} in {format}");
         }

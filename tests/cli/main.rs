@@ -9,6 +9,7 @@ mod fix;
 mod flags;
 mod formats;
 mod graph;
+mod harm;
 mod incidents;
 mod many_findings;
 mod plans;
@@ -89,7 +90,10 @@ fn check_prints_findings_as_json() {
     assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
     let report = json(&checked);
     assert_eq!(report["version"], 1);
-    let summary = json!({ "stacks": 8, "files": 43, "rows": 63, "errors": 3, "warnings": 0 });
+    let summary = json!({
+        "stacks": 8, "files": 43, "rows": 63, "errors": 3, "warnings": 0,
+        "stacks_without_state": 0, "rows_not_compared": 14,
+    });
     assert_eq!(report["summary"], summary);
     let findings = report["findings"].as_array().unwrap();
     assert_eq!(
@@ -423,7 +427,12 @@ fn a_truncated_state_affects_only_its_own_stack() {
     );
     let checked = run(example.root(), &["check"]);
     let text = "warning[unreadable-state]: The state live/legacy/terraform.tfstate of live/legacy \
-                cannot be read: truncated: the file ends before its JSON does.";
+                cannot be read\n";
+    assert!(
+        checked
+            .out
+            .contains("^ truncated: the file ends before its JSON does")
+    );
     assert!(checked.out.contains(text), "{}", checked.out);
 
     let exported = run(example.root(), &["export", "--format", "json"]);

@@ -33,7 +33,7 @@ fn text_has_one_report_for_an_object() {
     let (report, summary) = out.split_once("\n\n").unwrap();
     assert_eq!(
         report,
-        r#"error[duplicate-identity]: aws_s3_bucket.b of logs00 manages the same object as aws_s3_bucket.b of logs01: arn:aws:s3:::logs (aws_s3_bucket, no realm). Each apply in one stack overwrites the changes of the other. Manage the object in only one stack.
+        r#"error[duplicate-identity]: logs01 also manages this bucket
  --> logs00/main.tf:1:1
   |
 1 | resource "aws_s3_bucket" "b" {}
@@ -42,7 +42,10 @@ fn text_has_one_report_for_an_object() {
  --> logs01/main.tf:1:1
   |
 1 | resource "aws_s3_bucket" "b" {}
-  | ^^^^^^^^^^^^^^^^^^^^^^^^^^^^"#
+  | ---------------------------- aws_s3_bucket.b of logs01 manages the same object
+  = note: aws_s3_bucket.b of logs00 manages the same object as aws_s3_bucket.b of logs01: arn:aws:s3:::logs (aws_s3_bucket, no realm)
+  = note: each apply in one stack overwrites the changes of the other
+  = help: replace one block by a `removed` block with `destroy = false`; only deleting it would destroy the object"#
     );
     assert!(
         summary.starts_with("1 error, 0 warnings, 0 notes in 2 stacks"),
@@ -60,7 +63,12 @@ fn text_shows_ten_locations_and_counts_the_others() {
         let out = run(workspace(&[("logs", stacks)]).root(), &["check", path]).out;
         assert_eq!(out.matches("error[").count(), 1, "{out}");
         assert_eq!(out.matches("--> ").count(), 10, "{out}");
-        assert_eq!(out.lines().find(|it| it.starts_with("and ")), omitted);
+        assert_eq!(
+            out.lines()
+                .map(|it| it.trim_start_matches([' ', '=']))
+                .find(|it| it.starts_with("and ")),
+            omitted
+        );
     }
 }
 

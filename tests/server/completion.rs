@@ -109,11 +109,14 @@ fn the_ignore_comment_is_completed_only_above_resources() {
     let found = complete(&mut client, comment);
     assert_eq!(
         item_labels(&found),
-        ["gantrycd:resource-identity: ignore=true"]
+        [
+            "gantrycd:resource-identity: ignore=true",
+            "gantrycd-ls: allow"
+        ]
     );
     assert_eq!(found["items"][0]["textEdit"]["range"], range([0, 2, 0, 5]));
     for text in [
-        "# gan|\n\nresource \"aws_sqs_queue\" \"q\" {}\n",
+        "# gantrycd:|\n\nresource \"aws_sqs_queue\" \"q\" {}\n",
         "resource \"aws_sqs_queue\" \"q\" {\n  name = \"|\"\n}\n",
         "resource \"aws_sqs_queue\" \"q\" {\n  name-|\n}\n",
         "resource \"aws_kms_alias\" \"q\" {\n  tags = { gan| }\n}\n",

@@ -1103,8 +1103,8 @@ fn gantrycd_hcl_has_diagnostics_hover_and_fixes() {
     assert_eq!(pushed.to_string(), "  error workspace-file 1:2-1:19\n");
     assert_eq!(
         pushed.diagnostics[0]["message"],
-        "There is no check `duplicate-identty`: did you mean `duplicate-identity`? It is \
-         ignored."
+        "There is no check `duplicate-identty`\nnote: it is ignored\n\
+         help: did you mean `duplicate-identity`?"
     );
     let actions = client.code_actions(SETTINGS, [1, 5, 1, 5], Some(&["quickfix"]));
     assert_eq!(
@@ -1274,7 +1274,8 @@ fn invalid_editor_settings_are_reported_once_and_the_others_apply() {
     assert_eq!(
         client.receive_warning(),
         "gantrycd settings: There is no check `malformed-relm`: did you mean `malformed-realm`? It \
-         is ignored. `exclude` takes a list of globs, as in `[\"sandbox/**\"]`, not \"sandbox\". It \
+         is ignored. `exclude` has an invalid value: \
+         it takes a list of globs, as in `[\"sandbox/**\"]`, not \"sandbox\". It \
          is ignored. There is no setting `colour`. It is ignored."
     );
     client.configure(json!({ "gantrycd": "off" }));
@@ -1433,8 +1434,8 @@ fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
         assert_eq!(pushed.to_string(), "  warning unreadable-state 0:0-0:35\n");
         assert_eq!(
             pushed.diagnostics[0]["message"],
-            "The state live/legacy/terraform.tfstate of live/legacy cannot be read: truncated: the \
-             file ends before its JSON does. The last state that could be read is used instead."
+            "The state live/legacy/terraform.tfstate of live/legacy cannot be read\ntruncated: the \
+             file ends before its JSON does\nnote: the last state that could be read is used instead"
         );
         let (text, _) = hover(&mut client, "live/legacy/main.tf", 3, 0);
         assert!(text.starts_with(&format!("Identity `{UPLOADS}`")), "{text}");

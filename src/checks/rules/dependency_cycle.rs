@@ -429,7 +429,15 @@ data.aws_sqs_queue.q {a}
             .collect();
         let severities: Vec<_> = severities
             .iter()
-            .map(|(severity, message)| (*severity, message.split(' ').next().unwrap()))
+            .map(|(severity, message)| {
+                (
+                    *severity,
+                    message
+                        .split(' ')
+                        .find(|it| it.starts_with("data."))
+                        .unwrap(),
+                )
+            })
             .collect();
         assert_eq!(
             severities,

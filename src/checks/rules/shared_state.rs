@@ -60,7 +60,8 @@
 //! ```
 
 use crate::analysis::{Snapshot, StateConflict};
-use crate::checks::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::checks::allow::allow_fix;
+use crate::checks::{Check, CheckScope, Finding, Severity};
 use crate::claims::{Harm, SharedKey};
 use crate::plan::Stack;
 use crate::project::locating_arguments;
@@ -70,7 +71,7 @@ pub(super) const CHECK: Check = Check {
     page: include_str!("../../../docs/checks/shared-state.md"),
     severity: Severity::Error,
     scope: CheckScope::Shared(check),
-    fixes: no_fixes,
+    fixes: |snapshot, finding| Vec::from_iter(allow_fix(snapshot, finding)),
 };
 
 fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {

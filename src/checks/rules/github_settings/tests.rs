@@ -103,7 +103,7 @@ fn errors_of_environments() {
     let six = r#"{ user: "a" }, "#.repeat(6);
     for (keys, message) in [
         ("variables: { «prune»: true, items: [] }",
-            "`prune` is not allowed here: `github apply` rejects the file. Set `environments.prune` instead."),
+            "`prune` is not allowed here: `github apply` rejects the file. Help: set `environments.prune` instead."),
         ("wait_timer: «43200»", "from 0 to 43199"),
         ("wait_timer: «null»", "remove the key"),
         ("wait_timer: 43199, deployment_branch_policy: null", ""),
