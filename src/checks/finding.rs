@@ -132,22 +132,22 @@ impl Check {
 impl Finding {
     /// The title, label, notes and help on one line.
     pub fn message(&self) -> String {
-        let headline = match &self.label {
+        let start = match &self.label {
             Some(label) => format!("{}: {label}", self.title),
             None => self.title.clone(),
         };
         let notes = self.notes.iter().map(|note| format!("Note: {note}"));
         let help = self.help.iter().map(|help| format!("Help: {help}"));
-        let parts = once(headline).chain(notes).chain(help);
+        let parts = once(start).chain(notes).chain(help);
         parts.map(end_sentence).collect::<Vec<_>>().join(" ")
     }
 
     /// The title, label, notes and help, each on its own line.
     pub(crate) fn multiline_message(&self) -> String {
-        let headline = once(&self.title).chain(&self.label).cloned();
+        let start = once(&self.title).chain(&self.label).cloned();
         let notes = self.notes.iter().map(|note| format!("note: {note}"));
         let help = self.help.iter().map(|help| format!("help: {help}"));
-        let lines: Vec<_> = headline.chain(notes).chain(help).collect();
+        let lines: Vec<_> = start.chain(notes).chain(help).collect();
         lines.join("\n")
     }
 
@@ -165,6 +165,11 @@ impl Finding {
         let fixes = prepared.into_iter().chain(fixes);
         let fixes = fixes.filter(|it| it.is_lasting(snapshot));
         fixes.map(|it| it.with_stack_count(snapshot)).collect()
+    }
+
+    /// The title, if an edit does more harm than a plain duplicate. Editors show it above the code.
+    pub(crate) fn headline(&self) -> Option<&str> {
+        (self.is_cause || self.harm > Some(Harm::Overwrites)).then_some(&self.title)
     }
 
     /// The severity in an editor.

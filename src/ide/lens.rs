@@ -6,9 +6,10 @@ use std::path::Path;
 use crate::analysis::Snapshot;
 use crate::claims::RowRef;
 use crate::project::StackId;
-use crate::report::{ReadStates, RelatedRow, RowRelation, count_noun, related_rows, timing_prefix};
+use crate::report::{ReadStates, RelatedRow, RowRelation, count_noun, timing_prefix};
 use crate::text::Span;
 
+use super::harm::lasting_relations;
 use super::output_readers;
 use super::target::{NavigationTarget, targets};
 
@@ -72,7 +73,7 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
 
 /// The related rows of a block, for each relation that it has: readers first.
 fn rows_by_relation(snapshot: &Snapshot, own: &[RowRef]) -> Vec<(RowRelation, Vec<RelatedRow>)> {
-    let related = related_rows(snapshot, own);
+    let related = lasting_relations(snapshot, own);
     let is_own = |related: &RelatedRow| {
         own.iter()
             .any(|own| snapshot.is_same_address(*own, related.row))

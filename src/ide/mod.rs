@@ -5,6 +5,7 @@ mod action;
 mod completion;
 mod definition;
 mod github;
+mod harm;
 mod hierarchy;
 mod hints;
 mod hover;

@@ -36,6 +36,8 @@ pub(super) struct ClientCapabilities {
     pub(super) shows_documents: bool,
     /// The client shows `gantrycd/status`.
     pub(super) shows_status: bool,
+    /// The client shows the `headline` of a diagnostic itself, so it needs no lens for it.
+    pub(super) shows_headlines: bool,
 }
 
 impl ClientCapabilities {
@@ -82,6 +84,7 @@ impl ClientCapabilities {
             registers_settings: has("/workspace/didChangeConfiguration/dynamicRegistration"),
             shows_documents: has("/window/showDocument/support"),
             shows_status: has("/experimental/gantrycd/status"),
+            shows_headlines: has("/experimental/gantrycd/headlines"),
         }
     }
 }

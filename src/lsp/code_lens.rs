@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, Uri};
 
+use crate::checks::Finding;
 use crate::ide;
 use crate::report::RowRelation;
 use crate::text::Span;
@@ -47,7 +48,44 @@ pub(super) fn lenses(
         })),
     };
     let spans = ide::lens_spans(file.snapshot, &file.path).into_iter();
-    Some(spans.map(to_lens).collect())
+    let findings = file.workspace.findings.in_file(&file.path).iter();
+    let harm = findings
+        .filter(|_| !session.capabilities().shows_headlines)
+        .filter_map(|finding| harm_lens(session, &file, uri, finding));
+    Some(harm.chain(spans.map(to_lens)).collect())
+}
+
+/// Names the harm of the next apply, also where a block was deleted. It leads to the other stack.
+fn harm_lens(
+    session: &Session,
+    file: &OpenFile,
+    uri: &Uri,
+    finding: &Finding,
+) -> Option<lsp::CodeLens> {
+    let title = finding.headline()?.to_owned();
+    let range = file.range(finding.location.span);
+    let related = finding.related.iter();
+    let locations: Vec<_> = related
+        .filter_map(|related| location(session, file.snapshot, &related.location))
+        .collect();
+    Some(lsp::CodeLens {
+        range,
+        command: Some(show_references(title, uri, range.start, &locations)),
+        data: None,
+    })
+}
+
+fn show_references(
+    title: String,
+    uri: &Uri,
+    position: lsp::Position,
+    locations: &[lsp::Location],
+) -> lsp::Command {
+    lsp::Command {
+        title,
+        command: SHOW_REFERENCES.to_owned(),
+        arguments: Some(vec![json!(uri), json!(position), json!(locations)]),
+    }
 }
 
 /// Adds the text and the locations of a lens. `None` if the file changed.
@@ -56,6 +94,9 @@ pub(super) fn resolve_lens(
     view: &AnalysisView,
     mut lens: lsp::CodeLens,
 ) -> Option<lsp::CodeLens> {
+    if lens.data.is_none() && lens.command.is_some() {
+        return Some(lens);
+    }
     let data = CodeLensData::deserialize(lens.data.as_ref()?).ok()?;
     let file = OpenFile::new(session, view, &data.uri)?;
     if text_hash(file.source) != data.text_hash {
@@ -67,11 +108,12 @@ pub(super) fn resolve_lens(
         .filter_map(|target| location(session, file.snapshot, &target.location))
         .collect();
     let position = file.range(content.span).start;
-    lens.command = Some(lsp::Command {
-        title: content.title,
-        command: SHOW_REFERENCES.to_owned(),
-        arguments: Some(vec![json!(data.uri), json!(position), json!(locations)]),
-    });
+    lens.command = Some(show_references(
+        content.title,
+        &data.uri,
+        position,
+        &locations,
+    ));
     Some(lens)
 }
 

@@ -82,7 +82,9 @@ pub(super) fn diagnostic(
         message: finding.multiline_message(),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
         related_information: capabilities.related_information.then(|| related.collect()),
-        ..Default::default()
+        data: finding
+            .headline()
+            .map(|headline| serde_json::json!({ "headline": headline })),
     })
 }
 
@@ -109,8 +111,13 @@ pub(super) fn hover(
         offset,
         &link,
     )?;
+    let findings = file.workspace.findings.in_file(&file.path).iter();
+    let harm = findings
+        .filter(|finding| finding.location.span == hover.span)
+        .filter_map(Finding::headline);
+    let paragraphs: Vec<_> = harm.chain([hover.markdown.as_str()]).collect();
     Some(lsp::Hover {
-        contents: lsp::HoverContents::Markup(markdown(hover.markdown)),
+        contents: lsp::HoverContents::Markup(markdown(paragraphs.join("\n\n"))),
         range: Some(file.range(hover.span)),
     })
 }

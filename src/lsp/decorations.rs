@@ -1,6 +1,10 @@
 //! Whether code lenses and inlay hints have changed, so that the client must request them again.
 
+use std::path::Path;
+use std::sync::Arc;
+
 use crate::analysis::{Snapshot, SnapshotDiff};
+use crate::checks::FindingsByFile;
 use crate::claims::SharedKey;
 use crate::plan::Stack;
 
@@ -54,6 +58,23 @@ impl UnsentChanges {
                 || stacks.clone().any(|(a, b)| !a.has_same_state(b)),
             hints: stacks.any(|(a, b)| !has_same_identities(a, b)),
         }
+    }
+}
+
+/// The files and texts of the lenses that name harm, as the client has them.
+#[derive(Default)]
+pub(super) struct SentHeadlines(Vec<(Arc<Path>, String)>);
+
+impl SentHeadlines {
+    /// Returns whether they have changed.
+    pub(super) fn update(&mut self, findings: &FindingsByFile) -> bool {
+        let headlines = findings.all().filter_map(|finding| {
+            Some((
+                finding.location.path.clone(),
+                finding.headline()?.to_owned(),
+            ))
+        });
+        std::mem::replace(&mut self.0, headlines.collect()) != self.0
     }
 }
 

@@ -13,7 +13,7 @@ use crate::checks::Findings;
 use crate::identity::IdentityRegistry;
 use crate::project::{Workspace, find_root};
 
-use super::decorations::{StaleDecorations, UnsentChanges};
+use super::decorations::{SentHeadlines, StaleDecorations, UnsentChanges};
 use super::document::Document;
 use super::file_watcher::FileChanges;
 use super::help_pages;
@@ -60,6 +60,7 @@ struct OpenWorkspace {
     findings: Option<Findings>,
     view: Option<Arc<WorkspaceView>>,
     unsent_changes: UnsentChanges,
+    sent_headlines: SentHeadlines,
 }
 
 impl OpenWorkspaces {
@@ -117,6 +118,8 @@ impl OpenWorkspaces {
                 result
                     .stale_decorations
                     .merge(open_workspace.unsent_changes.take(&view.snapshot));
+                result.stale_decorations.lenses |=
+                    open_workspace.sent_headlines.update(findings.by_file());
                 result.changed_files.extend(findings.take_changed());
                 open_workspace.view = Some(Arc::new(WorkspaceView::new(&view.snapshot, findings)));
             }
@@ -246,6 +249,7 @@ impl OpenWorkspace {
             findings: None,
             view: None,
             unsent_changes: UnsentChanges::default(),
+            sent_headlines: SentHeadlines::default(),
         }
     }
 
@@ -284,7 +288,9 @@ impl OpenWorkspace {
         } else {
             result.all_files_changed = true;
             result.stale_decorations = StaleDecorations::ALL;
-            self.findings.insert(Findings::new(&snapshot, settings))
+            let findings = self.findings.insert(Findings::new(&snapshot, settings));
+            self.sent_headlines.update(findings.by_file());
+            findings
         };
         result.changed_files.extend(findings.take_changed());
         self.view = Some(Arc::new(WorkspaceView::new(&snapshot, findings)));

@@ -34,7 +34,7 @@ fn diagnostics_hover_fixes_and_definitions_work() {
 
     editor.wait_for("● 1 ");
     editor.press(&["4", "G"]);
-    editor.wait_for("manages the same object as aws_s3_bucket.uploads");
+    editor.wait_for("live/account also manages this bucket");
     editor.press(&["Space", "k"]);
     editor.wait_for("discovered from its arn, no realm");
     editor.press(&["Escape"]);

@@ -9,6 +9,7 @@ mod github_workspace;
 mod graph_page;
 mod helix;
 mod neovim;
+mod neovim_screen;
 #[path = "../support/mod.rs"]
 mod support;
 mod vim;
@@ -38,6 +39,13 @@ fn configuration(language: &str) -> String {
         "docs/editors.md has no code for {language}"
     );
     blocks.concat()
+}
+
+/// The example, in which `live/web` reads the recorded output `deploy_role_arn` of `live/account`.
+fn with_output_reader() -> Example {
+    let (example, file) = (Example::with_remote_state(), "live/web/remote.tf");
+    example.write(file, example.read(file).replace("shop", "deploy_role_arn"));
+    example
 }
 
 /// The `PATH` with the server that is tested at its start.

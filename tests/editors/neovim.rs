@@ -15,7 +15,7 @@ use crate::{TIMEOUT, configuration, run_editor, script};
 const VERSION: &str = "0.11.4";
 
 /// The path of Neovim, or `None` if it cannot be installed.
-fn neovim() -> Option<PathBuf> {
+pub(crate) fn neovim() -> Option<PathBuf> {
     if !tools::can_test("Neovim", &["python3-venv"]) {
         return None;
     }

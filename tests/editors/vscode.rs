@@ -248,6 +248,13 @@ fn accidents_are_reported_before_the_apply() {
 }
 
 #[test]
+fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
+    if let Some(editor) = editor() {
+        editor.run("harm", &crate::with_output_reader(), &[]);
+    }
+}
+
+#[test]
 fn another_extension_for_the_same_files_still_works() {
     if let Some(editor) = editor() {
         let example = Example::copy();

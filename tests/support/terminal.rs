@@ -34,6 +34,14 @@ impl Terminal {
         terminal
     }
 
+    /// Changes the width.
+    pub fn set_columns(&self, columns: u16) {
+        let status = self
+            .tmux(&["resize-window", "-x", &columns.to_string()])
+            .status();
+        assert!(status.unwrap().success());
+    }
+
     /// Types keys, each given by its name or as text.
     pub fn press(&self, keys: &[&str]) {
         let status = self.tmux(&["send-keys"]).args(keys).status().unwrap();

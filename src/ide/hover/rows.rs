@@ -3,10 +3,10 @@
 use crate::checks::unreached_tag;
 use crate::claims::RowRef;
 use crate::eval::Location;
+use crate::ide::harm::lasting_relations;
 use crate::identity::{Declaration, IdOrigin, IdSource, Identity, Realm, Section, TagScheme};
 use crate::report::{
     IdentityStatus, MAX_NAMES, Markup, ResourceReport, describe_state, group_by_phrase,
-    related_rows,
 };
 use crate::text::capitalize;
 
@@ -110,7 +110,7 @@ impl HoverPrinter<'_> {
 
     /// The rows that claim, read or own the same object, in one line for each relation.
     fn related_lines(&self, report: &ResourceReport) -> Vec<String> {
-        let related = group_by_phrase(&related_rows(self.snapshot, &[report.row]));
+        let related = group_by_phrase(&lasting_relations(self.snapshot, &[report.row]));
         let mut lines: Vec<_> = related
             .iter()
             .map(|(phrase, rows)| format!("{} {}", capitalize(phrase), self.row_links(rows)))

@@ -2,9 +2,9 @@
 -- name of an existing object names the stack that manages it.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
---- The diagnostics of the buffer: severity, and the second sentence of the message.
+--- The diagnostics of the buffer: severity, and the first line of the message.
 local function consequences()
-  local describe = function(it) return vim.diagnostic.severity[it.severity] .. ' ' .. it.message:match('%)%. (.-%.)') end
+  local describe = function(it) return vim.diagnostic.severity[it.severity] .. ' ' .. it.message:match('[^\n]*') end
   return vim.tbl_map(describe, vim.diagnostic.get(0))
 end
 
@@ -13,17 +13,17 @@ editor.run(function()
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics')
   vim.cmd('4,19delete')
 
-  -- the stack has no backend, so the error is in its first file
-  editor.open('live/legacy/alerts.tf')
-  local destroys = 'ERROR The next apply of live/legacy destroys this object, which live/account also manages.'
+  -- the error is where the block was
+  local destroys = 'ERROR The next apply destroys a bucket of live/account'
   editor.becomes(consequences, { destroys }, 'the diagnostics after the deletion')
-  editor.go(0, 0)
+  editor.go(3, 0)
   vim.lsp.buf.code_action({ apply = true, context = { only = { 'quickfix' } } })
-  editor.becomes(consequences, { 'INFO The next apply resolves this.' }, 'the diagnostics after the fix')
+  editor.becomes(consequences, { 'INFO live/account also manages this bucket until the next apply' }, 'the diagnostics after the fix')
   local removed = { 'removed {', '  from = aws_s3_bucket.customer_uploads', '  lifecycle {', '    destroy = false', '  }', '}' }
-  editor.equal(vim.api.nvim_buf_get_lines(0, -7, -1, false), removed, 'the end of the file')
+  local text = table.concat(vim.api.nvim_buf_get_lines(0, 0, -1, false), '\n')
+  assert(text:find(table.concat(removed, '\n'), 1, true), text)
 
   editor.open('live/web/data.tf')
   editor.type('Goresource "aws_sns_topic" "new" {<CR>name = "shop-alerts"<CR>}<Esc>')
-  editor.becomes(consequences, { 'ERROR The next apply takes over this topic from live/legacy.' }, 'the new resource')
+  editor.becomes(consequences, { 'ERROR The next apply takes over this topic from live/legacy' }, 'the new resource')
 end)

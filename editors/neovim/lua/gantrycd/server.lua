@@ -5,6 +5,7 @@
 --   settings  = {}                 see docs/settings.md
 --   autostart = true               start the server automatically
 --   code_lens = true               show code lenses
+--   harm_lines = true              show the harm of the next apply on a line of its own
 
 local M = {}
 
@@ -78,7 +79,7 @@ end
 function M.config()
   vim.lsp.commands['gantrycd.showReferences'] = show_references
   local capabilities = vim.lsp.protocol.make_client_capabilities()
-  capabilities.experimental = { gantrycd = { status = true } }
+  capabilities.experimental = { gantrycd = { status = true, headlines = M.option('harm_lines') ~= false } }
   return {
     name = M.NAME,
     cmd = M.command(),
@@ -98,7 +99,12 @@ function M.config()
         vim.cmd.redrawstatus()
       end,
     },
-    on_attach = show_lenses,
+    on_attach = function(client, buffer)
+      show_lenses(client, buffer)
+      if M.option('harm_lines') ~= false then
+        require('gantrycd.harm').attach(buffer)
+      end
+    end,
     on_exit = function() M.status = nil end,
   }
 end

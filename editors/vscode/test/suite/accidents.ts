@@ -6,26 +6,25 @@ import * as vscode from 'vscode';
 
 import { codeActions, expectDiagnostics, open, type Test, uri } from '../tools';
 
-/** The stack has no backend, so findings of deleted blocks are in its first file. */
-const FIRST_FILE = 'live/legacy/alerts.tf';
+const LEGACY = 'live/legacy/main.tf';
 
 export const accidents: Test[] = [
   [
     'deleting a resource that another stack also manages is an error with a fix',
     async () => {
-      const editor = await open('live/legacy/main.tf');
+      const editor = await open(LEGACY);
       assert.ok(await editor.edit(text => text.delete(new vscode.Range(3, 0, 19, 0))));
-      await expectDiagnostics(FIRST_FILE, ['Error duplicate-identity 1:1-1:36']);
-      const { document } = await open(FIRST_FILE);
+      await expectDiagnostics(LEGACY, ['Error duplicate-identity 4:1-4:1']);
+      const { document } = editor;
       const [found] = vscode.languages.getDiagnostics(document.uri);
       assert.ok(found);
-      assert.match(found.message, /The next apply of live\/legacy destroys this object, which live\/account also manages/);
+      assert.match(found.message, /^The next apply destroys a bucket of live\/account\n/);
       const fixes = await codeActions(document.uri, found.range, 'quickfix');
       const fix = fixes.find(it => it.title.startsWith('Keep the object'));
       assert.ok(fix?.edit);
       assert.ok(await vscode.workspace.applyEdit(fix.edit));
       assert.match(document.getText(), /from = aws_s3_bucket.customer_uploads\s+lifecycle {\s+destroy = false/);
-      await expectDiagnostics(FIRST_FILE, ['Information duplicate-identity 12:1-12:8']);
+      await expectDiagnostics(LEGACY, ['Information duplicate-identity 4:1-4:8']);
     },
   ],
   [
@@ -37,7 +36,7 @@ export const accidents: Test[] = [
       assert.ok(await editor.edit(text => text.insert(new vscode.Position(0, 0), bucket)));
       await expectDiagnostics(file, ['Error duplicate-identity 1:1-1:31']);
       const [found] = vscode.languages.getDiagnostics(uri(file));
-      assert.match(found?.message ?? '', /The next apply fails, because live\/account already manages this bucket/);
+      assert.match(found?.message ?? '', /The next apply fails, because live\/account has this bucket/);
     },
   ],
 ];

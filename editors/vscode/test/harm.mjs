@@ -1,0 +1,49 @@
+// After a deletion, the harm and the other stack are on the screen, without a hover or the Problems panel.
+
+import assert from 'node:assert/strict';
+import path from 'node:path';
+
+import { PACKAGE, runScenario, screenshot, withEditor, WORKSPACE } from './code.mjs';
+
+function lens(page, text) {
+  return page.locator('.codelens-decoration a:visible', { hasText: text });
+}
+
+async function deleteLines(page, first, last) {
+  await page.locator('.editor-group-container .view-line').first().click();
+  await page.keyboard.press('Control+Home');
+  for (let line = 1; line <= last; line += 1) {
+    await page.keyboard.press(line < first ? 'ArrowDown' : 'Shift+ArrowDown');
+  }
+  await page.keyboard.press('Delete');
+}
+
+async function expectReadable(page, text) {
+  await lens(page, text).waitFor();
+  const box = await lens(page, text).boundingBox();
+  assert.ok(box.x + box.width <= page.viewportSize().width, `cut off: ${text}`);
+}
+
+await runScenario(async () => {
+  await withEditor({
+    install: PACKAGE,
+    query: [['openFile', path.join(WORKSPACE, 'live/account/outputs.tf')]],
+    settings: { 'editor.fontFamily': 'DejaVu Sans Mono' },
+  }, async page => {
+    await lens(page, 'read by 1 stack').waitFor();
+    await deleteLines(page, 6, 10);
+    await expectReadable(page, 'The next apply breaks live/web: it removes the output deploy_role_arn');
+    await screenshot(page, 'deleted-output');
+
+    await page.locator('.explorer-item', { hasText: 'legacy' }).click();
+    await page.locator('.explorer-item', { hasText: 'main.tf' }).click();
+    await lens(page, 'also claimed by 1 stack').waitFor();
+    await deleteLines(page, 4, 19);
+    const destroys = 'The next apply destroys a bucket of live/account';
+    await expectReadable(page, destroys);
+    await screenshot(page, 'deleted-bucket');
+
+    await page.keyboard.press('Control+z');
+    await lens(page, destroys).waitFor({ state: 'hidden' });
+  });
+});

@@ -1,0 +1,66 @@
+//! The screen of Neovim with the plugin and default settings, in a terminal of 100 columns.
+
+use std::path::Path;
+
+use crate::neovim::neovim;
+use crate::support::{example::Example, terminal::Terminal, tools};
+use crate::{path_with_server, with_output_reader};
+
+#[test]
+fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
+    if tools::can_test("the screen of Neovim", &["tmux"])
+        && let Some(neovim) = neovim()
+    {
+        check_harm_on_screen(&neovim);
+    }
+}
+
+fn check_harm_on_screen(neovim: &Path) {
+    let (workspace, home) = (with_output_reader(), Example::empty());
+    let setup = format!(
+        "set number runtimepath^={}/editors/neovim",
+        env!("CARGO_MANIFEST_DIR")
+    );
+    let editor = Terminal::start(
+        home.path("tmux"),
+        workspace.root(),
+        &[("HOME", home.root().into()), ("PATH", path_with_server())],
+        &[
+            neovim.to_str().unwrap(),
+            "--clean",
+            "-n",
+            "--cmd",
+            &setup,
+            "live/legacy/main.tf",
+        ],
+    );
+    editor.set_columns(100);
+    editor.wait_for("also claimed by 1 stack");
+    editor.press(&[":echo 'columns:' &columns", "Enter"]);
+    editor.wait_for("columns: 100");
+
+    // The line after the deleted bucket is long.
+    let destroys = "The next apply destroys a bucket of live/account";
+    editor.press(&[":4,19delete", "Enter"]);
+    editor.wait_for(destroys);
+    editor.press(&["u"]);
+    editor.wait_until("the harm is undone", |screen| !screen.contains(destroys));
+
+    editor.press(&[":edit live/account/outputs.tf", "Enter"]);
+    editor.wait_for("read by 1 stack");
+    editor.press(&[":6,10delete", "Enter"]);
+    editor.wait_for("The next apply breaks live/web: it removes the output deploy_role_arn");
+
+    editor.press(&[
+        ":edit live/account/storage.tf",
+        "Enter",
+        ":3s/uploads/files/",
+        "Enter",
+    ]);
+    editor.wait_for("The next apply destroys a bucket of live/legacy");
+    editor.press(&["2GK"]);
+    editor.wait_for("Also claimed by");
+    editor.wait_until("the hover names the harm too", |screen| {
+        screen.matches("destroys a bucket of live/legacy").count() == 2
+    });
+}
