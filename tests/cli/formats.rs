@@ -476,7 +476,7 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_finding() {
     };
     assert_eq!(ty.as_deref(), Some("duplicate-identity"));
     let description = description.as_deref().unwrap();
-    let first = "infra/one/main.tf:1:1: error: aws_sqs_queue.é of one manages";
+    let first = "infra/one/main.tf:1:1: error: two also manages this queue. Note: ";
     assert!(description.starts_with(first), "{description}");
     let last = "\ninfra/two/main.tf:1: aws_sqs_queue.é of two manages the same object";
     assert!(description.ends_with(last), "{description}");

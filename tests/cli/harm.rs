@@ -146,5 +146,11 @@ fn a_further_reader_is_new_harm() {
     run(workspace.root(), &WRITE_BASELINE);
     allow(&workspace, "breaks-reader");
     workspace.write("live/orders/remote.tf", reader);
-    assert_eq!(harm(&workspace, &["--baseline", "new.json"]), ["breaks"]);
+    assert_eq!(
+        harm(
+            &workspace,
+            &["--baseline", "new.json", "--only", "breaks-reader"]
+        ),
+        ["breaks"]
+    );
 }

@@ -382,9 +382,9 @@ data.aws_sqs_queue.q {a}
         let reads_from = |name: &str| reads(&format!("arn = \"{}\"", &arn(name)["arn=".len()..]));
         let row = format!("data.aws_sqs_queue.x {}", arn("a"));
         let cycle = |title: &str, ending: &str| {
-            [("a", "b"), ("b", "a")].map(|(reader, owner)| {
+            [("a", "b", "b"), ("b", "x", "a")].map(|(reader, name, owner)| {
                 format!(
-                    "{}: data.aws_sqs_queue.{owner} reads an object of {owner}, which depends on \
+                    "{}: data.aws_sqs_queue.{name} reads an object of {owner}, which depends on \
                      {reader}: {reader} → {owner} → {reader}.{ending}",
                     title.replace("OWNER", owner)
                 )

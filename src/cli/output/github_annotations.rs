@@ -36,7 +36,7 @@ pub(super) fn render(checked: &CheckReport) -> String {
         }
         let (title, message) = (
             escape_property(finding.code),
-            escape_data(&paths.message(finding)),
+            escape_data(&(finding.multiline_message() + &paths.related_lines(finding))),
         );
         _ = writeln!(out, ",title={title}::{message}");
     }

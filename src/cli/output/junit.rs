@@ -74,7 +74,7 @@ fn test_case(
         at.start_line,
         at.start_column,
         finding.severity.as_str(),
-        paths.message(finding)
+        finding.message() + &paths.related_lines(finding)
     );
     if finding.severity < failing {
         let mut case = TestCase::new(replace_controls(&name), TestCaseStatus::success());

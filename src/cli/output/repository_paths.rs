@@ -57,14 +57,14 @@ impl<'a> RepositoryPaths<'a> {
         }
     }
 
-    /// The message, and a line `path:line: text` for each related location.
-    pub(super) fn message(&self, finding: &Finding) -> String {
-        let mut message = finding.multiline_message();
+    /// A line `path:line: text` for each related location, each after a line break.
+    pub(super) fn related_lines(&self, finding: &Finding) -> String {
+        let mut lines = String::new();
         for related in &finding.related {
             let path = self.path(&related.location);
             let line = self.region(&related.location).start_line;
-            message += &format!("\n{path}:{line}: {}", related.message);
+            lines += &format!("\n{path}:{line}: {}", related.message);
         }
-        message
+        lines
     }
 }
