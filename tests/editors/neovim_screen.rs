@@ -17,6 +17,7 @@ fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
 
 fn check_harm_on_screen(neovim: &Path) {
     let (workspace, home) = (with_output_reader(), Example::empty());
+    workspace.write("gantrycd.hcl", "");
     let setup = format!(
         "set number runtimepath^={}/editors/neovim",
         env!("CARGO_MANIFEST_DIR")
