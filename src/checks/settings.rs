@@ -237,7 +237,7 @@ checks {
     fn findings_that_the_next_apply_resolves_do_not_get_more_severe() {
         let text = |severity: &str, shown: &str| {
             let mark = format!(
-                "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ {shown} duplicate-identity: The next apply resolves this"
+                "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ {shown} duplicate-identity: the next apply resolves this"
             );
             let settings = format!("checks {{\n  duplicate-identity = \"{severity}\"\n}}");
             let text = duplicate(&settings, [&mark, &mark]);

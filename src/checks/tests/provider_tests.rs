@@ -353,10 +353,10 @@ fn the_finding_of_an_object_lists_the_settings_of_the_same_stacks() {
     let [two_stacks, three_stacks] = messages_after_edits(&text, "c/main.tf", [&ignored, policy]);
     assert_eq!([two_stacks.len(), three_stacks.len()], [1, 2]);
     assert!(two_stacks[0].contains(
-        " Its settings are duplicates too: aws_s3_bucket_policy, aws_s3_bucket_versioning. "
+        " its settings are duplicates too: aws_s3_bucket_policy, aws_s3_bucket_versioning. "
     ));
     assert!(
-        three_stacks[0].contains(" Its settings are duplicates too: aws_s3_bucket_versioning. ")
+        three_stacks[0].contains(" its settings are duplicates too: aws_s3_bucket_versioning. ")
     );
 }
 
@@ -366,7 +366,7 @@ fn a_setting_that_the_next_apply_destroys_has_its_own_finding() {
         r#"
 #- a/main.tf
 resource "aws_s3_bucket" "b" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Each apply
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: each apply
 resource "aws_s3_bucket_policy" "p" {{}}
 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity
 #- a/terraform.tfstate

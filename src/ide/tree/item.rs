@@ -98,7 +98,11 @@ pub(super) fn line_of_page(list: &TreeNode, from: usize, lines: &[TreeLine]) -> 
 
 pub(super) fn line_of_duplicate(snapshot: &Snapshot, group: &DuplicateGroup) -> TreeLine {
     let rows = group.claimants().rows.iter();
-    let timing = group.timing();
+    let timing = match group.timing() {
+        // An apply that destroys the object does not resolve the duplicate.
+        Timing::UntilApply if group.harm.is_some() => Timing::Always,
+        timing => timing,
+    };
     let kind = if timing == Timing::UntilApply {
         TreeLineKind::EndingDuplicate
     } else {

@@ -187,8 +187,26 @@ aws_sqs_queue.q
         ]
     );
     let duplicates = drawn(&snapshot, Some(&TreeNode::Duplicates), 1);
+    // the apply destroys the object that the other address keeps
+    assert_eq!(duplicates, "Duplicate aws_s3_bucket: arn:aws:s3:::b\n");
+}
+
+#[test]
+fn a_duplicate_that_ends_without_harm_is_marked() {
+    let fixture = Fixture::new(
+        r#"
+#- a/main.tf
+resource "aws_s3_bucket" "b" {
+  tags = { "gantrycd:resource-identity-realm" = "test" }
+}
+#- a/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+#- b/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+"#,
+    );
     assert_eq!(
-        duplicates,
+        drawn(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
         "EndingDuplicate aws_s3_bucket: until the next apply: arn:aws:s3:::b\n"
     );
 }
