@@ -187,7 +187,7 @@ aws_sqs_queue.q
         ]
     );
     let duplicates = drawn(&snapshot, Some(&TreeNode::Duplicates), 1);
-    // the apply destroys the object that the other address keeps
+    // the apply may destroy the object that the other address keeps
     assert_eq!(duplicates, "Duplicate aws_s3_bucket: arn:aws:s3:::b\n");
 }
 
