@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rayon::prelude::*;
+use rustc_hash::FxHashSet;
 
 use crate::claims::{SharedKey, StackFacts};
-use crate::plan::Stacks;
+use crate::plan::{IdMention, Stacks};
 use crate::project::StackId;
 
 use super::module_nodes::{index_module_nodes, update_module_nodes};
@@ -29,18 +30,9 @@ impl Snapshot {
             (id, stack.map(|stack| Arc::new(StackFacts::new(stack))))
         });
         let mut claims = self.claims.update(facts.collect());
-        for object in &self.claims.removed_objects {
-            let key = SharedKey::Object(object.clone());
-            let mut versions = changed
-                .iter()
-                .flat_map(|&id| [previous.get(id), self.stacks.get(id)])
-                .flatten();
-            if !claims.shared.contains(&key)
-                && versions.any(|stack| stack.may_mention_id(&object.id))
-            {
-                claims.shared.insert(key);
-            }
-        }
+        claims
+            .shared
+            .extend(self.mentioned_removals(previous, &changed));
         SnapshotDiff {
             stack_list_changed,
             stacks: changed,
@@ -48,6 +40,23 @@ impl Snapshot {
             dependencies_changed: claims.dependencies_changed,
             files: BTreeSet::new(),
         }
+    }
+
+    /// The removed objects whose id a changed stack may have, or may have had, in an argument.
+    fn mentioned_removals(&self, previous: &Stacks, changed: &BTreeSet<StackId>) -> Vec<SharedKey> {
+        let removed = &self.claims.removed_objects;
+        if removed.is_empty() {
+            return Vec::new();
+        }
+        let mentions: FxHashSet<&IdMention> = changed
+            .par_iter()
+            .flat_map_iter(|&id| previous.get(id).into_iter().chain(self.stacks.get(id)))
+            .flat_map_iter(|stack| stack.id_mentions())
+            .collect();
+        let mentioned = removed
+            .iter()
+            .filter(|object| mentions.contains(&IdMention::new(&object.id)));
+        mentioned.cloned().map(SharedKey::Object).collect()
     }
 }
 

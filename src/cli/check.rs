@@ -150,6 +150,8 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         eprint!("{}", read.stats.with_phase("checks", duration.get()));
     }
     arguments.check_states(&read.snapshot)?;
+    // The process ends now, which frees the memory much faster.
+    std::mem::forget(read.snapshot);
     let threshold = arguments.fail_on.severity();
     let fails = |finding: &Finding| threshold.is_some_and(|least| finding.severity >= least);
     Ok(if has_write_errors {

@@ -65,12 +65,14 @@ pub enum PassedProviders {
 /// does not matter: <https://github.com/hashicorp/terraform-registry-address/blob/v0.2.4/provider.go>,
 /// `ParseProviderPart`.
 pub fn normalize_provider_source(source: &str) -> String {
-    let source = source.to_ascii_lowercase();
-    match source.matches('/').count() {
-        0 => format!("registry.terraform.io/hashicorp/{source}"),
-        1 => format!("registry.terraform.io/{source}"),
-        _ => source,
-    }
+    let prefix = match source.bytes().filter(|byte| *byte == b'/').count() {
+        0 => "registry.terraform.io/hashicorp/",
+        1 => "registry.terraform.io/",
+        _ => "",
+    };
+    let mut source = [prefix, source].concat();
+    source.make_ascii_lowercase();
+    source
 }
 
 impl ProviderRef {

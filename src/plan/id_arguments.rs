@@ -3,10 +3,11 @@
 //! To evaluate all arguments is slow. So a search in the text first shows which ids a stack may have,
 //! and both steps run only if some apply removes an object.
 
+use std::hash::Hasher;
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use memchr::memmem::Finder;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashSet, FxHasher};
 
 use crate::eval::{Location, Value};
 use crate::identity::Mode;
@@ -25,44 +26,45 @@ pub(crate) struct IdArgument {
     pub(crate) location: Location,
 }
 
+/// A hash of the last segment of an id, in lower case. The other segments are often interpolated.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct IdMention(u64);
+
+impl IdMention {
+    pub(crate) fn new(id: &str) -> Self {
+        let mut hasher = FxHasher::default();
+        for byte in id_segments(id).next_back().unwrap_or(id).bytes() {
+            hasher.write_u8(byte.to_ascii_lowercase());
+        }
+        Self(hasher.finish())
+    }
+}
+
 /// The results for one stack, each computed on first use.
 #[derive(Default, Debug)]
 pub(super) struct IdArguments {
-    /// The last segment of each text that starts like an id, in lower case.
-    mentions: OnceLock<FxHashSet<String>>,
+    mentions: OnceLock<FxHashSet<IdMention>>,
     evaluated: OnceLock<Vec<IdArgument>>,
 }
 
 impl Stack {
-    /// Whether a file or a variable of the stack has a text that may be this id.
-    pub(crate) fn may_mention_id(&self, id: &str) -> bool {
-        let mentions = self
-            .id_arguments
+    /// The texts in the files and variables of the stack that start like an id.
+    pub(crate) fn id_mentions(&self) -> &FxHashSet<IdMention> {
+        self.id_arguments
             .mentions
-            .get_or_init(|| find_mentions(self));
-        !mentions.is_empty() && mentions.contains(&last_segment(id))
+            .get_or_init(|| find_mentions(self))
     }
 
     pub(crate) fn arguments_with_id<'a>(
         &'a self,
         id: &'a str,
     ) -> impl Iterator<Item = &'a IdArgument> {
-        let all = self.may_mention_id(id).then(|| {
-            self.id_arguments
-                .evaluated
-                .get_or_init(|| evaluate_arguments(self))
-        });
-        all.into_iter()
-            .flatten()
+        self.id_arguments
+            .evaluated
+            .get_or_init(|| evaluate_arguments(self))
+            .iter()
             .filter(move |argument| is_same_id(&argument.id, id))
     }
-}
-
-fn last_segment(id: &str) -> String {
-    id_segments(id)
-        .next_back()
-        .unwrap_or(id)
-        .to_ascii_lowercase()
 }
 
 fn starts_like_id(text: &str) -> bool {
@@ -80,11 +82,13 @@ fn quoted_ids(text: &str) -> impl Iterator<Item = &str> {
     quotes.filter_map(|quote| text[quote + 1..].split('"').next())
 }
 
-fn find_mentions(stack: &Stack) -> FxHashSet<String> {
+fn find_mentions(stack: &Stack) -> FxHashSet<IdMention> {
     let mut mentions = FxHashSet::default();
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let mut seen = FxHashSet::default();
+    let nodes = nodes.filter(|node| seen.insert(Arc::as_ptr(&node.module)));
     for file in nodes.flat_map(|node| &node.module.files) {
-        mentions.extend(quoted_ids(file.source().text()).map(last_segment));
+        mentions.extend(quoted_ids(file.source().text()).map(IdMention::new));
     }
     let mut values: Vec<&Value> = stack.input_variables.values.values().collect();
     while let Some(value) = values.pop() {
@@ -92,7 +96,7 @@ fn find_mentions(stack: &Stack) -> FxHashSet<String> {
             value
                 .as_text()
                 .filter(|text| starts_like_id(text))
-                .map(last_segment),
+                .map(IdMention::new),
         );
         values.extend(value.children());
     }

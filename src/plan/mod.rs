@@ -33,6 +33,7 @@ pub(crate) use data_files::DataFiles;
 pub(crate) use evaluation::find_read_files;
 pub(crate) use evaluation::{BlockInstances, Evaluation, Repetition};
 pub use evaluation::{UnknownReason, UnknownReference};
+pub(crate) use id_arguments::IdMention;
 pub use ignored_tags::IgnoredTags;
 pub use outcome::{Exclusion, PlanReason, PlannedOutcome};
 pub(crate) use outputs::{OutputRead, OutputSource, StackOutputs, find_output_reads_in_block};

@@ -6,7 +6,7 @@ use crate::checks::rules::harm_wording::{describe_change, with_article};
 use crate::checks::{Finding, RelatedLocation, Severity, join_names, limit_related};
 use crate::claims::{Harm, ObjectKey, ObjectRemoval, RowRef};
 use crate::eval::Location;
-use crate::plan::{Action, object_noun};
+use crate::plan::{Action, IdMention, object_noun};
 
 use super::CHECK;
 
@@ -84,6 +84,7 @@ fn broken_arguments(
     object: &ObjectKey,
     removal: &ObjectRemoval,
 ) -> Vec<BrokenUse> {
+    let mention = IdMention::new(&object.id);
     let mut uses = Vec::new();
     for stack in &snapshot.stacks {
         // An id in an argument has no realm of its own.
@@ -94,7 +95,7 @@ fn broken_arguments(
                 stack.realms.contains(realm)
             });
         if !is_in_realm
-            || !stack.may_mention_id(&object.id)
+            || !stack.id_mentions().contains(&mention)
             || !removal.breaks(stack.id, &object.id)
         {
             continue;
