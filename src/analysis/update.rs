@@ -27,7 +27,7 @@ use super::snapshot::Snapshot;
 
 /// If an update touches more stacks than this, it is a branch switch, not an edit: the parsed bodies
 /// of their blocks are dropped.
-pub const MAX_ACTIVE_STACKS: usize = 16;
+pub const MAX_ACTIVE_STACKS: usize = 64;
 
 /// Analyses a workspace once.
 pub fn analyze(workspace: &mut Workspace) -> Snapshot {
