@@ -1,5 +1,8 @@
 //! gantrycd-ls shows the cloud identity of each OpenTofu and Terraform resource while you edit, and
-//! warns when two stacks manage the same object.
+//! warns before the apply of one stack hurts another.
+//!
+//! This library serves only the binary, its tests and its benchmarks. It has no stable interface. An
+//! item is `pub(crate)` unless one of them needs it.
 //!
 //! Each module may use those above it in this list, never those below. `tests/layers.rs` enforces
 //! this.
@@ -30,15 +33,15 @@ pub mod analysis;
 
 pub mod checks;
 
-pub mod report;
+mod report;
 
-pub mod fetch;
+mod fetch;
 
 mod github_sync;
 
 pub mod ide;
 
-pub mod graph;
+mod graph;
 
 pub mod lsp;
 

@@ -21,7 +21,7 @@ pub struct SnapshotDiff {
 
 impl SnapshotDiff {
     /// Whether anything changed except the text of files.
-    pub fn affects_stacks(&self) -> bool {
+    pub(crate) fn affects_stacks(&self) -> bool {
         self.stack_list_changed
             || self.dependencies_changed
             || !self.stacks.is_empty()

@@ -65,21 +65,21 @@ impl Snapshot {
         self.claims.duplicates.values().map(|it| &**it)
     }
 
-    pub fn duplicate_count(&self) -> usize {
+    pub(crate) fn duplicate_count(&self) -> usize {
         self.claims.duplicates.len()
     }
 
-    pub fn duplicate_group(&self, key: &ObjectKey) -> Option<&DuplicateGroup> {
+    pub(crate) fn duplicate_group(&self, key: &ObjectKey) -> Option<&DuplicateGroup> {
         self.claims.duplicates.get(key).map(|it| &**it)
     }
 
     /// The duplicates that the finding of `parent` lists as settings, such as a bucket's policy.
-    pub fn listed_settings(&self, parent: &DuplicateGroup) -> Vec<&DuplicateGroup> {
+    pub(crate) fn listed_settings(&self, parent: &DuplicateGroup) -> Vec<&DuplicateGroup> {
         self.claims.listed_settings(parent)
     }
 
     /// Whether the finding of another duplicate lists this one as a setting.
-    pub fn is_listed_setting(&self, setting: &DuplicateGroup) -> bool {
+    pub(crate) fn is_listed_setting(&self, setting: &DuplicateGroup) -> bool {
         self.claims.is_listed_setting(setting)
     }
 
@@ -89,7 +89,7 @@ impl Snapshot {
     }
 
     /// The dependencies of the data sources of one stack.
-    pub fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
+    pub(crate) fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
         self.claims.dependencies_of(stack)
     }
 
@@ -99,7 +99,7 @@ impl Snapshot {
     }
 
     /// The dependencies of some data sources.
-    pub fn dependencies_of_rows(
+    pub(crate) fn dependencies_of_rows(
         &self,
         readers: &[RowRef],
     ) -> impl Iterator<Item = &StackDependency> {
@@ -110,19 +110,22 @@ impl Snapshot {
     }
 
     /// The dependencies on the objects and on the state of a stack, sorted by reader.
-    pub fn dependencies_on_stack(&self, stack: StackId) -> impl Iterator<Item = &StackDependency> {
+    pub(crate) fn dependencies_on_stack(
+        &self,
+        stack: StackId,
+    ) -> impl Iterator<Item = &StackDependency> {
         self.dependencies()
             .filter(move |dependency| dependency.owner.stack == stack)
     }
 
     /// The stacks that store their state at this address.
-    pub fn state_owners(&self, address: &StateAddress) -> &[StackId] {
+    pub(crate) fn state_owners(&self, address: &StateAddress) -> &[StackId] {
         self.claims.states.owners(address)
     }
 
     /// The identity that a dependency is about: the recorded one, or the planned one if the
     /// dependency does not exist yet. `None` if a whole state is read.
-    pub fn object_of(&self, dependency: &StackDependency) -> Option<&Identity> {
+    pub(crate) fn object_of(&self, dependency: &StackDependency) -> Option<&Identity> {
         let owner = self.row(dependency.owner.row()?);
         if dependency.timing.is_recorded() {
             owner.recorded_claim()
@@ -142,7 +145,7 @@ impl Snapshot {
     }
 
     /// The path of an unreadable workspace file, and the reason.
-    pub fn unread_workspace_file(&self) -> Option<&(Arc<Path>, String)> {
+    pub(crate) fn unread_workspace_file(&self) -> Option<&(Arc<Path>, String)> {
         self.sources.workspace_file.problem.as_ref()
     }
 
@@ -151,7 +154,7 @@ impl Snapshot {
         &self.sources.github
     }
 
-    pub fn workspace_file(&self) -> Option<&Arc<ConfigFile>> {
+    pub(crate) fn workspace_file(&self) -> Option<&Arc<ConfigFile>> {
         self.sources.workspace_file.file.as_ref()
     }
 
@@ -194,13 +197,13 @@ impl Snapshot {
     }
 
     /// The target of a symbolic link, or the path itself.
-    pub fn resolve_symlink<'a>(&'a self, path: &'a Path) -> &'a Path {
+    pub(crate) fn resolve_symlink<'a>(&'a self, path: &'a Path) -> &'a Path {
         self.symlinks.get(path).map_or(path, |it| it)
     }
 
     /// The links through which stacks use a shared file, sorted. Empty if a stack uses the file
     /// itself. Leaves out links that are open with another text.
-    pub fn links_to_shared_file(&self, path: &Path) -> Vec<&Arc<Path>> {
+    pub(crate) fn links_to_shared_file(&self, path: &Path) -> Vec<&Arc<Path>> {
         let Some(file) = self
             .file(path)
             .filter(|file| self.nodes_of_file(file).is_empty())
@@ -223,14 +226,14 @@ impl Snapshot {
     }
 
     /// The path through which stacks use a file: its first link, or else its own path.
-    pub fn used_path<'a>(&'a self, path: &'a Path) -> &'a Path {
+    pub(crate) fn used_path<'a>(&'a self, path: &'a Path) -> &'a Path {
         self.links_to_shared_file(path)
             .first()
             .map_or(path, |link| link)
     }
 
     /// The stacks that use the text of a file, also through symbolic links.
-    pub fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
+    pub(crate) fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
         let real = self.resolve_symlink(&file.path);
         let links = self
             .symlinks
@@ -244,7 +247,7 @@ impl Snapshot {
 
     /// The stacks that a change of a file may affect: those that contain it or take values of
     /// variables from it.
-    pub fn stacks_affected_by(&self, path: &Path) -> BTreeSet<StackId> {
+    pub(crate) fn stacks_affected_by(&self, path: &Path) -> BTreeSet<StackId> {
         let is_for_all = self
             .workspace_file()
             .is_some_and(|file| *file.path == *path);
@@ -265,7 +268,7 @@ impl Snapshot {
             .filter(|at| self.stacks[*at].is_passed(path))
     }
 
-    pub fn module_node(&self, at: ModuleNodeRef) -> &ModuleNode {
+    pub(crate) fn module_node(&self, at: ModuleNodeRef) -> &ModuleNode {
         let tree = self.stacks[at.stack].tree.as_ref();
         &tree.expect("a module that is used is in a tree").nodes()[at.node]
     }
@@ -303,7 +306,7 @@ impl Snapshot {
     }
 
     /// The number of instances that a resource block declares in all stacks. `None` if it is unknown.
-    pub fn instance_count(&self, block: &BlockRef) -> Option<usize> {
+    pub(crate) fn instance_count(&self, block: &BlockRef) -> Option<usize> {
         let count = |at: &ModuleNodeRef| {
             let module = &self.module_node(*at).module;
             let resource_id = ResourceId {
@@ -316,12 +319,12 @@ impl Snapshot {
     }
 
     /// Whether a file is a symbolic link or the target of one.
-    pub fn has_other_names(&self, path: &Path) -> bool {
+    pub(crate) fn has_other_names(&self, path: &Path) -> bool {
         self.symlinks.contains_key(path) || self.symlinks.values().any(|target| **target == *path)
     }
 
     /// The address of a row after `moved` blocks.
-    pub fn planned_address(&self, row: RowRef) -> &Address {
+    pub(crate) fn planned_address(&self, row: RowRef) -> &Address {
         self.row(row)
             .moved_to
             .as_deref()
@@ -329,7 +332,7 @@ impl Snapshot {
     }
 
     /// The first stack with this name.
-    pub fn stack_id(&self, name: &str) -> Option<StackId> {
+    pub(crate) fn stack_id(&self, name: &str) -> Option<StackId> {
         let position = self.stacks.partition_point(|stack| stack.id.name() < name);
         self.stacks
             .iter()
@@ -391,7 +394,7 @@ impl Snapshot {
     }
 
     /// Whether two stacks have the same state.
-    pub fn is_same_state(&self, a: StackId, b: StackId) -> bool {
+    pub(crate) fn is_same_state(&self, a: StackId, b: StackId) -> bool {
         self.claims
             .facts(a)
             .state
@@ -399,12 +402,12 @@ impl Snapshot {
     }
 
     /// All rows that claim or read an id, in any realm and of any type.
-    pub fn identity_matches(&self, id: &str) -> IdentityMatches {
+    pub(crate) fn identity_matches(&self, id: &str) -> IdentityMatches {
         self.claims.identity_matches(id)
     }
 
     /// Whether two rows have the same address in the same state.
-    pub fn is_same_address(&self, a: RowRef, b: RowRef) -> bool {
+    pub(crate) fn is_same_address(&self, a: RowRef, b: RowRef) -> bool {
         self.is_same_state(a.stack, b.stack) && self.address(a) == self.address(b)
     }
 
@@ -436,7 +439,11 @@ impl Snapshot {
     }
 
     /// The location to show for a resource block. See [`Self::location`].
-    pub fn resource_location(&self, stack: &Stack, resource_id: ResourceId) -> Option<Location> {
+    pub(crate) fn resource_location(
+        &self,
+        stack: &Stack,
+        resource_id: ResourceId,
+    ) -> Option<Location> {
         let mut location = stack.resource(resource_id).base().header_location();
         let nodes = stack.tree.as_ref()?.nodes();
         let mut node = &nodes[resource_id.module_node];
@@ -449,7 +456,7 @@ impl Snapshot {
     }
 
     /// The location to open for a row or a stack: its block, or else its state file.
-    pub fn target_location(&self, target: impl Into<RowOrStack>) -> Option<Location> {
+    pub(crate) fn target_location(&self, target: impl Into<RowOrStack>) -> Option<Location> {
         let target = target.into();
         match target.row() {
             Some(row) => self.location(row).or_else(|| self.state_location(row)),
@@ -458,7 +465,7 @@ impl Snapshot {
     }
 
     /// The start of the state file that contains a row.
-    pub fn state_location(&self, row: RowRef) -> Option<Location> {
+    pub(crate) fn state_location(&self, row: RowRef) -> Option<Location> {
         Some(Location::new(
             &self.stack(row).state.as_ref()?.path,
             Span::empty_at(0),

@@ -35,7 +35,7 @@ pub struct TagDestination {
 }
 
 impl TagDestination {
-    pub fn is_any(&self) -> bool {
+    pub(crate) fn is_any(&self) -> bool {
         self.own_tags || self.default_tags
     }
 
@@ -55,7 +55,7 @@ impl TagDestination {
 impl Snapshot {
     /// Finds the destination of the map entry whose key is at `key` in `file`. `file` is an edited
     /// version of a file in this snapshot.
-    pub fn tag_destination(&self, file: &Arc<ConfigFile>, key: Span) -> TagDestination {
+    pub(crate) fn tag_destination(&self, file: &Arc<ConfigFile>, key: Span) -> TagDestination {
         let is_edited_entry = |entry: &ValueEntry| {
             let written = entry.key_location.as_ref();
             written.is_some_and(|location| location.span == key && location.path == file.path)
@@ -76,7 +76,7 @@ impl Snapshot {
 
     /// Whether the provider of a block has identity rules. `file` is an edited version of a file in
     /// this snapshot.
-    pub fn supports_block(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> bool {
+    pub(crate) fn supports_block(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> bool {
         let directory = file.path.parent().unwrap_or(Path::new(""));
         let Some(first) = self.nodes_of_directory(directory).first() else {
             return false;

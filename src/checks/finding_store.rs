@@ -36,7 +36,7 @@ pub struct FindingsByFile(OrdMap<Arc<Path>, Arc<[Finding]>>);
 
 impl FindingsByFile {
     /// The findings for which `is_wanted` is true.
-    pub fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
+    pub(crate) fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
         let files = self.files().map(|(path, findings)| {
             let wanted = findings.iter().filter(|it| is_wanted(it));
             (path.clone(), wanted.cloned().collect::<Arc<[_]>>())
@@ -45,7 +45,7 @@ impl FindingsByFile {
     }
 
     /// The findings of one file.
-    pub fn in_file(&self, path: &Path) -> &[Finding] {
+    pub(crate) fn in_file(&self, path: &Path) -> &[Finding] {
         self.0.get(path).map_or(&[], |it| it)
     }
 

@@ -51,7 +51,7 @@ impl Findings {
     /// with every letter of an id, and wait for [`Self::update_cross_stack`]. Those
     /// already shown in an edited file are updated here, because the edit may have moved or fixed
     /// them.
-    pub fn update_single_stack(
+    pub(crate) fn update_single_stack(
         &mut self,
         snapshot: &Snapshot,
         diff: &SnapshotDiff,
@@ -89,7 +89,7 @@ impl Findings {
     }
 
     /// Updates the findings that need several stacks.
-    pub fn update_cross_stack(&mut self, snapshot: &Snapshot) {
+    pub(crate) fn update_cross_stack(&mut self, snapshot: &Snapshot) {
         let keys = std::mem::take(&mut self.pending_keys);
         self.check_shared(snapshot, keys.into_iter().collect());
         self.check_workspace(snapshot);
@@ -97,12 +97,12 @@ impl Findings {
     }
 
     /// The findings of each file.
-    pub fn by_file(&self) -> &FindingsByFile {
+    pub(crate) fn by_file(&self) -> &FindingsByFile {
         &self.store.by_file
     }
 
     /// The files whose findings changed or moved since the last call.
-    pub fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
+    pub(crate) fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
         self.store.take_changed()
     }
 

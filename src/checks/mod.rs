@@ -71,7 +71,7 @@ enum CheckScope {
 
 impl Check {
     /// Whether the check compares several stacks.
-    pub fn is_cross_stack(&self) -> bool {
+    pub(crate) fn is_cross_stack(&self) -> bool {
         matches!(
             self.scope,
             CheckScope::Duplicate(_) | CheckScope::Shared(_) | CheckScope::Workspace(_)

@@ -111,7 +111,7 @@ impl DuplicateGroup {
     }
 
     /// When the duplicate exists.
-    pub fn timing(&self) -> Timing {
+    pub(crate) fn timing(&self) -> Timing {
         // An object that one stack imports and another destroys has two claims between the applies.
         let is_recorded = self.recorded.are_several();
         Timing::new(is_recorded, self.planned.are_several() || !is_recorded)

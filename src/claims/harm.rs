@@ -36,7 +36,7 @@ impl Harm {
     }
 
     /// Whether the other stack loses an object that it manages.
-    pub fn is_loss(self) -> bool {
+    pub(crate) fn is_loss(self) -> bool {
         matches!(self, Harm::Renames | Harm::Destroys)
     }
 }

@@ -35,7 +35,7 @@ impl Timing {
         self != Timing::AfterApply
     }
 
-    pub fn is_planned(self) -> bool {
+    pub(crate) fn is_planned(self) -> bool {
         self != Timing::UntilApply
     }
 }

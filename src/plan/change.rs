@@ -116,7 +116,7 @@ impl Change {
 
 impl ChangeEvidence {
     /// The cause of a destruction, a replacement or a new name, as a clause after "because".
-    pub fn describe_cause(&self) -> Option<String> {
+    pub(crate) fn describe_cause(&self) -> Option<String> {
         match self {
             ChangeEvidence::Prediction(reason) => reason.describe_cause(),
             ChangeEvidence::Plan(evidence) => evidence.cause.as_deref().map(String::from),

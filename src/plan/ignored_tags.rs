@@ -48,7 +48,7 @@ impl IgnoredTags {
     }
 
     /// The entry that certainly hides a tag, with its location.
-    pub fn matching_entry(&self, key: &str) -> Option<(&str, Option<&Location>)> {
+    pub(crate) fn matching_entry(&self, key: &str) -> Option<(&str, Option<&Location>)> {
         let keys = self.keys.iter().filter(|(entry, _)| **entry == *key);
         let prefixes = self
             .prefixes
@@ -59,12 +59,12 @@ impl IgnoredTags {
     }
 
     /// Whether it may hide a tag.
-    pub fn may_ignore(&self, key: &str) -> bool {
+    pub(crate) fn may_ignore(&self, key: &str) -> bool {
         self.may_have_more || self.matching_entry(key).is_some()
     }
 
     /// Whether it may hide one of the two gantrycd tags.
-    pub fn may_ignore_gantrycd_tags(&self) -> bool {
+    pub(crate) fn may_ignore_gantrycd_tags(&self) -> bool {
         self.may_ignore(IDENTITY_TAG) || self.may_ignore(REALM_TAG)
     }
 }

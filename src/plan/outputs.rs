@@ -88,7 +88,7 @@ impl StackOutputs {
     }
 
     /// Whether the state certainly lacks an output after the next apply.
-    pub fn will_lack(&self, name: &str) -> bool {
+    pub(crate) fn will_lack(&self, name: &str) -> bool {
         self.actions
             .get(name)
             .map_or(self.is_complete, |action| *action == Action::Destroy)

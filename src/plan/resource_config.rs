@@ -40,7 +40,7 @@ pub struct ResourceConfig {
 
 impl ResourceConfig {
     /// The identity tag that counts: its own before the default one.
-    pub fn identity_tag(&self) -> &Tag {
+    pub(crate) fn identity_tag(&self) -> &Tag {
         if self.own_tags.identity.is_absent() {
             &self.default_tags.identity
         } else {
@@ -49,7 +49,7 @@ impl ResourceConfig {
     }
 
     /// The gantrycd tags in its `tags` argument and in its tag blocks, with their keys.
-    pub fn written_tags(&self) -> impl Iterator<Item = (&'static str, &Tag)> {
+    pub(crate) fn written_tags(&self) -> impl Iterator<Item = (&'static str, &Tag)> {
         let in_blocks = self.block_tags.iter().map(|(key, tag)| (*key, tag));
         self.own_tags
             .with_keys(self.scheme)

@@ -47,7 +47,7 @@ pub struct PlannedRow {
 
 impl ResolvedRow {
     /// The identity that it claims in the state.
-    pub fn recorded_claim(&self) -> Option<&Identity> {
+    pub(crate) fn recorded_claim(&self) -> Option<&Identity> {
         self.claim.as_ref()?.as_ref().ok()
     }
 
@@ -61,7 +61,7 @@ impl ResolvedRow {
     }
 
     /// Whether its stack still manages the recorded object after the next apply, as far as is known.
-    pub fn keeps_object(&self) -> bool {
+    pub(crate) fn keeps_object(&self) -> bool {
         match self.change.action {
             Action::Keep | Action::Update | Action::Rename | Action::Create | Action::Import => {
                 true
@@ -72,7 +72,7 @@ impl ResolvedRow {
     }
 
     /// For a data source: the identity that it reads after the next apply.
-    pub fn planned_lookup(&self) -> Option<&Identity> {
+    pub(crate) fn planned_lookup(&self) -> Option<&Identity> {
         match &self.change.identity_after {
             IdentityAfter::Unchanged => self.lookup.as_deref(),
             IdentityAfter::Reads(identity) => identity.as_ref(),

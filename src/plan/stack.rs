@@ -135,7 +135,7 @@ impl Stack {
     }
 
     /// The positions of the rows that a resource block declares.
-    pub fn rows_of_resource(&self, resource: ResourceId) -> impl Iterator<Item = usize> {
+    pub(crate) fn rows_of_resource(&self, resource: ResourceId) -> impl Iterator<Item = usize> {
         let resource_of = |at: &u32| self.rows[*at as usize].resource_id;
         let from = self
             .rows_by_resource
@@ -145,7 +145,7 @@ impl Stack {
         rows.map(|it| *it as usize)
     }
 
-    pub fn search_index(&self) -> &SearchIndex {
+    pub(crate) fn search_index(&self) -> &SearchIndex {
         self.search_index.get_or_init(|| SearchIndex::new(self))
     }
 

@@ -104,7 +104,7 @@ impl Tag {
     }
 
     /// If the value is unknown: the references that make it so, as far as they are known.
-    pub fn unknown_references(&self) -> Option<&[UnknownReference]> {
+    pub(crate) fn unknown_references(&self) -> Option<&[UnknownReference]> {
         match &self.value {
             ResolvedTagValue::Unknown(references) => Some(references),
             _ => None,
@@ -120,7 +120,7 @@ impl Tag {
     }
 
     /// For an identity tag: whether it opts out. `None` if it is unknown.
-    pub fn opts_out(&self) -> Option<bool> {
+    pub(crate) fn opts_out(&self) -> Option<bool> {
         match &self.value {
             ResolvedTagValue::Absent | ResolvedTagValue::Sensitive => Some(false),
             ResolvedTagValue::Text(text, _) => Some(identity::opts_out(text)),
@@ -129,7 +129,7 @@ impl Tag {
     }
 
     /// Whether the tag certainly is missing.
-    pub fn is_absent(&self) -> bool {
+    pub(crate) fn is_absent(&self) -> bool {
         matches!(self.value, ResolvedTagValue::Absent)
     }
 
@@ -167,7 +167,7 @@ impl SectionTags {
     };
 
     /// Both tags with their keys.
-    pub fn with_keys(&self, scheme: &TagScheme) -> [(&'static str, &Tag); 2] {
+    pub(crate) fn with_keys(&self, scheme: &TagScheme) -> [(&'static str, &Tag); 2] {
         [
             (scheme.identity_key, &self.identity),
             (scheme.realm_key, &self.realm),
@@ -189,7 +189,10 @@ impl SectionTags {
 
     /// The tags that the state will have, with these own tags over `default`. `None` if a tag that
     /// counts is unknown.
-    pub fn planned_over(&self, default: &Self) -> Option<(identity::RowTags, identity::RowTags)> {
+    pub(crate) fn planned_over(
+        &self,
+        default: &Self,
+    ) -> Option<(identity::RowTags, identity::RowTags)> {
         let over = |own: &Tag, default: &Tag| match own.planned_value()? {
             None => Some((None, default.planned_value()?)),
             own => Some((own.clone(), own)),

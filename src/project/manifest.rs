@@ -79,7 +79,7 @@ impl InstalledModule {
     /// Whether a call with this source and version certainly does not match the installed module.
     /// Terraform then refuses to plan before the next `init`. `None` stands for a missing or computed
     /// argument.
-    pub fn is_outdated_for(&self, source: Option<&str>, version: Option<&str>) -> bool {
+    pub(crate) fn is_outdated_for(&self, source: Option<&str>, version: Option<&str>) -> bool {
         // The bucket's name moves from the host into the path.
         let is_bucket = |source: &str| source.starts_with("s3::") || source.starts_with("gcs::");
         let compared = match (&self.version, self.source.as_deref()) {

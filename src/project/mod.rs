@@ -225,7 +225,7 @@ impl Workspace {
     }
 
     /// The directories to watch: those of the workspace, and those of files that it reads elsewhere.
-    pub fn watched_directories(&self) -> impl Iterator<Item = &Path> {
+    pub(crate) fn watched_directories(&self) -> impl Iterator<Item = &Path> {
         let walked = self.listing.directories.iter().map(|it| &**it);
         let state_directories = self.states.keys().filter_map(|it| it.parent());
         let elsewhere = self.external_files.directories.iter().map(|it| &**it);
@@ -326,7 +326,7 @@ impl Workspace {
     }
 
     /// Whether some directories could not be listed.
-    pub fn has_unreadable_directories(&self) -> bool {
+    pub(crate) fn has_unreadable_directories(&self) -> bool {
         !self.listing.unreadable_directories.is_empty()
     }
 
@@ -349,7 +349,7 @@ impl Workspace {
     }
 
     /// How many configuration files and states git-crypt has locked.
-    pub fn encrypted_count(&self) -> usize {
+    pub(crate) fn encrypted_count(&self) -> usize {
         let files = self.config_files.values().filter(|it| it.is_encrypted);
         let states = self.states.values().filter(|it| it.loaded.is_encrypted);
         files.count() + states.count()
@@ -370,17 +370,17 @@ impl Workspace {
         ]
     }
 
-    pub fn block_count(&self) -> usize {
+    pub(crate) fn block_count(&self) -> usize {
         let files = self.config_files.values().filter_map(|it| it.file());
         files.map(|file| file.blocks().count()).sum()
     }
 
-    pub fn state_count(&self) -> usize {
+    pub(crate) fn state_count(&self) -> usize {
         self.states.len()
     }
 
     /// The number of configuration files. Workflows do not count: any repository can have them.
-    pub fn file_count(&self) -> usize {
+    pub(crate) fn file_count(&self) -> usize {
         self.config_files
             .keys()
             .filter(|it| !is_workflow(it))

@@ -33,7 +33,7 @@ impl Progress {
         )
     }
 
-    pub fn duration(&self, phase: Phase) -> Duration {
+    pub(crate) fn duration(&self, phase: Phase) -> Duration {
         Duration::from_nanos(self.nanoseconds[phase as usize].load(Relaxed))
     }
 

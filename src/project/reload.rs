@@ -27,7 +27,7 @@ use super::{
 
 impl Workspace {
     /// Reads all files whose stamp changed. A state that became unreadable keeps its last rows.
-    pub fn reload(&mut self) {
+    pub(crate) fn reload(&mut self) {
         self.pending_changes.file_dependencies = true;
         self.reload_listing();
         self.reload_config_files();
@@ -248,13 +248,13 @@ impl Workspace {
     }
 
     /// Whether all states are loaded.
-    pub fn has_all_states(&self) -> bool {
+    pub(crate) fn has_all_states(&self) -> bool {
         self.unread_states.is_empty()
     }
 
     /// Loads the states of the stacks in these directories first. Until the others are loaded, a
     /// snapshot has only these stacks, and only files that no other stack can use.
-    pub fn load_first(&mut self, directories: BTreeSet<PathBuf>) {
+    pub(crate) fn load_first(&mut self, directories: BTreeSet<PathBuf>) {
         self.priority_directories = directories;
         let unread = std::mem::take(&mut self.unread_states);
         // These files may belong to any stack.
@@ -279,7 +279,7 @@ impl Workspace {
     }
 
     /// Loads at most `limit` of the remaining states.
-    pub fn load_some(&mut self, limit: usize) {
+    pub(crate) fn load_some(&mut self, limit: usize) {
         let from = self.unread_states.len().saturating_sub(limit);
         let next_states = self.unread_states.split_off(from);
         self.load_states(next_states);

@@ -62,7 +62,7 @@ pub struct LockedProvider {
 
 impl LockedProvider {
     /// The path of its cached schema. `None` if the source is not a valid provider source.
-    pub fn schema_path(&self, root: &Path) -> Option<PathBuf> {
+    pub(crate) fn schema_path(&self, root: &Path) -> Option<PathBuf> {
         let is_plain = |part: &str| {
             let is_allowed =
                 |character: char| character.is_ascii_alphanumeric() || "-_.+".contains(character);

@@ -59,7 +59,7 @@ impl StackInput {
     }
 
     /// Drops the parsed bodies of the root module's blocks.
-    pub fn drop_root_bodies(&self) {
+    pub(crate) fn drop_root_bodies(&self) {
         for file in self.module().into_iter().flat_map(|it| &it.files) {
             // Otherwise the check for syntax errors would parse the bodies again.
             file.syntax_errors();
@@ -85,13 +85,13 @@ impl StackInput {
     }
 
     /// The module of a node in the stack's tree.
-    pub fn node_module(&self, node: usize) -> &Module {
+    pub(crate) fn node_module(&self, node: usize) -> &Module {
         let tree = self.tree.as_ref().expect("a node belongs to a tree");
         &tree.nodes()[node].module
     }
 
     /// Whether an ignore comment opts out the resource with this address.
-    pub fn has_ignore_comment(&self, address: &Address) -> bool {
+    pub(crate) fn has_ignore_comment(&self, address: &Address) -> bool {
         let module = self.tree.as_ref().and_then(|tree| {
             let node = tree.find(&address.module)?;
             Some(&tree.nodes()[node].module)
@@ -132,7 +132,7 @@ impl StackInput {
 
     /// The location for problems with the stack's state: its backend block, or the first line of
     /// its first file.
-    pub fn backend_location(&self) -> Option<Location> {
+    pub(crate) fn backend_location(&self) -> Option<Location> {
         let module = self.module()?;
         if let Some(backend) = module.backend() {
             return Some(Location::new(&backend.file.path, backend.block.header));

@@ -42,19 +42,19 @@ impl StackTool {
     }
 
     /// Whether it accepts `removed` blocks with `destroy = false`.
-    pub fn can_forget(self) -> bool {
+    pub(crate) fn can_forget(self) -> bool {
         !self.is_older_than(first_forgetting_version(self.tool))
     }
 
     /// Whether `required_version` allows a version that accepts such blocks.
-    pub fn may_forget_with(tool: Option<Self>, required_version: &str) -> bool {
+    pub(crate) fn may_forget_with(tool: Option<Self>, required_version: &str) -> bool {
         let (major, minor) = first_forgetting_version(tool.map_or(Tool::Terraform, |it| it.tool));
         !allows_only_older(required_version, &format!("{major}.{minor}.0"))
     }
 
     /// Whether it moves the resources of a module call that gains or loses `count`. `None` if this is
     /// unknown for its version.
-    pub fn moves_counted_modules(self) -> Option<bool> {
+    pub(crate) fn moves_counted_modules(self) -> Option<bool> {
         match self.tool {
             Tool::Terraform => Some(false),
             Tool::Tofu => (!self.is_older_than((1, 11))).then_some(true),

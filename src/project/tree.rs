@@ -223,7 +223,7 @@ impl ModuleTree {
     }
 
     /// Whether a module path leads through the call of a remote module that is not installed.
-    pub fn needs_install(&self, path: &ModulePath) -> bool {
+    pub(crate) fn needs_install(&self, path: &ModulePath) -> bool {
         let mut node = 0;
         for (name, _) in path.steps() {
             let Some(child) = self.child(node, name) else {

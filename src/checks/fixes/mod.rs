@@ -36,7 +36,7 @@ pub struct Fix {
 
 impl Fix {
     /// Whether the fix edits only files that no tool overwrites.
-    pub fn is_lasting(&self, snapshot: &Snapshot) -> bool {
+    pub(crate) fn is_lasting(&self, snapshot: &Snapshot) -> bool {
         let mut paths = self.edits.iter().map(|edit| &edit.location.path);
         paths.all(|path| is_editable(path) && snapshot.generator(path).is_none())
     }
@@ -50,7 +50,7 @@ impl Fix {
     }
 
     /// Adds to the title how many stacks use the edited file, if there are several.
-    pub fn with_stack_count(mut self, snapshot: &Snapshot) -> Self {
+    pub(crate) fn with_stack_count(mut self, snapshot: &Snapshot) -> Self {
         let edit = self.edits.first();
         let file = edit.and_then(|it| snapshot.file(&it.location.path));
         let stacks = file.map_or(0, |file| snapshot.stacks_of(file).len());

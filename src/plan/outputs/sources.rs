@@ -16,7 +16,7 @@ pub(crate) enum OutputSource {
 }
 
 impl OutputSource {
-    pub fn from_type(data_type: &str) -> Option<Self> {
+    pub(crate) fn from_type(data_type: &str) -> Option<Self> {
         let mut all = [Self::RemoteState, Self::TfeOutputs].into_iter();
         all.find(|source| source.data_type() == data_type)
     }

@@ -18,7 +18,7 @@ pub(super) struct RemoteOutputs {
 }
 
 impl RemoteOutputs {
-    pub fn may_have_default(&self, name: &str) -> bool {
+    pub(crate) fn may_have_default(&self, name: &str) -> bool {
         !self.defaults.is_null() && !matches!(self.defaults.get(name), KeyLookup::Absent)
     }
 }
@@ -63,7 +63,7 @@ impl OutputTrace {
         }
     }
 
-    pub fn uncertain(traces: impl IntoIterator<Item = OutputTrace>) -> Self {
+    pub(crate) fn uncertain(traces: impl IntoIterator<Item = OutputTrace>) -> Self {
         let all = traces
             .into_iter()
             .flat_map(|trace| trace.alternatives().to_vec());
@@ -88,7 +88,7 @@ impl OutputTrace {
     }
 
     /// The elements that a splat visits, each with its index if that is certain.
-    pub fn splat_elements(&self) -> Vec<(Option<Arc<str>>, OutputTrace)> {
+    pub(crate) fn splat_elements(&self) -> Vec<(Option<Arc<str>>, OutputTrace)> {
         match self {
             Self::Collection(entries) if entries.contains_key("0") => entries
                 .iter()

@@ -75,7 +75,7 @@ impl<'a> TraceScope<'a> {
         }
     }
 
-    pub fn at_most(&self, mode: ReadMode) -> Self {
+    pub(crate) fn at_most(&self, mode: ReadMode) -> Self {
         Self {
             mode: self.mode.min(mode),
             ..self.clone()
@@ -96,7 +96,7 @@ impl<'a> TraceScope<'a> {
         self.traces.push((name, trace));
     }
 
-    pub fn find_variable(&self, name: &str) -> Option<OutputTrace> {
+    pub(crate) fn find_variable(&self, name: &str) -> Option<OutputTrace> {
         let (_, trace) = self.traces.iter().rfind(|(bound, _)| *bound == name)?;
         Some(trace.clone())
     }
@@ -145,7 +145,7 @@ impl<'a> OutputTracer<'a> {
     }
 
     /// The trace of a reference such as `["local", "network"]`.
-    pub fn trace_symbol(&self, instance: usize, names: &[&str]) -> OutputTrace {
+    pub(crate) fn trace_symbol(&self, instance: usize, names: &[&str]) -> OutputTrace {
         let key = (instance, names.join("."));
         if let Some(known) = self.symbols.borrow().get(&key) {
             return known.clone();
@@ -169,7 +169,11 @@ impl<'a> OutputTracer<'a> {
     }
 
     /// The trace of an argument that cannot use `each` or `count`.
-    pub fn trace_argument(&self, instance: usize, argument: Option<Argument>) -> OutputTrace {
+    pub(crate) fn trace_argument(
+        &self,
+        instance: usize,
+        argument: Option<Argument>,
+    ) -> OutputTrace {
         argument.map_or(OutputTrace::Empty, |Argument { file, value }| {
             self.trace(
                 &value,
@@ -263,7 +267,7 @@ impl<'a> OutputTracer<'a> {
 
     /// The instances of a block. Without a certain instance it gets an unknown one, so that editors
     /// can follow its references.
-    pub fn repetitions(&self, instance: usize, block: &MergedBlock) -> Vec<Repetition> {
+    pub(crate) fn repetitions(&self, instance: usize, block: &MergedBlock) -> Vec<Repetition> {
         match self.evaluation.block_instances(instance, block) {
             BlockInstances::Known(known) if !known.all.is_empty() => known.all.clone(),
             _ => vec![Repetition::Unknown],
