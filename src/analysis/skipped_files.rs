@@ -1,4 +1,4 @@
-//! Finds the files that the tool of no stack reads. OpenTofu skips `main.tf` beside `main.tofu`, and
+//! Finds the files that every stack skips. OpenTofu skips `main.tf` beside `main.tofu`, and
 //! Terraform skips all `.tofu` files.
 
 use std::collections::BTreeSet;

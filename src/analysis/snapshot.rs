@@ -334,9 +334,8 @@ impl Snapshot {
     /// The first stack with this name.
     pub(crate) fn stack_id(&self, name: &str) -> Option<StackId> {
         let position = self.stacks.partition_point(|stack| stack.id.name() < name);
-        self.stacks
-            .iter()
-            .nth(position)
+        (*self.stacks)
+            .get(position)
             .map(|stack| stack.id)
             .filter(|id| id.name() == name)
     }

@@ -125,7 +125,7 @@ impl<'a> StateWriter<'a> {
             .get_or_init(|| ConfigurationDigest::new(self.stack))
     }
 
-    /// The states that it writes. `other` may be its original, and show how both are used.
+    /// The states that it writes. If either stack was applied in `default`, assume that both use it.
     fn addresses(&self, other: &Self) -> &[StateAddress] {
         match &self.written {
             WrittenStates::Selected(addresses) => addresses,

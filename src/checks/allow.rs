@@ -14,7 +14,7 @@ use super::{Edit, Finding, Fix, MAX_RELATED};
 impl Finding {
     /// Whether a comment hides the finding.
     pub(super) fn is_allowed(&self, snapshot: &Snapshot) -> bool {
-        // To accept a duplicate is not to accept the loss of its object.
+        // An allowed duplicate is still reported if an apply destroys or renames its object.
         if self.object.is_some() && self.harm.is_some_and(Harm::is_loss) {
             return false;
         }

@@ -17,7 +17,7 @@ mod tool;
 mod tool_errors;
 
 pub use import::import_state;
-pub use pull::{FailureKind, FetchFailure, FetchOutcome, StackResult};
+pub use pull::FetchOutcome;
 pub use run::{FetchProgress, FetchRun, FetchSummary};
 pub use status::stack_states_json;
 pub(crate) use store::write_private;

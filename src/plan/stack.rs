@@ -25,7 +25,7 @@ pub struct Stack {
     pub rows: Vec<ResolvedRow>,
     /// The resources that the next apply will create.
     pub planned_rows: Vec<PlannedRow>,
-    /// The new objects of each type of which the next apply removes one.
+    /// New objects that have the same type as a removed object.
     pub(crate) successors: Box<[Successor]>,
     pub(super) id_arguments: IdArguments,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.

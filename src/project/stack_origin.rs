@@ -36,7 +36,7 @@ impl StackOrigin {
         }
     }
 
-    /// Reads a name from a user or an inventory that no known stack has. The longest known
+    /// Parses the name of an unknown stack, from the user or an inventory. The longest known
     /// directory decides which `@` starts the Terraform workspace.
     pub(crate) fn parse(name: &str, is_directory: impl Fn(&str) -> bool) -> Self {
         let prefixes = name.rmatch_indices('@').map(|(at, _)| &name[..at]);

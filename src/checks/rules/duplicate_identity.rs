@@ -79,7 +79,7 @@ fn check(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<Finding> {
     let texts = duplicate::DuplicateTexts {
         relation: "manages the same object as",
         consequence: "each apply in one stack overwrites the changes of the other",
-        help: "replace one block by a `removed` block with `destroy = false`; only deleting it would destroy the object",
+        help: "replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
     };
     duplicate::findings(snapshot, group, &CHECK, &texts)
 }
@@ -134,7 +134,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             r#"
 #- a/main.tf
 resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Help: replace one block by a `removed` block with `destroy = false`; only deleting it would destroy the object.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.x of a manages the same object as aws_s3_bucket.y of b: arn:aws:s3:::logs (aws_s3_bucket, no realm). Note: each apply in one stack overwrites the changes of the other. Help: replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object.
 #- a/terraform.tfstate
 aws_s3_bucket.x arn=arn:aws:s3:::logs
 #- b/main.tf

@@ -58,7 +58,7 @@ fn check(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<Finding> {
     let texts = duplicate::DuplicateTexts {
         relation: "is the same object as",
         consequence: "gantrycd cannot tell which of them manages it",
-        help: "give each its own id, or replace one by a `removed` block; only deleting it would destroy the object",
+        help: "give each its own id, or replace one by a `removed` block; a plain deletion would destroy the object",
     };
     duplicate::findings(snapshot, group, &CHECK, &texts)
 }

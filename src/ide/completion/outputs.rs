@@ -12,7 +12,7 @@ use crate::text::{Source, Span};
 
 use super::{Completion, CompletionKind};
 
-/// A module that more stacks use is traced only in the first ones.
+/// Completion traces a shared module in at most this many module nodes.
 const MAX_MODULE_NODES: usize = 20;
 
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {

@@ -68,7 +68,7 @@ impl Placeholder {
         self.filter == NameFilter::Path
     }
 
-    /// The name with this recorded text. `None` if it cannot be compared with an argument.
+    /// Parses a recorded name. `None` if it cannot be compared with an argument.
     pub(super) fn recorded_as<'a>(&'static self, text: &'a str) -> Option<RecordedName<'a>> {
         let is_comparable = text.starts_with("arn:") == (self.filter == NameFilter::Arn)
             && (!self.is_path() || is_clean_path(text));

@@ -47,7 +47,7 @@ pub(super) struct PlacementCache {
     /// The same configurations by their block. Many modules use one.
     blocks: RefCell<FxHashMap<ProviderKey, Rc<PlacedProvider>>>,
     of_stack: RefCell<FxHashMap<PartKey, CommonValue>>,
-    /// Whether all blocks were searched in vain for one that inherits its placement.
+    /// Whether a search found no block that inherits its provider's placement.
     lacks_witness: Cell<bool>,
     by_provider: RefCell<FxHashMap<PartKey, FxHashMap<ProviderKey, CommonValue>>>,
 }

@@ -93,7 +93,7 @@ impl OutputTracer<'_> {
         reads
     }
 
-    /// Whether no edited module has or had a source. Its callers could read outputs through it.
+    /// Whether all edited modules lack an `OutputSource`, before and after the edit. Its callers could read outputs through it.
     fn has_same_sources(&self, reusable: &ReusableResults) -> bool {
         let previous = reusable.previous().remote_states.iter();
         let previous = previous.map(|state| state.resource_id.module_node);

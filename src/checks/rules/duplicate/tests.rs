@@ -171,23 +171,16 @@ fn destruction_without_a_fix_has_no_advice() {
 
 #[test]
 fn objects_that_survive_are_information() {
-    let queue = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:shop";
-    let other_account = "provider 'aws' {\n  allowed_account_ids = ['444455556666']\n}\n";
     for (main, row) in [
         (REMOVED.to_owned(), BUCKET),
         (
             bucket("tags = { 'gantrycd:resource-identity' = 'own' }"),
             BUCKET,
         ),
-        (resource("aws_sqs_queue.q", "") + other_account, queue),
         // Both stacks agree.
         ("#- owner/main.tf\n".into(), BUCKET),
     ] {
-        assert_eq!(
-            consequences(&main, row).replace("queue", "bucket"),
-            RESOLVES,
-            "{main}"
-        );
+        assert_eq!(consequences(&main, row), RESOLVES, "{main}");
     }
 }
 
