@@ -6,10 +6,11 @@ use std::path::Path;
 use crate::analysis::Snapshot;
 use crate::claims::RowRef;
 use crate::project::StackId;
-use crate::report::{ReadStates, RelatedRow, RowRelation, count_noun, timing_prefix};
+use crate::report::{
+    ReadStates, RelatedRow, RowRelation, count_noun, lasting_relations, timing_prefix,
+};
 use crate::text::Span;
 
-use super::harm::lasting_relations;
 use super::output_readers;
 use super::target::{NavigationTarget, targets};
 

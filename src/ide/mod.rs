@@ -5,7 +5,6 @@ mod action;
 mod completion;
 mod definition;
 mod github;
-mod harm;
 mod hierarchy;
 mod hints;
 mod hover;

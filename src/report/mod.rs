@@ -7,6 +7,7 @@
 mod explanation;
 mod explanation_json;
 pub mod json;
+mod lasting;
 mod phrases;
 mod query;
 mod related;
@@ -15,6 +16,7 @@ mod text;
 
 pub use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
 pub use explanation_json::explanation_json;
+pub(crate) use lasting::lasting_relations;
 pub use phrases::{
     MAX_NAMES, Markup, count_noun, describe_state, join_names, name_in_stack, row_name,
     timing_prefix,

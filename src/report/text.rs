@@ -9,6 +9,7 @@ use crate::eval::Location;
 use crate::identity::{Mode, NoIdentity, Realm};
 use crate::text::{Encoding, escape_control_characters};
 
+use super::lasting::extend_harmful_ends;
 use super::{
     Explanation, IdentityStatus, MAX_NAMES, Markup, QueryKind, Relation, ResourceMatches,
     RowRelation, group_by_phrase, row_name,
@@ -240,7 +241,10 @@ impl ReportPrinter<'_> {
             return;
         }
         self.write_heading("  Others");
-        for (phrase, rows) in group_by_phrase(&explanation.related) {
+        let own = explanation.report.as_ref().map(|report| report.row);
+        let related =
+            extend_harmful_ends(self.snapshot, own.as_slice(), explanation.related.clone());
+        for (phrase, rows) in group_by_phrase(&related) {
             self.write_rows(&phrase, &rows, |printer, row| printer.describe_row(*row));
         }
         if has_no_owner {

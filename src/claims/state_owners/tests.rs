@@ -264,7 +264,7 @@ data.aws_s3_bucket.b arn=arn:aws:s3:::b
 #- web/main.tf
 resource "aws_s3_bucket" "b" {}
 data "terraform_remote_state" "net" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: reads the state of net, which depends on web: web → net → web. The next apply causes this.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: The next apply causes a cycle with net: data.terraform_remote_state.net reads the state of net, which depends on web: web → net → web.
   backend = "local"
   config  = { path = "../net/terraform.tfstate" }
 }

@@ -3,10 +3,10 @@
 use crate::checks::unreached_tag;
 use crate::claims::RowRef;
 use crate::eval::Location;
-use crate::ide::harm::lasting_relations;
 use crate::identity::{Declaration, IdOrigin, IdSource, Identity, Realm, Section, TagScheme};
 use crate::report::{
     IdentityStatus, MAX_NAMES, Markup, ResourceReport, describe_state, group_by_phrase,
+    lasting_relations,
 };
 use crate::text::capitalize;
 

@@ -146,6 +146,7 @@ resource "aws_s3_bucket" "b" {
 }
 removed {
   from = aws_s3_bucket.gone
+  lifecycle { destroy = false }
 }
 import {
   to = aws_s3_bucket.come

@@ -470,9 +470,11 @@ fn a_rename_in_one_of_two_stacks_with_one_state_is_no_duplicate() {
     let main =
         bucket("bucket = 'shop'") + "terraform {\n  backend 'local' { path = '../s.tfstate' }\n}\n";
     let renamed = main.replace("'b'", "'c'");
-    check(
-        &format!("#- a/main.tf\n{main}#- b/main.tf\n{renamed}#- s.tfstate\n{BUCKET}\n")
-            .replace('\'', "\""),
+    let files = format!("#- a/main.tf\n{main}#- b/main.tf\n{renamed}#- s.tfstate\n{BUCKET}\n");
+    let found = findings(&Fixture::new(&files.replace('\'', "\"")));
+    assert_eq!(
+        Vec::from_iter(found.iter().map(|finding| finding.code)),
+        ["shared-state"; 2]
     );
 }
 

@@ -1,12 +1,20 @@
-//! Keeps lenses and hovers from describing harm as the end of a relation between stacks.
+//! Keeps lenses, hovers and `explain` from describing harm as the end of a relation between stacks.
 
 use crate::analysis::Snapshot;
 use crate::claims::{RowRef, Timing};
-use crate::report::{RelatedRow, RowRelation, related_rows};
+
+use super::{RelatedRow, RowRelation, related_rows};
 
 /// Like [`related_rows`], but a relation holds "until the next apply" only if it ends without harm.
-pub(super) fn lasting_relations(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
-    let mut related = related_rows(snapshot, own);
+pub(crate) fn lasting_relations(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
+    extend_harmful_ends(snapshot, own, related_rows(snapshot, own))
+}
+
+pub(super) fn extend_harmful_ends(
+    snapshot: &Snapshot,
+    own: &[RowRef],
+    mut related: Vec<RelatedRow>,
+) -> Vec<RelatedRow> {
     for related in &mut related {
         if related.timing == Timing::UntilApply && ends_with_harm(snapshot, own, related) {
             related.timing = Timing::Always;
