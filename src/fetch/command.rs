@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::CancelToken;
 
-/// All commands that are ever run. None of them writes a state, takes a lock or installs anything.
+/// All commands that are ever run. None of them changes an existing state or installs anything.
 #[derive(Debug)]
 pub(super) enum ToolCommand {
     /// Initialises the backend in a temporary directory, with these backend files.
@@ -164,6 +164,16 @@ impl ToolProcess {
                 .env("TF_IN_AUTOMATION", "1")
                 .env("TF_INPUT", "0")
                 .env("CHECKPOINT_DISABLE", "1");
+            // The wrappers of setup-terraform and setup-opentofu copy the whole state into this file.
+            // Without the variable, they would print it a second time.
+            command.env(
+                "GITHUB_OUTPUT",
+                if cfg!(windows) {
+                    r"\\.\NUL"
+                } else {
+                    "/dev/null"
+                },
+            );
             if let Some(workspace) = call.workspace {
                 command.env("TF_WORKSPACE", workspace);
             }

@@ -68,6 +68,7 @@ case "$(cat "$world/does/$name" 2>/dev/null)" in
   denied) echo 'Error: AccessDenied: Access Denied' >&2; exit 1 ;;
   locked) echo 'Error: Error acquiring the state lock' >&2; exit 1 ;;
   nothing) ;;
+  wrapper) tee -a "${GITHUB_OUTPUT:?}" < "$state" ;;
   slow) echo begin >> "$world/work"; sleep 0.1; cat "$state"; echo end >> "$world/work" ;;
   *) cat "$state" ;;
 esac
