@@ -188,8 +188,28 @@ aws_sqs_queue.q
         ]
     );
     let duplicates = drawn(&snapshot, Some(&TreeNode::Duplicates), 1);
-    // the apply may destroy the object that the other address keeps
-    assert_eq!(duplicates, "Duplicate aws_s3_bucket: arn:aws:s3:::b\n");
+    assert_eq!(
+        duplicates,
+        "EndingDuplicate aws_s3_bucket: until the next apply: arn:aws:s3:::b\n"
+    );
+}
+
+#[test]
+fn a_duplicate_that_ends_by_destruction_is_not_marked() {
+    let fixture = Fixture::new(
+        r#"
+#- a/main.tf
+locals {}
+#- a/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+#- b/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::b
+"#,
+    );
+    assert_eq!(
+        drawn(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
+        "Duplicate aws_s3_bucket: arn:aws:s3:::b\n"
+    );
 }
 
 #[test]
