@@ -19,8 +19,12 @@ async function deleteLines(page, first, last) {
 }
 
 async function expectReadable(page, text) {
-  await lens(page, text).waitFor();
-  const box = await lens(page, text).boundingBox();
+  let box = null;
+  // The editor may draw the lens again between both calls.
+  while (box === null) {
+    await lens(page, text).waitFor();
+    box = await lens(page, text).boundingBox();
+  }
   assert.ok(box.x + box.width <= page.viewportSize().width, `cut off: ${text}`);
 }
 
