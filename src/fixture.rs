@@ -10,6 +10,8 @@
 //! other attribute, `@KEY=…` a key of the Terraform identity, and `␣` a space in a value.
 //! A line `output.NAME` is an output.
 //!
+//! After `#- path (UTF-16)`, the file is saved in this encoding, and marks stand for the whole file.
+//!
 //! A `main.tf` with a `provider` block and no resources gets a lock file, so that it is a stack.
 
 mod wording;
@@ -27,7 +29,7 @@ use crate::ide;
 use crate::identity::{Address, IdentityRegistry, Mode, PROVIDERS, TagScheme};
 use crate::project::Workspace;
 use crate::settings::Settings;
-use crate::text::Span;
+use crate::text::{FileEncoding, Span};
 
 /// Two stacks that use the module `m`.
 pub(crate) const TWO_STACKS: &str = r#"
@@ -40,6 +42,9 @@ module "m" {
   source = "../m"
 }
 "#;
+
+/// The end of the name of a file that is saved in UTF-16.
+pub(crate) const UTF16_SUFFIX: &str = " (UTF-16)";
 
 /// A workspace in a temporary directory.
 pub(crate) struct Fixture {
@@ -128,7 +133,10 @@ impl Fixture {
             };
             let line = file.lines().count();
             fixture.expected.push(ExpectedFinding {
-                location: format!("{path}:{line}:{start}..{} {code}", start + length),
+                location: match path.strip_suffix(UTF16_SUFFIX) {
+                    Some(path) => format!("{path} {code}"),
+                    None => format!("{path}:{line}:{start}..{} {code}", start + length),
+                },
                 severity,
                 text: text.to_owned(),
             });
@@ -161,9 +169,12 @@ impl Fixture {
             if path.ends_with(".tfstate") && !file.trim().is_empty() && !file.starts_with('{') {
                 file = state_json(path, &file);
             }
-            let path = fixture.path(path);
+            let (path, encoding) = match path.strip_suffix(UTF16_SUFFIX) {
+                Some(path) => (fixture.path(path), FileEncoding::Utf16Le),
+                None => (fixture.path(path), FileEncoding::Utf8),
+            };
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-            std::fs::write(path, file).unwrap();
+            std::fs::write(path, encoding.encode(file.as_bytes()).unwrap()).unwrap();
         }
         fixture
     }

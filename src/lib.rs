@@ -9,6 +9,8 @@
 
 pub mod text;
 
+mod files;
+
 pub mod syntax;
 
 pub mod eval;

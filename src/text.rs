@@ -1,10 +1,14 @@
 //! Source text, spans in bytes, and positions as lines and characters.
 
+mod file_encoding;
 pub mod nearest;
 
 use std::sync::{Arc, OnceLock};
 
 use line_index::{LineCol, LineIndex, TextSize, WideEncoding, WideLineCol};
+
+pub use file_encoding::FileEncoding;
+pub(crate) use file_encoding::{to_utf8, with_unix_line_ends};
 
 /// A range of **bytes** in a text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -117,7 +121,7 @@ pub const REPLACEMENT: char = '\u{1a}';
 /// Why a file cannot be read as text.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DecodeError {
-    /// See [`is_utf16`].
+    /// Terraform does not read UTF-16.
     Utf16,
     /// The file has more than 4 GiB, the limit of a [`Span`].
     TooLong,
@@ -132,13 +136,6 @@ impl std::fmt::Display for DecodeError {
     }
 }
 
-/// Whether a text looks like UTF-16: it starts with a byte order mark, or every second byte is
-/// zero.
-pub fn is_utf16(bytes: &[u8]) -> bool {
-    matches!(bytes, [0xff, 0xfe, ..] | [0xfe, 0xff, ..])
-        || matches!(bytes, [a, 0, b, 0, ..] | [0, a, 0, b, ..] if *a != 0 && *b != 0)
-}
-
 /// An immutable text that is cheap to clone. Its line index is built when it is first needed,
 /// because most files never need one.
 #[derive(Clone, Debug)]
@@ -150,8 +147,8 @@ pub struct Source {
 struct Inner {
     text: Box<str>,
     line_index: OnceLock<Box<LineIndex>>,
-    /// Whether the file starts with a UTF-8 byte order mark, which is not part of `text`.
-    has_bom: bool,
+    /// The encoding of the file. A byte order mark is not part of `text`.
+    file_encoding: FileEncoding,
     /// The positions of bytes that were not UTF-8. The text has [`REPLACEMENT`] there.
     invalid_offsets: Box<[u32]>,
 }
@@ -159,44 +156,52 @@ struct Inner {
 impl Source {
     /// A text from memory. Removes a byte order mark, but remembers it.
     pub fn new(text: &str) -> Self {
-        let stripped = text.strip_prefix('\u{feff}');
-        Self::from_parts(stripped.unwrap_or(text), stripped.is_some(), Vec::new())
+        match text.strip_prefix('\u{feff}') {
+            Some(text) => Self::from_parts(text, FileEncoding::MarkedUtf8, Vec::new()),
+            None => Self::from_parts(text, FileEncoding::Utf8, Vec::new()),
+        }
     }
 
-    /// The text of a file. Replaces each byte that is not UTF-8 with [`REPLACEMENT`], because
-    /// Terraform allows such bytes in comments.
+    /// The text of a file that Terraform reads too. Replaces each byte that is not UTF-8 with
+    /// [`REPLACEMENT`], because Terraform allows such bytes in comments.
     ///
     /// # Errors
     /// If the file cannot be read as text.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, DecodeError> {
+        if FileEncoding::detect(bytes).is_utf16() {
+            return Err(DecodeError::Utf16);
+        }
+        Self::from_any_encoding(bytes)
+    }
+
+    /// Like [`Self::from_bytes`], but it also reads UTF-16.
+    pub(crate) fn from_any_encoding(bytes: &[u8]) -> Result<Self, DecodeError> {
+        let encoding = FileEncoding::detect(bytes);
+        let bytes = encoding.decode(bytes);
         if u32::try_from(bytes.len()).is_err() {
             return Err(DecodeError::TooLong);
         }
-        if is_utf16(bytes) {
-            return Err(DecodeError::Utf16);
+        if let Ok(text) = std::str::from_utf8(&bytes) {
+            return Ok(Self::from_parts(text, encoding, Vec::new()));
         }
-        if let Ok(text) = std::str::from_utf8(bytes) {
-            return Ok(Self::new(text));
-        }
-        let stripped = bytes.strip_prefix(b"\xef\xbb\xbf");
         let mut text = String::with_capacity(bytes.len());
         let mut invalid_offsets = Vec::new();
-        for chunk in stripped.unwrap_or(bytes).utf8_chunks() {
+        for chunk in bytes.utf8_chunks() {
             text.push_str(chunk.valid());
             for _ in chunk.invalid() {
                 invalid_offsets.push(text.len() as u32);
                 text.push(REPLACEMENT);
             }
         }
-        Ok(Self::from_parts(&text, stripped.is_some(), invalid_offsets))
+        Ok(Self::from_parts(&text, encoding, invalid_offsets))
     }
 
-    fn from_parts(text: &str, has_bom: bool, invalid_offsets: Vec<u32>) -> Self {
+    fn from_parts(text: &str, file_encoding: FileEncoding, invalid_offsets: Vec<u32>) -> Self {
         Self {
             inner: Arc::new(Inner {
                 text: text.into(),
                 line_index: OnceLock::new(),
-                has_bom,
+                file_encoding,
                 invalid_offsets: invalid_offsets.into(),
             }),
         }
@@ -205,7 +210,9 @@ impl Source {
     /// Whether both sources were read from the same bytes.
     pub fn is_same(&self, other: &Self) -> bool {
         let (a, b) = (&self.inner, &other.inner);
-        a.text == b.text && a.has_bom == b.has_bom && a.invalid_offsets == b.invalid_offsets
+        a.text == b.text
+            && a.file_encoding == b.file_encoding
+            && a.invalid_offsets == b.invalid_offsets
     }
 
     fn line_index(&self) -> &LineIndex {
@@ -224,9 +231,13 @@ impl Source {
         self.inner.text.get(span.range()).unwrap_or_default()
     }
 
-    /// Whether the file starts with a byte order mark.
+    /// Whether the file starts with the byte order mark of UTF-8.
     pub fn has_bom(&self) -> bool {
-        self.inner.has_bom
+        self.inner.file_encoding == FileEncoding::MarkedUtf8
+    }
+
+    pub(crate) fn file_encoding(&self) -> FileEncoding {
+        self.inner.file_encoding
     }
 
     /// The positions of bytes that were not UTF-8.

@@ -15,7 +15,7 @@ use crate::github::repository::GithubRepositories;
 use crate::identity::{Address, Identity, IdentityRegistry, Realm, Trace};
 use crate::plan::{DataFiles, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows};
 use crate::project::{
-    InputSources, ModuleNode, ResourceId, StackId, StateAddress, is_editable, relative,
+    InputSources, ModuleNode, ResourceId, StackId, StateAddress, UnreadPath, is_editable, relative,
 };
 use crate::settings::Settings;
 use crate::syntax::BlockId;
@@ -50,6 +50,8 @@ pub struct Snapshot {
     /// The nodes of each module, by directory, sorted by stack.
     pub(super) module_nodes: ImHashMap<Arc<Path>, Arc<[ModuleNodeRef]>>,
     pub(super) sources: Arc<InputSources>,
+    /// The module files and directories that could not be read.
+    pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
     /// See [`Self::is_skipped`].
     pub(super) skipped_files: Arc<BTreeSet<Arc<Path>>>,
 }

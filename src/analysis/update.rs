@@ -78,6 +78,9 @@ impl Analyzer {
         diff.files = changes.files;
         cache.update_data_files(&previous, &mut diff);
         cache.update_skipped_files(&mut diff);
+        cache
+            .snapshot
+            .update_unread_paths(workspace, changes.states_or_listing, &mut diff);
         cache.drop_inactive_bodies(&diff);
 
         let snapshot = cache.visible_snapshot(workspace);
@@ -157,6 +160,7 @@ impl AnalysisCache {
                 symlinks: Arc::default(),
                 module_nodes: ImHashMap::new(),
                 sources: Arc::default(),
+                unread_paths: Arc::default(),
                 skipped_files: Arc::default(),
             },
             modules: HashMap::new(),

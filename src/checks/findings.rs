@@ -109,7 +109,9 @@ impl Findings {
     fn check_all_files(&mut self, snapshot: &Snapshot) {
         let files = snapshot.editable_files().map(|file| file.path.clone());
         let unread = snapshot.unread_workspace_file();
-        self.check_files(snapshot, files.chain(unread.map(|(path, _)| path.clone())));
+        let unread = unread.map(|(path, _)| path).into_iter();
+        let unread = unread.chain(snapshot.unread_paths.keys());
+        self.check_files(snapshot, files.chain(unread.cloned()));
     }
 
     fn check_files(&mut self, snapshot: &Snapshot, paths: impl Iterator<Item = Arc<Path>>) {

@@ -4,17 +4,14 @@
 //! completely or not at all. Bytes outside of a fix stay as they are.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::fs;
-use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use tempfile::NamedTempFile;
-
 use crate::analysis::Snapshot;
 use crate::checks::{Edit, Finding, Fix};
+use crate::files::{self, create_replacement};
 use crate::project::is_editable;
-use crate::text::Source;
+use crate::text::{FileEncoding, Source};
 
 use super::LoadedWorkspace;
 
@@ -168,7 +165,7 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
     };
     let mut new = Vec::new();
     for (real, path) in &batch.files {
-        let bytes = fs::read(real).map_err(|error| not_fixed(path, &error))?;
+        let bytes = files::read(real).map_err(|error| not_fixed(path, &error))?;
         let edits = batch
             .edits()
             .filter(|edit| edit.location.path == *path)
@@ -184,7 +181,7 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
     }
     for (file, bytes, real, path) in new {
         // the user may have saved or deleted it in the meantime
-        if fs::read(real).ok().as_ref() != Some(&bytes) {
+        if files::read(real).ok().as_ref() != Some(&bytes) {
             return Err(not_fixed(path, &FILE_CHANGED));
         }
         let persisted = file.persist(real);
@@ -195,63 +192,31 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
 
 /// Whether a text was decoded from these bytes.
 fn is_decoded_from(source: &Source, bytes: &[u8]) -> bool {
-    Source::from_bytes(bytes).is_ok_and(|decoded| {
-        decoded.text() == source.text()
-            && decoded.invalid_offsets() == source.invalid_offsets()
-            && decoded.has_bom() == source.has_bom()
-    })
+    Source::from_any_encoding(bytes).is_ok_and(|decoded| decoded.is_same(source))
 }
 
-/// Applies edits to the bytes of a file. As in [`Source::from_bytes`], spans start behind the byte
-/// order mark. `None` if edits overlap or are out of range.
+/// Applies edits to the bytes of a file, and keeps its encoding. `None` if edits overlap or are out of
+/// range.
 fn apply_edits(bytes: &[u8], mut edits: Vec<&Edit>) -> Option<Vec<u8>> {
-    let bom = if bytes.starts_with(b"\xef\xbb\xbf") {
-        3
-    } else {
-        0
-    };
+    let encoding = FileEncoding::detect(bytes);
+    let bytes = encoding.decode(bytes);
     edits.sort_by_key(|it| it.location.span);
     let mut out = Vec::with_capacity(bytes.len());
     let mut at = 0;
     for edit in edits {
         let range = edit.location.span.range();
-        out.extend_from_slice(bytes.get(at..range.start + bom)?);
+        out.extend_from_slice(bytes.get(at..range.start)?);
         out.extend_from_slice(edit.new_text.as_bytes());
-        at = range.end + bom;
+        at = range.end;
     }
     out.extend_from_slice(bytes.get(at..)?);
-    Some(out)
-}
-
-/// Creates a file beside another, with its permissions and, if possible, its owner.
-pub(super) fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
-    let metadata = fs::metadata(file)?;
-    if metadata.permissions().readonly() {
-        return Err(io::Error::other("the file is read-only"));
-    }
-    // replacing a file needs no permission to write it, so ask for that first
-    fs::OpenOptions::new().write(true).open(file)?;
-    let directory = file.parent().unwrap_or(Path::new("."));
-    let mut new = tempfile::Builder::new()
-        .prefix(".gantrycd-ls-")
-        .tempfile_in(directory)
-        .map_err(|error| {
-            io::Error::other(format!("cannot create a file beside it: {}", error.kind()))
-        })?;
-    new.write_all(content)?;
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::{MetadataExt, fchown};
-        _ = fchown(new.as_file(), None, Some(metadata.gid()));
-        _ = fchown(new.as_file(), Some(metadata.uid()), None);
-    }
-    new.as_file().set_permissions(metadata.permissions())?;
-    new.as_file().sync_all()?;
-    Ok(new)
+    encoding.encode(&out)
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::checks;
     use crate::eval::Location;

@@ -1,5 +1,6 @@
 //! Baselines: the fingerprints of known findings, so that `check` reports only new ones.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::Path;
@@ -10,8 +11,8 @@ use sha2::{Digest, Sha256};
 use crate::analysis::Snapshot;
 use crate::checks::Finding;
 use crate::claims::Harm;
-
-use super::apply::create_replacement;
+use crate::files;
+use crate::text::with_unix_line_ends;
 
 const VERSION: u32 = 2;
 const VERSION_WITHOUT_HARM: u32 = 1;
@@ -49,8 +50,7 @@ impl Baseline {
             format!("cannot read the baseline {path}: {reason}. Write it with --write-baseline")
         };
         let bytes = fs::read(path).map_err(|cause| error(cause.to_string()))?;
-        let baseline: Self =
-            serde_json::from_slice(&bytes).map_err(|cause| error(cause.to_string()))?;
+        let baseline: Self = files::parse_json(&bytes).map_err(|cause| error(cause.to_string()))?;
         match baseline.version {
             VERSION_WITHOUT_HARM | VERSION => Ok(baseline),
             version => Err(error(format!("version {version} is not supported"))),
@@ -62,22 +62,21 @@ impl Baseline {
     pub(super) fn write(&self, path: &Path) -> Result<(), String> {
         let write = || {
             let text = serde_json::to_string_pretty(self)? + "\n";
-            let Some(old) = path.canonicalize().ok().filter(|it| it.is_file()) else {
-                return fs::write(path, text);
-            };
-            create_replacement(&old, text.as_bytes())?.persist(&old)?;
-            Ok(())
+            files::write(path, text.as_bytes())
         };
         write().map_err(|error| format!("cannot write the baseline {}: {error}", path.display()))
     }
 
     /// Removes the findings that the baseline accepts.
     pub(super) fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) {
-        let mut fingerprints = fingerprints(snapshot, findings).into_iter();
+        let current = fingerprints(snapshot, findings);
+        // Version 0.1 hashed the line ends of Windows as they were.
+        let older = fingerprints_with(snapshot, findings, |text| text.into());
+        let mut fingerprints = current.into_iter().zip(older);
         findings.retain(|finding| {
-            fingerprints
-                .next()
-                .is_some_and(|it| !self.accepts(&it, finding.harm))
+            fingerprints.next().is_some_and(|(current, older)| {
+                !self.accepts(&current, finding.harm) && !self.accepts(&older, finding.harm)
+            })
         });
     }
 
@@ -97,10 +96,21 @@ impl Baseline {
 
 /// The [`fingerprint`] of each finding.
 pub(super) fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
+    fingerprints_with(snapshot, findings, with_unix_line_ends)
+}
+
+/// Prepares the underlined text of a finding for the hash.
+type Normalize = fn(&str) -> Cow<'_, str>;
+
+fn fingerprints_with(
+    snapshot: &Snapshot,
+    findings: &[Finding],
+    normalize: Normalize,
+) -> Vec<String> {
     let mut seen = HashMap::new();
     let findings = findings.iter();
     findings
-        .map(|it| fingerprint(snapshot, it, &mut seen))
+        .map(|it| fingerprint(snapshot, it, normalize, &mut seen))
         .collect()
 }
 
@@ -110,6 +120,7 @@ pub(super) fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<Str
 fn fingerprint(
     snapshot: &Snapshot,
     finding: &Finding,
+    normalize: Normalize,
     seen: &mut HashMap<[u8; 32], usize>,
 ) -> String {
     let source = snapshot.source(&finding.location.path);
@@ -123,12 +134,13 @@ fn fingerprint(
     let readers: Vec<_> = readers
         .map(|reader| snapshot.relative(&reader.location.path))
         .collect();
+    let underlined = normalize(source.map_or("", |it| it.slice(finding.location.span)));
     let parts = [
         finding.code,
         &path,
         finding.stack.as_deref().unwrap_or_default(),
         finding.address.as_deref().unwrap_or_default(),
-        source.map_or("", |it| it.slice(finding.location.span)),
+        &underlined,
     ];
     for part in parts.into_iter().chain(readers.iter().map(|path| &**path)) {
         // the lengths keep different lists of parts apart

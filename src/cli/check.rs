@@ -15,7 +15,7 @@ use crate::text::escape_control_characters;
 
 use super::apply;
 use super::baseline::Baseline;
-use super::coverage::require_states;
+use super::coverage::{require_inventories, require_states};
 use super::output::{self, CheckFormat, CheckReport, OutputOptions};
 use super::plans::{PlanOptions, is_harm_of_plan};
 
@@ -127,6 +127,11 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         findings
     };
     let mut read = arguments.plans.load_workspace(&arguments.paths[0])?;
+    require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
+    // The findings of other stacks are not printed, but their states are needed.
+    super::warn_unreadable_states_if(&read.snapshot, |stack| {
+        !parts.iter().any(|part| stack.directory.starts_with(part))
+    });
     let mut has_write_errors = false;
     let findings = if arguments.fix {
         let applied = apply::apply(read, find);
@@ -172,6 +177,7 @@ fn find_all(snapshot: &Snapshot) -> Vec<Finding> {
 
 fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String> {
     let read = super::load_workspace(&arguments.paths[0])?;
+    require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
     arguments.check_states(&read.snapshot)?;
     let findings = find_all(&read.snapshot);
     Baseline::new(&read.snapshot, &findings).write(file)?;

@@ -5,6 +5,7 @@ use std::time::SystemTime;
 use crate::analysis::Snapshot;
 use crate::identity::{Mode, NoIdentity};
 use crate::plan::{IdentityAfter, ResolvedRow};
+use crate::project::INVENTORY_DIRECTORY;
 use crate::report::{count_noun, join_names};
 use crate::settings::Settings;
 use crate::text::escape_control_characters;
@@ -44,14 +45,20 @@ fn lacks_identity(row: &ResolvedRow) -> bool {
 pub(super) struct MissingStates(Vec<String>);
 
 /// # Errors
-/// A stack has no readable state, or one that is older than the settings allow.
+/// A stack has no complete state, or one that is older than the settings allow.
 pub(super) fn require_states(snapshot: &Snapshot) -> Result<(), MissingStates> {
     let settings = Settings::merged(snapshot, &Settings::default()).states;
     let now = SystemTime::now();
     let reasons = snapshot.stacks.iter().filter_map(|stack| {
         let name = escape_control_characters(&stack.name);
-        if stack.state.is_none() {
+        let Some(state) = &stack.state else {
             return Some(format!("{name} has no readable state"));
+        };
+        if state.file.malformed_rows > 0 {
+            return Some(format!("a part of the state of {name} cannot be read"));
+        }
+        if state.file.is_from_older_release() {
+            return Some(format!("an older gantrycd-ls stored the state of {name}"));
         }
         let days = count_noun(settings.is_old(stack, now)? as usize, "day");
         Some(format!("the state of {name} is older than {days}"))
@@ -61,5 +68,30 @@ pub(super) fn require_states(snapshot: &Snapshot) -> Result<(), MissingStates> {
         Ok(())
     } else {
         Err(MissingStates(reasons))
+    }
+}
+
+/// The stored states cannot be listed, so any stack may seem to have none.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "cannot read {path}: {reason}. Only the user who stored the states there may read them: run \
+     `check` as this user"
+)]
+pub(super) struct UnreadableInventories {
+    path: Box<str>,
+    reason: String,
+}
+
+/// # Errors
+/// A directory with inventories cannot be listed.
+pub(super) fn require_inventories(snapshot: &Snapshot) -> Result<(), UnreadableInventories> {
+    let inventories = snapshot.root.join(INVENTORY_DIRECTORY);
+    let mut unread = snapshot.unread_paths.iter();
+    match unread.find(|(path, _)| path.starts_with(&inventories)) {
+        Some((path, unread)) => Err(UnreadableInventories {
+            path: snapshot.relative(path),
+            reason: unread.reason.clone(),
+        }),
+        None => Ok(()),
     }
 }

@@ -1,6 +1,5 @@
 //! `graph`: draws the dependencies and duplicates of the stacks as text, picture or page.
 
-use std::fs;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -66,7 +65,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
     match &arguments.output {
         Some(file) => {
             let with_path = |error| format!("{}: {error}", file.display());
-            fs::write(file, text).map_err(with_path)?;
+            crate::files::write(file, text.as_bytes()).map_err(with_path)?;
         }
         None => super::print(&text)?,
     }

@@ -13,6 +13,7 @@ mod output;
 mod plans;
 mod progress;
 mod refresh;
+mod stack_argument;
 mod stats;
 
 use std::io::{self, IsTerminal, Write};
@@ -263,7 +264,7 @@ fn load_workspace_with_plans(
     let has_no_state = |stack: &Stack| stack.state.is_none() && stack.unreadable.is_empty();
     if unread == read.files && read.snapshot.stacks.iter().all(|it| has_no_state(it)) {
         let reason = match read.files {
-            0 if !workspace.has_unreadable_directories() => "no configuration and no state found",
+            0 if read.snapshot.unread_paths.is_empty() => "no configuration and no state found",
             _ => "no file can be read",
         };
         return Err(format!("{}: {reason}", path.display()));
@@ -273,7 +274,12 @@ fn load_workspace_with_plans(
 
 /// Warns about unreadable states, for commands that print no findings.
 fn warn_unreadable_states(snapshot: &Snapshot) {
-    for state in snapshot.stacks.iter().flat_map(|it| &it.unreadable) {
+    warn_unreadable_states_if(snapshot, |_| true);
+}
+
+fn warn_unreadable_states_if(snapshot: &Snapshot, is_selected: impl Fn(&Stack) -> bool) {
+    let stacks = snapshot.stacks.iter().filter(|stack| is_selected(stack));
+    for state in stacks.flat_map(|stack| &stack.unreadable) {
         let path = snapshot.relative(&state.path);
         eprintln!("warning: {path}: {}", state.problem);
     }

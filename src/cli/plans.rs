@@ -5,7 +5,7 @@ mod redaction;
 
 use std::fs::File;
 use std::io::{self, IsTerminal};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 pub(super) use redaction::{Redaction, printable_fixes};
@@ -15,9 +15,11 @@ use crate::analysis::Snapshot;
 use crate::checks::Finding;
 use crate::claims::Harm;
 use crate::plan::is_needed_argument;
-use crate::project::{GivenPlan, normalize, relative};
+use crate::project::{GivenPlan, normalize};
 use crate::state::saved_plan::{PlanFileError, read_plan};
 use crate::text::{escape_control_characters, nearest::nearest};
+
+use super::stack_argument::{possible_names, split_suffix};
 
 const STANDARD_INPUT: &str = "-";
 
@@ -121,51 +123,18 @@ impl PlanOption {
             ),
         };
         Ok(Arc::new(GivenPlan {
-            stack_names: self.stack_names(root, &current),
+            stack_names: possible_names(&self.stack, root, &current),
             path: path.into(),
             prior_state: state.into(),
             saved,
         }))
     }
 
-    /// The text as the name of a stack, and as a path from the current directory.
-    fn stack_names(&self, root: &Path, current: &Path) -> Vec<Box<str>> {
-        let (directory, suffix) = self.split_stack();
-        let suffix = if suffix == "@default" { "" } else { suffix };
-        let path = normalize(&current.join(directory));
-        let is_path =
-            Path::new(directory).starts_with(".") || Path::new(directory).starts_with("..");
-        let paths: [Option<PathBuf>; _] = [
-            (!is_path).then(|| normalize(&root.join(directory))),
-            Some(path.clone()),
-            path.canonicalize().ok(),
-        ];
-        let names = paths
-            .into_iter()
-            .flatten()
-            .map(|path| format!("{}{suffix}", relative(root, &path)).into());
-        // The name of an external stack is no path.
-        (!is_path)
-            .then(|| self.stack.as_str().into())
-            .into_iter()
-            .chain(names)
-            .collect()
-    }
-
-    /// The directory, and `@NAME` or nothing.
-    fn split_stack(&self) -> (&str, &str) {
-        let suffix = self
-            .stack
-            .rfind('@')
-            .filter(|at| !self.stack[*at..].contains('/'));
-        self.stack.split_at(suffix.unwrap_or(self.stack.len()))
-    }
-
     /// The message for an error. If the file is wrong, it has the commands that write the right one.
     fn describe(&self, error: &PlanOptionError) -> String {
         let Self { stack, file } = self;
         let message = format!("--plan {stack}={file}: {error}");
-        let directory = self.split_stack().0;
+        let directory = split_suffix(stack).0;
         match error {
             PlanOptionError::File(
                 PlanFileError::NewFormat(_) | PlanFileError::UnknownAction(_),

@@ -18,6 +18,7 @@ use crate::report::{count_noun, describe_state};
 use crate::settings::Settings;
 use crate::text::escape_control_characters;
 
+use super::stack_argument::possible_names;
 use super::{OutputFormat, WorkspaceArgs, progress};
 
 /// Arguments of `refresh`.
@@ -62,7 +63,7 @@ pub(super) struct DirectoryArgs {
 /// Arguments of `import-state`.
 #[derive(clap::Args)]
 pub(super) struct ImportStateArgs {
-    /// The name of the stack as `status` prints it
+    /// The name of the stack as `status` prints it, or its directory
     stack: String,
     /// A state file, or the output of `show -json`; `-` is standard input
     file: PathBuf,
@@ -211,9 +212,16 @@ fn result_line(name: &str, outcome: &FetchOutcome) -> Option<String> {
 pub(super) fn import_state(arguments: &ImportStateArgs) -> Result<ExitCode, String> {
     let snapshot = super::load_workspace(&arguments.workspace.directory)?.snapshot;
     let file = Some(&*arguments.file).filter(|path| *path != Path::new("-"));
-    let imported = fetch::import_state(&snapshot, &arguments.stack, file, arguments.force);
-    let outcome = imported.map_err(|failure| escape_control_characters(&failure.to_string()))?;
-    if let Some(line) = result_line(&arguments.stack, &outcome) {
+    let current = super::resolve(&arguments.workspace.directory)?;
+    let mut names = possible_names(&arguments.stack, &snapshot.root, &current);
+    // `.` is the name of the stack in the root, from any directory.
+    if snapshot.stack_id(&arguments.stack).is_some() || arguments.stack.starts_with(".@") {
+        names.insert(0, arguments.stack.as_str().into());
+    }
+    let imported = fetch::import_state(&snapshot, &names, file, arguments.force);
+    let (name, outcome) =
+        imported.map_err(|failure| escape_control_characters(&failure.to_string()))?;
+    if let Some(line) = result_line(&name, &outcome) {
         super::print(&format!("{}\n", escape_control_characters(&line)))?;
     }
     Ok(ExitCode::SUCCESS)
@@ -235,7 +243,12 @@ pub(super) fn print_status(args: &WorkspaceArgs) -> Result<ExitCode, String> {
         let status = match (&stack.state, stack.unreadable.first()) {
             (Some(state), _) => {
                 let details = describe_state(stack, Some(&settings.states));
-                format!("{}{details}", snapshot.relative(&state.path))
+                let advice = if state.file.is_from_older_release() {
+                    ", stored by an older gantrycd-ls: refresh or import it again"
+                } else {
+                    ""
+                };
+                format!("{}{details}{advice}", snapshot.relative(&state.path))
             }
             (None, Some(unread)) => format!("{} cannot be read", snapshot.relative(&unread.path)),
             (None, None) => "no state".to_owned(),

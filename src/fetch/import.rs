@@ -9,17 +9,21 @@ use crate::state::{self, ReadError, StateFormat};
 use super::pull::{FailureKind, FetchFailure, FetchOutcome, write_inventory};
 use super::targets::find_target;
 
-/// Caches a state from a file, or from standard input without one.
+/// Caches a state from a file, or from standard input without one. Returns the name of the stack: the
+/// first of `names` that exists.
 ///
 /// # Errors
 /// If the stack does not exist, the state cannot be read, or the cache cannot be written.
 pub fn import_state(
     snapshot: &Snapshot,
-    stack: &str,
+    names: &[Box<str>],
     file: Option<&Path>,
     force: bool,
-) -> Result<FetchOutcome, FetchFailure> {
-    let target = find_target(snapshot, stack)
+) -> Result<(Box<str>, FetchOutcome), FetchFailure> {
+    let stack = names
+        .iter()
+        .find(|name| find_target(snapshot, name).is_ok());
+    let target = find_target(snapshot, stack.or(names.first()).map_or("", |name| name))
         .map_err(|message| FetchFailure::new(FailureKind::NoWorkspace, message))?;
     let name = file.map_or("standard input".to_owned(), |path| {
         path.display().to_string()
@@ -41,5 +45,6 @@ pub fn import_state(
         let problem = "this is an inventory of gantrycd-ls: copy it to .gantrycd/state";
         return Err(unreadable(&problem));
     }
-    write_inventory(snapshot, &target, &state, force)
+    let outcome = write_inventory(snapshot, &target, &state, force)?;
+    Ok((target.name, outcome))
 }

@@ -18,8 +18,14 @@ pub fn stack_states_json(
     let stacks = snapshot.stacks.iter().map(|stack| {
         let state = stack.state.as_ref().map(|state| {
             let is_old = settings.is_old(stack, now).is_some();
+            let missing: Vec<_> = state
+                .file
+                .missing_facts
+                .iter()
+                .map(|it| it.as_str())
+                .collect();
             let state = timed_state_json(snapshot, state, "cached_at");
-            merge_objects([state, json!({ "is_old": is_old })])
+            merge_objects([state, json!({ "is_old": is_old, "missing_facts": missing })])
         });
         json!({ "name": stack.name, "state": state })
     });

@@ -3,11 +3,11 @@
 //! Files in the cache are only readable by the user, always complete, and never reached through
 //! links.
 
-use std::fs::{self, File};
-use std::io::{self, BufWriter, Write as _};
+use std::fs;
+use std::io::{self, Write};
 use std::path::{Component, Path, PathBuf};
 
-use crate::state;
+use crate::{files, state};
 
 /// The cache directory in the root of the workspace.
 const CACHE_DIRECTORY: &str = ".gantrycd";
@@ -74,11 +74,7 @@ pub(super) fn write(
 /// The reason why a state must not replace the cached one. The output of `show -json` has no
 /// lineage, so it is never refused.
 fn refuse_replacement(path: &Path, state: &state::State) -> Option<InventoryWrite> {
-    // opening a named pipe would wait for a writer
-    if !path.metadata().is_ok_and(|metadata| metadata.is_file()) {
-        return None;
-    }
-    let cached = state::read(&fs::read(path).ok()?).ok()?;
+    let cached = state::read(&files::read(path).ok()?).ok()?;
     let lineage = |state: &state::State| state.lineage.clone().filter(|it| !it.is_empty());
     if lineage(&cached)? != lineage(state)? {
         return Some(InventoryWrite::OtherLineage);
@@ -97,7 +93,7 @@ fn refuse_replacement(path: &Path, state: &state::State) -> Option<InventoryWrit
 pub(crate) fn write_private(
     root: &Path,
     path: &Path,
-    write: impl FnOnce(&mut BufWriter<&mut tempfile::NamedTempFile>) -> io::Result<()>,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> io::Result<()> {
     let relative = path.strip_prefix(root).map_err(io::Error::other)?;
     let mut directory = root.to_path_buf();
@@ -109,16 +105,7 @@ pub(crate) fn write_private(
         create_private_directory(&directory)?;
     }
     write_gitignore(root)?;
-    // a temporary file is only readable by the user, and is removed after an error
-    let mut unfinished = tempfile::Builder::new()
-        .prefix(".")
-        .tempfile_in(&directory)?;
-    let mut writer = BufWriter::new(&mut unfinished);
-    write(&mut writer)?;
-    writer.flush()?;
-    drop(writer);
-    unfinished.persist(path)?;
-    Ok(())
+    files::write_privately(path, write)
 }
 
 /// Creates a directory that only the user can enter, or removes the permissions of others.
@@ -147,11 +134,13 @@ fn create_private_directory(directory: &Path) -> io::Result<()> {
 
 /// Excludes the cache from git, unless the user has changed the file.
 fn write_gitignore(root: &Path) -> io::Result<()> {
-    match File::create_new(root.join(CACHE_DIRECTORY).join(".gitignore")) {
-        Ok(mut file) => file.write_all(b"# cached states of gantrycd-ls\n*\n"),
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
-        Err(error) => Err(error),
+    let path = root.join(CACHE_DIRECTORY).join(".gitignore");
+    if path.symlink_metadata().is_ok() {
+        return Ok(());
     }
+    files::write_privately(&path, |file| {
+        file.write_all(b"# cached states of gantrycd-ls\n*\n")
+    })
 }
 
 #[cfg(test)]

@@ -245,12 +245,14 @@ fn is_remote(stack: &Stack) -> bool {
     stack.backend.as_ref().is_some_and(|it| !it.is_local())
 }
 
-/// Whether the configuration changed after the state was cached, or no state is cached.
+/// Whether the configuration changed after the state was cached, or this release has not cached it.
 fn is_config_newer(snapshot: &Snapshot, stack: &Stack) -> bool {
     // compares times of files, because the clock of a network drive can differ from ours
     let modified = |path: &Path| -> Option<SystemTime> { path.metadata().ok()?.modified().ok() };
     let cached = stack.state.as_ref();
-    let cached = cached.filter(|state| state.file.format == StateFormat::Inventory);
+    let cached = cached.filter(|state| {
+        state.file.format == StateFormat::Inventory && !state.file.is_from_older_release()
+    });
     let Some(cached_at) = cached.and_then(|state| modified(&state.path)) else {
         return true;
     };

@@ -52,12 +52,11 @@ impl GithubCache {
     /// Reads a cache. `None` if the file is damaged or has another version: then every scope is
     /// unknown, until the next command writes the file again.
     pub fn read(path: &Path) -> Option<Self> {
-        // opening a named pipe would wait for a writer
-        Self::from_json(&path.is_file().then(|| std::fs::read(path))?.ok()?)
+        Self::from_json(&crate::files::read(path).ok()?)
     }
 
     fn from_json(json: &[u8]) -> Option<Self> {
-        let cache: Self = serde_json::from_slice(json).ok()?;
+        let cache: Self = crate::files::parse_json(json).ok()?;
         (cache.version == FORMAT_VERSION).then_some(cache)
     }
 

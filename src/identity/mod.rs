@@ -39,7 +39,7 @@ pub(crate) use provider::object_noun;
 pub use provider::{IdSource, IdentityKeys, PROVIDERS, ProviderRules};
 pub use realm::Realm;
 pub(crate) use recorded_name::{RecordedName, RecordedNames};
-pub use row::{NamedTexts, RowAttributes, RowTags, SENSITIVE, StateRow};
+pub use row::{MissingValues, NamedTexts, RowAttributes, RowTags, SENSITIVE, StateRow};
 pub use rule::{
     ConsultedSection, IdentityResult, IdentityRule, InventoryVerdict, RuleInput, RuleStep,
     SectionValue, Trace,
@@ -110,6 +110,8 @@ pub enum NoIdentity {
     UnanchoredIdentity(ArcStr),
     /// The row has no id.
     NoId,
+    /// The inventory is from a release that did not store the id of this type.
+    OlderInventory,
     /// The id does not identify one object. Has the reason.
     UnanchoredId(ArcStr),
     /// Several resources of this type can have the same id. Has the reason.
@@ -135,6 +137,7 @@ impl NoIdentity {
             NoIdentity::NoRecordedIdentity => "no-recorded-identity",
             NoIdentity::UnanchoredIdentity(_) => "unanchored-identity",
             NoIdentity::NoId => "no-id",
+            NoIdentity::OlderInventory => "older-inventory",
             NoIdentity::UnanchoredId(_) => "unanchored-id",
             NoIdentity::ForeignId(_) => "foreign-id",
             NoIdentity::OtherUniverse => "other-universe",
@@ -177,6 +180,7 @@ impl NoIdentity {
             NoIdentity::NoRecordedIdentity,
             NoIdentity::UnanchoredIdentity(detail.clone()),
             NoIdentity::NoId,
+            NoIdentity::OlderInventory,
             NoIdentity::UnanchoredId(detail.clone()),
             NoIdentity::ForeignId(detail),
             NoIdentity::OtherUniverse,
@@ -220,6 +224,9 @@ impl std::fmt::Display for NoIdentity {
                 "the Terraform identity does not identify one object"
             }
             NoIdentity::NoId => "the state records no id",
+            NoIdentity::OlderInventory => {
+                "an older gantrycd-ls stored this state without the id. Run `gantrycd-ls refresh`"
+            }
             NoIdentity::UnanchoredId(_) => "the id does not identify one object",
             NoIdentity::ForeignId(_) => "several resources of this type can have the same id",
             NoIdentity::OtherUniverse => {
@@ -358,6 +365,7 @@ mod tests {
             NoIdentity::NoRecordedIdentity,
             NoIdentity::UnanchoredIdentity("f".into()),
             NoIdentity::NoId,
+            NoIdentity::OlderInventory,
             NoIdentity::UnanchoredId("g".into()),
             NoIdentity::ForeignId("h".into()),
             NoIdentity::OtherUniverse,

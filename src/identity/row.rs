@@ -80,6 +80,17 @@ pub struct RowAttributes {
     pub is_complete: bool,
     /// Whether an argument makes the provider keep the object when Terraform destroys the resource.
     pub survives_destroy: bool,
+    /// The values that an inventory lacks.
+    pub missing: MissingValues,
+}
+
+/// The values of a row that the writer of its inventory did not store. They are unknown.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct MissingValues {
+    /// The values of the type's [`IdSource`].
+    pub id: bool,
+    /// `is_tainted`, `skip_destroy` and `survives_destroy`.
+    pub lifecycle: bool,
 }
 
 impl RowAttributes {

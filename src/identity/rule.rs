@@ -137,7 +137,14 @@ impl<'a> RuleInput<'a> {
         mut on_rule: impl FnMut(&'static IdentityRule, Option<&IdentityResult>),
     ) -> IdentityResult {
         for rule in self.rules() {
-            let result = (rule.apply)(self);
+            let result = (rule.apply)(self).map(|result| match result {
+                Err(NoIdentity::NoId | NoIdentity::NoRecordedIdentity)
+                    if self.row.attributes.missing.id =>
+                {
+                    Err(NoIdentity::OlderInventory)
+                }
+                result => result,
+            });
             on_rule(rule, result.as_ref());
             if let Some(result) = result {
                 return result;

@@ -2,15 +2,14 @@
 
 use std::collections::HashMap;
 use std::fs;
-use std::io::{self, Write as _};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use etcetera::BaseStrategy as _;
-use tempfile::NamedTempFile;
 use tower_lsp::ls_types::Uri;
 
-use crate::checks;
+use crate::{checks, files};
 
 use super::uri::uri_of;
 
@@ -48,12 +47,10 @@ pub(super) fn cache_directory() -> Option<PathBuf> {
 /// servers may use it.
 pub(super) fn write_file(directory: &Path, name: &str, text: &str) -> io::Result<PathBuf> {
     let path = directory.join(name);
-    if fs::read_to_string(&path).is_ok_and(|content| content == text) {
+    if files::read_text(&path).is_ok_and(|content| content == text) {
         return Ok(path);
     }
     fs::create_dir_all(directory)?;
-    let mut unfinished = NamedTempFile::new_in(directory)?;
-    unfinished.write_all(text.as_bytes())?;
-    unfinished.persist(&path)?;
+    files::write_privately(&path, |file| file.write_all(text.as_bytes()))?;
     Ok(path)
 }

@@ -57,7 +57,8 @@ impl<'a> FoundStack<'a> {
         id: StackId,
         in_directory: Option<&DirectoryStacks>,
     ) -> StackDefinition {
-        let origin = self.origin;
+        let (origin, mut unreadable) = (self.origin, self.unreadable);
+        unreadable.extend(self.state.as_ref().and_then(StackState::malformed_part));
         StackDefinition {
             id,
             name: self.name,
@@ -72,7 +73,7 @@ impl<'a> FoundStack<'a> {
             origin,
             directory: self.directory,
             state: self.state,
-            unreadable: self.unreadable,
+            unreadable,
             plan: None,
         }
     }
@@ -190,8 +191,8 @@ fn find_in_directory<'a>(
     }
     let is_only_stack = is_root && stacks.len() == 1;
     stacks.retain(|it| is_only_stack || it.has_state_file() || it.origin.is_backend_file());
-    let named = states.named.iter().map(|(path, file)| {
-        let origin = StackOrigin::StateOnly(relative(&workspace.root, &path.with_extension("")));
+    let named = states.named.iter().map(|(name, (path, file))| {
+        let origin = StackOrigin::StateOnly(relative(&workspace.root, &name.with_extension("")));
         FoundStack::new(origin, directory, None, to_stack_state(path, file))
     });
     stacks.extend(named.filter(FoundStack::has_state_file));
@@ -247,7 +248,9 @@ pub(crate) fn find_terragrunt_modules(
         return Vec::new();
     }
     let called = called_directories(modules);
-    let with_states: HashSet<&Path> = listing.states.iter().filter_map(|it| it.parent()).collect();
+    let links = listing.state_links.iter().map(|(link, _)| link);
+    let states = listing.states.iter().map(|path| &**path).chain(links);
+    let with_states: HashSet<&Path> = states.filter_map(Path::parent).collect();
     let may_use_terragrunt = |directory: &Path, module: &Module| {
         let alone = module.backend().is_none()
             && !listing.locked_directories.contains(directory)
@@ -290,6 +293,7 @@ fn attach_errored_state<'a>(default: FoundStack<'a>, stacks: &mut Vec<FoundStack
             path: errored.path,
             problem: "it has another lineage than the stack's state".into(),
             modified: errored.modified,
+            is_partly_read: false,
         }),
     }
 }
@@ -304,10 +308,19 @@ fn attach_inventories<'a>(
         let Some((path, file)) = workspace.states.get_key_value(&**path) else {
             continue;
         };
-        let (state, unreadable) = to_stack_state(path, file);
+        let (state, mut unreadable) = to_stack_state(path, file);
+        // Terraform leaves empty states, but an inventory always has content.
+        if state.is_none() && unreadable.is_empty() {
+            unreadable.push(UnreadableState {
+                path: path.clone(),
+                problem: "the file is empty: get the state again".into(),
+                modified: file.modified(),
+                is_partly_read: false,
+            });
+        }
         let name = state.as_ref().and_then(|it| it.file.name.clone());
         let name = name.unwrap_or_else(|| {
-            let cache = workspace.root.join(".gantrycd/state");
+            let cache = workspace.root.join(super::INVENTORY_DIRECTORY);
             relative(&cache, &path.with_extension(""))
         });
         if let Some(stack) = stacks.iter_mut().find(|stack| stack.name == name) {

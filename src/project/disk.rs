@@ -2,14 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::io::{ErrorKind, Read};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use ignore::{DirEntry, WalkBuilder};
 
 use crate::config::is_configuration;
+use crate::files;
+use crate::state::may_be_show_output;
 
 use super::layout::{PassedFiles, WorkspaceLayout};
+use super::state_links::{StateLinks, is_workspace_directory};
 
 /// Directories without the user's own files.
 const SKIPPED_DIRECTORIES: &[&str] = &[
@@ -31,6 +34,8 @@ pub(crate) struct Listing {
     pub(crate) symlinks: BTreeMap<PathBuf, PathBuf>,
     /// `*.tfstate`, and the output of `terraform show -json` beside configuration.
     pub(super) states: BTreeSet<PathBuf>,
+    /// The symbolic links with such a name. They are not in `states`.
+    pub(super) state_links: StateLinks,
     /// Inventories in `.gantrycd/state`.
     pub(super) inventories: BTreeSet<PathBuf>,
     /// Provider schemas in `.gantrycd/schemas`.
@@ -65,11 +70,13 @@ impl Listing {
                 let is_excluded = entry.file_type().is_some_and(|it| it.is_dir())
                     && walk_layout.is_excluded(&walk_root, entry.path());
                 let name = entry.file_name().to_string_lossy();
-                entry.depth() == 0 || !is_excluded && !SKIPPED_DIRECTORIES.contains(&&*name)
+                let is_skipped =
+                    SKIPPED_DIRECTORIES.contains(&&*name) || files::is_companion(entry.path());
+                entry.depth() == 0 || !is_excluded && !is_skipped
             })
             .build();
         for entry in walk {
-            let Some(entry) = listing.check_entry(entry) else {
+            let Some(entry) = check_entry(entry, &mut listing.unreadable_directories) else {
                 continue;
             };
             let kind = entry.file_type();
@@ -77,15 +84,15 @@ impl Listing {
                 listing.directories.insert(entry.into_path());
                 continue;
             }
-            let is_link = kind.is_some_and(|it| it.is_symlink());
-            let is_file = if is_link {
-                // A broken link is a file that cannot be read, so its module is incomplete.
-                fs::metadata(entry.path()).map_or(true, |it| it.is_file())
-            } else {
-                kind.is_some_and(|it| it.is_file())
-            };
-            // Reading a pipe would block.
-            if !is_file {
+            let is_link = entry.path_is_symlink();
+            if is_link && is_workspace_directory(entry.path()) && !entry.path().is_file() {
+                if let Err(error) = listing.state_links.add_directory(root, entry.path()) {
+                    let unreadable = &mut listing.unreadable_directories;
+                    unreadable.insert(entry.into_path(), error.kind().to_string());
+                }
+                continue;
+            }
+            if !may_be_file(&entry) {
                 continue;
             }
             let Some(name) = entry.file_name().to_str() else {
@@ -106,19 +113,23 @@ impl Listing {
                     .extend(entry.path().parent().map(Into::into));
             } else if name.ends_with(".tfbackend") {
                 with_backend_files.extend(entry.path().parent().map(Path::to_path_buf));
-            } else if is_link {
-                // A linked state is listed under its real path, so that it counts once.
             } else if name.ends_with(".tfstate") {
-                listing.states.insert(entry.into_path());
+                listing.add_state(root, entry);
             } else if name.ends_with(".json") {
-                json.push(entry.into_path());
+                json.push(entry);
             }
         }
         listing.config_files = config_files.into_iter().collect();
         let configured = listing.config_directories();
-        listing.states.extend(json.into_iter().filter(|path| {
-            path.parent().is_some_and(|it| configured.contains(it)) && is_show_json(path)
-        }));
+        for entry in json {
+            if entry
+                .path()
+                .parent()
+                .is_some_and(|it| configured.contains(it))
+            {
+                listing.add_show_output(root, entry);
+            }
+        }
         for directory in &configured {
             listing.add_data_directory(directory);
         }
@@ -129,9 +140,29 @@ impl Listing {
         listing
             .config_files
             .extend(listing.passed_files.paths.iter().cloned());
-        listing.inventories = listing.list_cache(&root.join(".gantrycd/state"));
+        listing.inventories = listing.list_cache(&root.join(super::INVENTORY_DIRECTORY));
         listing.schemas = listing.list_cache(&root.join(".gantrycd/schemas"));
         listing
+    }
+
+    fn add_state(&mut self, root: &Path, entry: DirEntry) {
+        if entry.path_is_symlink() {
+            self.state_links.add(root, entry.into_path());
+        } else {
+            self.states.insert(entry.into_path());
+        }
+    }
+
+    /// Adds a JSON file if it may be the output of `show -json`.
+    fn add_show_output(&mut self, root: &Path, entry: DirEntry) {
+        let may_be_state = match files::open(entry.path()) {
+            Ok(file) => may_be_show_output(file),
+            // Without its content, only the name can show it.
+            Err(_) => entry.file_name().to_string_lossy().contains("state"),
+        };
+        if may_be_state {
+            self.add_state(root, entry);
+        }
     }
 
     /// Adds the files that Terraform has written into `.terraform`.
@@ -142,9 +173,7 @@ impl Listing {
         }
         self.manifests
             .extend(Some(data.join("modules/modules.json")).filter(|it| it.is_file()));
-        let selection = data.join("environment");
-        if selection.is_file()
-            && let Ok(name) = fs::read_to_string(selection)
+        if let Ok(name) = files::read_text(&data.join("environment"))
             && !name.trim().is_empty()
         {
             self.selected_workspaces
@@ -152,32 +181,17 @@ impl Listing {
         }
     }
 
-    /// Skips entries that were removed during the walk, and records directories that cannot be
-    /// listed, so that the user learns which files were not read.
-    fn check_entry(&mut self, entry: Result<DirEntry, ignore::Error>) -> Option<DirEntry> {
-        let reason = match entry {
-            Ok(entry) => return Some(entry),
-            Err(reason) => reason,
-        };
-        if let Some(io) = reason.io_error()
-            && io.kind() == ErrorKind::PermissionDenied
-            && let Some(path) = error_path(&reason)
-        {
-            // The error's own text repeats the path.
-            let reason = format!("{}: nothing in it was read", io.kind());
-            self.unreadable_directories
-                .insert(path.to_path_buf(), reason);
-        }
-        None
-    }
-
     /// Lists the JSON files below a cache directory. Unfinished files have no `.json` name yet.
     fn list_cache(&mut self, directory: &Path) -> BTreeSet<PathBuf> {
         let mut found = BTreeSet::new();
         // The walk itself reports a missing or unreadable directory.
-        let files = WalkBuilder::new(directory).standard_filters(false).build();
-        for entry in files {
-            let Some(entry) = self.check_entry(entry) else {
+        let walk = WalkBuilder::new(directory)
+            .standard_filters(false)
+            .follow_links(true)
+            .filter_entry(|entry| !files::is_companion(entry.path()))
+            .build();
+        for entry in walk {
+            let Some(entry) = check_entry(entry, &mut self.unreadable_directories) else {
                 continue;
             };
             if entry.file_type().is_some_and(|it| it.is_dir()) {
@@ -186,6 +200,7 @@ impl Listing {
                 .path()
                 .extension()
                 .is_some_and(|extension| extension == "json")
+                && may_be_file(&entry)
             {
                 found.insert(entry.into_path());
             }
@@ -211,6 +226,8 @@ impl Listing {
     /// Whether the links, inventories, lock files or Terragrunt directories differ.
     pub(super) fn other_files_differ(&self, other: &Self) -> bool {
         self.symlinks != other.symlinks
+            || self.state_links != other.state_links
+            || self.unreadable_directories != other.unreadable_directories
             || self.selected_workspaces != other.selected_workspaces
             || self.inventories != other.inventories
             || self.locked_directories != other.locked_directories
@@ -243,6 +260,35 @@ pub(super) fn is_walked(below: &Path) -> bool {
     }
 }
 
+/// Whether an entry is a file or a link to one. A broken link counts as a file that cannot be read.
+/// Pipes, sockets and devices are skipped.
+pub(super) fn may_be_file(entry: &DirEntry) -> bool {
+    if entry.path_is_symlink() {
+        fs::metadata(entry.path()).map_or(true, |it| it.is_file())
+    } else {
+        entry.file_type().is_some_and(|it| it.is_file())
+    }
+}
+
+/// Skips entries that were removed during a walk. Records the paths at which it failed for another
+/// reason, so that the user learns which files were not read.
+pub(super) fn check_entry(
+    entry: Result<DirEntry, ignore::Error>,
+    unreadable: &mut BTreeMap<PathBuf, String>,
+) -> Option<DirEntry> {
+    let error = match entry {
+        Ok(entry) => return Some(entry),
+        Err(error) => error,
+    };
+    let (kind, path) = (error.io_error()?.kind(), error_path(&error)?);
+    let is_absent = matches!(kind, ErrorKind::NotFound | ErrorKind::NotADirectory);
+    if !is_absent || path.is_symlink() {
+        // The error's own text repeats the path.
+        unreadable.insert(path.to_path_buf(), kind.to_string());
+    }
+    None
+}
+
 /// The path at which a walk failed.
 fn error_path(error: &ignore::Error) -> Option<&Path> {
     match error {
@@ -253,7 +299,7 @@ fn error_path(error: &ignore::Error) -> Option<&Path> {
 }
 
 /// The target of a symbolic link. If it is below `root`, its path starts with `root`.
-fn real_path(root: &Path, link: &Path) -> Option<PathBuf> {
+pub(super) fn real_path(root: &Path, link: &Path) -> Option<PathBuf> {
     let real = fs::canonicalize(link).ok()?;
     let below = real.strip_prefix(fs::canonicalize(root).ok()?);
     Some(below.map_or(real.clone(), |it| root.join(it)))
@@ -271,16 +317,6 @@ pub(super) fn config_files_in(directory: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// Whether a JSON file begins like the output of `terraform show -json`.
-fn is_show_json(path: &Path) -> bool {
-    let mut head = [0; 64];
-    let read = fs::File::open(path).and_then(|mut file| file.read(&mut head));
-    let head = String::from_utf8_lossy(&head[..read.unwrap_or(0)]);
-    let head = head.trim_start_matches('\u{feff}').trim_start();
-    head.strip_prefix('{')
-        .is_some_and(|rest| rest.trim_start().starts_with("\"format_version\""))
-}
-
 #[cfg(all(test, unix))]
 mod tests {
     use super::*;
@@ -294,16 +330,16 @@ mod tests {
                 err: Box::new(ignore::Error::Io(kind.into())),
             }),
         };
-        let mut listing = Listing::default();
+        let mut unreadable = BTreeMap::new();
         for (kind, path) in [
             (ErrorKind::PermissionDenied, "/shop/.gantrycd/state"),
             (ErrorKind::NotFound, "/shop/removed"),
         ] {
-            assert!(listing.check_entry(Err(refused(kind, path))).is_none());
+            assert!(check_entry(Err(refused(kind, path)), &mut unreadable).is_none());
         }
-        let reason = "permission denied: nothing in it was read".to_owned();
+        let reason = "permission denied".to_owned();
         let closed = BTreeMap::from([(PathBuf::from("/shop/.gantrycd/state"), reason)]);
-        assert_eq!(listing.unreadable_directories, closed);
+        assert_eq!(unreadable, closed);
     }
 
     #[test]

@@ -8,7 +8,10 @@ use std::sync::Arc;
 use globset::{GlobBuilder, GlobMatcher};
 use ignore::WalkBuilder;
 
+use crate::files::is_companion;
+
 use super::discover::FoundStack;
+use super::disk::{check_entry, may_be_file};
 use super::paths::{normalize, relative};
 use super::state_files::to_stack_state;
 use super::{StackOrigin, Workspace};
@@ -38,6 +41,8 @@ pub(super) struct ExternalFiles {
     pub(crate) files: BTreeMap<PathBuf, (Box<str>, PathBuf)>,
     /// Directories where new files may appear.
     pub(super) directories: BTreeSet<PathBuf>,
+    /// Directories that could not be listed, and why.
+    pub(super) unreadable_directories: BTreeMap<PathBuf, String>,
     /// A message for each block whose path matches no file, or needs too long a search.
     pub(super) problems: BTreeSet<String>,
 }
@@ -109,6 +114,7 @@ impl Workspace {
     /// Finds the files that match the `external` blocks.
     pub(super) fn find_external_files(&self) -> ExternalFiles {
         let mut files = ExternalFiles::default();
+        let own_targets = self.listing.state_links.targets();
         for external in self.external_blocks() {
             let external = Arc::new(external);
             let block = external.clone();
@@ -116,21 +122,26 @@ impl Workspace {
                 .standard_filters(false)
                 .filter_entry(move |entry| {
                     block.may_contain(&entry.file_name().to_string_lossy(), entry.depth())
+                        && !is_companion(entry.path())
                 })
                 .build();
             let mut is_unmatched = true;
-            for entry in walk.by_ref().flatten().take(MAX_VISITED) {
+            for entry in walk.by_ref().take(MAX_VISITED) {
+                let Some(entry) = check_entry(entry, &mut files.unreadable_directories) else {
+                    continue;
+                };
                 let kind = entry.file_type();
                 if kind.is_some_and(|it| it.is_dir()) {
                     files.directories.insert(entry.into_path());
                     continue;
                 }
-                if !kind.is_some_and(|it| it.is_file()) || !external.matches(entry.path()) {
+                if !external.matches(entry.path()) || !may_be_file(&entry) {
                     continue;
                 }
                 is_unmatched = false;
                 // States of this workspace are loaded under their own stack.
                 let is_ours = self.listing.states.contains(entry.path())
+                    || own_targets.contains(self.listing.state_links.resolve(entry.path()))
                     || self.listing.inventories.contains(entry.path());
                 if !is_ours {
                     let block = (external.name.clone(), external.base.clone());

@@ -141,6 +141,7 @@ impl PassedFiles {
             .into_iter()
             .flatten()
             .flatten();
+        let entries = entries.filter(|entry| !crate::files::is_companion(&entry.path()));
         let names = entries.filter_map(|entry| {
             let file_name = entry.file_name().into_string().ok()?;
             Some(

@@ -5,24 +5,20 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::config::ConfigFile;
-use crate::state;
-use crate::state::ReadError;
-use crate::text::Source;
+use crate::files::{self, is_encrypted};
+use crate::github::paths::owning_directory;
+use crate::state::{self, ReadError};
+use crate::text::{DecodeError, Source};
 
-use super::{LoadedState, TrackedConfigFile};
-
-/// Whether git-crypt has locked a file with this content.
-pub(crate) fn is_encrypted(bytes: &[u8]) -> bool {
-    bytes.starts_with(b"\0GITCRYPT\0")
-}
+use super::{LoadedState, TrackedConfigFile, WORKSPACE_FILE};
 
 /// Does not parse a text again that `old` already has.
 pub(super) fn load_config_file(path: &Arc<Path>, old: &TrackedConfigFile) -> TrackedConfigFile {
     let mut read = TrackedConfigFile::default();
-    match std::fs::read(path) {
+    match files::read(path) {
         Err(error) => read.problem = Some(error.to_string()),
         Ok(bytes) if is_encrypted(&bytes) => read.is_encrypted = true,
-        Ok(bytes) => match Source::from_bytes(&bytes) {
+        Ok(bytes) => match decode(path, &bytes) {
             Err(error) => read.problem = Some(error.to_string()),
             Ok(source) => {
                 if let Some(first) = source.invalid_offsets().first() {
@@ -40,29 +36,26 @@ pub(super) fn load_config_file(path: &Arc<Path>, old: &TrackedConfigFile) -> Tra
     read
 }
 
+/// Terraform refuses UTF-16, so only the files that it does not read may have this encoding.
+fn decode(path: &Path, bytes: &[u8]) -> Result<Source, DecodeError> {
+    if path.ends_with(WORKSPACE_FILE) || owning_directory(path).is_some() {
+        Source::from_any_encoding(bytes)
+    } else {
+        Source::from_bytes(bytes)
+    }
+}
+
 pub(super) fn load_state(path: &Path, old: LoadedState) -> LoadedState {
-    let problem = match std::fs::read(path) {
-        Err(error) => error.to_string(),
-        Ok(bytes) if is_encrypted(&bytes) => {
-            return LoadedState {
-                is_encrypted: true,
-                ..LoadedState::default()
-            };
-        }
-        Ok(bytes) => match state::read(&bytes) {
-            Ok(state) => {
-                return LoadedState {
-                    state: Some(Arc::new(state)),
-                    ..LoadedState::default()
-                };
-            }
-            Err(ReadError::Empty) => return LoadedState::default(),
-            Err(ReadError::Problem(problem)) => problem.to_string(),
+    let bytes = files::read(path).map_err(ReadError::from);
+    match bytes.and_then(|bytes| state::read(&bytes)) {
+        Ok(state) => LoadedState {
+            state: Some(Arc::new(state)),
+            problem: None,
         },
-    };
-    LoadedState {
-        state: old.state,
-        problem: Some(problem),
-        is_encrypted: false,
+        Err(ReadError::Empty) => LoadedState::default(),
+        Err(ReadError::Problem(problem)) => LoadedState {
+            state: old.state,
+            problem: Some(problem),
+        },
     }
 }

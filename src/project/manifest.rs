@@ -2,7 +2,6 @@
 //! and the source and version that each call had.
 
 use std::collections::HashMap;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
@@ -46,8 +45,7 @@ impl Manifest {
         let Some(stack) = path.ancestors().nth(3) else {
             return Self::default();
         };
-        let bytes = fs::read(path).unwrap_or_default();
-        let Ok(ManifestFile { modules }) = serde_json::from_slice(&bytes) else {
+        let Some(ManifestFile { modules }) = crate::files::read_json(path) else {
             return Self::default();
         };
         let entries = modules.into_iter().filter(|it| !it.key.is_empty());
@@ -224,7 +222,7 @@ module.m.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
         ));
         let mut workspace = fixture.workspace();
         for (version, changes) in [("1.0.0", false), ("2.0.0", true), ("2.0.10", false)] {
-            fs::write(fixture.path(path), manifest(version)).unwrap();
+            std::fs::write(fixture.path(path), manifest(version)).unwrap();
             workspace.reload();
             let snapshot = crate::analysis::analyze(&mut workspace);
             let planned = &snapshot.stacks[0].rows[0].change.identity_after;

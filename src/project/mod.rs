@@ -27,9 +27,11 @@ mod stamp;
 mod state_address;
 mod state_cache;
 mod state_files;
+mod state_links;
 mod state_selection;
 mod tool;
 mod tree;
+mod unread;
 mod variable_files;
 mod variables;
 mod workflow_inputs;
@@ -41,16 +43,16 @@ use std::sync::Arc;
 
 use crate::config::ConfigFile;
 use crate::eval::ValueEntry;
+use crate::files::{is_companion, is_encrypted};
 use crate::github::cache::GithubCache;
 use crate::github::paths::{find_repository_root, is_github_file, is_workflow};
 use crate::identity::IdentityRegistry;
-use crate::state::State;
+use crate::state::{Problem, State};
 use crate::text::Source;
 
 pub(crate) use completeness::Completeness;
 pub(crate) use given_plans::GivenPlan;
 pub(crate) use input_sources::InputSources;
-pub(crate) use load::is_encrypted;
 pub(crate) use paths::is_module_file;
 pub use paths::{is_editable, normalize, relative};
 pub(crate) use pending_changes::PendingChanges;
@@ -75,6 +77,7 @@ pub use tool::StackTool;
 pub(crate) use tool::{lock_file_tool, version_file_tool};
 pub use tree::{ModuleNode, ModuleTree, ProviderLookup, ResourceId};
 pub(crate) use tree::{is_local, local_directories};
+pub(crate) use unread::UnreadPath;
 pub(crate) use variable_files::{is_variables_file, may_set_variables};
 pub(crate) use variables::InputVariables;
 
@@ -88,6 +91,9 @@ use workspace_file::WorkspaceFile;
 
 /// The settings file. Its directory is the root of the workspace.
 pub(crate) const WORKSPACE_FILE: &str = "gantrycd.hcl";
+
+/// The directory with the inventories, relative to the root of the workspace.
+pub(crate) const INVENTORY_DIRECTORY: &str = ".gantrycd/state";
 
 /// Finds the workspace root at or above a directory: the nearest directory with a `gantrycd.hcl`,
 /// else the nearest with a `.git`, else the directory itself.
@@ -153,9 +159,7 @@ struct LoadedState {
     /// The last state that could be read.
     state: Option<Arc<State>>,
     /// Why the current file cannot be read.
-    problem: Option<String>,
-    /// Whether git-crypt has locked the file.
-    is_encrypted: bool,
+    problem: Option<Problem>,
 }
 
 impl TrackedConfigFile {
@@ -318,43 +322,6 @@ impl Workspace {
         self.editor_variables = variables.clone();
     }
 
-    /// Configuration files that could not be read, each with the reason.
-    pub fn problems(&self) -> impl Iterator<Item = (&Path, &str)> {
-        self.config_files
-            .iter()
-            .filter_map(|(path, file)| Some((&**path, file.problem.as_deref()?)))
-    }
-
-    /// Whether some directories could not be listed.
-    pub(crate) fn has_unreadable_directories(&self) -> bool {
-        !self.listing.unreadable_directories.is_empty()
-    }
-
-    /// Files and directories that were not read, and paths in the settings without a match, one line
-    /// each. No finding reports these.
-    pub fn warnings(&self) -> Vec<String> {
-        let unreadable = self.listing.unreadable_directories.iter();
-        let unreadable = unreadable.map(|(path, reason)| (&**path, &**reason));
-        // A file that was removed while it was read is no problem.
-        let exists = |problem: &(&Path, &str)| problem.0.symlink_metadata().is_ok();
-        let not_read = self.problems().filter(exists).chain(unreadable);
-        let not_read =
-            not_read.map(|(path, reason)| format!("{}: {reason}", relative(&self.root, path)));
-        let external = self.external_files.problems.iter();
-        let external = external.map(|problem| format!("{WORKSPACE_FILE}: {problem}"));
-        let patterns = self.listing.passed_files.unmatched_patterns();
-        let patterns =
-            patterns.map(|pattern| format!("{WORKSPACE_FILE}: no stack has a file \"{pattern}\""));
-        not_read.chain(external).chain(patterns).collect()
-    }
-
-    /// How many configuration files and states git-crypt has locked.
-    pub(crate) fn encrypted_count(&self) -> usize {
-        let files = self.config_files.values().filter(|it| it.is_encrypted);
-        let states = self.states.values().filter(|it| it.loaded.is_encrypted);
-        files.count() + states.count()
-    }
-
     /// Counts of read files, and the time that each phase took.
     pub fn progress(&self) -> &Progress {
         &self.progress
@@ -403,8 +370,9 @@ fn is_config_path(root: &Path, path: &Path) -> bool {
     let Some(name) = path.file_name().and_then(|it| it.to_str()) else {
         return false;
     };
-    crate::config::is_configuration(name)
+    let has_known_name = crate::config::is_configuration(name)
         || is_variables_file(name)
         || name == WORKSPACE_FILE && path.parent() == Some(root)
-        || is_github_file(root, path)
+        || is_github_file(root, path);
+    has_known_name && !is_companion(path)
 }

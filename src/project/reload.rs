@@ -8,6 +8,7 @@ use std::time::{Instant, SystemTime};
 use rayon::prelude::*;
 
 use crate::config::{Backend, BlockRef, ConfigFile};
+use crate::files;
 use crate::github::cache::GithubCache;
 use crate::state::State;
 
@@ -20,6 +21,7 @@ use super::pending_changes::PendingChanges;
 use super::progress::Phase;
 use super::stamp::FileStamp;
 use super::state_cache::StateCache;
+use super::state_links::is_workspace_directory;
 use super::{
     LoadedState, StateFile, TrackedConfigFile, Workspace, disk, is_config_path, is_same_arc,
     local_state_path,
@@ -50,8 +52,11 @@ impl Workspace {
                 .is_some_and(|it| it.on_disk.is_some());
             (known_files || self.states.contains_key(&**path)) && path.is_file()
         };
-        let needs_walk =
-            |path: &PathBuf| !is_known(path) || self.listing.has_new_target(&self.root, path);
+        let needs_walk = |path: &PathBuf| {
+            !is_known(path)
+                || self.listing.has_new_target(&self.root, path)
+                || self.states.contains_key(&**path) && path.is_symlink()
+        };
         if !self.has_all_states() || paths.iter().any(needs_walk) {
             self.reload();
             return true;
@@ -101,6 +106,7 @@ impl Workspace {
             || self.layout.may_be_passed(&name)
             || name.ends_with(".tfstate")
             || name.ends_with(".json")
+            || is_workspace_directory(path)
             || path.ends_with(".terraform/environment")
             || matches!(&*name, ".terraform.lock.hcl" | "terragrunt.hcl");
         let is_excluded = path
@@ -224,21 +230,28 @@ impl Workspace {
         }
         self.local_backend_files = self.local_backend_paths();
         let externals = self.find_external_files();
-        self.pending_changes.states_or_listing |= externals.files != self.external_files.files;
+        self.pending_changes.states_or_listing |= externals.files != self.external_files.files
+            || externals.unreadable_directories != self.external_files.unreadable_directories;
         self.external_files = externals;
         let mut wanted: BTreeSet<PathBuf> = self.listing.states.clone();
         wanted.extend(self.listing.inventories.iter().cloned());
+        let links = &self.listing.state_links;
+        wanted.extend(links.iter().map(|(_, target)| target.to_owned()));
         // A `local` backend may name any file.
-        wanted.extend(self.local_backend_files.iter().cloned());
+        let named = self.local_backend_files.iter();
+        wanted.extend(named.map(|path| links.resolve(path).to_owned()));
         wanted.extend(self.external_files.files.keys().cloned());
         for path in wanted {
-            let Some(stamp) = FileStamp::from_path(&path) else {
+            let stamp = FileStamp::from_path(&path);
+            if stamp.is_none() && !files::is_unreachable(&path) {
                 continue;
-            };
+            }
             let old = old_entries.remove(&*path);
             let path: Arc<Path> = path.into();
             match old {
-                Some(old) if old.stamp == Some(stamp) => _ = self.states.insert(path, old),
+                Some(old) if old.stamp == stamp && stamp.is_some() => {
+                    _ = self.states.insert(path, old)
+                }
                 old => self.unread_states.push((path, old)),
             }
         }
@@ -258,8 +271,10 @@ impl Workspace {
         self.priority_directories = directories;
         let unread = std::mem::take(&mut self.unread_states);
         // These files may belong to any stack.
+        let link_targets = self.listing.state_links.targets();
         let is_first = |path: &Path| {
             self.listing.inventories.contains(path)
+                || link_targets.contains(path)
                 || self.external_files.files.contains_key(path)
                 || self.local_backend_files.contains(path)
                 || path
@@ -358,20 +373,30 @@ fn reload_state(
     old: Option<StateFile>,
     cache: Option<&StateCache>,
 ) -> (StateFile, bool) {
+    reload_state_with(path, old, |stamp, previous| {
+        match cache.and_then(|it| it.state(path, stamp)) {
+            None => load_state(path, previous.clone()),
+            state => LoadedState {
+                state,
+                problem: None,
+            },
+        }
+    })
+}
+
+fn reload_state_with(
+    path: &Path,
+    old: Option<StateFile>,
+    load: impl FnOnce(Option<FileStamp>, &LoadedState) -> LoadedState,
+) -> (StateFile, bool) {
+    // With this order, a file that is replaced during the read is read again.
     let stamp = FileStamp::from_path(path);
     let is_first = old.is_none();
     let previous = match old {
         Some(old) if old.stamp == stamp && stamp.is_some() => return (old, false),
         old => old.map(|it| it.loaded).unwrap_or_default(),
     };
-    let stored = cache.and_then(|it| it.state(path, stamp));
-    let loaded = match stored {
-        None => load_state(path, previous.clone()),
-        state => LoadedState {
-            state,
-            ..LoadedState::default()
-        },
-    };
+    let loaded = load(stamp, &previous);
     let is_same = is_same_arc(previous.state.as_ref(), loaded.state.as_ref());
     let is_changed = is_first || !is_same || previous.problem != loaded.problem;
     (StateFile { stamp, loaded }, is_changed)
@@ -397,11 +422,8 @@ impl StateFile {
 }
 
 #[cfg(test)]
-#[cfg(unix)]
 mod tests {
-    use std::fs::{self, File};
-    use std::io::Write as _;
-    use std::process::Command;
+    use std::fs;
 
     use super::*;
     use crate::fixture::state_json;
@@ -410,27 +432,15 @@ mod tests {
     fn a_state_that_is_replaced_during_the_read_is_read_again() {
         let directory = tempfile::tempdir().unwrap();
         let path: Arc<Path> = directory.path().join("terraform.tfstate").into();
-        // The read of a named pipe lasts until the writer closes it.
-        assert!(
-            Command::new("mkfifo")
-                .arg(&*path)
-                .status()
-                .unwrap()
-                .success()
-        );
-        let replaced = path.clone();
-        std::thread::spawn(move || {
-            let mut pipe = File::options().write(true).open(&replaced).unwrap();
-            pipe.write_all(state_json("x", "aws_vpc.a").as_bytes())
-                .unwrap();
-            fs::remove_file(&replaced).unwrap();
-            fs::write(&replaced, state_json("x", "aws_vpc.a\naws_vpc.b")).unwrap();
+        fs::write(&path, state_json("x", "aws_vpc.a")).unwrap();
+        let (old, _) = reload_state_with(&path, None, |_, previous| {
+            let loaded = load_state(&path, previous.clone());
+            fs::write(&path, state_json("x", "aws_vpc.a\naws_vpc.b")).unwrap();
+            loaded
         });
-        let (old, _) = reload_state(&path, None, None);
         let (_, cached_stamp, cached_state) = old.to_cache_entry(&path).unwrap();
         assert_eq!(cached_state.rows.len(), 1);
         assert_ne!(cached_stamp, FileStamp::from_path(&path));
-
         let (new, _) = reload_state(&path, Some(old), None);
         assert_eq!(new.loaded.state.unwrap().rows.len(), 2);
     }

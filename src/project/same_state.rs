@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
-use std::fs;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
 use std::sync::Arc;
@@ -240,7 +239,6 @@ impl<'a> CheckoutPosition<'a> {
 
 /// In a linked worktree, `.git` is a file with the line `gitdir: …/worktrees/NAME`.
 fn is_linked_worktree(root: &Path) -> bool {
-    let file = root.join(".git");
-    file.is_file()
-        && fs::read_to_string(file).is_ok_and(|it| it.rsplit('/').nth(1) == Some("worktrees"))
+    crate::files::read_text(&root.join(".git"))
+        .is_ok_and(|it| it.rsplit('/').nth(1) == Some("worktrees"))
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::config::ConfigFile;
+use crate::files;
 use crate::text::Source;
 
 use super::disk::Listing;
@@ -79,7 +80,7 @@ impl LockedProvider {
 /// The provider versions in a directory's lock file.
 pub fn locked_providers(directory: &Path) -> Vec<LockedProvider> {
     let path: Arc<Path> = directory.join(".terraform.lock.hcl").into();
-    let Some(source) = std::fs::read(&path)
+    let Some(source) = files::read(&path)
         .ok()
         .and_then(|bytes| Source::from_bytes(&bytes).ok())
     else {
@@ -116,8 +117,7 @@ impl SchemaCache {
             listing.schemas.iter(),
             &mut has_changed,
             |path| {
-                let schema: ProviderSchema =
-                    serde_json::from_slice(&std::fs::read(path).ok()?).ok()?;
+                let schema: ProviderSchema = files::read_json(path)?;
                 (schema.version == SCHEMA_VERSION).then(|| Arc::new(schema))
             },
         );
@@ -134,6 +134,12 @@ impl SchemaCache {
             |path| path.parent().map(locked_providers).unwrap_or_default(),
         );
         has_changed
+    }
+
+    /// The schemas that are damaged or have another version.
+    pub(super) fn unreadable(&self) -> impl Iterator<Item = &Path> {
+        let unreadable = self.schemas.iter().filter(|(_, (_, it))| it.is_none());
+        unreadable.map(|(path, _)| &**path)
     }
 
     /// The schemas of the provider versions that a directory has locked.

@@ -92,6 +92,21 @@ impl StackState {
         self.file.lineage.as_deref().filter(|it| !it.is_empty())
     }
 
+    /// The entries of the file that could not be read, if there are any.
+    pub(super) fn malformed_part(&self) -> Option<UnreadableState> {
+        let problem = match self.file.malformed_rows {
+            0 => return None,
+            1 => "1 resource in it is malformed".to_owned(),
+            count => format!("{count} resources in it are malformed"),
+        };
+        Some(UnreadableState {
+            path: self.path.clone(),
+            problem,
+            modified: self.modified,
+            is_partly_read: true,
+        })
+    }
+
     /// Does not compare rows: a state that is read again is another version.
     fn is_same_version(&self, other: &Self) -> bool {
         self.path == other.path && Arc::ptr_eq(&self.file, &other.file)
@@ -113,6 +128,8 @@ pub struct UnreadableState {
     pub problem: String,
     /// The file's modification time.
     pub modified: Option<SystemTime>,
+    /// Whether only some of its entries could not be read.
+    pub is_partly_read: bool,
 }
 
 impl UnreadableState {

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::io::{self, Read as _, Seek as _, SeekFrom, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
@@ -18,6 +18,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::files;
 use crate::state::binary::{decode, encode};
 use crate::state::{State, binary};
 
@@ -78,7 +79,7 @@ impl StateCache {
             .take(16)
             .fold(String::new(), |name, byte| name + &format!("{byte:02x}"));
         let path = directory.join(name);
-        let mut file = File::open(&path).ok();
+        let mut file = files::open(&path).ok();
         let index = file.as_mut().and_then(CacheIndex::read);
         let index = index.filter(|index| index.version == version() && index.root == root);
         Some(Self {
@@ -146,8 +147,16 @@ impl StateCache {
     fn rewrite(self, root: &Path, states: &[(&str, FileStamp, &Arc<State>)]) -> io::Result<()> {
         let directory = self.path.parent().unwrap_or(Path::new("/"));
         create_private(directory)?;
-        // The temporary file is private and is deleted on errors.
-        let mut file = tempfile::NamedTempFile::new_in(directory)?;
+        // Windows may refuse to replace an open file.
+        drop(self.file);
+        files::write_privately(&self.path, |file| Self::write_states(file, root, states))
+    }
+
+    fn write_states(
+        file: &mut dyn Write,
+        root: &Path,
+        states: &[(&str, FileStamp, &Arc<State>)],
+    ) -> io::Result<()> {
         let (mut checksum, mut end) = (crc32fast::Hasher::new(), 0);
         let mut append = |bytes: &[u8]| {
             let start = end;
@@ -167,11 +176,7 @@ impl StateCache {
         }
         let position = append(&postcard::to_allocvec(&index).map_err(io::Error::other)?)?;
         append(&position.start.to_le_bytes())?;
-        file.write_all(&checksum.finalize().to_le_bytes())?;
-        // Windows may refuse to replace an open file.
-        drop(self.file);
-        file.persist(&self.path)?;
-        Ok(())
+        file.write_all(&checksum.finalize().to_le_bytes())
     }
 }
 

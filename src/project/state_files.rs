@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::config::{Backend, Module};
-use crate::state::StateFormat;
+use crate::state::{Problem, StateFormat};
 
 use super::{StackState, StateFile, UnreadableState, Workspace, normalize};
 
@@ -29,15 +29,19 @@ fn local_path(directory: &Path, backend: &Backend, argument: &str) -> Option<Pat
     Some(normalize(&directory.join(path)))
 }
 
+/// A state file with its real path.
+type FoundState<'a> = (&'a Arc<Path>, &'a StateFile);
+
 /// The state files of one directory, by their purpose.
 #[derive(Default)]
 pub(super) struct DirectoryStates<'a> {
     /// `terraform.tfstate`, or the file that the `local` backend names.
-    pub(super) main: Option<(&'a Arc<Path>, &'a StateFile)>,
-    pub(super) errored: Option<(&'a Arc<Path>, &'a StateFile)>,
-    pub(super) show_json: Vec<(&'a Arc<Path>, &'a StateFile)>,
-    pub(super) workspaces: BTreeMap<Box<str>, (&'a Arc<Path>, &'a StateFile)>,
-    pub(super) named: Vec<(&'a Arc<Path>, &'a StateFile)>,
+    pub(super) main: Option<FoundState<'a>>,
+    pub(super) errored: Option<FoundState<'a>>,
+    pub(super) show_json: Vec<FoundState<'a>>,
+    pub(super) workspaces: BTreeMap<Box<str>, FoundState<'a>>,
+    /// The other files, each with its path in the directory.
+    pub(super) named: Vec<(&'a Path, FoundState<'a>)>,
 }
 
 /// Assigns every state file to a directory.
@@ -46,6 +50,7 @@ pub(super) fn states_by_directory<'a>(
     modules: &HashMap<Arc<Path>, Arc<Module>>,
 ) -> HashMap<Arc<Path>, DirectoryStates<'a>> {
     let mut by_directory: HashMap<Arc<Path>, DirectoryStates> = HashMap::new();
+    let links = &workspace.listing.state_links;
     let mut taken = HashSet::new();
     // A workspace directory that several backends name belongs to none of them.
     let mut workspace_dirs: HashMap<PathBuf, Option<&Path>> = HashMap::new();
@@ -65,19 +70,22 @@ pub(super) fn states_by_directory<'a>(
         let Some(path) = local_state_path(directory, backend) else {
             continue;
         };
-        if let Some((path, file)) = workspace.states.get_key_value(&*path) {
-            taken.insert(path.to_path_buf());
-            by_directory.entry(directory.clone()).or_default().main = Some((path, file));
+        if let Some(state) = workspace.states.get_key_value(links.resolve(&path)) {
+            by_directory.entry(directory.clone()).or_default().main = Some(state);
+            taken.insert(path);
         }
     }
-    for (path, file) in &workspace.states {
-        let is_elsewhere = workspace.external_files.files.contains_key(&**path);
-        if taken.contains(&**path)
-            || workspace.listing.inventories.contains(&**path)
-            || is_elsewhere
-        {
+    let targets = links.targets();
+    let files = workspace
+        .listing
+        .states
+        .iter()
+        .map(|path| (&**path, &**path));
+    for (path, target) in files.chain(links.iter()) {
+        let state = workspace.states.get_key_value(target);
+        let Some(state @ (_, file)) = state.filter(|_| !taken.contains(path)) else {
             continue;
-        }
+        };
         let name = path
             .file_name()
             .and_then(|it| it.to_str())
@@ -91,19 +99,28 @@ pub(super) fn states_by_directory<'a>(
             Some(named) => *named,
             None => workspaces.parent().filter(|_| by_default),
         };
+        // The target of a link is the state of the link's stack. It is that of a second stack only
+        // if this has configuration.
+        let is_only_target = path == target
+            && targets.contains(path)
+            && !modules.contains_key(stack_directory.unwrap_or(parent));
+        if is_only_target && !path.is_symlink() {
+            continue;
+        }
         match (name, stack_directory) {
             ("terraform.tfstate", Some(directory)) => {
                 let name = parent.file_name().unwrap_or_default().to_string_lossy();
                 let states = by_directory.entry(directory.into()).or_default();
-                states.workspaces.insert(name.into(), (path, file));
+                states.workspaces.insert(name.into(), state);
             }
             (name, _) => {
                 let states = by_directory.entry(parent.into()).or_default();
                 match name {
-                    "terraform.tfstate" => states.main = Some((path, file)),
-                    "errored.tfstate" => states.errored = Some((path, file)),
-                    name if name.ends_with(".json") => states.show_json.push((path, file)),
-                    _ => states.named.push((path, file)),
+                    "terraform.tfstate" => states.main = Some(state),
+                    "errored.tfstate" => states.errored = Some(state),
+                    name if !name.ends_with(".json") => states.named.push((path, state)),
+                    _ if file.loaded.problem == Some(Problem::NotAState) => {}
+                    _ => states.show_json.push(state),
                 }
             }
         }
@@ -122,8 +139,9 @@ pub(super) fn to_stack_state(
     });
     let unreadable = file.loaded.problem.iter().map(|problem| UnreadableState {
         path: path.clone(),
-        problem: problem.clone(),
+        problem: problem.to_string(),
         modified: file.modified(),
+        is_partly_read: false,
     });
     (state, unreadable.collect())
 }
@@ -160,6 +178,8 @@ pub(super) fn default_state(
             unreadable.clear();
             state = Some(copy);
         }
+        let damaged = shown.into_iter().flat_map(|(_, unreadable)| unreadable);
+        unreadable.extend(damaged.filter(|it| !state.iter().any(|copy| it.is_superseded_by(copy))));
     }
     (state, unreadable)
 }

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::files;
 use crate::settings::Tool;
 
 use super::manifest::allows_only_older;
@@ -76,7 +77,7 @@ fn first_forgetting_version(tool: Tool) -> (u32, u32) {
 /// The version in the nearest version file of a tool. `None` for a text such as `latest`.
 fn read_version(tool: Tool, root: &Path, directory: &Path) -> Option<(u32, u32)> {
     let (name, ..) = VERSION_FILES.iter().find(|file| file.1 == tool)?;
-    let read = |directory: &Path| std::fs::read_to_string(directory.join(name)).ok();
+    let read = |directory: &Path| files::read_text(&directory.join(name)).ok();
     let text = directories_in(root, directory).find_map(read)?;
     let mut numbers = text.trim().trim_start_matches('v').split('.');
     Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
@@ -100,15 +101,15 @@ fn directories_in<'a>(root: &'a Path, directory: &'a Path) -> impl Iterator<Item
 /// and the reason for it.
 pub(crate) fn version_file_tool(root: &Path, directory: &Path) -> Option<(Tool, &'static str)> {
     directories_in(root, directory).find_map(|directory| {
-        let mut files = VERSION_FILES.iter();
-        let (_, tool, reason) = files.find(|(name, ..)| directory.join(name).is_file())?;
+        let mut names = VERSION_FILES.iter();
+        let (_, tool, reason) = names.find(|(name, ..)| directory.join(name).is_file())?;
         Some((*tool, *reason))
     })
 }
 
 /// The tool that wrote the lock file, according to the registry of the providers.
 pub(crate) fn lock_file_tool(directory: &Path) -> Option<Tool> {
-    let lock = std::fs::read_to_string(directory.join(LOCK_FILE)).ok()?;
+    let lock = files::read_text(&directory.join(LOCK_FILE)).ok()?;
     let has_registry = |registry: &str| {
         let provider = format!("provider \"{registry}/");
         lock.lines().any(|line| line.starts_with(&provider))

@@ -8,10 +8,12 @@ use serde::{Deserialize, Serialize};
 
 use super::interner::Interner;
 use super::{RecordedRow, State, StateFormat};
-use crate::identity::{Address, InstanceKey, Mode, NamedTexts, RowAttributes, RowTags, StateRow};
+use crate::identity::{
+    Address, InstanceKey, MissingValues, Mode, NamedTexts, RowAttributes, RowTags, StateRow,
+};
 
 /// Changes with every change of the binary form.
-pub const BINARY_VERSION: u32 = 6;
+pub const BINARY_VERSION: u32 = 7;
 
 #[derive(Serialize, Deserialize)]
 struct BinaryState<'a> {
@@ -20,6 +22,7 @@ struct BinaryState<'a> {
     lineage: Option<&'a str>,
     #[serde(borrow)]
     rows: Vec<BinaryRow<'a>>,
+    malformed_rows: usize,
     #[serde(borrow)]
     outputs: Option<Vec<&'a str>>,
 }
@@ -71,6 +74,7 @@ pub fn encode(state: &State) -> Option<Vec<u8>> {
         serial: state.serial,
         lineage: state.lineage.as_deref(),
         rows: state.rows.iter().map(|row| encode_row(&row.row)).collect(),
+        malformed_rows: state.malformed_rows,
         outputs: outputs.map(|names| names.iter().map(ArcStr::as_str).collect()),
     };
     is_storable(state).then(|| postcard::to_allocvec(&binary).ok())?
@@ -117,6 +121,7 @@ pub fn decode(bytes: &[u8]) -> Option<State> {
     Some(State {
         serial: binary.serial,
         lineage: binary.lineage.map(Into::into),
+        malformed_rows: binary.malformed_rows,
         outputs: binary
             .outputs
             .map(|names| names.into_iter().map(ArcStr::from).collect()),
@@ -140,6 +145,7 @@ fn decode_row(row: BinaryRow, interner: &mut Interner) -> Option<StateRow> {
         tags_all: row.tags_all.map(decode_tags),
         is_complete: row.is_complete,
         survives_destroy: row.survives_destroy,
+        missing: MissingValues::default(),
     };
     interner.intern_attributes(&mut attributes);
     Some(StateRow {

@@ -5,6 +5,8 @@ use std::io;
 
 use serde_json::error::Category;
 
+use crate::files::DocumentError;
+
 /// Why [`read`](super::read) returns no state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ReadError {
@@ -19,8 +21,8 @@ pub enum ReadError {
 pub enum Problem {
     /// The error of the operating system.
     Unreadable(Box<str>),
-    /// PowerShell redirects output as UTF-16.
-    Utf16,
+    /// A file that git-crypt has locked.
+    GitCrypt,
     /// A Git LFS pointer.
     LfsPointer,
     /// The syntax error of the JSON parser, with line and column.
@@ -39,22 +41,34 @@ pub enum Problem {
     Encrypted,
     /// JSON in none of the formats.
     NotAState,
+    /// A known format, in which the list of resources has another type.
+    Malformed,
 }
 
 impl ReadError {
-    /// `head` is the start of the JSON.
-    pub(super) fn from_json(error: serde_json::Error, head: &[u8]) -> Self {
-        let first = head.trim_ascii_start().first();
+    /// `skipped_lines` were before the JSON.
+    pub(super) fn from_json(error: serde_json::Error, skipped_lines: usize) -> Self {
         match error.classify() {
             Category::Io => io::Error::from(error).into(),
-            Category::Eof if first.is_none() => ReadError::Empty,
             Category::Eof => Problem::Truncated.into(),
             // our types accept any value; if one did not, the message would quote the value
             Category::Data => Problem::NotAState.into(),
-            Category::Syntax if first != Some(&b'{') => {
-                Problem::NotJson("a state starts with `{`".into()).into()
+            Category::Syntax => {
+                let [in_json, in_file] =
+                    [0, skipped_lines].map(|skipped| format!("line {}", error.line() + skipped));
+                Problem::NotJson(error.to_string().replace(&in_json, &in_file).into()).into()
             }
-            Category::Syntax => Problem::NotJson(error.to_string().into()).into(),
+        }
+    }
+}
+
+impl From<DocumentError> for ReadError {
+    fn from(error: DocumentError) -> Self {
+        match error {
+            DocumentError::Unreadable(error) => error.into(),
+            DocumentError::Empty => ReadError::Empty,
+            DocumentError::NoObject => Problem::NotJson("a state starts with `{`".into()).into(),
+            DocumentError::TrailingText => Problem::NotJson(error.to_string().into()).into(),
         }
     }
 }
@@ -75,7 +89,10 @@ impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Problem::Unreadable(reason) => f.write_str(reason),
-            Problem::Utf16 => f.write_str("the file is in UTF-16: save it as UTF-8"),
+            Problem::GitCrypt => {
+                f.write_str("the file is encrypted by git-crypt: run `git-crypt unlock`")
+            }
+            Problem::Malformed => f.write_str("its resources are malformed: get the state again"),
             Problem::LfsPointer => {
                 f.write_str("the file is only a Git LFS pointer: run `git lfs pull`")
             }

@@ -3,7 +3,7 @@
 //!
 //! `refresh` also stores the attributes that decide the identity. For these resources, the identity is
 //! computed again, as for a state. Without attributes, the inventory's own verdict counts. Entries that
-//! contradict themselves, or that have values unknown to this version, are ignored.
+//! contradict themselves, or that have values unknown to this version, count as malformed.
 
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -11,11 +11,16 @@ use arcstr::ArcStr;
 
 use super::attributes::{CandidateAttributes, TerraformIdentity};
 use super::interner::Interner;
+use super::inventory_facts::{InventoryFact, find_missing_values};
 use super::json::{Field, json_object};
 use super::output_names::OutputNames;
+use super::rows::ReadRows;
 use super::v4::deposed_key;
 use super::{Problem, RecordedRow, State, StateFormat};
 use crate::identity::{Address, IdOrigin, Identity, Mode, NoIdentity, Realm, StateRow, TagScheme};
+
+/// The version of the format. A new [`InventoryFact`] does not change it.
+pub(super) const VERSION: u64 = 1;
 
 /// The identity that an inventory has for a row.
 #[derive(Clone, Debug)]
@@ -35,6 +40,9 @@ json_object! {
         state: Field<InventorySource> = "state",
         resources: Field<Vec<Field<InventoryRow>>> = "resources",
         outputs: Field<OutputNames> = "outputs",
+        facts: Field<Vec<Field<ArcStr>>> = "facts",
+        /// The rows that the writer could not read in the state.
+        malformed_rows: Field<u64> = "malformed_resources",
     }
 }
 
@@ -83,9 +91,24 @@ json_object! {
 
 impl Inventory {
     pub fn into_state(self) -> Result<State, Problem> {
+        let missing_facts: Box<[_]> = InventoryFact::ALL
+            .into_iter()
+            .filter(|fact| !self.has_fact(*fact))
+            .collect();
         let mut interner = Interner::default();
-        let resources = self.resources.get().ok_or(Problem::NotAState)?.into_iter();
-        let rows = resources.filter_map(|resource| resource.get()?.into_row(&mut interner));
+        let mut rows = ReadRows::default();
+        for resource in self.resources.get().ok_or(Problem::NotAState)? {
+            let mut record = resource.get().and_then(|it| it.into_row(&mut interner));
+            if let Some(RecordedRow { row, .. }) = &mut record {
+                let missing = find_missing_values(row, &missing_facts);
+                row.attributes.missing = missing;
+                // The writer did not know the labels of such a type either.
+                row.attributes.is_complete &= !missing.id;
+            }
+            rows.push(record);
+        }
+        let earlier = self.malformed_rows.get().unwrap_or_default();
+        rows.malformed = rows.malformed.saturating_add(earlier as usize);
         let source = self.state.get().unwrap_or_default();
         let cached_at = self.cached_at.get().map(Duration::from_secs);
         Ok(State {
@@ -94,8 +117,26 @@ impl Inventory {
             name: self.name.get(),
             cached_at: cached_at.and_then(|since_epoch| UNIX_EPOCH.checked_add(since_epoch)),
             outputs: self.outputs.get().map(OutputNames::into_sorted),
-            ..State::new(StateFormat::Inventory, rows.collect())
+            missing_facts,
+            ..State::from_read_rows(StateFormat::Inventory, rows)
         })
+    }
+
+    fn has_fact(&self, fact: InventoryFact) -> bool {
+        if let Some(names) = self.facts.value() {
+            let mut names = names.iter().filter_map(Field::value);
+            return names.any(|name| name == fact.as_str());
+        }
+        let resources = self.resources.value().into_iter().flatten();
+        let mut resources = resources.filter_map(Field::value);
+        match fact {
+            // Version 0.1 wrote no list. Its first build lacks these facts: it wrote `complete`, but
+            // not `tainted`. In a user's own inventory, a missing flag is false.
+            InventoryFact::Ids | InventoryFact::Lifecycle => !resources
+                .any(|row| row.is_complete.value().is_some() && row.is_tainted.value().is_none()),
+            InventoryFact::Outputs => self.outputs.value().is_some(),
+            InventoryFact::DataSources | InventoryFact::FallbackIds => false,
+        }
     }
 }
 

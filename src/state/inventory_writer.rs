@@ -7,7 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use arcstr::ArcStr;
 use serde_json::{Value, json};
 
-use super::{RowVerdict, State};
+use super::{InventoryFact, RowVerdict, State, inventory};
 use crate::identity::{Identity, NoIdentity, RowTags, StateRow, TagScheme};
 
 /// Joins JSON objects. Other values are left out.
@@ -88,7 +88,9 @@ impl InventoryWriter<'_> {
         let since_epoch = self.cached_at.duration_since(UNIX_EPOCH);
         let outputs = self.state.outputs.as_deref();
         let inventory = json!({
-            "version": 1,
+            "version": inventory::VERSION,
+            "facts": InventoryFact::ALL.map(InventoryFact::as_str),
+            "malformed_resources": self.state.malformed_rows,
             "name": self.name,
             "directory": self.directory,
             "workspace": self.workspace,

@@ -107,6 +107,7 @@ macro_rules! json_object {
             ) -> Result<Option<Self>, A::Error> {
                 let mut fields = Self::default();
                 while let Some($crate::state::json::Key(key)) = object.next_key()? {
+                    #[allow(unreachable_patterns)] // the last field may take all other keys
                     match &*key {
                         $($key => fields.$field = object.next_value()?,)+
                         _ => _ = object.next_value::<serde::de::IgnoredAny>()?,

@@ -2,7 +2,7 @@
 //!
 //! In a skipped value, only the quotes and the number of brackets are checked.
 
-use std::io::{self, Read};
+use std::io::{self, BufRead, BufReader, Read};
 
 use serde::de::DeserializeOwned;
 use smallvec::SmallVec;
@@ -55,6 +55,12 @@ impl<'a> JsonStream<'a> {
     /// The number of bytes before the position.
     pub(super) fn offset(&self) -> usize {
         self.buffer_offset + self.position
+    }
+
+    /// The input after the position.
+    pub(super) fn rest(&mut self) -> impl BufRead {
+        let unread = &self.buffer[self.position..self.end];
+        unread.chain(BufReader::new(&mut *self.input))
     }
 
     /// The next byte after white space. `None` at the end of the document.

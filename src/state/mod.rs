@@ -10,16 +10,19 @@ mod brackets;
 mod error;
 mod interner;
 mod inventory;
+mod inventory_facts;
 mod inventory_writer;
 mod json;
 mod json_stream;
 mod output_names;
+mod recognise;
+mod rows;
 pub(crate) mod saved_plan;
 mod sensitive;
 mod show_json;
 mod v4;
 
-use std::io::{BufReader, Read};
+use std::io::{BufRead, Read};
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
@@ -29,15 +32,19 @@ use serde_json::Deserializer;
 
 pub use error::{Problem, ReadError};
 pub use inventory::RowVerdict;
+pub use inventory_facts::InventoryFact;
 pub use inventory_writer::{
     InventoryWriter, identity_json, merge_objects, no_identity_json, resource_json, resource_order,
 };
 
+pub(crate) use recognise::may_be_show_output;
+
 use crate::identity::StateRow;
-use crate::text;
+use crate::{files, text};
 use inventory::Inventory;
 use json::{Field, FromJson, json_object};
 use output_names::OutputNames;
+use rows::ReadRows;
 
 /// The state of one stack.
 #[derive(Clone, Debug)]
@@ -54,6 +61,10 @@ pub struct State {
     pub cached_at: Option<SystemTime>,
     /// In the order of the file.
     pub rows: Vec<RecordedRow>,
+    /// The number of entries that are missing in `rows`, because they could not be read.
+    pub malformed_rows: usize,
+    /// The facts that the writer of an inventory did not know.
+    pub missing_facts: Box<[InventoryFact]>,
     /// The sorted names of the root module's outputs. `None` if the file does not list them.
     pub outputs: Option<Box<[ArcStr]>>,
 }
@@ -68,8 +79,22 @@ impl State {
             name: None,
             cached_at: None,
             rows,
+            malformed_rows: 0,
+            missing_facts: Box::default(),
             outputs: None,
         }
+    }
+
+    fn from_read_rows(format: StateFormat, read: ReadRows) -> Self {
+        Self {
+            malformed_rows: read.malformed,
+            ..Self::new(format, read.rows)
+        }
+    }
+
+    /// Whether an older release stored this inventory, so that fetching it again adds facts.
+    pub(crate) fn is_from_older_release(&self) -> bool {
+        self.cached_at.is_some() && !self.missing_facts.is_empty()
     }
 }
 
@@ -132,21 +157,25 @@ impl From<StateRow> for RecordedRow {
     }
 }
 
-/// Reads a file of any format. Malformed entries are left out.
+/// Reads a file of any format and encoding. Skips whole lines around its JSON, and counts malformed
+/// entries.
 ///
 /// # Errors
 /// If the file is not a state, or its JSON has a syntax error.
 pub fn read(bytes: &[u8]) -> Result<State, ReadError> {
-    let json = find_json(bytes)?;
-    let keys: TopLevelKeys = match str::from_utf8(json) {
+    let mut json = &*text::to_utf8(bytes);
+    let skipped_lines = find_json(&mut json)?;
+    let (keys, length): (TopLevelKeys, _) = match str::from_utf8(json) {
         // One check of the whole text is faster than one for each key.
-        Ok(text) => parse_json(Deserializer::from_str(text), json)?,
-        Err(_) => parse_json(Deserializer::from_slice(json), json)?,
+        Ok(text) => parse_object(Deserializer::from_str(text), skipped_lines)?,
+        Err(_) => parse_object(Deserializer::from_slice(json), skipped_lines)?,
     };
+    files::check_lines_after(&json[length..])?;
     if let Some(state) = keys.into_state()? {
         return Ok(state);
     }
-    let inventory: Inventory = parse_json(Deserializer::from_slice(json), json)?;
+    let (inventory, _): (Inventory, _) =
+        parse_object(Deserializer::from_slice(json), skipped_lines)?;
     Ok(inventory.into_state()?)
 }
 
@@ -155,35 +184,37 @@ pub fn read(bytes: &[u8]) -> Result<State, ReadError> {
 ///
 /// # Errors
 /// As [`read`].
-pub fn read_stream(mut stream: impl Read) -> Result<State, ReadError> {
-    let mut head = Vec::with_capacity(64);
-    stream.by_ref().take(64).read_to_end(&mut head)?;
-    let head = find_json(&head)?;
-    let json = Deserializer::from_reader(head.chain(BufReader::new(stream)));
-    let keys: TopLevelKeys = parse_json(json, head)?;
+pub fn read_stream(stream: impl Read) -> Result<State, ReadError> {
+    let mut stream = files::decode_stream(stream)?;
+    let skipped_lines = find_json(&mut stream)?;
+    let (keys, _): (TopLevelKeys, _) =
+        parse_object(Deserializer::from_reader(&mut stream), skipped_lines)?;
+    files::check_lines_after(stream)?;
     Ok(keys.into_state()?.ok_or(Problem::NotAState)?)
 }
 
-/// Removes a byte order mark, and recognises files that are not JSON by their first bytes.
-fn find_json(bytes: &[u8]) -> Result<&[u8], Problem> {
-    if text::is_utf16(bytes) {
-        return Err(Problem::Utf16);
+/// Moves to the start of the JSON, and returns the number of lines before it. Recognises some other
+/// files by their first bytes.
+fn find_json(input: &mut impl BufRead) -> Result<usize, ReadError> {
+    let head = input.fill_buf()?;
+    if files::is_encrypted(head) {
+        return Err(Problem::GitCrypt.into());
     }
-    let json = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
-    if json.starts_with(b"version https://git-lfs.github.com/spec/") {
-        return Err(Problem::LfsPointer);
+    if head.starts_with(b"version https://git-lfs.github.com/spec/") {
+        return Err(Problem::LfsPointer.into());
     }
-    Ok(json)
+    Ok(files::skip_lines_before(input)?)
 }
 
-/// Parses the JSON that starts with `head`, to its end.
-fn parse_json<'de, T: FromJson>(
-    mut json: Deserializer<impl serde_json::de::Read<'de>>,
-    head: &[u8],
-) -> Result<T, ReadError> {
-    let value = Field::deserialize(&mut json).and_then(|value| json.end().map(|()| value));
-    let value = value.map_err(|error| ReadError::from_json(error, head))?;
-    Ok(value.get().ok_or(Problem::NotAState)?)
+/// Parses one object. Also returns its length.
+fn parse_object<'de, T: FromJson>(
+    json: Deserializer<impl serde_json::de::Read<'de>>,
+    skipped_lines: usize,
+) -> Result<(T, usize), ReadError> {
+    let mut values = json.into_iter::<Field<T>>();
+    let value = values.next().ok_or(ReadError::Empty)?;
+    let value = value.map_err(|error| ReadError::from_json(error, skipped_lines))?;
+    Ok((value.get().ok_or(Problem::NotAState)?, values.byte_offset()))
 }
 
 json_object! {
@@ -202,9 +233,9 @@ json_object! {
         prior_state: Field<show_json::PriorState> = "prior_state",
         planned_values: Option<IgnoredAny> = "planned_values",
         resource_changes: Option<IgnoredAny> = "resource_changes",
-        provider_schemas: Option<IgnoredAny> = "provider_schemas",
-        valid: Option<IgnoredAny> = "valid",
-        function_signatures: Option<IgnoredAny> = "function_signatures",
+        _unused: Option<IgnoredAny> = "terraform_version" | "checks",
+        /// Any other key. Without `values`, it shows that the file is no state.
+        other: Option<IgnoredAny> = _,
     }
 }
 
@@ -225,7 +256,7 @@ impl TopLevelKeys {
             StateFormat::ShowPlan => self.prior_state.or_default().map(|state| state.into_rows()),
             StateFormat::Inventory => return Ok(None),
         };
-        let mut state = State::new(format, rows.ok_or(Problem::NotAState)??);
+        let mut state = State::from_read_rows(format, rows.ok_or(Problem::Malformed)??);
         state.outputs = outputs.map(OutputNames::into_sorted);
         if format == StateFormat::StateV4 {
             state.serial = self.serial.get();
@@ -242,7 +273,7 @@ impl TopLevelKeys {
             Field::Value(4) => return Ok(StateFormat::StateV4),
             // State format 1 has all resources in modules. An inventory has no modules.
             Field::Value(1) if self.modules.is_some() => return Err(Problem::OldFormat(1)),
-            Field::Value(1) => return Ok(StateFormat::Inventory),
+            Field::Value(inventory::VERSION) => return Ok(StateFormat::Inventory),
             // Formats 2 and 3 also have all resources in modules.
             Field::Value(version @ 2..=3)
                 if self.modules.is_none() && !matches!(self.resources, Field::Absent) =>
@@ -265,14 +296,15 @@ impl TopLevelKeys {
         let is_plan = self.planned_values.is_some()
             || self.resource_changes.is_some()
             || !matches!(self.prior_state, Field::Absent);
-        // the output of `providers schema`, `validate`, `metadata functions` and `modules`
-        let is_schema_output = self.provider_schemas.is_some()
-            || self.valid.is_some()
-            || self.function_signatures.is_some()
+        // such as the output of `providers schema`, `validate` or `modules`
+        let has_other_keys = self.other.is_some()
+            || !matches!(self.version, Field::Absent)
+            || !matches!(self.resources, Field::Absent)
             || self.modules.is_some();
-        match self.values {
+        match &self.values {
+            Field::Value(values) if values.has_root_module() => Ok(StateFormat::ShowState),
             Field::Absent if is_plan => Ok(StateFormat::ShowPlan),
-            Field::Absent if is_schema_output => Err(Problem::NotAState),
+            _ if has_other_keys => Err(Problem::NotAState),
             // for an empty state, only the version is printed
             _ => Ok(StateFormat::ShowState),
         }

@@ -2,14 +2,15 @@
 
 use arcstr::ArcStr;
 
+use super::Problem;
 use super::attributes::{CandidateAttributes, TerraformIdentity};
 use super::interner::Interner;
 use super::json::{Field, json_object};
 use super::output_names::OutputNames;
+use super::rows::ReadRows;
 use super::sensitive::SensitivityMarks;
-use super::v4::{deposed_key, required_text};
-use super::{Problem, RecordedRow};
-use crate::identity::{Address, InstanceKey, Mode, ModulePath, StateRow};
+use super::v4::{EntryMode, deposed_key, required_text};
+use crate::identity::{Address, InstanceKey, ModulePath, StateRow};
 
 json_object! {
     /// `values` of a state.
@@ -39,7 +40,7 @@ json_object! {
 json_object! {
     // `address` is not used: in Terraform 0.12 it has neither module nor key.
     pub(super) struct ShowResource {
-        mode: Field<Mode> = "mode",
+        mode: Field<EntryMode> = "mode",
         resource_type: Field<ArcStr> = "type",
         name: Field<ArcStr> = "name",
         key: Field<InstanceKey> = "index",
@@ -53,38 +54,50 @@ json_object! {
 }
 
 impl PriorState {
-    pub fn into_rows(self) -> Result<Vec<RecordedRow>, Problem> {
+    pub fn into_rows(self) -> Result<ReadRows, Problem> {
         self.values
             .or_default()
-            .ok_or(Problem::NotAState)?
+            .ok_or(Problem::Malformed)?
             .into_rows()
     }
 }
 
 impl ShowValues {
+    pub fn has_root_module(&self) -> bool {
+        !matches!(self.root_module, Field::Absent)
+    }
+
     /// `None` if they are malformed.
     pub fn take_outputs(&mut self) -> Option<OutputNames> {
         std::mem::take(&mut self.outputs).or_default()
     }
 
-    pub fn into_rows(self) -> Result<Vec<RecordedRow>, Problem> {
+    pub fn into_rows(self) -> Result<ReadRows, Problem> {
         let mut interner = Interner::default();
-        let mut rows = Vec::new();
-        let mut modules = vec![self.root_module.or_default().ok_or(Problem::NotAState)?];
+        let mut rows = ReadRows::default();
+        let mut modules = vec![self.root_module.or_default().ok_or(Problem::Malformed)?];
         while let Some(module) = modules.pop() {
             let children = module
                 .child_modules
                 .or_default()
-                .ok_or(Problem::NotAState)?;
-            modules.extend(children.into_iter().rev().filter_map(Field::get));
-            let resources = module.resources.or_default().ok_or(Problem::NotAState)?;
+                .ok_or(Problem::Malformed)?;
+            for child in children.into_iter().rev() {
+                match child.get() {
+                    Some(child) => modules.push(child),
+                    None => rows.malformed += 1,
+                }
+            }
+            let resources = module.resources.or_default().ok_or(Problem::Malformed)?;
             let address = module.address.or_default();
-            let Some(path) = address.and_then(|address| interner.intern_module(&address)) else {
-                continue;
-            };
-            for resource in resources.into_iter().filter_map(Field::get) {
-                let row = resource.into_row(&path, &mut interner);
-                rows.extend(row.map(RecordedRow::from));
+            let path = address.and_then(|address| interner.intern_module(&address));
+            for resource in resources {
+                if resource.value().is_some_and(ShowResource::is_ephemeral) {
+                    continue;
+                }
+                let parts = resource.get().zip(path.as_ref());
+                rows.push(
+                    parts.and_then(|(resource, path)| resource.into_row(path, &mut interner)),
+                );
             }
         }
         Ok(rows)
@@ -92,6 +105,10 @@ impl ShowValues {
 }
 
 impl ShowResource {
+    pub fn is_ephemeral(&self) -> bool {
+        EntryMode::is_ephemeral(&self.mode)
+    }
+
     /// Whether an attribute that `is_wanted` accepts is marked as a whole.
     pub fn has_sensitive_attribute(&self, is_wanted: fn(&str) -> bool) -> bool {
         self.sensitive
@@ -102,7 +119,7 @@ impl ShowResource {
     pub fn into_row(self, module: &ModulePath, interner: &mut Interner) -> Option<StateRow> {
         let address = Address {
             module: module.clone(),
-            mode: self.mode.get()?,
+            mode: self.mode.get()?.0?,
             resource_type: interner.intern_text(&required_text(self.resource_type)?),
             name: interner.intern_text(&required_text(self.name)?),
             key: self.key.optional()?,

@@ -1,29 +1,30 @@
 //! State format 4, which Terraform has written since 0.12, and OpenTofu always.
 
+use std::mem;
+
 use arcstr::ArcStr;
 use serde::de::SeqAccess;
 use serde_json::Number;
 
-use super::RecordedRow;
 use super::attributes::{CandidateAttributes, FlatAttributes, TerraformIdentity};
 use super::interner::Interner;
 use super::json::{Field, FromJson, json_object};
+use super::rows::ReadRows;
 use super::sensitive::SensitivePaths;
 use crate::identity::{Address, InstanceKey, Mode, StateRow};
 
 /// The rows of `resources`. Each entry becomes rows as soon as it is read, because it needs far more
 /// memory than they do.
 #[derive(Default)]
-pub(super) struct V4Resources(pub Vec<RecordedRow>);
+pub(super) struct V4Resources(pub ReadRows);
 
 impl FromJson for V4Resources {
     fn from_list<'de, A: SeqAccess<'de>>(mut list: A) -> Result<Option<Self>, A::Error> {
         let mut interner = Interner::default();
-        let mut rows = Vec::new();
+        let mut rows = ReadRows::default();
         while let Some(resource) = list.next_element::<Field<V4Resource>>()? {
-            if let Some(resource) = resource.get() {
-                resource.add_rows(&mut interner, &mut rows);
-            }
+            let resource = resource.get().unwrap_or_default();
+            resource.add_rows(&mut interner, &mut rows);
         }
         Ok(Some(V4Resources(rows)))
     }
@@ -33,7 +34,7 @@ json_object! {
     /// An entry of `resources`: a block with its instances.
     struct V4Resource {
         module: Field<ArcStr> = "module",
-        mode: Field<Mode> = "mode",
+        mode: Field<EntryMode> = "mode",
         resource_type: Field<ArcStr> = "type",
         name: Field<ArcStr> = "name",
         provider: Field<ArcStr> = "provider",
@@ -56,22 +57,33 @@ json_object! {
 }
 
 impl V4Resource {
-    /// Adds a row for each instance. Returns `None` if the block has no valid address.
-    fn add_rows(self, interner: &mut Interner, rows: &mut Vec<RecordedRow>) -> Option<()> {
-        let block = Address {
+    /// Adds a row for each instance.
+    fn add_rows(mut self, interner: &mut Interner, rows: &mut ReadRows) {
+        if EntryMode::is_ephemeral(&self.mode) {
+            return;
+        }
+        let Some(instances) = mem::take(&mut self.instances).get() else {
+            rows.malformed += 1;
+            return;
+        };
+        let provider = mem::take(&mut self.provider).get().unwrap_or_default();
+        let block = self.into_address(interner);
+        for instance in instances {
+            let parts = instance.get().zip(block.as_ref());
+            rows.push(
+                parts.and_then(|(instance, block)| instance.into_row(block, &provider, interner)),
+            );
+        }
+    }
+
+    fn into_address(self, interner: &mut Interner) -> Option<Address> {
+        Some(Address {
             module: interner.intern_module(&self.module.or_default()?)?,
-            mode: self.mode.get()?,
+            mode: self.mode.get()?.0?,
             resource_type: interner.intern_text(&required_text(self.resource_type)?),
             name: interner.intern_text(&required_text(self.name)?),
             key: None,
-        };
-        let provider = self.provider.get().unwrap_or_default();
-        for instance in self.instances.get()? {
-            let instance = instance.get();
-            let row = instance.and_then(|it| it.into_row(&block, &provider, interner));
-            rows.extend(row.map(RecordedRow::from));
-        }
-        Some(())
+        })
     }
 }
 
@@ -104,6 +116,22 @@ impl V4Instance {
             skip_destroy: self.skip_destroy.get().unwrap_or_default(),
             attributes,
         })
+    }
+}
+
+/// The mode of an entry. `None` for an ephemeral resource, which has no lasting object and is no row.
+pub(super) struct EntryMode(pub Option<Mode>);
+
+impl EntryMode {
+    pub(super) fn is_ephemeral(field: &Field<Self>) -> bool {
+        matches!(field, Field::Value(Self(None)))
+    }
+}
+
+impl FromJson for EntryMode {
+    fn from_text(text: &str) -> Option<Self> {
+        let mode = Mode::from_text(text);
+        (mode.is_some() || text == "ephemeral").then_some(Self(mode))
     }
 }
 

@@ -32,6 +32,11 @@ fn the_summary_counts_stacks_without_a_state_and_resources_without_an_identity()
 #[test]
 fn required_states_must_exist_be_readable_and_be_recent() {
     let workspace = workspace();
+    for stack in ["account", "legacy", "web"] {
+        let path = format!(".gantrycd/state/{stack}.json");
+        let facts = r#"{"facts": ["ids", "lifecycle", "outputs", "data-sources", "fallback-ids"],"#;
+        workspace.write(&path, workspace.read(&path).replacen('{', facts, 1));
+    }
     assert_eq!(run(workspace.root(), &REQUIRE).code, Some(0));
 
     workspace.remove(".gantrycd/state/web.json");

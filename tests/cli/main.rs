@@ -11,12 +11,17 @@ mod formats;
 mod graph;
 mod harm;
 mod incidents;
+mod inputs;
+#[cfg(target_os = "linux")]
+mod interrupted_writes;
 mod many_findings;
 mod plans;
 mod providers;
 mod released;
 mod remote_state;
 mod repository;
+#[cfg(target_os = "linux")]
+mod security;
 #[path = "../support/mod.rs"]
 mod support;
 
@@ -92,7 +97,7 @@ fn check_prints_findings_as_json() {
     assert_eq!(report["version"], 1);
     let summary = json!({
         "stacks": 8, "files": 43, "rows": 63, "errors": 3, "warnings": 0,
-        "stacks_without_state": 0, "rows_not_compared": 14,
+        "stacks_without_state": 0, "stacks_with_older_inventory": 0, "rows_not_compared": 14,
     });
     assert_eq!(report["summary"], summary);
     let findings = report["findings"].as_array().unwrap();
@@ -497,7 +502,10 @@ fn a_file_that_is_not_utf_8_does_not_affect_others() {
     // the other file with the duplicate still has its finding
     assert_eq!(
         lost,
-        ["- error duplicate-identity live/account/storage.tf 1:0-1:34"]
+        [
+            "- error duplicate-identity live/account/storage.tf 1:0-1:34",
+            "+ warning unreadable-file live/account/storage.tf 0:0-0:0",
+        ]
     );
 
     // one invalid byte does not hide the rest of a file

@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::support::example::Example;
 use crate::{json, run};
 
-fn released(path: &str) -> PathBuf {
+pub(crate) fn released(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("tests/released")
         .join(path)

@@ -45,12 +45,12 @@ fn check_ends_with_missing_states_and_encrypted_files() {
     let workspace = Example::empty();
     workspace.write("a/main.tf", RESOURCE);
     workspace.write("a/secrets.tf", b"\0GITCRYPT\0\xff{");
-    workspace.write("a/terraform.tfstate", b"\0GITCRYPT\0\xff{");
+    workspace.write("a/terraform.tfvars", b"\0GITCRYPT\0\xff{");
     let checked = run(workspace.root(), &["check"]);
     assert_eq!((checked.code, &*checked.err), (Some(0), ""));
     assert_eq!(
         checked.out,
-        "0 errors, 0 warnings, 0 notes in 1 stack (2 files, 0 resources, 1 without a state)\n\
+        "0 errors, 0 warnings, 0 notes in 1 stack (3 files, 0 resources, 1 without a state)\n\
          No states are known, so nothing was compared. Fetch them with \
          `gantrycd-ls refresh --all`.\n\
          2 files are encrypted by git-crypt, so nothing in them was checked. Decrypt them with \
@@ -59,6 +59,7 @@ fn check_ends_with_missing_states_and_encrypted_files() {
     assert_eq!(run(workspace.root(), &["check", "--quiet"]).out, "");
 
     workspace.write("a/secrets.tf", "# GITCRYPT\n");
+    workspace.remove("a/terraform.tfvars");
     workspace.write("a/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
     assert_eq!(
         run(workspace.root(), &["check"]).out,

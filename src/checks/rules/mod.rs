@@ -25,6 +25,7 @@ mod shared_state;
 pub(super) mod syntax;
 mod tag_keys;
 mod unknown_gantrycd_tag;
+mod unreadable_file;
 mod unreadable_state;
 mod unsupported_provider;
 mod untaggable_type;
@@ -60,6 +61,7 @@ pub const ALL: &[Check] = &[
     emulator_without_realm::CHECK,
     dependency_cycle::CHECK,
     unreadable_state::CHECK,
+    unreadable_file::CHECK,
     syntax::CHECK,
     workspace_file::CHECK,
     github_settings::CHECK,

@@ -8,6 +8,9 @@
 //! - If the file is incomplete, or only a pointer of Git LFS, download it again.
 //! - If OpenTofu encrypted the state, run `tofu show -json | gantrycd-ls import-state STACK -` in
 //!   the directory of the stack. This leaves no unencrypted copy on the disk.
+//! - If git-crypt encrypted the file, run `git-crypt unlock` before the check.
+//! - If resources are malformed in an inventory that you wrote, compare them with
+//!   [the format](../json.md#inventories).
 //! - If the state is in a remote backend, run `gantrycd-ls refresh STACK`.
 //!
 //! # Example
@@ -49,6 +52,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     for unreadable in &stack.unreadable {
         let consequence = match &stack.state {
+            _ if unreadable.is_partly_read => "only its other resources are compared".to_owned(),
             Some(state) if state.path == unreadable.path => {
                 "the last state that could be read is used instead".to_owned()
             }
@@ -56,7 +60,12 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             None => "its resources are unknown, so their duplicates are not found".to_owned(),
         };
         let path = snapshot.relative(&unreadable.path);
-        let title = format!("The state {path} of {} cannot be read", stack.name);
+        let subject = if unreadable.is_partly_read {
+            "A part of the"
+        } else {
+            "The"
+        };
+        let title = format!("{subject} state {path} of {} cannot be read", stack.name);
         let state = Location::new(&unreadable.path, Span::empty_at(0));
         let location = stack.backend_location().unwrap_or_else(|| state.clone());
         let finding = CHECK

@@ -450,16 +450,17 @@ locals {
         assert_eq!(count_fixes("checks {\n  untagable-type = \"of\"\n}"), 1);
     }
 
+    #[cfg(unix)]
     #[test]
     fn an_unreadable_file_is_reported() {
         let fixture = Fixture::new("#- main.tf\nlocals {}\n");
-        std::fs::write(fixture.path("gantrycd.hcl"), b"\xff\xfec\0h\0").unwrap();
+        std::os::unix::fs::symlink("missing", fixture.path("gantrycd.hcl")).unwrap();
         let findings = crate::checks::run(&fixture.snapshot(), &Default::default());
         let messages: Vec<_> = findings
             .iter()
             .map(|finding| (finding.code, finding.message()))
             .collect();
-        let expected = "The settings cannot be read: the file is UTF-16; save it as UTF-8. \
+        let expected = "The settings cannot be read: No such file or directory (os error 2). \
                         Note: all settings in it are ignored."
             .to_owned();
         assert_eq!(messages, [("workspace-file", expected)]);

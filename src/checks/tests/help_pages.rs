@@ -130,6 +130,7 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
     let snapshot = fixture.snapshot();
     let findings = crate::checks::run(&snapshot, &Default::default());
     let quoted_findings = |path: &str| {
+        let path = path.trim_end_matches(fixture::UTF16_SUFFIX);
         let in_file = findings
             .iter()
             .filter(|finding| &*snapshot.relative(&finding.location.path) == path);

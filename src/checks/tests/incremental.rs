@@ -11,7 +11,7 @@ use crate::checks::{ALL, Check, Finding, Findings, FindingsByFile, run};
 use crate::fixture::Fixture;
 use crate::project::Workspace;
 use crate::settings::Settings;
-use crate::text::Source;
+use crate::text::{FileEncoding, Source};
 
 /// Seven stacks. Three share a module, two a state, and three depend on each other in a cycle.
 const STACKS: &str = r#"
@@ -203,7 +203,13 @@ impl EditedWorkspace {
                         .path(self.random.pick(&["a/more.tf", "m/more.tf", "g/main.tf"]));
                 if std::fs::remove_file(&other).is_err() {
                     std::fs::create_dir_all(other.parent().unwrap()).unwrap();
-                    std::fs::write(other, self.random.pick(BLOCKS)).unwrap();
+                    let text = self.random.pick(BLOCKS);
+                    // Some of these files cannot be read.
+                    let encoding = match text.len() % 3 {
+                        0 => FileEncoding::Utf16Le,
+                        _ => FileEncoding::Utf8,
+                    };
+                    std::fs::write(other, encoding.encode(text.as_bytes()).unwrap()).unwrap();
                 }
             }
             _ => _ = std::fs::write(&main, ""),

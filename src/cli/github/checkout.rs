@@ -1,13 +1,13 @@
 //! The local files of the `github` commands: the settings file and the cache.
 
 use std::fs;
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::cli::apply::create_replacement;
 use crate::cli::resolve;
 use crate::config::ConfigFile;
 use crate::fetch::write_private;
+use crate::files;
 use crate::github::cache::GithubCache;
 use crate::github::file::{SettingsFile, TWO_SETTINGS_FILES};
 use crate::github::paths::{HCL_SETTINGS, YAML_SETTINGS, find_repository_root};
@@ -88,8 +88,8 @@ impl<'a> Checkout<'a> {
             [false, true] => YAML_SETTINGS,
             [false, false] => return Ok(None),
         };
-        let text = fs::read_to_string(self.root.join(path));
-        let source = Source::new(&text.map_err(|error| format!("{path}: {error}"))?);
+        let source =
+            read_source(&self.root.join(path)).map_err(|error| format!("{path}: {error}"))?;
         let file = SettingsFile::read(&ConfigFile::parse(Path::new(path).into(), source).into());
         for problem in &file.problems {
             anstream::eprintln!("{}\n", problem_text(&file, problem));
@@ -102,13 +102,8 @@ impl<'a> Checkout<'a> {
 
     /// Creates a file in `.github`, completely or not at all.
     pub(super) fn create_file(&self, path: &str, text: &str) -> io::Result<()> {
-        let directory = self.root.join(".github");
-        fs::create_dir_all(&directory)?;
-        let mut file =
-            tempfile::Builder::new().make_in(directory, |it| fs::File::create_new(it))?;
-        file.write_all(text.as_bytes())?;
-        file.persist_noclobber(self.root.join(path))?;
-        Ok(())
+        fs::create_dir_all(self.root.join(".github"))?;
+        files::create(&self.root.join(path), text.as_bytes())
     }
 
     /// Replaces the text of a file, completely or not at all.
@@ -117,12 +112,19 @@ impl<'a> Checkout<'a> {
         if !path.starts_with(&self.root) {
             return Err(io::Error::other("it is a link that leaves the repository"));
         }
-        let bom = if file.source().has_bom() {
-            "\u{feff}"
-        } else {
-            ""
-        };
-        create_replacement(&path, [bom, text].concat().as_bytes())?.persist(&path)?;
-        Ok(())
+        let content = file.source().file_encoding().encode(text.as_bytes());
+        files::write(&path, &content.ok_or(io::ErrorKind::InvalidData)?)
+    }
+}
+
+/// Refuses invalid text, because it would be sent to GitHub with other characters.
+fn read_source(path: &Path) -> io::Result<Source> {
+    let source = Source::from_any_encoding(&files::read(path)?);
+    let source = source.map_err(|error| io::Error::other(error.to_string()))?;
+    match source.invalid_offsets() {
+        [] => Ok(source),
+        _ => Err(io::Error::other(
+            "the file is neither UTF-8 nor UTF-16: save it as UTF-8",
+        )),
     }
 }

@@ -1,5 +1,7 @@
 //! The lines after the summary of `check`, which say what it could not check.
 
+use crate::report::count_noun;
+
 use super::report::CheckReport;
 
 pub(super) fn render(report: &CheckReport) -> String {
@@ -15,6 +17,13 @@ pub(super) fn render(report: &CheckReport) -> String {
         notes = format!(
             "No states are known, so {compared} compared. Fetch them with \
              `gantrycd-ls refresh --all`.\n"
+        );
+    }
+    if let count @ 1.. = report.summary.stacks_with_older_inventory {
+        notes += &format!(
+            "An older gantrycd-ls stored {}, so some harm cannot be found. Run `gantrycd-ls refresh \
+             --changed`, or `import-state` again.\n",
+            count_noun(count, "state")
         );
     }
     let (subject, pronoun) = match report.encrypted_files {

@@ -43,6 +43,7 @@ pub(super) struct CheckSummary {
     pub(super) files: usize,
     pub(super) rows: usize,
     pub(super) stacks_without_state: usize,
+    pub(super) stacks_with_older_inventory: usize,
     pub(super) rows_not_compared: usize,
     pub(super) errors: usize,
     pub(super) warnings: usize,
@@ -62,6 +63,11 @@ impl CheckSummary {
             files: read.files,
             rows: stacks.iter().map(|stack| stack.records().len()).sum(),
             stacks_without_state: stacks.iter().filter(|stack| stack.state.is_none()).count(),
+            stacks_with_older_inventory: stacks
+                .iter()
+                .filter_map(|stack| stack.state.as_ref())
+                .filter(|state| state.file.is_from_older_release())
+                .count(),
             rows_not_compared: count_rows_not_compared(&read.snapshot),
             errors: count(Severity::Error),
             warnings: count(Severity::Warning),

@@ -1,11 +1,17 @@
 //! Reads single values of a settings file: texts, numbers, flags and lists.
 
+use std::borrow::Cow;
+use std::path::Path;
+use std::sync::Arc;
+
 use crate::config::ConfigFile;
 use crate::eval::{ValueData, constant};
 use crate::settings::keys::{SettingsKey, SettingsValue};
 use crate::settings::{SettingsFix, find_unknown};
-use crate::syntax::{Expression, ExpressionKind, IgnoredYaml, UnaryOperator, find_ignored_yaml};
-use crate::text::{Span, capitalize};
+use crate::syntax::{
+    Expression, ExpressionKind, IgnoredYaml, UnaryOperator, find_ignored_yaml, parse_expression,
+};
+use crate::text::{Source, Span, capitalize, with_unix_line_ends};
 
 use super::DeclarationProblem;
 use super::read::{ObjectValues, SettingsReader};
@@ -184,7 +190,21 @@ impl<'a> SettingsReader<'a> {
 
 /// The text of a constant. Numbers and booleans count as written, and Unicode is not normalized.
 pub(super) fn constant_text(value: &Expression, file: &ConfigFile) -> Option<String> {
-    let written = |value: &Expression| file.source().slice(value.span);
+    // The parser of YAML has already replaced the line ends.
+    let (Cow::Owned(text), None) = (
+        with_unix_line_ends(file.source().slice(value.span)),
+        file.yaml(),
+    ) else {
+        return text_as_written(value, file.source(), &file.path);
+    };
+    // A heredoc must have the same value in a checkout on Windows. An escaped `\r` stays.
+    let source = Source::new(&format!("{}\n", text.trim_end_matches('\r')));
+    let value = parse_expression(&source, Span::new(0, source.text().len()));
+    text_as_written(&value, &source, &file.path)
+}
+
+fn text_as_written(value: &Expression, source: &Source, path: &Arc<Path>) -> Option<String> {
+    let written = |value: &Expression| source.slice(value.span);
     match (&value.kind, value.literal()) {
         (_, Some((text, _))) => Some(text.to_owned()),
         (ExpressionKind::Number(_) | ExpressionKind::Bool(_), _) => Some(written(value).to_owned()),
@@ -193,7 +213,7 @@ pub(super) fn constant_text(value: &Expression, file: &ConfigFile) -> Option<Str
         {
             Some(format!("-{}", written(number)))
         }
-        _ => constant(value, &file.path).as_text().map(str::to_owned),
+        _ => constant(value, path).as_text().map(str::to_owned),
     }
 }
 

@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use crate::config::ConfigFile;
 use crate::eval::{Marks, ResolvedReference, Scope, Value, ValueEntry};
+use crate::files::{self, is_encrypted};
 use crate::identity::{InstanceKey, Mode};
-use crate::project::{FileStamp, is_encrypted, is_local, normalize};
+use crate::project::{FileStamp, is_local, normalize};
 use crate::settings::Tool;
 use crate::text::{Source, Span};
 
@@ -106,7 +107,7 @@ impl Scope for EvaluationScope<'_> {
         if outside || !std::fs::metadata(&path).is_ok_and(|it| small(&it)) {
             return None;
         }
-        let bytes = std::fs::read(&path).ok()?;
+        let bytes = files::read(&path).ok()?;
         (!is_encrypted(&bytes)).then(|| bytes.into())
     }
 

@@ -70,6 +70,9 @@ impl Planner<'_> {
         {
             return Some(Protection::PlanFails);
         }
+        if record.row.attributes.missing.lifecycle {
+            return None;
+        }
         let behavior = ProviderRules::behavior_for(&record.row.provider);
         Some(if behavior.survives_destroy(&record.row)? {
             Protection::Survives

@@ -1,5 +1,6 @@
 //! The reasons why a file is no usable plan. They never quote the file.
 
+use crate::files::DocumentError;
 use crate::state::json_stream::StreamError;
 
 /// The reason why a file is no usable plan.
@@ -17,7 +18,7 @@ pub(crate) enum PlanFileError {
     Log,
     #[error("this is a state, not a plan. Without a plan file, `show -json` prints the state")]
     State,
-    #[error("the file does not start with a JSON object")]
+    #[error("no line of the file starts a JSON object")]
     NotJson,
     #[error("this JSON is not a plan")]
     NotAPlan,
@@ -29,4 +30,15 @@ pub(crate) enum PlanFileError {
     NewFormat(u64),
     #[error("the plan has an unknown action for {0}, so its harm is unknown. Update gantrycd-ls")]
     UnknownAction(String),
+}
+
+impl From<DocumentError> for PlanFileError {
+    fn from(error: DocumentError) -> Self {
+        match error {
+            DocumentError::Unreadable(error) => StreamError::from(error).into(),
+            DocumentError::Empty => Self::Empty,
+            DocumentError::NoObject => Self::NotJson,
+            DocumentError::TrailingText => Self::TrailingText,
+        }
+    }
 }

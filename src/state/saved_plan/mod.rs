@@ -17,7 +17,7 @@ mod tests;
 mod trim;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Read;
+use std::io::{BufRead as _, Read};
 
 use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
@@ -29,8 +29,8 @@ pub(crate) use secrets::ID_ATTRIBUTES;
 
 use super::State;
 use super::json_stream::{JsonStream, StreamError};
+use crate::files;
 use crate::identity::Address;
-use crate::text;
 
 /// Decides by resource type and name whether a rule reads an argument.
 pub(crate) type ArgumentFilter = fn(&str, &str) -> bool;
@@ -50,7 +50,7 @@ pub(crate) struct SavedPlan {
     pub sensitive_names: BTreeSet<String>,
 }
 
-/// Reads a plan in UTF-8 or UTF-16.
+/// Reads a plan in any encoding. Skips whole lines around its JSON.
 ///
 /// The state is the one before the apply, with moved addresses. It has an imported object only if the
 /// plan also replaces it.
@@ -61,33 +61,11 @@ pub(crate) fn read_plan(
     input: &mut dyn Read,
     is_needed: ArgumentFilter,
 ) -> Result<(State, SavedPlan), PlanFileError> {
-    let mut head = Vec::new();
-    input
-        .take(4)
-        .read_to_end(&mut head)
-        .map_err(StreamError::from)?;
-    if head == b"PK\x03\x04" {
+    let mut input = files::decode_stream(input).map_err(StreamError::from)?;
+    let head = input.fill_buf().map_err(StreamError::from)?;
+    if head.starts_with(b"PK\x03\x04") {
         return Err(PlanFileError::Binary);
     }
-    // Windows PowerShell redirects output as UTF-16.
-    if text::is_utf16(&head) {
-        input.read_to_end(&mut head).map_err(StreamError::from)?;
-        head = decode_utf16(&head).into_bytes();
-    }
-    let mut input = head
-        .strip_prefix(b"\xef\xbb\xbf")
-        .unwrap_or(&head)
-        .chain(input);
+    files::skip_lines_before(&mut input)?;
     reader::read_document(&mut JsonStream::new(&mut input), is_needed)
-}
-
-fn decode_utf16(bytes: &[u8]) -> String {
-    let to_unit = match bytes {
-        [0xfe | 0, ..] => u16::from_be_bytes,
-        _ => u16::from_le_bytes,
-    };
-    let units = bytes.as_chunks().0.iter().copied().map(to_unit);
-    char::decode_utf16(units)
-        .map(|it| it.unwrap_or(char::REPLACEMENT_CHARACTER))
-        .collect()
 }

@@ -120,12 +120,13 @@ impl RowParser {
             .ok()?
             .get()?;
         let may_have_secret_name = resource.has_sensitive_attribute(secrets::may_be_name);
+        let is_ephemeral = resource.is_ephemeral();
         let row = resource.into_row(&self.root_module, &mut self.interner);
-        if may_have_secret_name || row.is_none() {
+        if row.is_none() && !is_ephemeral {
+            return None;
+        }
+        if may_have_secret_name || is_ephemeral {
             let resource: serde_json::Value = serde_json::from_slice(text).ok()?;
-            if row.is_none() && resource["mode"] != "ephemeral" {
-                return None;
-            }
             let [values, marks, identity] =
                 ["values", "sensitive_values", "identity"].map(|key| &resource[key]);
             self.parsed.sensitive_names.extend(secrets::find_names(

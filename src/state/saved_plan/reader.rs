@@ -12,6 +12,7 @@ use super::batches::BatchQueue;
 use super::changes::{self, ResourceAction, ResourceChange};
 use super::prior_state::PriorStateReader;
 use super::{ArgumentFilter, PlanFileError, ProviderKeys, SavedPlan};
+use crate::files;
 use crate::identity::Address;
 use crate::state::json_stream::JsonStream;
 use crate::state::{RecordedRow, State, StateFormat};
@@ -62,9 +63,6 @@ pub(super) fn read_document(
     json: &mut JsonStream,
     is_needed: ArgumentFilter,
 ) -> Result<(State, SavedPlan), PlanFileError> {
-    if json.peek()?.ok_or(PlanFileError::Empty)? != b'{' {
-        return Err(PlanFileError::NotJson);
-    }
     let mut reader = PlanReader {
         has_version: false,
         is_plan: false,
@@ -80,8 +78,10 @@ pub(super) fn read_document(
         json.for_each_key(|json, key| reader.read_value(json, key, scope))
     })?;
     match (reader.has_version, reader.is_plan) {
-        (true, true) if json.peek()?.is_some() => Err(PlanFileError::TrailingText),
-        (true, true) => reader.finish(),
+        (true, true) => {
+            files::check_lines_after(json.rest())?;
+            reader.finish()
+        }
         // For an empty state, `show -json` prints only the version.
         (true, false) if !reader.has_other_keys => Err(PlanFileError::State),
         _ => Err(PlanFileError::NotAPlan),

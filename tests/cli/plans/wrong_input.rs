@@ -31,7 +31,7 @@ fn a_wrong_file_gets_its_cause_and_the_right_command() {
         ("\n", "empty"),
         (
             "Terraform will perform the following actions",
-            "does not start with a JSON object",
+            "no line of the file starts a JSON object",
         ),
         (&plan[..plan.len() - 20], "ends before"),
         (&plan.repeat(2), "more text after the plan"),

@@ -1,0 +1,90 @@
+//! Writes a file completely or not at all, also if the process is killed or the disk is full.
+//!
+//! The content goes to a hidden file beside the target, and then to the disk. Only then does that file
+//! get the name of the target. Readers skip hidden files, and an error removes them.
+
+use std::fs::{self, File};
+use std::io::{self, BufWriter, Write};
+use std::path::Path;
+
+use tempfile::{Builder, NamedTempFile};
+
+const UNFINISHED_PREFIX: &str = ".gantrycd-ls-";
+
+/// Creates or replaces a file that the user named. A link stays a link. A pipe or a device, such as
+/// `/dev/stdout`, is written directly.
+pub(crate) fn write(path: &Path, content: &[u8]) -> io::Result<()> {
+    match fs::metadata(path) {
+        Ok(metadata) if metadata.is_file() => {
+            let target = path.canonicalize()?;
+            create_replacement(&target, content)?.persist(target)?;
+            Ok(())
+        }
+        Err(_) if !path.is_symlink() => create(path, content),
+        Ok(_) | Err(_) => fs::write(path, content),
+    }
+}
+
+/// Creates a file with the usual permissions.
+///
+/// # Errors
+/// Also if it exists.
+pub(crate) fn create(path: &Path, content: &[u8]) -> io::Result<()> {
+    let mut new = Builder::new()
+        .prefix(UNFINISHED_PREFIX)
+        .make_in(directory_of(path), |path| File::create_new(path))?;
+    fill(&mut new, |file| file.write_all(content))?;
+    new.persist_noclobber(path)?;
+    Ok(())
+}
+
+/// Creates or replaces a file that only the user can read. It does not follow a link at `path`.
+pub(crate) fn write_privately(
+    path: &Path,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<()> {
+    let mut new = NamedTempFile::with_prefix_in(UNFINISHED_PREFIX, directory_of(path))?;
+    fill(&mut new, write)?;
+    new.persist(path)?;
+    Ok(())
+}
+
+/// Creates a file beside another, with its permissions and, if possible, its owner. The caller
+/// persists it.
+pub(crate) fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
+    let metadata = fs::metadata(file)?;
+    if metadata.permissions().readonly() {
+        return Err(io::Error::other("the file is read-only"));
+    }
+    // replacing a file needs no permission to write it, so ask for that first
+    fs::OpenOptions::new().write(true).open(file)?;
+    let mut new =
+        NamedTempFile::with_prefix_in(UNFINISHED_PREFIX, directory_of(file)).map_err(|error| {
+            io::Error::other(format!("cannot create a file beside it: {}", error.kind()))
+        })?;
+    fill(&mut new, |file| file.write_all(content))?;
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::{MetadataExt, fchown};
+        _ = fchown(new.as_file(), None, Some(metadata.gid()));
+        _ = fchown(new.as_file(), Some(metadata.uid()), None);
+    }
+    new.as_file().set_permissions(metadata.permissions())?;
+    Ok(new)
+}
+
+/// Writes the content, and waits until the disk has it.
+fn fill(
+    new: &mut NamedTempFile,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<()> {
+    let mut writer = BufWriter::new(new.as_file_mut());
+    write(&mut writer)?;
+    writer.into_inner()?.sync_all()
+}
+
+fn directory_of(path: &Path) -> &Path {
+    path.parent()
+        .filter(|parent| !parent.as_os_str().is_empty())
+        .unwrap_or(Path::new("."))
+}

@@ -1,0 +1,57 @@
+//! The kinds of facts that an inventory can have. Each release may add one. A fact that the writer of
+//! an inventory did not know is unknown, not false.
+
+use crate::identity::{IdSource, MissingValues, StateRow};
+
+/// A kind of fact that not every inventory has.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum InventoryFact {
+    /// Ids that are no ARN: those of Google and Azure, and Terraform identities.
+    Ids,
+    /// Whether a row is tainted, and whether its object survives a destruction.
+    Lifecycle,
+    /// The names of the outputs.
+    Outputs,
+    /// The name or the region that a data source found.
+    DataSources,
+    /// The attributes that replace a missing Terraform identity.
+    FallbackIds,
+}
+
+impl InventoryFact {
+    pub(super) const ALL: [Self; 5] = [
+        Self::Ids,
+        Self::Lifecycle,
+        Self::Outputs,
+        Self::DataSources,
+        Self::FallbackIds,
+    ];
+
+    /// The stable name in inventories and JSON output.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Ids => "ids",
+            Self::Lifecycle => "lifecycle",
+            Self::Outputs => "outputs",
+            Self::DataSources => "data-sources",
+            Self::FallbackIds => "fallback-ids",
+        }
+    }
+}
+
+/// The values of a row that an inventory without these facts cannot have.
+pub(super) fn find_missing_values(row: &StateRow, missing: &[InventoryFact]) -> MissingValues {
+    let lacks = |fact| missing.contains(&fact);
+    let id = match IdSource::for_type(&row.address.resource_type, row.address.mode) {
+        IdSource::Attributes(["arn", ..]) => false,
+        IdSource::Attributes(_) => lacks(InventoryFact::Ids),
+        source @ IdSource::TerraformIdentity(_) => {
+            let has_fallback = !source.attributes().is_empty();
+            lacks(InventoryFact::Ids) || has_fallback && lacks(InventoryFact::FallbackIds)
+        }
+    };
+    MissingValues {
+        id,
+        lifecycle: lacks(InventoryFact::Lifecycle),
+    }
+}

@@ -1,0 +1,118 @@
+//! The encodings in which programs save text.
+
+use std::borrow::Cow;
+
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+/// The encoding of a file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum FileEncoding {
+    Utf8,
+    /// UTF-8 after a byte order mark.
+    MarkedUtf8,
+    /// Windows PowerShell redirects output like this.
+    Utf16Le,
+    Utf16Be,
+}
+
+impl FileEncoding {
+    /// Recognises a byte order mark. Without one, a text is UTF-16 if every second byte is zero.
+    pub(crate) fn detect(head: &[u8]) -> Self {
+        match head {
+            [0xef, 0xbb, 0xbf, ..] => Self::MarkedUtf8,
+            [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => Self::Utf16Le,
+            [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => Self::Utf16Be,
+            _ => Self::Utf8,
+        }
+    }
+
+    pub(crate) fn is_utf16(self) -> bool {
+        matches!(self, Self::Utf16Le | Self::Utf16Be)
+    }
+
+    /// The same text in UTF-8, without a byte order mark. Invalid UTF-8 stays as it is, and invalid
+    /// UTF-16 becomes invalid UTF-8. So the caller sees damage in the same way for both.
+    pub(crate) fn decode(self, bytes: &[u8]) -> Cow<'_, [u8]> {
+        const INVALID_BYTE: u8 = 0xff;
+        let to_unit = match self {
+            Self::Utf8 | Self::MarkedUtf8 => {
+                return bytes
+                    .strip_prefix(BYTE_ORDER_MARK.as_bytes())
+                    .unwrap_or(bytes)
+                    .into();
+            }
+            Self::Utf16Le => u16::from_le_bytes,
+            Self::Utf16Be => u16::from_be_bytes,
+        };
+        let (pairs, odd_byte) = bytes.as_chunks();
+        let mut units = pairs.iter().copied().map(to_unit).peekable();
+        units.next_if_eq(&0xfeff);
+        let mut decoded = Vec::with_capacity(pairs.len());
+        for character in char::decode_utf16(units) {
+            match character {
+                Ok(character) => decoded.extend(character.encode_utf8(&mut [0; 4]).bytes()),
+                Err(_) => decoded.push(INVALID_BYTE),
+            }
+        }
+        decoded.extend(odd_byte.iter().map(|_| INVALID_BYTE));
+        decoded.into()
+    }
+
+    /// The reverse of [`Self::decode`]. UTF-16 always gets a byte order mark. `None` if it would lose
+    /// invalid bytes.
+    pub(crate) fn encode(self, utf8: &[u8]) -> Option<Vec<u8>> {
+        let to_pair = match self {
+            Self::Utf8 => return Some(utf8.to_vec()),
+            Self::MarkedUtf8 => return Some([BYTE_ORDER_MARK.as_bytes(), utf8].concat()),
+            Self::Utf16Le => u16::to_le_bytes,
+            Self::Utf16Be => u16::to_be_bytes,
+        };
+        let units = [BYTE_ORDER_MARK, str::from_utf8(utf8).ok()?].map(str::encode_utf16);
+        Some(units.into_iter().flatten().flat_map(to_pair).collect())
+    }
+}
+
+/// The content of a file in any encoding, as UTF-8 without a byte order mark.
+pub(crate) fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
+    FileEncoding::detect(bytes).decode(bytes)
+}
+
+/// The text with the line ends of Unix. Git gives a checkout on Windows other line ends.
+pub(crate) fn with_unix_line_ends(text: &str) -> Cow<'_, str> {
+    if text.contains("\r\n") {
+        text.replace("\r\n", "\n").into()
+    } else {
+        text.into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::FileEncoding::{MarkedUtf8, Utf8, Utf16Be, Utf16Le};
+    use super::*;
+
+    #[test]
+    fn each_encoding_is_recognised_and_keeps_the_text() {
+        for encoding in [Utf8, MarkedUtf8, Utf16Le, Utf16Be] {
+            for text in ["", "\r\n", "a = \"é😀\"\n"] {
+                let bytes = encoding.encode(text.as_bytes()).unwrap();
+                assert_eq!(FileEncoding::detect(&bytes), encoding);
+                assert_eq!(to_utf8(&bytes), text.as_bytes());
+            }
+        }
+    }
+
+    #[test]
+    fn utf16_needs_no_byte_order_mark() {
+        assert_eq!(*to_utf8(b"{\0}\0"), *b"{}");
+        assert_eq!(*to_utf8(b"\0{\0}"), *b"{}");
+        assert_eq!(FileEncoding::detect(b"\0\0\0\0"), Utf8);
+    }
+
+    #[test]
+    fn damaged_utf16_is_not_written_back() {
+        for damaged in [&b"\xff\xfea\0\0\xd8b\0"[..], b"\xff\xfea\0b"] {
+            assert_eq!(Utf16Le.encode(&to_utf8(damaged)), None);
+        }
+    }
+}

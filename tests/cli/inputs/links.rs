@@ -1,0 +1,193 @@
+//! Symbolic links, pipes, and paths that the user may not read.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, symlink};
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
+
+use super::*;
+
+fn link(workspace: &Example, path: &str, target: impl AsRef<std::path::Path>) {
+    let path = workspace.path(path);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    symlink(target, path).unwrap();
+}
+
+#[test]
+fn a_linked_state_is_the_state_of_its_stack() {
+    let outside = Example::empty();
+    outside.write("states/blue/terraform.tfstate", state("b"));
+    outside.write("shown", shown_state());
+    for (path, target, stack) in [
+        ("b/terraform.tfstate", "states/blue/terraform.tfstate", "b"),
+        ("b/state.json", "shown", "b"),
+        ("b/terraform.tfstate.d", "states", "b@blue"),
+        ("b/terraform.tfstate.d/green", "states/blue", "b@green"),
+    ] {
+        for is_inside in [false, true] {
+            let workspace = two_stacks();
+            let mut directory = outside.root().to_owned();
+            if is_inside {
+                workspace.write("kept/shown", shown_state());
+                if target != "shown" {
+                    workspace.write("kept/states/blue/terraform.tfstate", state("b"));
+                }
+                directory = workspace.path("kept");
+            }
+            link(&workspace, path, directory.join(target));
+            assert_eq!(stack_names(&workspace), ["a", stack], "{path}");
+            assert_eq!(codes(&workspace), DUPLICATE, "{path}");
+        }
+    }
+}
+
+#[test]
+fn a_linked_state_proves_a_destruction() {
+    let workspace = two_stacks();
+    workspace.write("b/main.tf", "locals {}\n");
+    workspace.write("states/b.tfstate", state("b"));
+    link(&workspace, "b/terraform.tfstate", "../states/b.tfstate");
+    assert_eq!(stack_names(&workspace), ["a", "b"]);
+    assert!(
+        findings(&workspace)
+            .iter()
+            .any(|it| it["harm"] == "destroys")
+    );
+}
+
+#[test]
+fn two_stacks_with_one_state_file_have_no_duplicates() {
+    let workspace = two_stacks();
+    link(&workspace, "b/terraform.tfstate", "../a/terraform.tfstate");
+    link(&workspace, "a/latest.tfstate", "terraform.tfstate");
+    assert_eq!(stack_names(&workspace), ["a", "b"]);
+    assert!(codes(&workspace).is_empty());
+}
+
+#[test]
+fn linked_inventories_and_external_states_are_read() {
+    let outside = Example::empty();
+    outside.write("real/b.tfstate", state("b"));
+    link(&outside, "linked/b.tfstate", "../real/b.tfstate");
+    let workspace = two_stacks();
+    let path = outside.path("linked/*.tfstate");
+    workspace.write(
+        "gantrycd.hcl",
+        format!("states {{\n  external \"x\" {{ path = {path:?} }}\n}}\n"),
+    );
+    assert_eq!(stack_names(&workspace), ["a", "b", "x:b"]);
+
+    let workspace = two_stacks();
+    outside.write("inventories/c.json", r#"{"version": 1, "resources": []}"#);
+    link(
+        &workspace,
+        ".gantrycd/state/team",
+        outside.path("inventories"),
+    );
+    assert_eq!(stack_names(&workspace), ["a", "b", "team/c"]);
+}
+
+#[test]
+fn a_broken_link_is_a_finding() {
+    for (path, code) in [
+        ("b/terraform.tfstate", "unreadable-state"),
+        ("b/state.json", "unreadable-state"),
+        ("b/terraform.tfstate.d", "unreadable-file"),
+        ("b/providers.tf", "unreadable-file"),
+    ] {
+        let workspace = two_stacks();
+        link(&workspace, path, "missing");
+        assert_eq!(codes(&workspace), [code], "{path}");
+    }
+    let workspace = two_stacks();
+    link(&workspace, ".gantrycd/state/b.json", "missing");
+    assert_eq!(run(workspace.root(), &["check"]).code, Some(2));
+}
+
+#[test]
+fn pipes_are_skipped() {
+    let workspace = two_stacks();
+    workspace.write("b/terraform.tfstate", state("b"));
+    workspace.write(".gantrycd/schemas/real.json", "");
+    for file in [
+        ".gantrycd/github.json",
+        ".gantrycd/schemas/x.json",
+        ".gantrycd/state/c.json",
+        ".terraform-version",
+        "a/.terraform/environment",
+        "a/.terraform/modules/modules.json",
+        "b/.opentofu-version",
+        "b/.terraform.lock.hcl",
+        "b/state.json",
+        "c/terraform.tfstate",
+    ] {
+        let path = workspace.path(file);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        assert!(Command::new("mkfifo").arg(path).status().unwrap().success());
+    }
+    assert_eq!(codes(&workspace), DUPLICATE);
+}
+
+/// The exit code and all output of `check` while a path is closed. Root may read everything, so
+/// another user then runs it.
+fn check_without_access(workspace: &Example, closed: &str) -> (Option<i32>, String) {
+    let set_mode = |path: &str, mode| {
+        fs::set_permissions(workspace.path(path), Permissions::from_mode(mode)).unwrap();
+    };
+    let mut command = crate::binary(workspace.root(), &["check"]);
+    if workspace.root().metadata().unwrap().uid() == 0 {
+        // The other user may be unable to reach the original.
+        fs::copy(command.get_program(), workspace.path("program")).unwrap();
+        set_mode(".", 0o755);
+        command = Command::new(workspace.path("program"));
+        command
+            .arg("check")
+            .current_dir(workspace.root())
+            .uid(65534)
+            .gid(65534);
+        command.env("GANTRYCD_LS_NO_CACHE", "1");
+    }
+    set_mode(closed, 0);
+    let done = loop {
+        match command.output() {
+            // A child of another test can still have the copy open.
+            Err(error) if error.kind() == std::io::ErrorKind::ExecutableFileBusy => {}
+            done => break done.unwrap(),
+        }
+    };
+    set_mode(closed, 0o755);
+    (
+        done.status.code(),
+        String::from_utf8([done.stdout, done.stderr].concat()).unwrap(),
+    )
+}
+
+#[test]
+fn check_fails_if_it_may_not_read_something() {
+    let workspace = two_stacks();
+    workspace.write(
+        ".gantrycd/state/b.json",
+        r#"{"version": 1, "resources": []}"#,
+    );
+    for (closed, code, text) in [
+        (
+            ".gantrycd",
+            2,
+            "error: cannot read .gantrycd/state: permission denied",
+        ),
+        (".gantrycd/state/b.json", 1, "warning[unreadable-state]"),
+        ("a/terraform.tfstate", 1, "warning[unreadable-state]"),
+        (
+            "b/main.tf",
+            1,
+            "warning[unreadable-file]: The file b/main.tf",
+        ),
+        ("b", 1, "warning[unreadable-file]: The directory b"),
+    ] {
+        let (found, output) = check_without_access(&workspace, closed);
+        assert!(output.contains(text), "{closed}: {output}");
+        assert_eq!(found, Some(code), "{closed}");
+    }
+    workspace.write("gantrycd.hcl", "exclude = [\"b\"]\n");
+    assert_eq!(check_without_access(&workspace, "b").0, Some(0));
+}

@@ -1,0 +1,285 @@
+//! States, plans and inventories.
+
+use std::fs::File;
+
+use super::*;
+use crate::binary;
+
+/// A plan after `jq -S`.
+fn sorted_plan() -> String {
+    let plan = json!({
+        "applyable": false, "format_version": "1.2", "planned_values": {},
+        "prior_state": { "values": shown_values() },
+    });
+    format!("{plan:#}\n")
+}
+
+#[test]
+fn a_state_is_read_however_it_was_saved() {
+    let values_first = format!(
+        "{{\"values\":{},\"format_version\":\"1.0\"}}\n",
+        shown_values()
+    );
+    for (file, text) in [
+        ("b/terraform.tfstate", state("b")),
+        ("b/state.json", shown_state()),
+        ("b/state.json", values_first),
+        ("b/plan.json", sorted_plan()),
+    ] {
+        let workspace = two_stacks();
+        assert!(codes(&workspace).is_empty());
+        for (form, bytes) in saved_forms(&text) {
+            workspace.write(file, bytes);
+            assert_eq!(codes(&workspace), DUPLICATE, "{file}, {form}");
+        }
+    }
+}
+
+#[test]
+fn a_state_is_imported_however_it_was_saved() {
+    for (form, bytes) in saved_forms(&state("b")) {
+        let workspace = two_stacks();
+        workspace.write("saved", bytes);
+        for file in ["saved", "-"] {
+            let mut import = binary(workspace.root(), &["import-state", "b", file]);
+            let done = import
+                .stdin(File::open(workspace.path("saved")).unwrap())
+                .output()
+                .unwrap();
+            assert_eq!(
+                done.stdout, b"b: 1 resource, serial 1\n",
+                "{form}, {file}: {done:?}"
+            );
+            assert_eq!(done.stderr, b"");
+        }
+        assert_eq!(codes(&workspace), DUPLICATE, "{form}");
+    }
+}
+
+#[test]
+fn a_plan_is_checked_however_it_was_saved() {
+    let workspace = two_stacks();
+    let check = || run(workspace.root(), &["check", "--plan", "b=saved"]);
+    for (form, bytes) in saved_forms(&sorted_plan()) {
+        workspace.write("saved", bytes);
+        assert!(check().out.contains("error[duplicate-identity]"), "{form}");
+    }
+    workspace.write("saved", sorted_plan().repeat(2));
+    assert_eq!(check().code, Some(2));
+}
+
+#[test]
+fn a_damaged_state_is_a_finding() {
+    let (shown, plan) = (shown_state(), sorted_plan());
+    for (file, bytes, problem) in [
+        ("b/state.json", shown[..shown.len() / 2].into(), "truncated"),
+        ("b/state.json", utf16(&shown[..30]), "truncated"),
+        ("b/plan.json", plan[..20].into(), "truncated"),
+        ("b/state.json", shown.repeat(2).into(), "more text"),
+        (
+            "b/state.json",
+            format!("12:00 STDOUT tofu: {shown}").into(),
+            "a state starts with",
+        ),
+        (
+            "b/state.json",
+            shown.replace("1.0", "9.0").into(),
+            "is newer",
+        ),
+        (
+            "b/terraform.tfstate",
+            state("b").repeat(2).into(),
+            "more text",
+        ),
+        (
+            "b/terraform.tfstate",
+            b"hook\n\n{\n  x\n}".to_vec(),
+            "at line 4 column",
+        ),
+        (
+            "b/terraform.tfstate",
+            b"\0GITCRYPT\0x".to_vec(),
+            "git-crypt unlock",
+        ),
+        (".gantrycd/state/b.json", Vec::new(), "is empty"),
+    ] {
+        let workspace = two_stacks();
+        workspace.write(file, bytes);
+        assert_eq!(codes(&workspace), ["unreadable-state"], "{file}: {problem}");
+        let message = findings(&workspace)[0]["message"].to_string();
+        assert!(
+            message.contains(file) && message.contains(problem),
+            "{message}"
+        );
+    }
+}
+
+#[test]
+fn an_unreadable_state_outside_of_the_checked_path_is_named() {
+    let workspace = two_stacks();
+    workspace.write("b/terraform.tfstate", "{");
+    let checked = run(workspace.root(), &["check", "a"]);
+    assert!(
+        checked
+            .err
+            .starts_with("warning: b/terraform.tfstate: truncated"),
+        "{checked:?}"
+    );
+    assert_eq!(run(workspace.root(), &["check", "b"]).err, "");
+}
+
+#[test]
+fn other_json_is_no_state() {
+    let workspace = two_stacks();
+    for (name, text) in [
+        (
+            "policy",
+            r#"{"Version": "2012-10-17", "Statement": [${statements}]}"#,
+        ),
+        (
+            "schemas",
+            r#"{"format_version": "1.0", "provider_schemas": {}}"#,
+        ),
+        (
+            "table",
+            r#"{"format_version": "1", "name": "t", "values": [1]}"#,
+        ),
+        (
+            "pack",
+            r#"{"name": "t", "format_version": "1.16", "values": {"a": 1}}"#,
+        ),
+        ("log", "{\"@level\": \"info\"}\n{\"@level\": \"info\"}\n"),
+        ("list", "[\n{\"a\": 1}\n]"),
+        ("empty", ""),
+    ] {
+        workspace.write(&format!("b/{name}.json"), text);
+    }
+    assert!(codes(&workspace).is_empty());
+    assert!(
+        run(workspace.root(), &["status"])
+            .out
+            .contains("b: no state")
+    );
+}
+
+#[test]
+fn malformed_resources_are_counted_and_the_others_compared() {
+    let with_malformed = |text: &str, pointer: &str, entries: [Value; 2]| {
+        let mut document: Value = serde_json::from_str(text).unwrap();
+        let resources = document
+            .pointer_mut(pointer)
+            .unwrap()
+            .as_array_mut()
+            .unwrap();
+        resources.extend(entries);
+        document.to_string()
+    };
+    let inventory = json!({ "version": 1, "resources": [
+        { "address": "aws_s3_bucket.b", "cloud_identity_id": "arn:aws:s3:::files-one" },
+    ]});
+    let misspelt = json!({ "adress": "aws_vpc.v", "cloud_identity_id": "v" });
+    let nameless = json!({ "mode": "managed", "type": "aws_vpc", "instances": [{}] });
+    let state = with_malformed(&state("b"), "/resources", [nameless.clone(), json!(7)]);
+    let shown = with_malformed(
+        &shown_state(),
+        "/values/root_module/resources",
+        [nameless, json!(7)],
+    );
+    let inventory = with_malformed(
+        &inventory.to_string(),
+        "/resources",
+        [misspelt, json!(null)],
+    );
+    for (file, text) in [
+        ("b/terraform.tfstate", &state),
+        ("b/state.json", &shown),
+        (".gantrycd/state/b.json", &inventory),
+        ("imported", &state),
+    ] {
+        let workspace = two_stacks();
+        workspace.write(file, text);
+        if file == "imported" {
+            run(workspace.root(), &["import-state", "b", file]);
+        }
+        assert_eq!(
+            codes(&workspace),
+            [&DUPLICATE[..], &["unreadable-state"]].concat(),
+            "{file}"
+        );
+        let checked = run(workspace.root(), &["check", "--require-states"]);
+        assert!(
+            checked.out.contains("2 resources in it are malformed"),
+            "{checked:?}"
+        );
+        assert_eq!(checked.code, Some(2));
+    }
+}
+
+#[test]
+fn an_ephemeral_resource_is_not_malformed() {
+    let workspace = two_stacks();
+    for (file, text) in [
+        ("b/state.json", shown_state()),
+        ("b/terraform.tfstate", state("b")),
+    ] {
+        workspace.write(file, text.replace("managed", "ephemeral"));
+        assert!(codes(&workspace).is_empty(), "{file}");
+    }
+}
+
+#[test]
+fn companion_files_of_macos_are_skipped() {
+    let workspace = two_stacks();
+    workspace.write(
+        "gantrycd.hcl",
+        "states {\n  external \"x\" { path = \"c/*\" }\n}\n",
+    );
+    workspace.write("b/backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    workspace.write("b/prod.tfbackend", "key = \"prod\"\n");
+    for file in [
+        "b/._terraform.tfstate",
+        "b/._terraform.tfvars",
+        "b/._prod.tfbackend",
+        "c/._x",
+        ".gantrycd/state/._a.json",
+        ".gantrycd/schemas/._x.json",
+        ".github/workflows/._apply.yml",
+    ] {
+        workspace.write(file, b"\0\x05\x16\x07\0\x02\0\0Mac OS X \xff{");
+    }
+    assert!(codes(&workspace).is_empty());
+    assert_eq!(stack_names(&workspace), ["a", "b@prod"]);
+    let warnings = run(workspace.root(), &["check"]).err;
+    assert!(!warnings.contains("._"), "{warnings}");
+}
+
+#[test]
+fn import_state_takes_the_path_of_a_stack() {
+    for (directory, stack, expected) in [
+        (".", "b/", "b"),
+        (".", "./b", "b"),
+        (".", "./b@blue", "b@blue"),
+        ("a", "../b/", "b"),
+        ("a", "b", "b"),
+        ("b", ".", "b"),
+    ] {
+        let workspace = two_stacks();
+        workspace.write("b/.terraform.lock.hcl", "");
+        workspace.write("saved", state("b"));
+        let saved = workspace.path("saved");
+        let arguments = ["import-state", stack, saved.to_str().unwrap()];
+        let imported = run(&workspace.path(directory), &arguments);
+        assert_eq!(
+            imported.out,
+            format!("{expected}: 1 resource, serial 1\n"),
+            "{imported:?}"
+        );
+    }
+    let refused = run(two_stacks().root(), &["import-state", "./nowhere/", "-"]);
+    assert!(
+        refused
+            .err
+            .contains("no stack of this workspace is called nowhere"),
+        "{refused:?}"
+    );
+}

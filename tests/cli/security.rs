@@ -1,0 +1,156 @@
+//! The promises of `docs/security.md` about repositories and states.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
+use std::process::Command;
+
+use crate::inputs::{state, two_stacks};
+use crate::support::example::Example;
+use crate::support::tools;
+use crate::{binary, run};
+
+const READING_COMMANDS: [&[&str]; 6] = [
+    &["check"],
+    &["explain", "a/aws_s3_bucket.b"],
+    &["export"],
+    &["graph", "--format", "html"],
+    &["status"],
+    &["affected", "a/main.tf"],
+];
+
+#[test]
+fn reading_commands_start_no_program_open_no_connection_and_change_no_file() {
+    if !tools::can_test("system calls", &["strace"]) {
+        return;
+    }
+    let (workspace, scratch) = (two_stacks(), Example::empty());
+    workspace.write(
+        "b/remote.tf",
+        r#"terraform {
+  backend "http" { address = "http://state.invalid/b" }
+}
+module "m" { source = "git::https://git.invalid/m.git" }
+data "external" "e" { program = ["./program"] }
+resource "terraform_data" "d" {
+  provisioner "local-exec" { command = "./program" }
+}
+"#,
+    );
+    workspace.write(
+        "b/terragrunt.hcl",
+        "locals { a = run_cmd(\"./program\") }\n",
+    );
+    workspace.write(
+        ".github/workflows/w.yml",
+        "jobs:\n  j:\n    steps:\n      - run: ./program\n",
+    );
+    for arguments in READING_COMMANDS {
+        let calls = "trace=%network,/^exec,/^open,/^rename,/^unlink,/^mkdir";
+        Command::new("strace")
+            .args(["-f", "-e", calls, "-o"])
+            .arg(scratch.path("calls"))
+            .arg(env!("CARGO_BIN_EXE_gantrycd-ls"))
+            .args(arguments)
+            .current_dir(workspace.root())
+            .env("GANTRYCD_LS_NO_CACHE", "1")
+            .output()
+            .unwrap();
+        let calls = scratch.read("calls");
+        assert!(calls.contains("b/remote.tf"), "{calls}");
+        // The first call starts the binary.
+        let calls = calls.lines().skip(1).filter(|line| line.contains('('));
+        let others: Vec<_> = calls
+            .filter(|it| !it.contains("O_RDONLY") && !it.contains("resumed"))
+            .collect();
+        assert_eq!(others, [""; 0], "{arguments:?}");
+    }
+}
+
+#[test]
+fn a_finding_can_quote_a_linked_file_but_not_the_environment() {
+    let (workspace, outside) = (two_stacks(), Example::empty());
+    outside.write("private", "[content of a private file\n");
+    symlink(outside.path("private"), workspace.path("a/private.tf")).unwrap();
+    symlink("/proc/self/environ", workspace.path("b/environment.tf")).unwrap();
+    symlink("/proc/self/environ", workspace.path("b/environment")).unwrap();
+    workspace.write(
+        "b/vpc.tf",
+        "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = file(\"environment\") }\n}\n",
+    );
+    let mut check = binary(workspace.root(), &["check"]);
+    let done = check
+        .env_clear()
+        .env("TOKEN", "not-a-real-secret")
+        .env("GANTRYCD_LS_NO_CACHE", "1")
+        .output()
+        .unwrap();
+    let output = String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned();
+    assert!(output.contains("content of a private file"), "{output}");
+    assert!(!output.contains("not-a-real-secret"), "{output}");
+}
+
+#[test]
+fn secrets_of_a_state_are_neither_printed_nor_stored() {
+    let workspace = two_stacks();
+    workspace.write("saved", state("b"));
+    run(workspace.root(), &["import-state", "b", "saved"]);
+    // `run` fails if the output has the secret.
+    for arguments in READING_COMMANDS {
+        assert_ne!(run(workspace.root(), arguments).out, "");
+    }
+    let inventory = workspace.read(".gantrycd/state/b.json");
+    assert!(inventory.contains("files-one") && !inventory.contains("not-a-real-secret"));
+    for path in [".gantrycd", ".gantrycd/state", ".gantrycd/state/b.json"] {
+        let mode = workspace
+            .path(path)
+            .metadata()
+            .unwrap()
+            .permissions()
+            .mode();
+        assert_eq!(mode & 0o077, 0, "{path}");
+    }
+    assert!(workspace.read(".gantrycd/.gitignore").ends_with("\n*\n"));
+}
+
+#[test]
+fn an_error_does_not_quote_a_state() {
+    let workspace = two_stacks();
+    for text in [
+        "not-a-real-secret",
+        "{not-a-real-secret",
+        "{\"version\": \"not-a-real-secret\"}",
+        "{\"version\": 4, \"resources\": \"not-a-real-secret\"}",
+        "{\"version\": 4} not-a-real-secret",
+    ] {
+        workspace.write("b/terraform.tfstate", text);
+        for (arguments, code) in [
+            (&["check"][..], 1),
+            (&["import-state", "b", "b/terraform.tfstate"], 2),
+            (&["check", "--plan", "b=b/terraform.tfstate"], 2),
+        ] {
+            assert_eq!(run(workspace.root(), arguments).code, Some(code), "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_link_cannot_redirect_a_stored_state() {
+    for (link, target, code) in [
+        (".gantrycd", "", 2),
+        (".gantrycd/state", "", 2),
+        (".gantrycd/state/b.json", "file", 0),
+        (".gantrycd/.gitignore", "new", 0),
+    ] {
+        let (workspace, outside) = (two_stacks(), Example::empty());
+        outside.write("file", "kept");
+        workspace.write("saved", state("b"));
+        fs::create_dir_all(workspace.path(link).parent().unwrap()).unwrap();
+        symlink(outside.path(target), workspace.path(link)).unwrap();
+        let imported = run(workspace.root(), &["import-state", "b", "saved"]);
+        assert_eq!(imported.code, Some(code), "{link}: {imported:?}");
+        let entries = fs::read_dir(outside.root()).unwrap();
+        let names: BTreeSet<_> = entries.map(|it| it.unwrap().file_name()).collect();
+        assert_eq!((names.len(), &*outside.read("file")), (1, "kept"), "{link}");
+    }
+}

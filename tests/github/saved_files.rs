@@ -1,0 +1,61 @@
+//! Settings files as Windows saves them.
+
+use crate::*;
+
+fn utf16(text: &str) -> Vec<u8> {
+    let units = "\u{feff}".encode_utf16().chain(text.encode_utf16());
+    units.flat_map(u16::to_le_bytes).collect()
+}
+
+#[test]
+fn an_export_in_utf16_is_read_and_updated() {
+    for (path, command) in [(HCL, "export"), (YAML, "export --format yaml")] {
+        let sandbox = Sandbox::new(path, "");
+        sandbox.repository().variables = variables("A=1");
+        let exported = sandbox.succeed(command).out.replace('\n', "\r\n");
+        sandbox.checkout.write(path, utf16(&exported));
+        sandbox.succeed("plan --prune --detailed-exitcode");
+        sandbox.repository().variables = variables("A=2");
+        sandbox.succeed("export --write");
+        let updated = std::fs::read(sandbox.checkout.path(path)).unwrap();
+        assert_eq!(updated, utf16(&exported.replace('1', "2")));
+    }
+}
+
+#[test]
+fn a_file_in_another_encoding_is_refused() {
+    let sandbox = Sandbox::new(HCL, "");
+    let latin1 = b"variables = [{ name = \"A\", value = \"\xe9\" }]\n";
+    sandbox.checkout.write(HCL, latin1);
+    sandbox
+        .run("apply --yes")
+        .assert_fails(2, "save it as UTF-8");
+}
+
+#[test]
+fn values_do_not_depend_on_the_line_ends_of_the_checkout() {
+    let hcl = r#"variables = [
+  {
+    name  = "HEREDOC"
+    value = <<-EOT
+      a
+      b
+    EOT
+  },
+  {
+    name = "ESCAPED"
+    value = join("\r\n", [
+      "a",
+      "b",
+    ])
+  },
+]
+"#;
+    let yaml = "variables:\n  - name: BLOCK\n    value: |\n      a\n      b\n";
+    for (path, text) in [(HCL, hcl), (YAML, yaml)] {
+        let sandbox = Sandbox::new(path, text);
+        sandbox.succeed("apply --yes");
+        sandbox.checkout.write(path, text.replace('\n', "\r\n"));
+        sandbox.succeed("plan --detailed-exitcode");
+    }
+}
