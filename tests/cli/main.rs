@@ -18,6 +18,7 @@ mod many_findings;
 mod plans;
 mod providers;
 mod released;
+mod released_stores;
 mod remote_state;
 mod repository;
 #[cfg(target_os = "linux")]

@@ -1,0 +1,171 @@
+//! The flags, JSON fields and stored files of each release, on a workspace with several clouds.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use serde_json::Value;
+
+use crate::released::released;
+use crate::support::example::Example;
+use crate::{json, run};
+
+const RELEASES: [&str; 2] = ["e04a8bb", "344ec98"];
+
+/// `a` and `b` share a bucket, a topic of Google and a log group with `skip_destroy`. `b` has deleted
+/// the block of the log group.
+fn stored_by(release: &str) -> Example {
+    let workspace = Example::copy_of(&released("mixed"));
+    Example::copy_of(&released(&format!("{release}/stored"))).copy_to(&workspace.path(".gantrycd"));
+    workspace
+}
+
+/// `SEVERITY CODE ADDRESS` of the findings of all stacks except `b`.
+fn findings(workspace: &Example) -> Vec<String> {
+    let checked = run(workspace.root(), &["check", "--format", "json"]);
+    assert_eq!(checked.err, "");
+    let report = json(&checked);
+    let findings = report["findings"].as_array().unwrap().iter();
+    let findings = findings.inspect(|finding| assert_ne!(finding["harm"], "destroys"));
+    let findings = findings
+        .filter(|finding| finding["stack"] != "b")
+        .map(|finding| {
+            let parts =
+                ["severity", "code", "address"].map(|key| finding[key].as_str().unwrap_or("-"));
+            parts.join(" ")
+        });
+    BTreeSet::from_iter(findings).into_iter().collect()
+}
+
+fn collect_fields(value: &Value, path: &str, fields: &mut BTreeSet<String>) {
+    fields.insert(path.to_owned());
+    for item in value.as_array().into_iter().flatten() {
+        collect_fields(item, path, fields);
+    }
+    for (key, value) in value.as_object().into_iter().flatten() {
+        collect_fields(value, &format!("{path}.{key}"), fields);
+    }
+}
+
+#[test]
+fn all_commands_and_flags_remain() {
+    let workspace = Example::empty();
+    for release in RELEASES {
+        let list = fs::read_to_string(released(&format!("{release}/flags.txt"))).unwrap();
+        for (command, flags) in list.lines().map(|line| line.split_once(':').unwrap()) {
+            for flag in flags.split_whitespace() {
+                // An unknown flag is an error before `--help` is seen. A missing value is another one.
+                let arguments: Vec<_> =
+                    command.split_whitespace().chain([flag, "--help"]).collect();
+                let done = run(workspace.root(), &arguments);
+                let is_known = done.code == Some(0) || done.err.contains("a value is required");
+                assert!(is_known, "{command} {flag}: {done:?}");
+            }
+        }
+    }
+    let unknown = run(workspace.root(), &["check", "--unknown", "--help"]);
+    assert!(unknown.err.contains("unexpected argument"), "{unknown:?}");
+}
+
+#[test]
+fn all_json_fields_remain() {
+    for release in RELEASES {
+        let workspace = stored_by(release);
+        for command in [
+            &["check"][..],
+            &["explain", "a/aws_s3_bucket.files"],
+            &["export"],
+            &["graph"],
+            &["status"],
+        ] {
+            let old = released(&format!("{release}/mixed-output/{}.json", command[0]));
+            let old = serde_json::from_slice(&fs::read(old).unwrap()).unwrap();
+            let new = json(&run(
+                workspace.root(),
+                &[command, &["--format", "json"]].concat(),
+            ));
+            let [mut old_fields, mut new_fields] = [const { BTreeSet::new() }; 2];
+            collect_fields(&old, command[0], &mut old_fields);
+            collect_fields(&new, command[0], &mut new_fields);
+            // A fix exists only for proven harm.
+            old_fields.retain(|field| !new_fields.contains(field) && !field.contains(".fixes."));
+            assert_eq!(old_fields, BTreeSet::new(), "{release}");
+        }
+    }
+}
+
+#[test]
+fn an_inventory_proves_only_what_its_writer_knew() {
+    let workspace = stored_by("e04a8bb");
+    assert_eq!(
+        findings(&workspace),
+        [
+            "error duplicate-identity aws_cloudwatch_log_group.app",
+            "error duplicate-identity aws_s3_bucket.files",
+            "warning untaggable-type -",
+        ]
+    );
+    let export = json(&run(workspace.root(), &["export", "--format", "json"]));
+    let topic = &export["stacks"][0]["resources"][2];
+    assert_eq!(topic["no_identity"]["reason"], "older-inventory", "{topic}");
+
+    for stack in ["a", "b"] {
+        run(
+            workspace.root(),
+            &["import-state", stack, &format!("{stack}.state")],
+        );
+    }
+    let current = findings(&workspace);
+    assert_eq!(
+        current,
+        [
+            "error duplicate-identity aws_s3_bucket.files",
+            "error duplicate-identity google_pubsub_topic.events",
+            "information duplicate-identity aws_cloudwatch_log_group.app",
+            "warning untaggable-type -",
+        ]
+    );
+    assert_eq!(findings(&stored_by("344ec98")), current);
+}
+
+#[test]
+fn older_inventories_ask_for_a_refresh() {
+    for (release, missing) in [("e04a8bb", 5), ("344ec98", 3)] {
+        let workspace = stored_by(release);
+        run(workspace.root(), &["import-state", "a", "a.state"]);
+        // The inventories are newer than the configuration.
+        workspace.write(
+            ".gantrycd/state/b.json",
+            workspace.read(".gantrycd/state/b.json"),
+        );
+
+        let checked = run(workspace.root(), &["check", "--require-states"]);
+        assert!(
+            checked.out.contains("An older gantrycd-ls stored 1 state,"),
+            "{checked:?}"
+        );
+        assert!(
+            checked.err.contains("stored the state of b\n"),
+            "{checked:?}"
+        );
+        let status = run(workspace.root(), &["status"]).out;
+        let older: Vec<_> = status
+            .lines()
+            .map(|it| it.contains("older gantrycd-ls"))
+            .collect();
+        assert_eq!(older, [false, true, false]);
+        let status = json(&run(workspace.root(), &["status", "--format", "json"]));
+        let count = |at: usize| {
+            status["stacks"][at]["state"]["missing_facts"]
+                .as_array()
+                .unwrap()
+                .len()
+        };
+        assert_eq!([count(0), count(1)], [0, missing]);
+
+        // Without a tool, each selected stack fails before it uses the network.
+        let mut refresh = crate::binary(workspace.root(), &["refresh", "--changed"]);
+        let refreshed = refresh.env("PATH", "").output().unwrap();
+        let errors = String::from_utf8(refreshed.stderr).unwrap();
+        assert!(errors.starts_with("[1/1] b: "), "{errors}");
+    }
+}
