@@ -54,7 +54,23 @@ const EXIT_GRACE: Duration = Duration::from_secs(5);
 const STDERR_GRACE: Duration = Duration::from_millis(200);
 
 /// Prefixes of environment variables that would change the command or log its output.
-const REMOVED_VARIABLES: &[&str] = &["TF_CLI_ARGS", "TF_LOG", "TF_WORKSPACE"];
+const REMOVED_VARIABLES: &[&str] = &["TF_CLI_ARGS", "TF_LOG", "TF_TEMP_LOG_PATH", "TF_WORKSPACE"];
+
+/// Environment variables that name the files of a step in GitHub Actions. A wrapper around the tool
+/// can copy a state into them. Without the variables, it would print the state a second time.
+const STEP_FILES: &[&str] = &[
+    "GITHUB_ENV",
+    "GITHUB_OUTPUT",
+    "GITHUB_PATH",
+    "GITHUB_STATE",
+    "GITHUB_STEP_SUMMARY",
+];
+
+const NULL_DEVICE: &str = if cfg!(windows) {
+    r"\\.\NUL"
+} else {
+    "/dev/null"
+};
 
 #[derive(Clone, Copy)]
 pub(super) struct ToolCall<'a> {
@@ -163,17 +179,8 @@ impl ToolProcess {
             command
                 .env("TF_IN_AUTOMATION", "1")
                 .env("TF_INPUT", "0")
-                .env("CHECKPOINT_DISABLE", "1");
-            // The wrappers of setup-terraform and setup-opentofu copy the whole state into this file.
-            // Without the variable, they would print it a second time.
-            command.env(
-                "GITHUB_OUTPUT",
-                if cfg!(windows) {
-                    r"\\.\NUL"
-                } else {
-                    "/dev/null"
-                },
-            );
+                .env("CHECKPOINT_DISABLE", "1")
+                .envs(STEP_FILES.iter().map(|name| (name, NULL_DEVICE)));
             if let Some(workspace) = call.workspace {
                 command.env("TF_WORKSPACE", workspace);
             }

@@ -39,14 +39,9 @@ impl InstalledTools {
 
     fn from_path(path: &OsStr) -> Self {
         let mut programs = Vec::new();
-        // relative directories would be in the workspace
-        for directory in std::env::split_paths(path).filter(|directory| directory.is_absolute()) {
+        for directory in search_directories(path) {
             for tool in [Tool::Tofu, Tool::Terraform] {
-                let name = format!("{}{}", tool.as_str(), std::env::consts::EXE_SUFFIX);
-                let program = directory.join(name);
-                if is_program(&program) {
-                    programs.push((tool, program));
-                }
+                programs.extend(find_tool_in(&directory, tool).map(|program| (tool, program)));
             }
         }
         Self { programs }
@@ -78,6 +73,32 @@ impl InstalledTools {
         };
         locked.or_else(first).ok_or(MissingTool::Any)
     }
+}
+
+/// The absolute path of a program on the `PATH`.
+pub(crate) fn find_program(name: &str) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH")?;
+    search_directories(&path).find_map(|directory| find_program_in(&directory, name))
+}
+
+/// The directories of a `PATH`, without relative ones. Those would be in the workspace.
+fn search_directories(path: &OsStr) -> impl Iterator<Item = PathBuf> {
+    std::env::split_paths(path).filter(|directory| directory.is_absolute())
+}
+
+/// The actions setup-terraform and setup-opentofu rename the tool to `NAME-bin`, and put a wrapper
+/// in its place. The wrapper copies states into the outputs of the step, so it is passed over.
+fn find_tool_in(directory: &Path, tool: Tool) -> Option<PathBuf> {
+    let name = tool.as_str();
+    let wrapped = find_program_in(directory, &format!("{name}-bin"));
+    // the wrapper has no extension on Windows
+    let wrapped = wrapped.filter(|_| directory.join(name).is_file());
+    wrapped.or_else(|| find_program_in(directory, name))
+}
+
+fn find_program_in(directory: &Path, name: &str) -> Option<PathBuf> {
+    let program = directory.join(format!("{name}{}", std::env::consts::EXE_SUFFIX));
+    is_program(&program).then_some(program)
 }
 
 #[cfg(unix)]

@@ -305,14 +305,3 @@ fn the_environment_need_not_be_utf_8() {
     let run = crate::run_binary(command.env("A_TOKEN", OsStr::from_bytes(b"\xff")));
     assert_eq!(run.code, Some(0), "{run:?}");
 }
-
-#[test]
-fn a_wrapper_in_github_actions_leaves_no_state_in_the_outputs_of_the_step() {
-    let world = World::new(&["a"]);
-    world.set_behaviour("a", "wrapper");
-    world.outside.write("outputs", "");
-    let mut command = world.command(&["refresh", "a"]);
-    let run = crate::run_binary(command.env("GITHUB_OUTPUT", world.outside.path("outputs")));
-    assert!(world.cached("a").is_some(), "{run:?}");
-    assert_eq!(world.outside.read("outputs"), "");
-}

@@ -12,6 +12,7 @@ mod real;
 mod schemas;
 #[path = "../support/mod.rs"]
 mod support;
+mod wrappers;
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -68,7 +69,8 @@ case "$(cat "$world/does/$name" 2>/dev/null)" in
   denied) echo 'Error: AccessDenied: Access Denied' >&2; exit 1 ;;
   locked) echo 'Error: Error acquiring the state lock' >&2; exit 1 ;;
   nothing) ;;
-  wrapper) tee -a "${GITHUB_OUTPUT:?}" < "$state" ;;
+  wrapper) tee -a "${GITHUB_OUTPUT:?}" $GITHUB_ENV $GITHUB_PATH $GITHUB_STATE $GITHUB_STEP_SUMMARY \
+    $TF_LOG_PATH $TF_TEMP_LOG_PATH < "$state" ;;
   slow) echo begin >> "$world/work"; sleep 0.1; cat "$state"; echo end >> "$world/work" ;;
   *) cat "$state" ;;
 esac
