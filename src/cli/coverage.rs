@@ -3,6 +3,7 @@
 use std::time::SystemTime;
 
 use crate::analysis::Snapshot;
+use crate::fetch::is_missing_default;
 use crate::identity::{Mode, NoIdentity};
 use crate::plan::{IdentityAfter, ResolvedRow};
 use crate::project::INVENTORY_DIRECTORY;
@@ -52,7 +53,10 @@ pub(super) fn require_states(snapshot: &Snapshot) -> Result<(), MissingStates> {
     let reasons = snapshot.stacks.iter().filter_map(|stack| {
         let name = escape_control_characters(&stack.name);
         let Some(state) = &stack.state else {
-            return Some(format!("{name} has no readable state"));
+            let mut others = snapshot.stacks.iter().filter(|it| it.state.is_some());
+            let is_covered =
+                is_missing_default(stack) && others.any(|it| it.directory == stack.directory);
+            return (!is_covered).then(|| format!("{name} has no readable state"));
         };
         if state.file.malformed_rows > 0 {
             return Some(format!("a part of the state of {name} cannot be read"));

@@ -203,6 +203,7 @@ fn result_line(name: &str, outcome: &FetchOutcome) -> Option<String> {
             format!("{name}: {count}{}", serial.unwrap_or_default())
         }
         FetchOutcome::NoState => format!("{name}: no state yet"),
+        FetchOutcome::Skipped => format!("{name}: skipped"),
         FetchOutcome::Failed(failure) => format!("{name}: {failure}"),
         FetchOutcome::Cancelled => return None,
     })

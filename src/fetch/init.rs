@@ -9,7 +9,6 @@ use tempfile::TempDir;
 use tokio::time::Instant;
 
 use crate::config::BackendConfig;
-use crate::project::DEFAULT_WORKSPACE;
 use crate::settings::Tool;
 
 use super::backend_copy::{CopiedFile, copy_backend};
@@ -18,6 +17,7 @@ use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, run_stack_tool, select_tool,
 };
 use super::targets::{FetchTarget, relative_directory};
+use super::workspaces::WorkspaceScheme;
 
 /// Backends whose `init` only reads. Others create what is missing: `gcs` an empty state, `cloud`
 /// a workspace, `pg` its tables.
@@ -25,6 +25,9 @@ const READ_ONLY_BACKENDS: &[&str] = &["s3", "http"];
 
 /// The file in which `init` records the backend of a directory.
 const BACKEND_RECORD: &str = ".terraform/terraform.tfstate";
+
+/// The file with the selected Terraform workspace of a directory.
+const SELECTION_FILE: &str = ".terraform/environment";
 
 /// Makes a target ready for `state pull` and `workspace list`. Never changes the stack's directory.
 pub(super) async fn initialise(
@@ -64,7 +67,7 @@ pub(super) async fn initialise(
         }
         return Ok(target.clone());
     };
-    let directory = write_files(&files).map_err(|error| {
+    let directory = write_files(&files, target).map_err(|error| {
         let message = format!("a temporary directory could not be written: {error}");
         FetchFailure::new(FailureKind::NotWritten, message)
     })?;
@@ -75,14 +78,9 @@ pub(super) async fn initialise(
     };
     let backend_files = files.into_iter().filter(|it| it.is_backend_file);
     let command = ToolCommand::Init(backend_files.map(|it| it.name).collect());
-    // `init` would create another workspace if it does not exist.
-    let default = FetchTarget {
-        workspace: DEFAULT_WORKSPACE.into(),
-        ..ready.clone()
-    };
     match run_stack_tool(
         context,
-        &default,
+        &ready,
         command,
         deadline,
         |_: &mut StdoutReader| (),
@@ -117,23 +115,32 @@ fn lacks_location(backend: &BackendConfig) -> bool {
         |name: &str| !backend.arguments.contains_key(name) || backend.text(name) == Some("");
     match &*backend.kind {
         "local" => false,
-        "s3" => lacks("bucket") || lacks("key"),
+        "s3" | "oci" => lacks("bucket") || lacks("key"),
+        // Without these, the backend takes a default location that is the same for all stacks.
+        "gcs" => lacks("bucket") || lacks("prefix"),
+        "cos" | "oss" => lacks("bucket") || lacks("prefix") && lacks("key"),
         // With `TF_HTTP_ADDRESS`, all such stacks would get the same state.
         "http" => lacks("address"),
         _ => backend.arguments.is_empty(),
     }
 }
 
+/// The `type` and the `config` of the backend that `init` recorded in a directory.
+pub(super) fn recorded_backend(directory: &Path) -> Option<Json> {
+    let path = Some(directory.join(BACKEND_RECORD)).filter(|it| it.is_file())?;
+    let mut record: Json = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
+    Some(record.get_mut("backend")?.take())
+}
+
 /// Whether `init` recorded exactly this backend in a directory. `None` if it recorded none.
 fn is_initialised_with(directory: &Path, backend: &BackendConfig) -> Option<bool> {
-    let path = Some(directory.join(BACKEND_RECORD)).filter(|it| it.is_file())?;
-    let record: Json = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
-    let mut recorded = record["backend"]["config"].as_object()?.iter();
+    let record = recorded_backend(directory)?;
+    let mut recorded = record["config"].as_object()?.iter();
     let has_same_arguments = recorded.all(|(name, value)| match backend.arguments.get(&**name) {
         None => is_same_value(value, &Json::Null),
         Some(written) => written.as_ref().is_none_or(|it| is_same_value(value, it)),
     });
-    Some(record["backend"]["type"] == *backend.kind && has_same_arguments)
+    Some(record["type"] == *backend.kind && has_same_arguments)
 }
 
 /// Compares an argument with its record, which has the schema's types and nulls for unset keys.
@@ -153,7 +160,7 @@ fn is_same_value(recorded: &Json, written: &Json) -> bool {
     }
 }
 
-fn write_files(files: &[CopiedFile]) -> io::Result<TempDir> {
+fn write_files(files: &[CopiedFile], target: &FetchTarget) -> io::Result<TempDir> {
     let mut builder = tempfile::Builder::new();
     // A backend can contain credentials.
     #[cfg(unix)]
@@ -161,6 +168,11 @@ fn write_files(files: &[CopiedFile]) -> io::Result<TempDir> {
     let directory = builder.prefix("gantrycd-ls-").tempdir()?;
     for file in files {
         fs::write(directory.path().join(&file.name), &file.text)?;
+    }
+    // `init` then leaves `default` alone. With `TF_WORKSPACE`, it could create a misspelt workspace.
+    if target.scheme == WorkspaceScheme::CreatesDefault {
+        fs::create_dir(directory.path().join(".terraform"))?;
+        fs::write(directory.path().join(SELECTION_FILE), &*target.workspace)?;
     }
     Ok(directory)
 }

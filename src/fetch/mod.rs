@@ -1,7 +1,7 @@
 //! Downloads states with the user's own `tofu` or `terraform`, and caches them below `.gantrycd`.
 //!
-//! [`command`] has all commands that are ever run; none of them changes a state. Only the
-//! attributes that identity needs are written to disk.
+//! [`command`] has all commands that are ever run; none of them changes an existing state. Only
+//! the attributes that identity needs are written to disk.
 
 mod backend_copy;
 mod command;
@@ -15,6 +15,7 @@ mod store;
 mod targets;
 mod tool;
 mod tool_errors;
+mod workspaces;
 
 pub use import::import_state;
 pub use pull::FetchOutcome;
@@ -24,3 +25,5 @@ pub(crate) use store::write_private;
 pub use targets::{FetchTarget, StackFilter, TargetSelection, WorkspaceFilter, select_targets};
 /// Cancels a fetch. All programs that it has started end.
 pub use tokio_util::sync::CancellationToken as CancelToken;
+pub(crate) use tool::find_program;
+pub(crate) use workspaces::is_missing_default;

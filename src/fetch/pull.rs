@@ -9,7 +9,6 @@ use tokio::time::Instant;
 
 use crate::analysis::Snapshot;
 use crate::identity::Mode;
-use crate::project::DEFAULT_WORKSPACE;
 use crate::settings::Tool;
 use crate::state::{self, ReadError, RowVerdict, State};
 
@@ -21,6 +20,7 @@ use super::store::{self, InventoryWrite};
 use super::targets::{FetchTarget, relative_directory};
 use super::tool::InstalledTools;
 use super::tool_errors;
+use super::workspaces::workspace_variable;
 
 /// The longest list of workspaces that is read, in bytes.
 const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;
@@ -51,7 +51,7 @@ pub struct StackResult {
     pub outcome: FetchOutcome,
     /// The absolute paths of provider schemas that were cached too.
     pub cached_schemas: Vec<PathBuf>,
-    /// A problem with provider schemas, or with an old cached state.
+    /// A problem with provider schemas, an old cached state or Terraform workspaces.
     pub note: Option<String>,
 }
 
@@ -64,11 +64,15 @@ pub enum FetchOutcome {
         path: PathBuf,
         /// The state's serial.
         serial: Option<u64>,
+        /// The state's lineage.
+        lineage: Option<String>,
         /// How many rows the state has.
         rows: usize,
     },
     /// The stack has no state yet.
     NoState,
+    /// Reading the state could have created it. The note says what to do.
+    Skipped,
     /// The user cancelled the run.
     Cancelled,
     /// The old cached state stays.
@@ -136,7 +140,7 @@ impl StackResult {
             name: target.name.clone(),
             outcome,
             cached_schemas: Vec::new(),
-            note: None,
+            note: target.note.clone(),
         }
     }
 }
@@ -163,7 +167,7 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
     let outcome = fetch_state(&context, &target, deadline).await;
     let mut result = StackResult::new(&target, outcome.unwrap_or_else(|outcome| outcome));
     if let FetchOutcome::NoState = result.outcome {
-        result.note = discard_cached_state(&context, &target).err();
+        result.note = discard_cached_state(&context, &target, context.force).err();
     } else if let FetchOutcome::Fetched { .. } = result.outcome {
         // the providers are installed in the stack's own directory
         let target = FetchTarget {
@@ -178,14 +182,18 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
     result
 }
 
-/// Deletes the inventory of a stack whose backend has no state, but only with `--force`. The error
+/// Deletes the inventory of a stack whose backend has no state, but only with `force`. The error
 /// says why it stays.
-fn discard_cached_state(context: &FetchContext, target: &FetchTarget) -> Result<(), String> {
+pub(super) fn discard_cached_state(
+    context: &FetchContext,
+    target: &FetchTarget,
+    force: bool,
+) -> Result<(), String> {
     let name = &target.name;
     let path = store::inventory_path(&context.snapshot.root, name);
     if !path.exists() {
         Ok(())
-    } else if context.force {
+    } else if force {
         std::fs::remove_file(path)
             .map_err(|error| format!("the cached state of {name} could not be deleted: {error}"))
     } else {
@@ -202,7 +210,7 @@ async fn fetch_state(
 ) -> Result<FetchOutcome, FetchOutcome> {
     let target = &initialise(context, target, deadline).await?;
     // `state pull` would create a workspace that does not exist
-    if &*target.workspace != DEFAULT_WORKSPACE && !target.workspace_exists {
+    if !target.is_default_workspace() && !target.workspace_exists {
         let names = list_workspaces(context, target, deadline).await?;
         if !names.iter().any(|name| **name == *target.workspace) {
             let message = format!(
@@ -244,10 +252,8 @@ pub(super) async fn list_workspaces(
     target: &FetchTarget,
     deadline: Instant,
 ) -> Result<Vec<String>, FetchOutcome> {
-    // if the selected workspace does not exist, the command would create it
-    let target = target.with_workspace(DEFAULT_WORKSPACE);
     let command = ToolCommand::Workspaces;
-    let (tool, list) = run_stack_tool(context, &target, command, deadline, read_list).await?;
+    let (tool, list) = run_stack_tool(context, target, command, deadline, read_list).await?;
     let list = list.map_err(|problem| {
         let message = format!(
             "`{} workspace list` printed no list: {problem}",
@@ -284,7 +290,7 @@ fn read_list(stdout: &mut impl Read) -> Result<String, &'static str> {
     }
 }
 
-fn describe_workspaces(names: &[String]) -> String {
+pub(super) fn describe_workspaces(names: &[String]) -> String {
     let shown = names[..names.len().min(MAX_NAMED_WORKSPACES)].join(", ");
     match names.len().saturating_sub(MAX_NAMED_WORKSPACES) {
         _ if names.is_empty() => "none is listed".to_owned(),
@@ -336,7 +342,7 @@ pub(super) async fn run_stack_tool<T: Send + 'static>(
         program,
         directory: &target.directory,
         temporary: target.temporary.as_ref().map(|it| it.path()),
-        workspace: target.selected_workspace(),
+        workspace: workspace_variable(target, &command),
         deadline,
         cancel: &context.cancel,
     };
@@ -395,6 +401,7 @@ pub(super) fn write_inventory(
         Ok(InventoryWrite::Written(path)) => Ok(FetchOutcome::Fetched {
             path,
             serial: state.serial,
+            lineage: state.lineage.as_deref().map(str::to_owned),
             rows: state.rows.len(),
         }),
         Ok(InventoryWrite::CacheIsNewer {

@@ -4,22 +4,21 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
-use tokio::time::Instant;
 
 use crate::analysis::Snapshot;
-use crate::project::DEFAULT_WORKSPACE;
 use crate::settings::StateSettings;
 
 use super::CancelToken;
-use super::init::initialise;
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, fetch_stack,
-    list_workspaces,
 };
 use super::schemas::RequestedSchemas;
 use super::targets::FetchTarget;
 use super::tool::InstalledTools;
 use super::tool_errors;
+use super::workspaces::{
+    ResolvedTargets, discard_missing_default, is_missing_default, resolve_workspaces,
+};
 
 /// The parameters of one run.
 pub struct FetchRun {
@@ -68,27 +67,18 @@ impl FetchRun {
             secrets: tool_errors::environment_secrets(),
         });
         let parallelism = self.settings.parallelism;
-        let (unexpanded, mut targets): (Vec<_>, Vec<_>) = self
-            .targets
-            .into_iter()
-            .partition(|target| target.has_all_workspaces);
-        let mut results = Vec::new();
-        let expansions = unexpanded
-            .into_iter()
-            .map(|target| expand_workspaces(context.clone(), target));
-        let mut expansions = stream::iter(expansions).buffer_unordered(parallelism);
-        while let Some(expanded) = expansions.next().await {
-            match expanded {
-                Ok(expanded) => targets.extend(expanded),
-                Err(failed) => results.push(failed),
-            }
-        }
+        let mut missing_defaults = self.targets.clone();
+        missing_defaults.retain(|it| it.is_default_workspace() && is_missing_default(&it.stack));
+        let ResolvedTargets {
+            targets,
+            mut results,
+        } = resolve_workspaces(&context, self.targets, parallelism).await;
         let total = targets.len() + results.len();
         let report = |done: usize, last: Option<&StackResult>| {
             on_progress(FetchProgress { done, total, last })
         };
-        for (at, failed) in results.iter().enumerate() {
-            report(at + 1, Some(failed));
+        for (at, result) in results.iter().enumerate() {
+            report(at + 1, Some(result));
         }
         report(results.len(), None);
         let fetches = targets
@@ -100,41 +90,10 @@ impl FetchRun {
             results.push(result);
         }
         results.sort_by(|a, b| a.name.cmp(&b.name));
+        for default in &missing_defaults {
+            discard_missing_default(&context, default, &mut results);
+        }
         FetchSummary { results }
-    }
-}
-
-/// Replaces a target that stands for all Terraform workspaces by one target for each workspace.
-async fn expand_workspaces(
-    context: Arc<FetchContext>,
-    target: FetchTarget,
-) -> Result<Vec<FetchTarget>, StackResult> {
-    let deadline = Instant::now() + context.timeout;
-    let ready = initialise(&context, &target, deadline).await;
-    let target = ready.map_err(|outcome| StackResult::new(&target, outcome))?;
-    let default_only = || Ok(vec![target.with_workspace(DEFAULT_WORKSPACE)]);
-    match list_workspaces(&context, &target, deadline).await {
-        // the configuration already names this workspace
-        Ok(names) if target.is_cloud && names.len() == 1 => default_only(),
-        Ok(names) if names.is_empty() => {
-            let message = "none of its workspaces is listed";
-            let failure = FetchFailure::new(FailureKind::NoWorkspace, message);
-            Err(StackResult::new(&target, failure.into()))
-        }
-        Ok(names) => {
-            let targets = names.iter().map(|name| FetchTarget {
-                workspace_exists: true,
-                ..target.with_workspace(name)
-            });
-            Ok(targets.collect())
-        }
-        // some backends only have the default workspace
-        Err(FetchOutcome::Failed(failure))
-            if failure.tool_message.contains("workspaces not supported") =>
-        {
-            default_only()
-        }
-        Err(outcome) => Err(StackResult::new(&target, outcome)),
     }
 }
 
@@ -183,6 +142,10 @@ impl std::fmt::Display for FetchSummary {
         let stateless = self.count(|outcome| matches!(outcome, FetchOutcome::NoState));
         if stateless > 0 {
             write!(f, ", {stateless} without a state yet")?;
+        }
+        let skipped = self.count(|outcome| matches!(outcome, FetchOutcome::Skipped));
+        if skipped > 0 {
+            write!(f, ", {skipped} skipped")?;
         }
         if self.is_cancelled() {
             write!(f, ", {} cancelled", self.cancelled_count())?;

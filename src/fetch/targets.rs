@@ -15,6 +15,7 @@ use crate::settings::{StackName, StateSettings, Tool, compile_glob};
 use crate::state::StateFormat;
 
 use super::tool_errors;
+use super::workspaces::WorkspaceScheme;
 
 /// The stacks that the user selects.
 #[derive(Clone, Debug)]
@@ -59,8 +60,9 @@ pub struct FetchTarget {
     pub directory: Arc<Path>,
     /// Its Terraform workspace.
     pub workspace: Box<str>,
-    /// Whether the state is in a service such as HCP Terraform, which has no default workspace.
-    pub(super) is_cloud: bool,
+    pub(super) scheme: WorkspaceScheme,
+    /// Whether the user named the workspace.
+    pub(super) is_requested: bool,
     /// Whether this stands for all workspaces of the directory, which must be listed first.
     pub(super) has_all_workspaces: bool,
     /// Whether the tool has listed the workspace.
@@ -72,13 +74,13 @@ pub struct FetchTarget {
     pub(super) tool: Option<Tool>,
     /// Secrets in the configuration of the backend.
     pub(super) secrets: Vec<String>,
+    /// A remark for the user, which the result repeats.
+    pub(super) note: Option<String>,
 }
 
 impl FetchTarget {
-    /// The workspace that the tool uses. `None` uses the one that is selected in the directory.
-    pub(super) fn selected_workspace(&self) -> Option<&str> {
-        let is_selected = self.is_cloud && &*self.workspace == DEFAULT_WORKSPACE;
-        (!is_selected).then_some(&self.workspace)
+    pub(super) fn is_default_workspace(&self) -> bool {
+        &*self.workspace == DEFAULT_WORKSPACE
     }
 
     /// The stack of the same directory in another workspace.
@@ -89,6 +91,13 @@ impl FetchTarget {
             workspace: workspace.into(),
             has_all_workspaces: false,
             ..self.clone()
+        }
+    }
+
+    fn into_requested(self) -> Self {
+        Self {
+            is_requested: true,
+            ..self
         }
     }
 }
@@ -124,16 +133,21 @@ pub fn select_targets(
     let mut targets = Vec::new();
     for target in selected {
         match &selection.workspaces {
-            _ if names_workspace && &*target.workspace != DEFAULT_WORKSPACE => targets.push(target),
+            _ if names_workspace && !target.is_default_workspace() => targets.push(target),
             // the stack of a backend file has only the default workspace
             WorkspaceFilter::Named(names) if target.stack.origin.is_backend_file() => {
                 let is_selected = names.iter().any(|name| name == DEFAULT_WORKSPACE);
-                targets.extend(is_selected.then_some(target));
+                targets.extend(is_selected.then(|| target.into_requested()));
             }
             _ if target.stack.origin.is_backend_file() => targets.push(target),
             WorkspaceFilter::Known => targets.push(target),
             WorkspaceFilter::Named(names) => {
-                targets.extend(names.iter().map(|name| target.with_workspace(name)));
+                let named = names.iter().map(|name| target.with_workspace(name));
+                targets.extend(named.map(FetchTarget::into_requested));
+            }
+            // the tool cannot list such workspaces
+            WorkspaceFilter::All if target.scheme == WorkspaceScheme::FromVariable => {
+                targets.push(target);
             }
             WorkspaceFilter::All => targets.push(FetchTarget {
                 has_all_workspaces: true,
@@ -231,13 +245,15 @@ fn target(stack: &Arc<Stack>) -> FetchTarget {
         name: stack.name.clone(),
         directory: stack.directory.clone(),
         workspace: stack.workspace.clone(),
-        is_cloud: backend.is_some_and(BackendConfig::is_cloud),
+        scheme: WorkspaceScheme::new(stack),
+        is_requested: false,
         has_all_workspaces: false,
         workspace_exists: false,
         stack: stack.clone(),
         temporary: None,
         tool: None,
         secrets: backend.map(backend_secrets).unwrap_or_default(),
+        note: None,
     }
 }
 

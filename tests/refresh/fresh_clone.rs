@@ -55,7 +55,7 @@ fn refresh_fresh_clone(tool: Tool) {
 fn world_with_backend(kind: &str, key: &str) -> World {
     let world = World::new(&["a"]);
     let text = format!(
-        "terraform {{\n  backend \"{kind}\" {{\n    bucket = \"b\"\n    key = {key}\n  }}\n}}\n"
+        "terraform {{\n  backend \"{kind}\" {{\n    bucket = \"b\"\n    prefix = \"p\"\n    key = {key}\n  }}\n}}\n"
     );
     world.workspace.write("a/main.tf", text);
     world
@@ -83,7 +83,10 @@ fn init_runs_only_if_the_backend_is_complete_and_is_not_written() {
     ] {
         let world = world_with_backend(kind, key);
         recorded.inspect(|key| record_init(&world, kind, key));
-        let arguments: Vec<_> = ["refresh", "a"].into_iter().chain(option).collect();
+        let arguments: Vec<_> = ["refresh", "a", "--workspace=default"]
+            .into_iter()
+            .chain(option)
+            .collect();
         assert_eq!(world.run(&arguments).code, Some(0));
         let calls = world.take_calls();
         assert_eq!(
@@ -97,9 +100,10 @@ fn init_runs_only_if_the_backend_is_complete_and_is_not_written() {
                 .unwrap()
                 .split_once(' ')
                 .unwrap();
+            let workspace = if kind == "gcs" { "" } else { "default" };
             assert_eq!(
                 command,
-                "init -input=false -plugin-dir=. -no-color|default|1|0"
+                format!("init -input=false -plugin-dir=. -no-color|{workspace}|1|0")
             );
             assert!(!std::path::Path::new(directory).exists());
         }
@@ -115,6 +119,7 @@ fn an_initialised_directory_serves_only_its_own_backend_file() {
         .write("a/prod.tfbackend", "key = \"prod\"\n");
     world.workspace.write("a/secret.tfbackend", "\0GITCRYPT\0");
     record_init(&world, "gcs", "dev");
+    world.outside.write("workspaces", "* default\n");
     assert_eq!(
         world.run(&["refresh", "a"]).stack_messages(),
         [

@@ -2,12 +2,16 @@
 
 #![cfg(unix)]
 
+mod cloud_workspaces;
+mod creating_backends;
 mod editor;
 mod failing;
 mod fresh_clone;
 mod importing;
 mod many;
+mod mock;
 mod postgres;
+mod reach;
 mod real;
 mod schemas;
 #[path = "../support/mod.rs"]

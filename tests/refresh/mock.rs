@@ -1,0 +1,118 @@
+//! Small servers on the loopback interface, for backends of the real tools.
+
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+use std::thread;
+
+use parking_lot::Mutex;
+
+use crate::support::example::Example;
+use crate::support::programs::Tool;
+
+/// Serves reads. It records and refuses all other requests.
+pub struct ReadOnlyServer {
+    /// `127.0.0.1:PORT`
+    pub host: String,
+    writes: Arc<Mutex<Vec<String>>>,
+}
+
+impl ReadOnlyServer {
+    /// `read` gets the host, the decoded path and the decoded query. `None` is "not found".
+    pub fn start(
+        read: impl Fn(&str, &str, &str) -> Option<String> + Send + Sync + 'static,
+    ) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let server = Self {
+            host: listener.local_addr().unwrap().to_string(),
+            writes: Arc::default(),
+        };
+        let (read, writes) = (Arc::new(read), server.writes.clone());
+        thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                let (read, writes) = (read.clone(), writes.clone());
+                thread::spawn(move || answer(&stream, &*read, &writes));
+            }
+        });
+        server
+    }
+
+    /// The writes since the last call.
+    pub fn take_writes(&self) -> Vec<String> {
+        std::mem::take(&mut self.writes.lock())
+    }
+}
+
+fn answer(
+    mut stream: &TcpStream,
+    read: &impl Fn(&str, &str, &str) -> Option<String>,
+    writes: &Mutex<Vec<String>>,
+) -> Option<()> {
+    let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    while reader.read_line(&mut head).ok()? > "\r\n".len() {}
+    let mut words = head.split(' ');
+    let (method, target) = (words.next()?, words.next()?);
+    let length = head
+        .lines()
+        .find_map(|it| it.strip_prefix("Content-Length: "));
+    let mut body = vec![0; length.map_or(0, |it| it.parse().unwrap())];
+    reader.read_exact(&mut body).ok()?;
+    let target = percent_encoding::percent_decode_str(target).decode_utf8_lossy();
+    let (path, query) = target.split_once('?').unwrap_or((&target, ""));
+    let host = stream.local_addr().ok()?.to_string();
+    let (status, body) = match read(&host, path, query) {
+        _ if method != "GET" => {
+            writes.lock().push(format!("{method} {target}"));
+            (403, String::new())
+        }
+        Some(body) => (200, body),
+        None => (404, String::new()),
+    };
+    let response = format!(
+        "HTTP/1.1 {status} X\r\nContent-Type: application/json\r\nTFP-API-Version: 2.6\r\n\
+         Content-Length: {}\r\nConnection: close\r\n\r\n{body}",
+        body.len()
+    );
+    stream.write_all(response.as_bytes()).ok()
+}
+
+/// The command of the binary with a real tool. It sees no credentials of the user, and takes the
+/// tool's settings from `tool.tfrc` in the workspace.
+pub fn isolated_command(tool: Tool, world: &Example, arguments: &str) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+    command
+        .current_dir(world.root())
+        .args(arguments.split(' '))
+        .stdin(Stdio::null())
+        .env_clear()
+        .env("HOME", env!("CARGO_TARGET_TMPDIR"))
+        .env("PATH", tool.search_path())
+        .env("TF_CLI_CONFIG_FILE", world.path("tool.tfrc"))
+        .env("GANTRYCD_LS_NO_CACHE", "1");
+    command
+}
+
+/// Runs `init` as a pipeline does, with the workspace in `TF_WORKSPACE`.
+pub fn init(tool: Tool, world: &Example, stack: &str, workspace: &str) {
+    let settings = world.path("tool.tfrc");
+    let environment = [
+        ("TF_CLI_CONFIG_FILE", settings.to_str().unwrap()),
+        ("TF_WORKSPACE", workspace),
+    ];
+    tool.run(&world.path(stack), &["init", "-input=false"], &environment);
+}
+
+/// A state with one resource that needs no provider.
+pub fn state(name: &str, serial: u64) -> String {
+    let state = serde_json::json!({
+        "version": 4, "terraform_version": "1.5.0", "serial": serial, "lineage": name,
+        "outputs": { "key": { "value": crate::SECRET, "type": "string", "sensitive": true } },
+        "resources": [{
+            "mode": "managed", "type": "terraform_data", "name": "d",
+            "provider": "provider[\"terraform.io/builtin/terraform\"]",
+            "instances": [{ "schema_version": 0, "attributes": { "id": name } }],
+        }],
+    });
+    state.to_string()
+}
