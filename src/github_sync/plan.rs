@@ -1,11 +1,12 @@
 //! Plans, applies and exports all kinds of settings. Planning ends before the first write.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use super::change::{ChangeAction, SettingChange};
 use super::kinds::{KindId, Prune, registry};
 use super::service::{ApiError, ApiResult, SettingsApi, read_each};
-use crate::github::file::RepositorySettings;
+use crate::github::file::{RepositorySettings, max_variables};
 use crate::github::scope::SettingScope;
 
 /// The changes that make GitHub match a settings file.
@@ -46,6 +47,8 @@ impl<'a> SettingsPlan<'a> {
         if !is_selected(KindId::Environments) {
             require_environments(api, &changes)?;
         }
+        check_environments(api, settings, &changes)?;
+        check_variable_counts(api, &changes)?;
         Ok(Self {
             settings,
             deleted_contents: count_deleted_contents(api, &changes)?,
@@ -108,6 +111,47 @@ fn require_environments(api: &dyn SettingsApi, changes: &[SettingChange]) -> Api
                 "environment `{name}` does not exist, so its variables cannot be created. Run the \
                  command without `--only`."
             )));
+        }
+    }
+    Ok(())
+}
+
+/// Fails if GitHub would refuse the change of an environment.
+fn check_environments(
+    api: &dyn SettingsApi,
+    settings: &RepositorySettings,
+    changes: &[SettingChange],
+) -> ApiResult<()> {
+    for declared in settings.declared_environments() {
+        let mut changes = changes.iter();
+        if let Some(change) =
+            changes.find(|it| it.kind == KindId::Environments && it.name == declared.name)
+        {
+            let checked = api.check_environment(declared);
+            checked.map_err(|error| error.in_context(&change.to_string()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Fails if a scope has no room for its new variables. Deletions come too late to make room.
+fn check_variable_counts(api: &dyn SettingsApi, changes: &[SettingChange]) -> ApiResult<()> {
+    let mut counts = BTreeMap::new();
+    for change in changes {
+        if (change.kind, change.action) != (KindId::Variables, ChangeAction::Create) {
+            continue;
+        }
+        let count = match counts.entry(&change.scope) {
+            Entry::Occupied(count) => count.into_mut(),
+            Entry::Vacant(count) => {
+                count.insert(api.list_variables(&change.scope)?.map_or(0, |it| it.len()))
+            }
+        };
+        *count += 1;
+        let max = max_variables(&change.scope);
+        if *count > max {
+            let message = format!("{change}: GitHub allows at most {max} variables here");
+            return Err(ApiError::new(message).with_help("delete others in an earlier apply"));
         }
     }
     Ok(())

@@ -4,6 +4,7 @@ use rayon::prelude::*;
 
 use crate::github::file::{Environment, Variable};
 use crate::github::scope::SettingScope;
+use crate::text::escape_control_characters;
 
 /// GitHub limits clients that send many requests at the same time.
 const MAX_PARALLEL_READS: usize = 4;
@@ -20,6 +21,9 @@ pub trait SettingsApi: Sync {
 
     /// All settings of an environment, except its variables. `None` if it does not exist.
     fn read_environment(&self, name: &str) -> ApiResult<Option<Environment>>;
+
+    /// Fails if reads show that GitHub would refuse [`Self::update_environment`].
+    fn check_environment(&self, declared: &Environment) -> ApiResult<()>;
 
     /// Creates or changes an environment. Sends only the settings that differ.
     fn update_environment(&self, declared: &Environment) -> ApiResult<()>;
@@ -61,9 +65,9 @@ impl ApiError {
         Self { help, ..self }
     }
 
-    /// Puts the failed step before the message.
+    /// Puts the failed step before the message. It can contain names from GitHub.
     pub(super) fn in_context(self, context: &str) -> Self {
-        let message = format!("{context}: {}", self.message);
+        let message = format!("{}: {}", escape_control_characters(context), self.message);
         Self { message, ..self }
     }
 }

@@ -218,14 +218,6 @@ fn a_field_that_github_refuses_or_changes_is_a_failure() {
             r#"GitHub set `reviewers` to [] instead of [{ user = "stranger" }]"#,
         ),
         (
-            "reviewers: [{ team: typo }]",
-            "cannot find reviewer typo: GitHub: Not Found",
-        ),
-        (
-            "prevent_self_review: true",
-            "GitHub: At least one reviewer is needed",
-        ),
-        (
             "can_admins_bypass: false",
             "GitHub set `wait_timer` to 0 instead of 5",
         ),

@@ -231,3 +231,27 @@ fn errors_name_the_source_of_the_token_but_never_the_token() {
     let echo = sandbox.inject(|_, request| Some(reject(400, request.header("authorization"))));
     echo.run("plan").assert_fails(2, "GitHub: Bearer ***");
 }
+
+#[test]
+fn a_response_cannot_send_control_characters_to_the_terminal() {
+    let sandbox = Sandbox::new(YAML, "environments: []\nvariables: []");
+    let text = "a\u{1b}[2J\n::error::b";
+    sandbox
+        .repository()
+        .variables
+        .insert(text.into(), text.into());
+    sandbox.repository().environment(text);
+    let planned = sandbox.succeed("plan --prune");
+    let refused = sandbox
+        .inject(move |_, _| Some(reject(400, text)))
+        .run("plan");
+    sandbox.inject(move |_, request| request.path.contains("secrets").then(|| reject(403, "No")));
+    let in_context = sandbox.run("plan --prune");
+    for output in [planned.out, refused.err, in_context.err] {
+        assert!(output.contains("::error::b"), "{output}");
+        assert!(
+            !output.contains('\u{1b}') && !output.contains("\n::"),
+            "{output}"
+        );
+    }
+}

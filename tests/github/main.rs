@@ -6,6 +6,7 @@ mod fake;
 mod faults;
 mod live;
 mod property;
+mod refusals;
 mod saved_files;
 mod server;
 #[path = "../support/mod.rs"]

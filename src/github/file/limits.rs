@@ -1,8 +1,18 @@
 //! The names, values and numbers of settings that GitHub accepts.
 
+use crate::github::scope::SettingScope;
+
 pub(super) const MAX_REVIEWERS: usize = 6;
 pub(super) const MAX_VARIABLES_OF_ENVIRONMENT: usize = 100;
 pub(super) const MAX_VARIABLES_OF_REPOSITORY: usize = 500;
+
+/// The number of variables that GitHub allows in a scope.
+pub(crate) fn max_variables(scope: &SettingScope) -> usize {
+    match scope {
+        SettingScope::Repository => MAX_VARIABLES_OF_REPOSITORY,
+        SettingScope::Environment(_) => MAX_VARIABLES_OF_ENVIRONMENT,
+    }
+}
 
 /// The mistake in a text, and its remedy. `None` for a valid text.
 pub(super) type TextError = Option<[&'static str; 2]>;

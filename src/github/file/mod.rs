@@ -26,6 +26,7 @@ use super::scope::SettingScope;
 pub use environment::{BranchPolicy, Environment, Reviewer};
 pub use field_diff::FieldDiff;
 pub use format::SettingsFormat;
+pub(crate) use limits::max_variables;
 pub use path::SettingPath;
 
 use path::Provenance;

@@ -3,7 +3,7 @@
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use ureq::http::{Method, StatusCode};
+use ureq::http::Method;
 
 use crate::github::file::{BranchPolicy, Environment, FieldDiff, Reviewer, SettingsFormat};
 use crate::github::names::is_same_environment;
@@ -163,6 +163,24 @@ impl GithubClient {
         patterns.map_err(|error| error.in_context(&context))
     }
 
+    /// Fails if the reviewers of a declaration would make [`Self::write_environment`] fail.
+    pub(super) fn check_reviewers(
+        &self,
+        existing: Option<Environment>,
+        declared: &Environment,
+    ) -> ApiResult<()> {
+        let before = existing.unwrap_or(Environment::GITHUB_DEFAULT);
+        let after = before.updated_by(declared);
+        if after.prevent_self_review == Some(true) && !has_reviewers(&after) {
+            let error = ApiError::new("`prevent_self_review` needs a reviewer, but there is none");
+            return Err(error.with_help("add `reviewers`, or set it to false"));
+        }
+        if before.diff(&after).iter().any(|it| it.name == "reviewers") {
+            self.identify_reviewers(after.reviewers.as_deref().unwrap_or_default())?;
+        }
+        Ok(())
+    }
+
     pub(super) fn write_environment(
         &self,
         existing: Option<Environment>,
@@ -288,12 +306,8 @@ impl GithubClient {
                 &*url,
                 Some(json!({ "name": name, "type": kind })),
             );
-            let check = |response: &ApiResponse| match response.status {
-                // the pattern exists already
-                StatusCode::SEE_OTHER => Ok(()),
-                _ => require_success(response),
-            };
-            self.http.write(request, check, || exists((kind, name)))?;
+            self.http
+                .write(request, require_success, || exists((kind, name)))?;
         }
         if old.is_subset(&new) {
             return Ok(());

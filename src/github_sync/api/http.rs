@@ -167,8 +167,8 @@ impl HttpClient {
         }
     }
 
-    /// Sends a write. `check` validates GitHub's response. After a temporary error, the write is
-    /// not repeated: `is_applied` reads whether it succeeded.
+    /// Sends a write. `check` validates GitHub's response. A write is never repeated: if the
+    /// response leaves its result open, `is_applied` reads whether it succeeded.
     pub(super) fn write(
         &self,
         (method, url, body): (Method, &str, Option<Value>),
@@ -177,13 +177,14 @@ impl HttpClient {
     ) -> ApiResult<()> {
         sleep(self.pause_before_write);
         let error = match self.send(&method, url, body.as_ref()) {
-            Ok(response) => {
-                return match response.status.as_u16() {
-                    301 | 307 => Err(self.describe_rename()),
-                    404 if method == Method::DELETE => Ok(()),
-                    _ => check(&response),
-                };
-            }
+            Ok(response) => match (response.status.as_u16(), method) {
+                (301 | 307, _) => return Err(self.describe_rename()),
+                // The setting may be gone, or the token may lack a permission.
+                (404, Method::DELETE) => response.error(),
+                // GitHub has a pattern with this name, which may be for tags instead of branches.
+                (303, Method::POST) => response.error(),
+                _ => return check(&response),
+            },
             Err(SendError::Final(error)) => return Err(error),
             Err(SendError::Temporary(error)) => error,
         };

@@ -150,6 +150,11 @@ impl SettingsApi for GithubClient {
         environment.map(|it| self.with_patterns(it)).transpose()
     }
 
+    fn check_environment(&self, declared: &Environment) -> ApiResult<()> {
+        let existing = self.read_environment(&declared.name)?;
+        self.check_reviewers(existing, declared)
+    }
+
     fn update_environment(&self, declared: &Environment) -> ApiResult<()> {
         let existing = self.read_environment(&declared.name)?;
         self.write_environment(existing, declared)

@@ -9,6 +9,9 @@ use ureq::http::{HeaderMap, StatusCode};
 use crate::github_sync::service::{ApiError, ApiResult};
 use crate::text::{capitalize, escape_control_characters};
 
+/// Stands in `X-Accepted-GitHub-Permissions` of an endpoint that is open to all tokens.
+const NO_PERMISSION_NEEDED: &str = "allows_permissionless_access";
+
 pub(super) struct ApiResponse {
     pub(super) status: StatusCode,
     pub(super) headers: HeaderMap,
@@ -60,12 +63,18 @@ impl ApiResponse {
 
     /// GitHub's message, and the permission that may be missing.
     pub(super) fn error(&self) -> ApiError {
+        // The header names the permissions that the endpoint needs, not those that the token lacks.
         let accepted = self.header("x-accepted-github-permissions");
-        let help = match (self.status.as_u16(), accepted.filter(|it| !it.is_empty())) {
-            (403 | 404, Some(accepted)) => Some(format!(
+        let accepted = accepted.filter(|it| !it.is_empty() && !it.contains(NO_PERMISSION_NEEDED));
+        let grant = accepted.map(|it| {
+            format!(
                 "grant the token the permission {}",
-                describe_permissions(accepted)
-            )),
+                describe_permissions(it)
+            )
+        });
+        let help = match (self.status.as_u16(), grant) {
+            (403, grant) => grant,
+            (404, Some(grant)) => Some(format!("check the name. If it is right, {grant}")),
             (404, None) => Some("check the name, and the permissions of the token".to_owned()),
             _ => None,
         };

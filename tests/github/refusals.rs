@@ -1,0 +1,93 @@
+//! Changes that GitHub refuses: `plan` finds them if reads can, and `apply` never hides them.
+
+use crate::server::Response;
+use crate::*;
+
+fn answer_with(
+    method: &'static str,
+    response: Response,
+) -> impl Fn(usize, &Request) -> Option<Fault> {
+    move |_, request| (request.method == method).then(|| Fault::Reject(response.clone()))
+}
+
+#[test]
+fn a_refused_deletion_is_a_failure() {
+    for settings in [
+        "environments: [{ name: a, deployment_branch_policy: { branches: [main] } }]",
+        "environments: { prune: true, items: [] }",
+        "variables: { prune: true, items: [] }",
+    ] {
+        let sandbox = Sandbox::new(YAML, settings);
+        sandbox.repository().environment("a").policy = custom_policy(&["branch main", "branch *"]);
+        sandbox.repository().variables = variables("A=1");
+        sandbox.inject(answer_with("DELETE", Response::error(404, "Not Found")));
+        let run = sandbox.run("apply --yes");
+        run.assert_fails(1, "GitHub: Not Found");
+        assert!(run.out.contains("0 changes applied, 1 failed"), "{run:?}");
+    }
+}
+
+#[test]
+fn a_pattern_that_is_said_to_exist_must_exist() {
+    let settings = "environments: [{ name: a, deployment_branch_policy: { tags: [main] } }]";
+    let sandbox = Sandbox::new(YAML, settings);
+    sandbox.repository().environment("a").policy = custom_policy(&["branch main"]);
+    sandbox.inject(answer_with("POST", Response::error(303, "Already exists")));
+    sandbox.run("apply --yes").assert_fails(1, "Already exists");
+}
+
+#[test]
+fn a_misspelt_reviewer_fails_the_plan() {
+    for (reviewer, accepted, help) in [
+        (
+            "team",
+            "members=read",
+            "check the name. If it is right, grant the token the permission `Members: read`\n",
+        ),
+        (
+            "user",
+            "allows_permissionless_access=true",
+            "check the name, and the permissions of the token\n",
+        ),
+    ] {
+        let items = format!("[{{ name: a }}, {{ name: b, reviewers: [{{ {reviewer}: typo }}] }}]");
+        let sandbox = Sandbox::new(YAML, &format!("environments: {items}"));
+        for command in ["plan", "apply --yes"] {
+            let missing = Response::error(404, "Not Found");
+            let missing = Fault::Reject(missing.with("x-accepted-github-permissions", accepted));
+            sandbox
+                .inject(move |_, request| request.path.ends_with("typo").then(|| missing.clone()));
+            let run = sandbox.run(command);
+            run.assert_fails(2, "environment b: cannot find reviewer typo");
+            run.assert_fails(2, help);
+            assert_eq!(run.writes(), [""; 0]);
+        }
+    }
+}
+
+#[test]
+fn prevent_self_review_needs_a_reviewer_in_the_file_or_on_github() {
+    let sandbox = Sandbox::new(
+        YAML,
+        "environments: [{ name: a, prevent_self_review: true }]",
+    );
+    for command in ["plan", "apply --yes"] {
+        let run = sandbox.run(command);
+        run.assert_fails(2, "environment a: `prevent_self_review` needs a reviewer");
+        assert_eq!(run.writes(), [""; 0]);
+    }
+    sandbox.repository().environment("a").reviewers = [0].into();
+    sandbox.converge("");
+}
+
+#[test]
+fn undeclared_variables_count_for_the_limit() {
+    let settings = "environments: [{ name: a, variables: [{ name: NEW, value: 1 }] }]";
+    let sandbox = Sandbox::new(YAML, settings);
+    let existing = (0..100).map(|number| (format!("V{number}"), "1".to_owned()));
+    sandbox.repository().environment("a").variables = existing.collect();
+    let error = "variable NEW in environment a: GitHub allows at most 100 variables here";
+    sandbox.run("plan").assert_fails(2, error);
+    sandbox.repository().environment("a").variables.remove("V0");
+    sandbox.succeed("apply --yes");
+}
