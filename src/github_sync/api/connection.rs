@@ -6,6 +6,8 @@ use std::process::{Command, Stdio};
 
 use ureq::http::Uri;
 
+use crate::fetch::find_program;
+
 /// The target and the credentials of all requests. It has no `Debug`, so that no code prints the
 /// token by accident.
 pub struct GithubConnection {
@@ -32,7 +34,7 @@ impl GithubConnection {
     pub fn find(directory: &Path, repository: Option<&str>) -> Result<Self, String> {
         let non_empty = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
         let run = |program: &str, arguments: &[&str]| {
-            let mut command = Command::new(program);
+            let mut command = Command::new(find_program(program)?);
             command.args(arguments).current_dir(directory);
             let output = command.stdin(Stdio::null()).output().ok()?;
             non_empty(str::from_utf8(&output.stdout).ok()?).filter(|_| output.status.success())
@@ -71,8 +73,10 @@ impl ConnectionSources<'_> {
         let api = parse_api_address(&match (&chosen_api, origin_host) {
             (Some(address), _) => address.clone(),
             (None, None) => "https://api.github.com".to_owned(),
-            (None, Some(host)) if is_github_cloud(&host) => format!("https://api.{host}"),
-            (None, Some(host)) => format!("https://{host}/api/v3"),
+            (None, Some(host)) => match self.resolve_alias(host) {
+                host if is_github_cloud(&host) => format!("https://api.{host}"),
+                host => format!("https://{host}/api/v3"),
+            },
         })?;
         let (token, token_source) = self.find_token(&api, chosen_api.is_some())?;
         Ok(GithubConnection {
@@ -82,6 +86,19 @@ impl ConnectionSources<'_> {
             token,
             token_source,
         })
+    }
+
+    /// The server behind an alias in the user's SSH configuration. `ssh -G` does not connect.
+    fn resolve_alias(&self, host: RemoteHost) -> String {
+        if !host.is_ssh || is_github_cloud(&host.name) {
+            return host.name;
+        }
+        let settings = (self.run)("ssh", &["-G", &host.written]).unwrap_or_default();
+        let server = settings.lines().find_map(|it| it.strip_prefix("hostname "));
+        // A server with a full name can have another address for SSH than for its API.
+        let server = server.and_then(parse_host);
+        let server = server.filter(|it| is_github_cloud(it) || !host.name.contains('.'));
+        server.unwrap_or(host.name)
     }
 
     /// The token and its source. A remote can name any host, so a token for github.com goes to
@@ -102,9 +119,13 @@ impl ConnectionSources<'_> {
         };
         let token = names.into_iter().find_map(from_variable).or_else(from_gh);
         let [name, _] = names;
-        token.ok_or(format!(
-            "there is no token for {host}. Set {name}, or run `gh auth login`."
-        ))
+        let mut error =
+            format!("there is no token for {host}. Set {name}, or run `gh auth login`.");
+        if !is_chosen && cloud_host.is_none() {
+            error += " If this host is not a GitHub Enterprise Server, set GITHUB_API_URL to \
+                      https://api.github.com.";
+        }
+        token.ok_or(error)
     }
 }
 
@@ -121,25 +142,50 @@ fn is_repository_name(text: &str) -> bool {
         .is_some_and(|(owner, name)| is_valid(owner) && is_valid(name))
 }
 
+/// The host in a Git remote.
+struct RemoteHost {
+    /// In lower case. Only HTTPS keeps its port.
+    name: String,
+    /// SSH tells upper from lower case in aliases.
+    written: String,
+    is_ssh: bool,
+}
+
 /// The host and the repository of a Git remote, without its credentials.
-fn parse_remote(remote: &str) -> Option<(String, String)> {
-    let (authority, path) = match remote.split_once("://") {
-        Some((_, rest)) => rest.split_once('/')?,
-        None => remote.split_once(':')?,
+fn parse_remote(remote: &str) -> Option<(RemoteHost, String)> {
+    let (scheme, (authority, path)) = match remote.split_once("://") {
+        Some((scheme, rest)) => (scheme, rest.split_once('/')?),
+        None => ("ssh", remote.split_once(':')?),
     };
     let mut host = authority.rsplit('@').next()?;
-    if !remote.starts_with("https://") {
+    if scheme != "https" {
         // the port of SSH is not that of the API
         host = host.split(':').next()?;
     }
-    let host = match &*host.to_ascii_lowercase() {
-        host if host.is_empty() || host.contains(['/', '?', '#']) => return None,
-        "ssh.github.com" | "www.github.com" => "github.com".to_owned(),
-        host => host.to_owned(),
+    let host = RemoteHost {
+        name: parse_host(host)?,
+        written: host.to_owned(),
+        is_ssh: scheme.contains("ssh"),
     };
     let path = path.trim_matches('/');
     let repository = path.strip_suffix(".git").unwrap_or(path);
     is_repository_name(repository).then(|| (host, repository.to_owned()))
+}
+
+/// Reads `NAME` or `NAME:PORT`. Refuses text that `ssh` takes for an option, and text that only
+/// ends like a host of GitHub.
+fn parse_host(text: &str) -> Option<String> {
+    let name = match text.rsplit_once(':') {
+        Some((name, port)) if port.parse::<u16>().is_ok() => name,
+        _ => text,
+    };
+    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
+    let is_name = name.starts_with(|first: char| first != '-') && name.chars().all(is_allowed);
+    let is_address = name.starts_with('[') && name.ends_with(']');
+    (is_name || is_address).then(|| match &*text.to_ascii_lowercase() {
+        "ssh.github.com" | "www.github.com" => "github.com".to_owned(),
+        host => host.to_owned(),
+    })
 }
 
 fn parse_api_address(address: &str) -> Result<Uri, String> {
@@ -165,20 +211,16 @@ mod tests {
     use super::*;
 
     /// `REPOSITORY API TOKEN`, or the error. The token of `gh` is the name of the host.
+    /// Variables also stand for the aliases of SSH.
     fn connect(origin: &str, variables: &str) -> String {
         let variable = &|name: &str| {
             let mut pairs = variables.split(' ').filter_map(|pair| pair.split_once('='));
             Some(pairs.find(|pair| pair.0 == name)?.1.to_owned())
         };
-        let run = &|program: &str, arguments: &[&str]| {
-            Some(
-                if program == "git" {
-                    origin
-                } else {
-                    arguments[3]
-                }
-                .to_owned(),
-            )
+        let run = &|program: &str, arguments: &[&str]| match program {
+            "git" => Some(origin.to_owned()),
+            "ssh" => Some(format!("user git\nhostname {}", variable(arguments[1])?)),
+            _ => Some(arguments[3].to_owned()),
         };
         match (ConnectionSources { variable, run }).connect(variable("--repo").as_deref()) {
             Ok(found) => format!("{} {} {}", found.repository, found.api, found.token),
@@ -203,6 +245,29 @@ mod tests {
             ("https://x.test:8/a/b", "GITHUB_ENTERPRISE_TOKEN=4", "a/b https://x.test:8/api/v3 4"),
         ] {
             assert_eq!(connect(origin, variables), expected, "{origin} {variables}");
+        }
+    }
+
+    #[test]
+    #[rustfmt::skip]
+    fn an_alias_of_ssh_stands_for_its_server() {
+        let cloud = "a/b https://api.github.com/ 1";
+        for (origin, alias, expected) in [
+            ("git@Work:a/b", "Work=github.com", cloud),
+            ("ssh://github.com-work/a/b", "github.com-work=ssh.github.com", cloud),
+            ("work:a/b", "work=x.test", "a/b https://x.test/api/v3 x.test"),
+            ("git@x.test:a/b", "x.test=10.0.0.1", "a/b https://x.test/api/v3 x.test"),
+            ("git@github.com:a/b", "github.com=x.test", cloud),
+            ("https://work/a/b", "work=github.com", "a/b https://work/api/v3 work"),
+        ] {
+            assert_eq!(connect(origin, &format!("GH_TOKEN=1 {alias}")), expected, "{origin}");
+        }
+    }
+
+    #[test]
+    fn a_remote_with_a_malformed_host_is_ignored() {
+        for origin in ["git@-V:a/b", "https://x.test:1.ghe.com/a/b"] {
+            assert!(connect(origin, "GH_TOKEN=1").contains("names no repository"));
         }
     }
 

@@ -1,0 +1,54 @@
+//! The programs that the commands run. Without a token, no request follows.
+
+#![cfg(unix)]
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+
+use crate::*;
+
+/// Writes `git`, `ssh` and `gh` to `bin`. They record their calls in the file `calls`.
+fn write_programs(directory: &Example, server: &str) {
+    let calls = directory.path("calls");
+    for (name, answer) in [
+        ("git", "echo git@github-work:acme/infra".to_owned()),
+        ("ssh", format!("echo hostname {server}")),
+        ("gh", "exit 1".to_owned()),
+    ] {
+        let path = format!("bin/{name}");
+        let record = format!("echo {name} \"$@\" >> {}", calls.display());
+        directory.write(&path, format!("#!/bin/sh\n{record}\n{answer}\n"));
+        fs::set_permissions(directory.path(&path), fs::Permissions::from_mode(0o755)).unwrap();
+    }
+}
+
+fn plan_with_path(sandbox: &Sandbox, path: impl AsRef<std::ffi::OsStr>) -> Run {
+    let mut command = sandbox.command("plan --repo acme/infra");
+    sandbox.run_command(command.env_clear().env("PATH", path))
+}
+
+#[test]
+fn only_git_ssh_and_gh_run_and_an_alias_is_resolved() {
+    for (server, error) in [
+        ("github.com", "no token for github.com. Set GH_TOKEN,"),
+        ("github-work", "set GITHUB_API_URL"),
+    ] {
+        let (sandbox, outside) = (Sandbox::new(YAML, "variables: []"), Example::empty());
+        write_programs(&outside, server);
+        plan_with_path(&sandbox, outside.path("bin")).assert_fails(2, error);
+        assert_eq!(
+            outside.read("calls"),
+            format!(
+                "git remote get-url origin\nssh -G github-work\ngh auth token --hostname {server}\n"
+            )
+        );
+    }
+}
+
+#[test]
+fn programs_in_the_repository_are_never_run() {
+    let sandbox = Sandbox::new(YAML, "variables: []");
+    write_programs(&sandbox.checkout, "github.com");
+    plan_with_path(&sandbox, "bin").assert_fails(2, "no token for github.com");
+    assert!(!sandbox.checkout.path("calls").exists());
+}
