@@ -61,6 +61,8 @@ impl Analyzer {
             .files
             .iter()
             .any(|path| owning_directory(path).is_some());
+        changes.github |=
+            changes.file_dependencies && cache.snapshot.github().has_changed_scripts();
         if changes.github {
             changes
                 .files

@@ -9,7 +9,7 @@ use crate::config::ConfigFile;
 use crate::eval::Location;
 
 use super::cache::{CachedScope, GithubCache};
-use super::file::{ManagedScope, SettingPath, SettingsFile};
+use super::file::{ManagedScope, SettingPath, SettingsFile, is_for_other_tool};
 use super::names::is_same_environment;
 use super::paths::{is_workflow, owning_directory};
 use super::scope::SettingScope;
@@ -25,7 +25,7 @@ pub struct GithubRepositories {
 #[derive(Default)]
 pub struct GithubRepository {
     pub root: PathBuf,
-    /// The settings file. If there are two, the one in HCL.
+    /// The settings file. If there are two, the one in HCL. The file of another tool does not count.
     pub settings: Option<SettingsFile>,
     pub workflows: BTreeMap<Arc<Path>, Arc<Workflow>>,
     pub cache: Option<Arc<GithubCache>>,
@@ -66,9 +66,12 @@ impl GithubRepositories {
                     .by_root
                     .get(root)
                     .and_then(|it| it.workflows.get(&file.path));
-                let reused = old.filter(|old| Arc::ptr_eq(&old.file, file)).cloned();
-                repository.add_workflow(reused.unwrap_or_else(|| Workflow::read(file).into()));
-            } else if repository.settings.is_none() {
+                let reused = old
+                    .filter(|old| Arc::ptr_eq(&old.file, file) && !old.has_changed_scripts())
+                    .cloned();
+                repository
+                    .add_workflow(reused.unwrap_or_else(|| Workflow::read(file, root).into()));
+            } else if repository.settings.is_none() && !is_for_other_tool(file) {
                 repository.set_settings(SettingsFile::read(file));
             }
         }
@@ -77,6 +80,12 @@ impl GithubRepositories {
             only.cache = cache.cloned();
         }
         Self { by_root, paths }
+    }
+
+    /// Whether a script that a workflow runs has changed on the disk.
+    pub(crate) fn has_changed_scripts(&self) -> bool {
+        let mut workflows = self.by_root.values().flat_map(|it| it.workflows.values());
+        workflows.any(|workflow| workflow.has_changed_scripts())
     }
 
     /// The repository of a settings file or a workflow.

@@ -8,22 +8,6 @@ pub fn keys() -> SettingsKeys {
     SettingsKeys::of_table(TABLE)
 }
 
-/// Sections of other tools that use `.github/settings.yml`, too.
-pub(super) const SECTIONS_OF_OTHER_TOOLS: &[&str] = &[
-    "repository",
-    "topics",
-    "labels",
-    "autolinks",
-    "rulesets",
-    "branches",
-    "collaborators",
-    "teams",
-    "milestones",
-    "pages",
-    "actions",
-    "version",
-];
-
 #[rustfmt::skip]
 static TABLE: &[SettingsKey] = &[
     key("environments", "The environments of the repository. Without this section, `github apply` \

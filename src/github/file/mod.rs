@@ -7,6 +7,7 @@ mod field_diff;
 mod format;
 pub mod keys;
 mod limits;
+mod other_tools;
 mod path;
 mod read;
 mod tree;
@@ -27,6 +28,7 @@ pub use environment::{BranchPolicy, Environment, Reviewer};
 pub use field_diff::FieldDiff;
 pub use format::SettingsFormat;
 pub(crate) use limits::max_variables;
+pub(crate) use other_tools::is_for_other_tool;
 pub use path::SettingPath;
 
 use path::Provenance;

@@ -16,6 +16,7 @@ use super::limits::{
     MAX_REVIEWERS, MAX_VARIABLES_OF_ENVIRONMENT, MAX_VARIABLES_OF_REPOSITORY, TextError,
     environment_name_error, variable_name_error, variable_value_error,
 };
+use super::other_tools::SHARED_SECTIONS;
 use super::path::{Provenance, SettingPath};
 use super::tree::{find, read_tree};
 use super::{
@@ -390,7 +391,7 @@ impl<'a> SettingsReader<'a> {
         object: &Expression,
     ) {
         let is_root_of_yaml = self.file.yaml().is_some() && keys.find("environments").is_some();
-        if is_root_of_yaml && keys::SECTIONS_OF_OTHER_TOOLS.contains(&name) {
+        if is_root_of_yaml && SHARED_SECTIONS.contains(&name) {
             return;
         }
         // The Probot app inherits with `_extends`. A file without our sections is only for that app.

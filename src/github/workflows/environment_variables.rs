@@ -24,8 +24,13 @@ static ECHO_TO_GITHUB_ENV: LazyLock<Regex> = LazyLock::new(|| {
 
 /// Inputs of an action that may export a whole context.
 static EXPORTED_CONTEXT: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?i)tojson\(\s*(vars|secrets|inputs|matrix|needs\.)|\bTF_VAR_\b").unwrap()
+    Regex::new(r"(?i)tojson\(\s*(vars|secrets|inputs|matrix|needs\.)|\bTF_VAR_\b|exportVariable")
+        .unwrap()
 });
+
+/// The name of an action in another repository that says that it sets environment variables.
+static EXPORTING_ACTION: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?i)^\w.*[/_-](dot|dir|set)?env(vars?|file)?[/_@-]").unwrap());
 
 /// The `env` entries that a step can use, the strongest first.
 #[derive(Clone, Copy)]
@@ -99,13 +104,18 @@ impl Contexts for MatrixContext<'_> {
 }
 
 /// The variables that earlier steps of a job may have set for the later ones.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct EarlierSteps {
     names: BTreeSet<String>,
     pub(super) may_set_any: bool,
 }
 
 impl EarlierSteps {
+    pub(super) fn merge(&mut self, other: &Self) {
+        self.names.extend(other.names.iter().cloned());
+        self.may_set_any |= other.may_set_any;
+    }
+
     pub(super) fn add_script(&mut self, script: &str) {
         let mut lines = lines_writing_github_env(script).into_iter();
         while let Some(line) = lines.next() {
@@ -125,10 +135,14 @@ impl EarlierSteps {
         }
     }
 
-    /// Some actions export the variables that their inputs name, or a whole context.
-    pub(super) fn add_action(&mut self, inputs: &str) {
-        self.may_set_any |= EXPORTED_CONTEXT.is_match(inputs);
-        self.add_terraform_names(inputs);
+    /// Some actions export a file, the variables that their inputs name, or a whole context.
+    pub(super) fn add_action(&mut self, step: &Expression, source: &Source) {
+        let action = step.get("uses").and_then(Expression::literal);
+        self.may_set_any |= action.is_some_and(|(name, _)| EXPORTING_ACTION.is_match(name));
+        if let Some(inputs) = step.get("with").map(|it| source.slice(it.span)) {
+            self.may_set_any |= EXPORTED_CONTEXT.is_match(inputs);
+            self.add_terraform_names(inputs);
+        }
     }
 
     /// Adds the words that start with `TF_`. References such as `env.TF_DIR` only read.

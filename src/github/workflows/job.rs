@@ -12,6 +12,7 @@ use crate::text::Source;
 use super::directory::{CommandDirectory, StepCheckout, join};
 use super::environment_variables::{EarlierSteps, EnvironmentVariables};
 use super::matrix::{MatrixRun, matrix_runs};
+use super::scripts::{ScriptEffects, ScriptReader, find_generated_files};
 use super::shell::UNKNOWN;
 use super::terraform_call::{
     InputOptions, OPTION_VARIABLES, TerraformCall, TerraformCommand, find_terraform_calls,
@@ -23,6 +24,8 @@ use super::{JobEnvironment, SelectedWorkspace, StackApply, UnknownSource};
 /// some input values.
 static EXCLUDING_CONDITION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?i)(^|\{\{|&&)\s*false\b|\b(matrix|vars|env)[.\[]").unwrap());
+
+static ENV_FILE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bgithub\.env\b").unwrap());
 
 /// A stack that a step plans or applies.
 struct StackCall {
@@ -38,10 +41,16 @@ struct JobCalls {
     applies: Vec<StackCall>,
     /// The calls of `workspace select`, in order.
     workspaces: Vec<(CommandDirectory, SelectedWorkspace)>,
+    /// The `.tfvars` files that the job or its scripts may have created.
+    generated_files: BTreeSet<UnknownSource>,
 }
 
 /// The steps of all jobs that apply a stack.
-pub(super) fn find_applies(workflow: &Expression, source: &Source) -> Vec<StackApply> {
+pub(super) fn find_applies(
+    workflow: &Expression,
+    source: &Source,
+    scripts: &mut ScriptReader,
+) -> Vec<StackApply> {
     let jobs = workflow
         .get("jobs")
         .map(Expression::entries)
@@ -49,7 +58,7 @@ pub(super) fn find_applies(workflow: &Expression, source: &Source) -> Vec<StackA
     let mut runs = Vec::new();
     for job in jobs {
         for matrix in matrix_runs(&job.value, source) {
-            runs.push(JobRun::new(workflow, &job.value, source, &matrix).follow_steps());
+            runs.push(JobRun::new(workflow, &job.value, source, &matrix).follow_steps(scripts));
         }
     }
     let mut applies = Vec::new();
@@ -157,9 +166,12 @@ impl<'a> JobRun<'a> {
         }
     }
 
-    fn follow_steps(&self) -> JobCalls {
-        let mut calls = JobCalls::default();
-        let mut earlier_steps = EarlierSteps::default();
+    fn follow_steps(&self, scripts: &mut ScriptReader) -> JobCalls {
+        let mut calls = JobCalls {
+            generated_files: find_generated_files(self.source.slice(self.job.span)),
+            ..JobCalls::default()
+        };
+        let mut earlier = ScriptEffects::default();
         let mut checkouts = Vec::new();
         for step in self
             .job
@@ -167,15 +179,22 @@ impl<'a> JobRun<'a> {
             .map(Expression::elements)
             .unwrap_or_default()
         {
-            if let Some(inputs) = step.get("with") {
-                checkouts.extend(self.checkout(step, inputs));
-                earlier_steps.add_action(self.source.slice(inputs.span));
-            }
+            checkouts.extend(
+                step.get("with")
+                    .and_then(|inputs| self.checkout(step, inputs)),
+            );
+            earlier.merge(&scripts.follow_action(step, self.source, &checkouts));
             let Some(run) = step.get("run") else {
                 continue;
             };
-            let variables = self.variables(Some(step), &earlier_steps);
+            let variables = self.variables(Some(step), &earlier.variables);
             let script = to_script(&evaluate(run, self.source, &variables));
+            let directory = self.working_directory(step, &variables);
+            let mut effects = scripts.follow_script(&script, directory, &checkouts);
+            // the expression is the path of `GITHUB_ENV`
+            effects.variables.may_set_any |= ENV_FILE.is_match(self.source.slice(run.span));
+            calls.generated_files.extend(&earlier.generated_files);
+            calls.generated_files.extend(&effects.generated_files);
             for call in find_terraform_calls(&script) {
                 let directories = self
                     .working_directory(step, &variables)
@@ -186,7 +205,7 @@ impl<'a> JobRun<'a> {
                     self.add_call(&call, directory, step, &variables, &mut calls);
                 }
             }
-            earlier_steps.add_script(&script);
+            earlier.merge(&effects);
         }
         calls
     }
@@ -243,26 +262,11 @@ impl<'a> JobRun<'a> {
             overridden: BTreeSet::new(),
             variable_files: Vec::new(),
             may_have_other_inputs: options.may_change_entries || options.may_export_any,
-            unknown_sources: self.generated_files().collect(),
+            unknown_sources: calls.generated_files.clone(),
         };
         add_inputs(&mut stack, options, variables);
         let plan_file = plan_file.map(|file| file.trim_start_matches("./").to_owned());
         stack_calls.push(StackCall { stack, plan_file });
-    }
-
-    /// The `.tfvars` files that the job names elsewhere than in `-var-file`, perhaps to create them.
-    fn generated_files(&self) -> impl Iterator<Item = UnknownSource> {
-        let lines = self.source.slice(self.job.span).lines();
-        lines
-            .filter(|line| !line.trim_start().starts_with('#'))
-            .filter(|line| line.contains(".tfvars") && !line.contains("-var-file"))
-            .map(|line| {
-                if line.contains(".auto.tfvars") || line.contains("terraform.tfvars") {
-                    UnknownSource::Options
-                } else {
-                    UnknownSource::VariableFile
-                }
-            })
     }
 
     /// The directory in which a step runs. `None` if it is outside of the repository.

@@ -40,8 +40,7 @@ pub(crate) struct MentionedInputs {
 }
 
 impl MentionedInputs {
-    pub(super) fn find(workflow: &Expression, source: &Source) -> Self {
-        let text = source.text();
+    pub(super) fn find_in_text(text: &str) -> Self {
         let selections = [
             "TF_WORKSPACE",
             "workspace select",
@@ -69,6 +68,11 @@ impl MentionedInputs {
                 Vec::from_iter(name.map(|it| it[1].into())),
             );
         }
+        inputs
+    }
+
+    pub(super) fn find(workflow: &Expression, source: &Source) -> Self {
+        let mut inputs = Self::find_in_text(source.text());
         let jobs = workflow.get("jobs").map(Expression::entries);
         for job in jobs.unwrap_or_default().iter().map(|job| &job.value) {
             let steps = job.get("steps").map(Expression::elements);
@@ -184,7 +188,7 @@ aws_s3_bucket.old arn=arn:aws:s3:::files
         ] {
             assert!(!has_duplicate(steps, ""), "{steps}");
             let followed = format!("{steps}\n- run: tofu -chdir=a apply");
-            assert!(has_duplicate(&followed, ""), "{steps}");
+            assert!(has_duplicate(&followed, "#- apply.sh\n"), "{steps}");
         }
         assert!(has_duplicate("run: deploy --env-var n=x", ""));
     }

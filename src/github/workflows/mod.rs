@@ -1,7 +1,7 @@
 //! Reads which stacks a workflow applies, and which values it passes to their variables.
 //!
-//! Only what the workflow file says literally is known. Scripts, actions and reusable workflows can
-//! do the same in other ways, and these are not followed.
+//! Only what the workflow file says literally is known. Scripts and actions of the repository can
+//! only make values unknown. Other actions and reusable workflows are not read.
 
 mod directory;
 mod environment_variables;
@@ -9,12 +9,14 @@ mod job;
 mod matrix;
 mod mentions;
 mod references;
+mod script_calls;
+mod scripts;
 mod shell;
 mod terraform_call;
 mod text;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::config::ConfigFile;
@@ -25,6 +27,8 @@ pub(crate) use mentions::MentionedInputs;
 pub use references::JobReferences;
 pub use text::{TextPart, WorkflowText};
 
+use scripts::{ScriptFiles, ScriptReader};
+
 /// A workflow file.
 pub struct Workflow {
     pub file: Arc<ConfigFile>,
@@ -33,6 +37,7 @@ pub struct Workflow {
     pub applies: Vec<StackApply>,
     pub(crate) mentioned: MentionedInputs,
     pub jobs: Vec<JobReferences>,
+    scripts: ScriptFiles,
 }
 
 /// A step that applies a stack.
@@ -114,12 +119,17 @@ impl JobEnvironment {
 }
 
 impl Workflow {
-    /// Reads a YAML file.
-    pub fn read(file: &Arc<ConfigFile>) -> Self {
+    /// Reads a YAML file, and the scripts that it runs. `repository` is the root of its repository.
+    pub fn read(file: &Arc<ConfigFile>, repository: &Path) -> Self {
         let (root, source) = (file.yaml().expect("a workflow is YAML"), file.source());
         let triggers = root.get("on").map(|triggers| source.slice(triggers.span));
         let is_reusable = triggers.is_some_and(|it| it.contains("workflow_call"));
-        let mut applies = job::find_applies(root, source);
+        let mut scripts = ScriptReader::new(repository);
+        let mut applies = job::find_applies(root, source, &mut scripts);
+        let mut mentioned = MentionedInputs::find(root, source);
+        for script in scripts.files.sources() {
+            mentioned.merge(&MentionedInputs::find_in_text(script.text()));
+        }
         for apply in &mut applies {
             // the text behind a syntax error may have another `env` entry or another job
             apply.may_have_other_inputs |= is_reusable || !file.is_complete();
@@ -128,9 +138,15 @@ impl Workflow {
             file: file.clone(),
             is_reusable,
             applies,
-            mentioned: MentionedInputs::find(root, source),
+            mentioned,
             jobs: references::find_references(root, source),
+            scripts: scripts.files,
         }
+    }
+
+    /// Whether a script on the disk differs from the one that was read.
+    pub(super) fn has_changed_scripts(&self) -> bool {
+        self.scripts.has_changed()
     }
 }
 
@@ -146,7 +162,9 @@ mod tests {
         let source = Source::new(workflow);
         let (parsed, error) = parse_yaml(&source);
         assert_eq!(error, None, "{workflow}");
-        let applies = job::find_applies(&parsed, &source);
+        let repository = tempfile::tempdir().unwrap();
+        let scripts = &mut ScriptReader::new(repository.path());
+        let applies = job::find_applies(&parsed, &source, scripts);
         let describe = |apply: &StackApply| {
             let mut line = apply.directory.to_string_lossy().replace('\\', "/");
             if apply.may_be_below {
