@@ -5,6 +5,7 @@ mod export;
 mod fake;
 mod faults;
 mod live;
+mod other_tools;
 mod programs;
 mod property;
 mod refusals;

@@ -5,6 +5,9 @@
 //! the repository are too large for workflows, or a workflow uses an environment that pruning
 //! deletes.
 //!
+//! Other tools also use `.github/settings.yml`. The check skips a YAML file that has neither
+//! `environments` nor `variables`, or that has a key such as `_extends` or `custom_branches`.
+//!
 //! # Example
 //!
 //! ```hcl
@@ -31,7 +34,7 @@ use std::sync::Arc;
 use crate::analysis::Snapshot;
 use crate::checks::{Check, CheckScope, Finding, Fix, RelatedLocation, Severity, no_fixes};
 use crate::eval::Location;
-use crate::github::file::DeclarationProblem;
+use crate::github::file::{DeclarationProblem, is_for_other_tool};
 use crate::github::repository::GithubRepository;
 use crate::github::scope::SettingScope;
 use crate::github::workflows::{JobEnvironment, Workflow};
@@ -55,7 +58,10 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Vec<Finding>> {
         return is_pruned.then(|| find_pruned_environments(repository, workflow));
     }
     if file.file.path != *path {
-        let source = snapshot.source(path)?;
+        let source = snapshot
+            .file(path)
+            .filter(|it| !is_for_other_tool(it))?
+            .source();
         let first_line = source.first_line(Span::new(0, source.text().len()));
         let finding = CHECK
             .finding(

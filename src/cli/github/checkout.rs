@@ -9,7 +9,7 @@ use crate::config::ConfigFile;
 use crate::fetch::write_private;
 use crate::files;
 use crate::github::cache::GithubCache;
-use crate::github::file::{SettingsFile, TWO_SETTINGS_FILES};
+use crate::github::file::{SettingsFile, TWO_SETTINGS_FILES, is_for_other_tool};
 use crate::github::paths::{HCL_SETTINGS, YAML_SETTINGS, find_repository_root};
 use crate::github_sync::api::{GithubClient, GithubConnection};
 use crate::project::{WORKSPACE_FILE, find_root};
@@ -83,14 +83,14 @@ impl<'a> Checkout<'a> {
     /// has any.
     pub(super) fn read_settings(&self) -> Result<Option<SettingsFile>, String> {
         let path = match [HCL_SETTINGS, YAML_SETTINGS].map(|path| self.root.join(path).is_file()) {
-            [true, true] => return Err(format!("{YAML_SETTINGS}: {TWO_SETTINGS_FILES}")),
-            [true, false] => HCL_SETTINGS,
+            [true, true] if !is_for_other_tool(&self.parse_file(YAML_SETTINGS)?) => {
+                return Err(format!("{YAML_SETTINGS}: {TWO_SETTINGS_FILES}"));
+            }
+            [true, _] => HCL_SETTINGS,
             [false, true] => YAML_SETTINGS,
             [false, false] => return Ok(None),
         };
-        let source =
-            read_source(&self.root.join(path)).map_err(|error| format!("{path}: {error}"))?;
-        let file = SettingsFile::read(&ConfigFile::parse(Path::new(path).into(), source).into());
+        let file = SettingsFile::read(&self.parse_file(path)?.into());
         for problem in &file.problems {
             anstream::eprintln!("{}\n", problem_text(&file, problem));
         }
@@ -98,6 +98,12 @@ impl<'a> Checkout<'a> {
             0 => Ok(Some(file)),
             count => Err(format!("{path} has {}", count_noun(count, "error"))),
         }
+    }
+
+    fn parse_file(&self, path: &str) -> Result<ConfigFile, String> {
+        let source =
+            read_source(&self.root.join(path)).map_err(|error| format!("{path}: {error}"))?;
+        Ok(ConfigFile::parse(Path::new(path).into(), source))
     }
 
     /// Creates a file in `.github`, completely or not at all.

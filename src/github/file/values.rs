@@ -167,6 +167,7 @@ impl<'a> SettingsReader<'a> {
                 "YAML tags are not supported",
                 "remove the tag, or put the text in quotes",
             ),
+            IgnoredYaml::Document if is_empty_document(self.file.source().slice(span)) => return,
             IgnoredYaml::Document => (
                 "A second YAML document is not supported",
                 "merge the documents",
@@ -215,6 +216,12 @@ fn text_as_written(value: &Expression, source: &Source, path: &Arc<Path>) -> Opt
         }
         _ => constant(value, path).as_text().map(str::to_owned),
     }
+}
+
+/// Whether YAML has only the markers of documents, and comments.
+fn is_empty_document(text: &str) -> bool {
+    let mut lines = text.lines().filter_map(|line| line.split('#').next());
+    lines.all(|line| matches!(line.trim(), "" | "---" | "..."))
 }
 
 /// Writes `$${` for the `${` at byte `start`.

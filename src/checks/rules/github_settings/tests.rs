@@ -157,8 +157,6 @@ not = "a repository"
 labels: []
 variables: &itself [*itself]
                     ^^^^^^^ github-settings: must be an object
-extends: base
-^^^^^^^ github-settings: does not read inherited settings
 #- probot/.git/HEAD
 #- probot/.github/settings.yml
 _extends: .github
@@ -239,7 +237,8 @@ fn yaml_whose_meaning_would_be_lost_is_an_error() {
     let policy = "error deployment_branch_policy: `deployment_branch_policy` has no value";
     for (text, expected) in [
         ("---\nvariables: [{ name: A, value: '!a' }]\n...\n# end", ""),
-        ("labels: [é]\n---\nvariables: []", "error ---: A second YAML document is not supported"),
+        ("labels: [é]\nenvironments: []\n---\nvariables: []", "error ---: A second YAML document is not supported"),
+        ("variables: []\n--- # end", ""),
         ("environments:\n- name: a\n...\n- name: b", "error ...: A second YAML document is not supported"),
         ("variables:\n- name: A\n  value: !secret a", "error !secret a: YAML tags are not supported"),
         ("environments:\n- name: a\n  deployment_branch_policy: ~", ""),
