@@ -127,6 +127,12 @@ pub(crate) trait ProviderBehavior: Sync {
         Placement::default()
     }
 
+    /// Whether an argument of a provider block may select another cloud with the same ids. The id
+    /// in an `import` block then identifies no object.
+    fn may_select_other_cloud(&self, _name: &str, _block: ArgumentLookup) -> bool {
+        false
+    }
+
     /// The widest part in which a row certainly differs from a placement.
     fn find_other_placement(
         &self,

@@ -2,8 +2,8 @@
 
 use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, REALM, foreign_id};
 use super::{
-    DefaultTagsSyntax, IdSource, IdentityRule, NoIdentity, ProviderBehavior, ProviderRules,
-    StateRow, TagScheme,
+    ArgumentLookup, DefaultTagsSyntax, IdSource, IdentityRule, NoIdentity, ProviderBehavior,
+    ProviderRules, StateRow, TagScheme,
 };
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
@@ -41,6 +41,22 @@ impl ProviderBehavior for GoogleBehavior {
                 || PERMANENT_TYPES.contains(&&*row.address.resource_type),
         )
     }
+
+    fn may_select_other_cloud(&self, name: &str, block: ArgumentLookup) -> bool {
+        if name != "universe_domain" && !name.ends_with("_custom_endpoint") {
+            return false;
+        }
+        let value = block(name);
+        let is_default = |text: &str| text.is_empty() || is_google(text);
+        !value.is_null() && !value.as_text().is_some_and(is_default)
+    }
+}
+
+/// Whether a domain or a URL belongs to Google's own universe.
+fn is_google(address: &str) -> bool {
+    let location = address.split_once("://").map_or(address, |(_, rest)| rest);
+    let host = location.split('/').next().unwrap_or_default();
+    host == "googleapis.com" || host.ends_with(".googleapis.com")
 }
 
 /// `effective_labels` is never read: it also has the labels of other tools and other stacks.
@@ -84,10 +100,10 @@ const RULES: &[IdentityRule] = &[
         answer_if_passed: "no",
         consulted_sections: |input| vec![input.consulted_attribute("self_link")],
         apply: |input| {
-            let (_, location) = input.attribute("self_link")?.split_once("://")?;
-            let host = location.split('/').next()?;
-            let is_google = host == "googleapis.com" || host.ends_with(".googleapis.com");
-            (!is_google).then_some(Err(NoIdentity::OtherUniverse))
+            let link = input
+                .attribute("self_link")
+                .filter(|it| it.contains("://"))?;
+            (!is_google(link)).then_some(Err(NoIdentity::OtherUniverse))
         },
     },
     IdentityRule {
@@ -194,7 +210,51 @@ fn is_billing_account(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::fixture::check_identities;
+    use crate::fixture::{Fixture, check_identities};
+
+    #[test]
+    fn an_import_in_another_universe_is_no_duplicate() {
+        let network = "resource \"google_compute_network\" \"n\" {}";
+        for (argument, is_duplicate) in [
+            ("", true),
+            ("universe_domain = null", true),
+            ("universe_domain = \"googleapis.com\"", true),
+            (
+                "compute_custom_endpoint = \"https://x.p.googleapis.com/v1/\"",
+                true,
+            ),
+            ("universe_domain = \"apis.test\"", false),
+            ("universe_domain = var.domain", false),
+            ("compute_custom_endpoint = \"http://localhost:1/\"", false),
+        ] {
+            // without a block, `-generate-config-out` writes one
+            for resource in [network, ""] {
+                let fixture = Fixture::new(&format!(
+                    r#"
+#- a/main.tf
+terraform {{
+  backend "gcs" {{}}
+}}
+variable "domain" {{}}
+provider "google" {{
+  {argument}
+}}
+import {{
+  to = google_compute_network.n
+  id = "projects/acme-prod/global/networks/n"
+}}
+{resource}
+#- b/main.tf
+{network}
+#- b/terraform.tfstate
+google_compute_network.n .id=projects/acme-prod/global/networks/n
+"#
+                ));
+                let count = fixture.snapshot().duplicates().count();
+                assert_eq!(count > 0, is_duplicate, "{argument} {resource}");
+            }
+        }
+    }
 
     #[test]
     fn ids() {

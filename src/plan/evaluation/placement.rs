@@ -10,7 +10,9 @@ use rustc_hash::FxHashMap;
 
 use crate::config::{ProviderRef, provider_name};
 use crate::eval::Location;
-use crate::identity::{InstanceKey, Mode, Placement, PlacementPart, ProviderRules, StateRow};
+use crate::identity::{
+    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, StateRow,
+};
 
 use super::{BlockInstance, Evaluation, Repetition, ServingBlock};
 
@@ -104,6 +106,22 @@ impl<'a> Evaluation<'a> {
             .borrow_mut()
             .insert(key, provider.clone());
         Some(provider)
+    }
+
+    /// Whether the configuration that serves an address may be for another cloud with the same ids.
+    /// Without a `resource` block, the default configuration of the root module serves it.
+    pub(in crate::plan) fn may_be_in_other_cloud(&self, address: &Address) -> bool {
+        let rules = ProviderRules::for_type(&address.resource_type);
+        let (instance, wanted) = match self.resource_at(address) {
+            Some(resource) => (resource.module_instance, self.provider_of(&resource)),
+            None => (0, Some(ProviderRef::from_name(rules.name))),
+        };
+        let ServingBlock::Known(provider) = self.serving_block(instance, wanted.as_ref()) else {
+            return false;
+        };
+        let argument = |name: &str| self.argument(&provider, name);
+        let mut names = provider.block.attribute_names().into_iter();
+        names.any(|name| rules.behavior.may_select_other_cloud(&name, &argument))
     }
 
     fn configured_placement(&self, rules: &ProviderRules, block: &BlockInstance) -> Placement {

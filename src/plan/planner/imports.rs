@@ -99,6 +99,9 @@ impl Planner<'_> {
         }
         // If the id is only a name, the arguments of the resource may still decide its identity.
         plan.imported.insert(address.clone());
+        if self.evaluation.may_be_in_other_cloud(&address) {
+            return;
+        }
         let argument = |name| self.import_argument(import, name, repetition);
         let Some(imported) = imported_attributes(&address, argument("id"), argument("identity"))
         else {
