@@ -127,8 +127,7 @@ fn lacks_location(backend: &BackendConfig) -> bool {
 
 /// The `type` and the `config` of the backend that `init` recorded in a directory.
 pub(super) fn recorded_backend(directory: &Path) -> Option<Json> {
-    let path = Some(directory.join(BACKEND_RECORD)).filter(|it| it.is_file())?;
-    let mut record: Json = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
+    let mut record: Json = crate::files::read_json(&directory.join(BACKEND_RECORD))?;
     Some(record.get_mut("backend")?.take())
 }
 

@@ -142,7 +142,7 @@ pub(super) fn register(session: &Session) {
     let options = lsp::DidChangeWatchedFilesRegistrationOptions {
         watchers: vec![
             watcher(
-                "**/*.{tf,tofu,tfvars,tfbackend,backend,conf,config,tfstate,json,hcl,yml,yaml}",
+                "**/*.{tf,tofu,tfvars,tfbackend,backend,conf,config,tfstate,json,hcl,yml,yaml,sh}",
                 None,
             ),
             // if a directory is created or removed, clients do not report the files in it

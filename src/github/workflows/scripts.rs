@@ -2,12 +2,12 @@
 //! set. Only shell scripts and composite actions are read. Other code may set any environment variable.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
 use regex::{Captures, NoExpand, Regex};
 
+use crate::files;
 use crate::syntax::{Expression, parse_yaml};
 use crate::text::Source;
 
@@ -77,8 +77,8 @@ impl ScriptFiles {
 
 fn read_script(path: &Path) -> Option<Source> {
     let metadata = path.metadata().ok();
-    metadata.filter(|it| it.is_file() && it.len() <= MAX_SCRIPT_BYTES)?;
-    Some(Source::new(&fs::read_to_string(path).ok()?))
+    metadata.filter(|it| it.len() <= MAX_SCRIPT_BYTES)?;
+    Some(Source::new(&files::read_text(path).ok()?))
 }
 
 pub(super) struct ScriptReader<'a> {

@@ -44,7 +44,7 @@ fn the_client_watches_files_and_directories() {
     let mut client = Client::start(example.root(), watching_capabilities());
     let asked = client.answer_request("client/registerCapability");
     let watchers = &asked["registrations"][0]["registerOptions"]["watchers"];
-    let files = "**/*.{tf,tofu,tfvars,tfbackend,backend,conf,config,tfstate,json,hcl,yml,yaml}";
+    let files = "**/*.{tf,tofu,tfvars,tfbackend,backend,conf,config,tfstate,json,hcl,yml,yaml,sh}";
     let expected = json!([{ "globPattern": files }, { "globPattern": "**/*", "kind": 5 }]);
     assert_eq!(*watchers, expected);
     client.finish();
