@@ -44,7 +44,7 @@ impl StateAddress {
             let values = [&[kind, &server], values].concat();
             Self::Remote(values.into_iter().map(Box::from).collect())
         };
-        let file = |path: &str| Self::File(normalize(&directory.join(path)));
+        let file = |path: &str| Self::File(follow_link(normalize(&directory.join(path))));
         let is_default = workspace == "default";
         Some(match kind {
             "local" if is_default => file(optional("path", "terraform.tfstate")?),
@@ -136,6 +136,14 @@ impl StackInput {
         };
         let backend = self.backend.as_deref().unwrap_or(&implicit);
         StateAddress::new(backend, workspace, &self.directory)
+    }
+}
+
+/// The target if a state file is a symbolic link. A reader may name either of them.
+fn follow_link(path: PathBuf) -> PathBuf {
+    match (path.read_link(), path.parent()) {
+        (Ok(target), Some(directory)) => normalize(&directory.join(target)),
+        _ => path,
     }
 }
 

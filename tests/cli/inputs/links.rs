@@ -61,7 +61,25 @@ fn two_stacks_with_one_state_file_have_no_duplicates() {
     link(&workspace, "b/terraform.tfstate", "../a/terraform.tfstate");
     link(&workspace, "a/latest.tfstate", "terraform.tfstate");
     assert_eq!(stack_names(&workspace), ["a", "b"]);
+    assert_eq!(codes(&workspace), ["shared-state"; 2]);
+    workspace.write("b/main.tf", BUCKET);
     assert!(codes(&workspace).is_empty());
+}
+
+#[test]
+fn a_reader_may_name_the_link_or_its_target() {
+    let workspace = two_stacks();
+    workspace.write("states/b.tfstate", state("b"));
+    link(&workspace, "b/terraform.tfstate", "../states/b.tfstate");
+    for path in ["../b/terraform.tfstate", "../states/b.tfstate"] {
+        let config = format!("  backend = \"local\"\n  config = {{ path = {path:?} }}\n");
+        workspace.write(
+            "a/read.tf",
+            format!("data \"terraform_remote_state\" \"b\" {{\n{config}}}\n"),
+        );
+        let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
+        assert_eq!(graph["dependencies"][0]["owner"], "b", "{path}");
+    }
 }
 
 #[test]

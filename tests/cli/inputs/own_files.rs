@@ -86,6 +86,28 @@ fn a_released_baseline_of_windows_line_ends_still_accepts_its_finding() {
     assert_eq!(checked.code, Some(0), "{checked:?}");
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_full_standard_error_changes_no_exit_code() {
+    let workspace = two_stacks();
+    for (arguments, code) in [
+        (&["check", "--stats"][..], 0),
+        (&["check", "--write-baseline", "known"], 0),
+        (&["check", "--baseline", "missing"], 2),
+        (&["check", "--unknown"], 2),
+        (&["explain", "missing"], 1),
+        (&["graph", "--format", "dot", "--stack", "missing"], 1),
+        (&["replay", "missing"], 2),
+    ] {
+        let full = std::fs::File::create("/dev/full").unwrap();
+        let done = crate::binary(workspace.root(), arguments)
+            .stderr(full)
+            .output()
+            .unwrap();
+        assert_eq!(done.status.code(), Some(code), "{arguments:?}");
+    }
+}
+
 #[test]
 fn a_damaged_cache_of_schemas_or_variables_is_named() {
     let workspace = two_stacks();
