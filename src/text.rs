@@ -328,16 +328,20 @@ fn floor_char_boundary(text: &str, offset: u32) -> usize {
 /// Escapes control characters, and characters that change the direction of the text, so that no
 /// text can control or deceive a terminal.
 pub fn escape_control_characters(text: &str) -> String {
-    let changes_direction = |c| matches!(c, '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}');
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {
-        if c.is_control() || changes_direction(c) {
+        if is_control_character(c) {
             escaped.extend(c.escape_default());
         } else {
             escaped.push(c);
         }
     }
     escaped
+}
+
+/// Whether [`escape_control_characters`] escapes a character.
+pub(crate) fn is_control_character(c: char) -> bool {
+    c.is_control() || matches!(c, '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}')
 }
 
 /// Adds a full stop, unless the text is a question or has one.

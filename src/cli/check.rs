@@ -11,7 +11,6 @@ use clap::{ColorChoice, ValueEnum};
 use crate::analysis::Snapshot;
 use crate::checks::{self, Finding, Severity};
 use crate::report::count_noun;
-use crate::text::escape_control_characters;
 
 use super::apply;
 use super::baseline::Baseline;
@@ -136,10 +135,10 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let findings = if arguments.fix {
         let applied = apply::apply(read, find);
         for change in applied.changes.iter().filter(|_| !arguments.quiet) {
-            eprintln!("fixed: {}", escape_control_characters(change));
+            super::print_message(format!("fixed: {change}"));
         }
         for error in &applied.errors {
-            eprintln!("error: {error}");
+            super::print_error(error);
         }
         has_write_errors = !applied.errors.is_empty();
         read = applied.workspace;
@@ -186,7 +185,7 @@ fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String
             CheckReport::new(&read, &findings).problem_count(),
             "problem",
         );
-        eprintln!("wrote {problems} to {}", file.display());
+        super::print_message(format!("wrote {problems} to {}", file.display()));
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -39,9 +39,9 @@ fn lacks_identity(row: &ResolvedRow) -> bool {
 /// The stacks that fail `--require-states`, each with its reason.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "--require-states needs a current state of every stack:\n  {}\n\
+    "--require-states needs a current state of every stack:\n    {}\n  \
      Fetch them with `gantrycd-ls refresh --all`, or use `gantrycd-ls import-state`",
-    join_names(.0.iter().cloned(), "\n  ")
+    join_names(.0.iter().cloned(), "\n    ")
 )]
 pub(super) struct MissingStates(Vec<String>);
 

@@ -6,7 +6,9 @@ use serde_json::json;
 
 use crate::checks;
 use crate::report::json::{FORMAT_VERSION, format_json};
-use crate::report::{Explanation, QueryKind, explanation_json, find_resources, render_text};
+use crate::report::{
+    Explanation, OutputSyntax, QueryKind, explanation_json, find_resources, render_text,
+};
 
 use super::plans::{PlanOptions, Redaction};
 use super::{OutputFormat, WorkspaceArgs};
@@ -44,7 +46,7 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
         Ok(found) => found,
         Err(message) => {
             let message = redaction.apply(message);
-            eprintln!("{message}");
+            super::print_message(&message);
             if is_json {
                 super::print_json(&json!({
                     "version": FORMAT_VERSION,
@@ -81,6 +83,11 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
         let coloured = super::is_stdout_coloured();
         render_text(snapshot, subject, &found, &explanations, coloured)
     };
-    super::print(&redaction.apply(output))?;
+    let syntax = if is_json {
+        OutputSyntax::Json
+    } else {
+        OutputSyntax::Text
+    };
+    super::print_as(syntax, &redaction.apply(output))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -56,7 +56,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
     let graph = match Graph::new(&read.snapshot, &selection) {
         Ok(graph) => graph,
         Err(error @ (SelectionError::NoStack(_) | SelectionError::NoRealm(_))) => {
-            eprintln!("{error}");
+            super::print_message(error);
             return Ok(ExitCode::from(1));
         }
         Err(error) => return Err(error.to_string()),

@@ -9,6 +9,7 @@ mod explain;
 mod export;
 mod github;
 mod graph;
+mod messages;
 mod output;
 mod plans;
 mod progress;
@@ -29,6 +30,8 @@ use crate::analysis::{Snapshot, analyze};
 use crate::identity::IdentityRegistry;
 use crate::plan::Stack;
 use crate::project::{GivenPlan, Workspace, find_root};
+use crate::report::{OutputSyntax, escape_output};
+use messages::{print_error, print_message};
 use stats::Stats;
 
 /// Find cloud resources that are managed by more than one OpenTofu or Terraform stack.
@@ -176,7 +179,7 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
             .map_err(|it| it.to_string()),
     };
     result.unwrap_or_else(|reason| {
-        eprintln!("error: {reason}");
+        print_error(&reason);
         ExitCode::from(2)
     })
 }
@@ -254,7 +257,7 @@ fn load_workspace_with_plans(
     let root = workspace_root(&resolve(path)?);
     let mut workspace = open_workspace(&root, plans);
     for warning in workspace.warnings() {
-        eprintln!("warning: {warning}");
+        print_message(format!("warning: {warning}"));
     }
     let read = LoadedWorkspace::new(&mut workspace);
     let unread = workspace
@@ -281,7 +284,7 @@ fn warn_unreadable_states_if(snapshot: &Snapshot, is_selected: impl Fn(&Stack) -
     let stacks = snapshot.stacks.iter().filter(|stack| is_selected(stack));
     for state in stacks.flat_map(|stack| &stack.unreadable) {
         let path = snapshot.relative(&state.path);
-        eprintln!("warning: {path}: {}", state.problem);
+        print_message(format!("warning: {path}: {}", state.problem));
     }
 }
 
@@ -290,11 +293,17 @@ fn is_stdout_coloured() -> bool {
     AutoStream::choice(&io::stdout()) != anstream::ColorChoice::Never
 }
 
-/// Prints to standard output. Ignores a closed pipe.
+/// Prints text for people to standard output.
+fn print(text: &str) -> Result<(), String> {
+    print_as(OutputSyntax::Text, text)
+}
+
+/// Prints to standard output, without commands for a pipeline. Ignores a closed pipe.
 ///
 /// # Errors
 /// The output cannot be written.
-fn print(text: &str) -> Result<(), String> {
+fn print_as(syntax: OutputSyntax, text: &str) -> Result<(), String> {
+    let text = escape_output(text, syntax);
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.to_string()),
@@ -304,5 +313,8 @@ fn print(text: &str) -> Result<(), String> {
 
 /// Prints one JSON document.
 fn print_json(document: &serde_json::Value) -> Result<(), String> {
-    print(&crate::report::json::format_json(document))
+    print_as(
+        OutputSyntax::Json,
+        &crate::report::json::format_json(document),
+    )
 }

@@ -17,7 +17,7 @@ use crate::claims::Harm;
 use crate::plan::is_needed_argument;
 use crate::project::{GivenPlan, normalize};
 use crate::state::saved_plan::{PlanFileError, read_plan};
-use crate::text::{escape_control_characters, nearest::nearest};
+use crate::text::nearest::nearest;
 
 use super::stack_argument::{possible_names, split_suffix};
 
@@ -77,7 +77,7 @@ impl PlanOptions {
             check_attached(&loaded.snapshot, plan).map_err(|error| option.describe(&error))?;
         }
         for note in notes::find_notes(&loaded.snapshot) {
-            eprintln!("note: {}", escape_control_characters(&note));
+            super::print_message(format!("note: {note}"));
         }
         Ok(loaded)
     }
@@ -142,8 +142,8 @@ impl PlanOption {
             PlanOptionError::File(_)
             | PlanOptionError::Terminal
             | PlanOptionError::Unreadable(_) => format!(
-                "{message}\nhelp: pass the JSON of a saved plan, from `tofu` or `terraform`:\n  \
-                 tofu -chdir={directory} plan -out=plan.bin\n  \
+                "{message}\n  help: pass the JSON of a saved plan, from `tofu` or `terraform`:\n    \
+                 tofu -chdir={directory} plan -out=plan.bin\n    \
                  tofu -chdir={directory} show -json plan.bin | gantrycd-ls check --plan {stack}=-"
             ),
             _ => message,

@@ -123,7 +123,7 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
     let summary = run_until_interrupted(refresh)?;
     for result in &summary.results {
         if let Some(note) = &result.note {
-            eprintln!("note: {}: {}", result.name, escape_control_characters(note));
+            super::print_message(format!("note: {}: {note}", result.name));
         }
     }
     super::print(&format!("{summary}\n"))?;
@@ -186,8 +186,7 @@ fn show_progress(bar: &ProgressBar, event: &FetchProgress) {
     bar.set_position(event.done as u64);
     let line = event.last.and_then(|it| result_line(&it.name, &it.outcome));
     if let Some(line) = line {
-        let line = escape_control_characters(&line);
-        bar.suspend(|| eprintln!("[{}/{}] {line}", event.done, event.total));
+        bar.suspend(|| super::print_message(format!("[{}/{}] {line}", event.done, event.total)));
     }
     if event.done == event.total {
         bar.finish_and_clear();

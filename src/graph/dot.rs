@@ -2,7 +2,8 @@
 
 use std::fmt::Write;
 
-use crate::report::count_noun;
+use crate::report::{OutputSyntax, count_noun, escape_output};
+use crate::text::escape_control_characters;
 
 use super::{Graph, timing_name};
 
@@ -76,14 +77,13 @@ fn quote(name: &str) -> String {
 /// Escapes text in quotes. Graphviz also reads HTML entities there.
 fn escape(text: &str) -> String {
     let mut out = String::new();
-    for c in text.chars() {
+    for c in escape_control_characters(text).chars() {
         match c {
             '"' => out.push_str("\\\""),
             '\\' => out.push_str("\\\\"),
             '&' => out.push_str("&amp;"),
-            _ if c.is_control() => out.push(char::REPLACEMENT_CHARACTER),
             _ => out.push(c),
         }
     }
-    out
+    escape_output(&out, OutputSyntax::Xml)
 }

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use crate::report::count_noun;
+use crate::text::escape_control_characters;
 
 use super::Graph;
 
@@ -45,13 +46,13 @@ fn style_links(out: &mut String, links: impl Iterator<Item = usize>, style: &str
     }
 }
 
-/// Escapes text in quotes, where Mermaid reads HTML, entities and Markdown.
+/// Escapes text in quotes, where Mermaid reads HTML, entities, Markdown, formulas and `%%{`
+/// directives.
 fn escape(name: &str) -> String {
     let mut out = String::new();
-    for c in name.chars() {
+    for c in escape_control_characters(name).chars() {
         match c {
-            _ if c.is_control() => out.push(char::REPLACEMENT_CHARACTER),
-            '"' | '#' | '<' | '>' | '&' | '`' | ';' | '\\' => {
+            _ if c.is_ascii_punctuation() && !"-_./@".contains(c) => {
                 _ = write!(out, "#{};", u32::from(c));
             }
             _ => out.push(c),

@@ -155,7 +155,10 @@ impl<'a> Graph<'a> {
         match format {
             GraphFormat::Dot => dot::render(self),
             GraphFormat::Mermaid => mermaid::render(self),
-            GraphFormat::Json => report::json::format_json(&json::graph_json(self)),
+            GraphFormat::Json => {
+                let document = report::json::format_json(&json::graph_json(self));
+                report::escape_output(&document, report::OutputSyntax::Json)
+            }
             GraphFormat::Svg => svg::render(self),
             GraphFormat::Html => page::render(self, links),
         }

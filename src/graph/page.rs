@@ -9,6 +9,8 @@ use base64::prelude::BASE64_STANDARD;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
+use crate::report::{OutputSyntax, escape_output};
+
 use super::Graph;
 use super::json::graph_json;
 use super::layout::Layout;
@@ -58,7 +60,7 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
         height = layout.size.y,
         drawing = drawing(graph, &layout),
         // a name could otherwise close the script element
-        data = data.to_string().replace('<', "\\u003c"),
+        data = escape_output(&data.to_string(), OutputSyntax::Json).replace('<', "\\u003c"),
         script = SCRIPT,
     )
 }

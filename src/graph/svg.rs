@@ -5,7 +5,8 @@
 use std::fmt::Write;
 
 use crate::claims::Timing;
-use crate::report::count_noun;
+use crate::report::{OutputSyntax, count_noun, escape_output};
+use crate::text::escape_control_characters;
 
 use super::layout::{BOX_HEIGHT, Layout, Point, Route, split_name};
 use super::{DuplicateLine, Graph, GraphDependency};
@@ -219,16 +220,15 @@ fn path_data(route: &Route) -> String {
 /// Escapes text in elements and attributes, and replaces characters that XML does not allow.
 fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
+    for c in escape_control_characters(text).chars() {
         match c {
             '&' => out.push_str("&amp;"),
             '<' => out.push_str("&lt;"),
             '>' => out.push_str("&gt;"),
             '"' => out.push_str("&quot;"),
             '\u{fffe}' | '\u{ffff}' => out.push(char::REPLACEMENT_CHARACTER),
-            _ if c.is_control() => out.push(char::REPLACEMENT_CHARACTER),
             _ => out.push(c),
         }
     }
-    out
+    escape_output(&out, OutputSyntax::Xml)
 }

@@ -355,7 +355,7 @@ fn mermaid_output() {
          linkStyle 4,5 stroke:#c2410c,stroke-width:3px\n  linkStyle 6 stroke:#be123c\n"
     );
     let odd = render(&odd_workspace(), GraphFormat::Mermaid);
-    let name = "a#34;b#92;c#60;d#62;#38;e#96;f#35;g#59;'h#60;∕script#62;#60;!--";
+    let name = "a#34;b#92;c#60;d#62;#38;e#96;f#35;g#59;#39;h#60;∕script#62;#60;#33;--";
     assert!(odd.contains(&format!("[\"{name}<br>1 claim\"]")), "{odd}");
 }
 

@@ -15,6 +15,7 @@ use crate::identity::comment::IgnoreDirective;
 use crate::identity::{DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
 use crate::plan::{OutputSource, ProviderConfig, Tag};
 use crate::project::StackId;
+use crate::report::markdown::{self, code, prose};
 use crate::report::{ReadStates, count_noun, join_names};
 use crate::settings::{Settings, StateSettings};
 use crate::syntax::BlockId;
@@ -70,7 +71,7 @@ fn find_hover(
     if let Some(comment) = file.comments.iter().find(|it| it.span.touches(offset)) {
         let markdown = match &comment.directive {
             IgnoreDirective::NearMiss { error, .. } => {
-                format!("This comment has no effect: {error}.")
+                prose(&format!("This comment has no effect: {error}."))
             }
             IgnoreDirective::Ignore { ignore, .. } => {
                 printer.ignore_comment(file, *ignore, comment.target_block())
@@ -179,8 +180,8 @@ impl HoverPrinter<'_> {
             ),
         };
         format!(
-            "gantrycd gives `{resource_type}.{name}` no identity, for duplicates and for \
-             dependencies. {instances}"
+            "gantrycd gives {} no identity, for duplicates and for dependencies. {instances}",
+            code(format!("{resource_type}.{name}"))
         )
     }
 
@@ -207,11 +208,11 @@ impl HoverPrinter<'_> {
             return Some(format!("No identity: {}.", NoIdentity::OptedOutByComment));
         }
         let stack = &self.snapshot.stacks[at.stack];
-        let name = &stack.name;
+        let name = code(&stack.name);
         Some(if stack.state.is_some() {
-            format!("No identity yet: the cached state of stack `{name}` does not have it.")
+            format!("No identity yet: the cached state of stack {name} does not have it.")
         } else {
-            format!("No identity yet: stack `{name}` has no cached state.")
+            format!("No identity yet: stack {name} has no cached state.")
         })
     }
 
@@ -220,8 +221,8 @@ impl HoverPrinter<'_> {
     }
 
     fn row_link(&self, row: RowRef) -> String {
-        let stack = &self.snapshot.stack(row).name;
-        let name = format!("`{}` of `{stack}`", self.snapshot.address(row));
+        let stack = code(&self.snapshot.stack(row).name);
+        let name = format!("{} of {stack}", code(self.snapshot.address(row)));
         match self.snapshot.location(row) {
             Some(location) => self.markdown_link(&name, &location),
             None => name,
@@ -229,7 +230,7 @@ impl HoverPrinter<'_> {
     }
 
     fn stack_link(&self, owner: RowOrStack) -> String {
-        let name = format!("`{}`", self.snapshot.stacks[owner.stack].name);
+        let name = code(&self.snapshot.stacks[owner.stack].name);
         match self.snapshot.target_location(owner) {
             Some(location) => self.markdown_link(&name, &location),
             None => name,
@@ -237,7 +238,7 @@ impl HoverPrinter<'_> {
     }
 
     fn markdown_link(&self, text: &str, location: &Location) -> String {
-        format!("[{text}]({})", (self.link)(location))
+        markdown::link(text, &(self.link)(location))
     }
 
     /// A gantrycd tag outside of resource and provider blocks, for example in `locals`.
@@ -296,7 +297,7 @@ impl HoverPrinter<'_> {
         let mut stacks: Vec<_> = nodes.iter().map(|it| it.stack).collect();
         stacks.dedup();
         if !stacks.is_empty() {
-            let name = |stack: &StackId| format!("`{}`", self.snapshot.stacks[*stack].name);
+            let name = |stack: &StackId| code(&self.snapshot.stacks[*stack].name);
             let names = stacks.iter().map(name);
             lines.push(format!("Part of {}", join_names(names, ", ")));
         }
@@ -315,16 +316,21 @@ fn describe_tags(
     match identity.and_then(Tag::text) {
         Some(value) if opts_out(value) => lines.push(format!("Opts out {subject}")),
         Some(value) if subject.starts_with("every") => lines.push(format!(
-            "The id `{value}` is not allowed here: {}",
+            "The id {} is not allowed here: {}",
+            code(value),
             NoIdentity::IdentityInDefaultTags(scheme)
         )),
-        Some(value) => lines.push(format!("Id `{value}`")),
+        Some(value) => lines.push(format!("Id {}", code(value))),
         None => {}
     }
     if let Some(value) = realm.and_then(Tag::text) {
         lines.push(match scheme.parse_realm(value) {
-            Ok(_) => format!("Realm `{value}` of {subject}"),
-            Err(reason) => format!("The realm `{value}` is malformed: {reason}"),
+            Ok(_) => format!("Realm {} of {subject}", code(value)),
+            Err(reason) => format!(
+                "The realm {} is malformed: {}",
+                code(value),
+                prose(&reason.to_string())
+            ),
         });
     }
     lines

@@ -3,6 +3,7 @@
 use crate::analysis::Snapshot;
 use crate::checks::{CHECK_CODES, Check};
 use crate::config::ConfigFile;
+use crate::report::markdown;
 use crate::settings::Settings;
 use crate::settings::keys::{
     CHECK_CODE, SettingsKey, SettingsKeys, SettingsLabel, SettingsSource, SettingsValue,
@@ -95,7 +96,7 @@ fn describe_check(
 ) -> String {
     let settings = Settings::merged(snapshot, editor);
     let source = |name: &str| match settings.location(&format!("checks.{}.{name}", check.code)) {
-        Some(location) => format!("set [here]({})", link(location)),
+        Some(location) => format!("set {}", markdown::link("here", &link(location))),
         None => "set by the editor".to_owned(),
     };
     let (default, in_editor) = (check.severity.as_str(), check.severity_in_editor().as_str());
@@ -109,8 +110,8 @@ fn describe_check(
         None => format!("Default severity `{default}`, in editors `{in_editor}`"),
     };
     if let Some(exclude) = check_settings.and_then(|it| it.exclude.as_ref()) {
-        let globs = exclude.texts.join("`, `");
-        text += &format!("  \nHidden in `{globs}`, {}", source("exclude"));
+        let globs = Vec::from_iter(exclude.texts.iter().map(markdown::code)).join(", ");
+        text += &format!("  \nHidden in {globs}, {}", source("exclude"));
     }
     format!("{text}\n\n{}", check.description())
 }

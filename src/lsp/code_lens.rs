@@ -7,7 +7,7 @@ use tower_lsp::ls_types::{self as lsp, Uri};
 use crate::checks::Finding;
 use crate::ide;
 use crate::report::RowRelation;
-use crate::text::Span;
+use crate::text::{Span, escape_control_characters};
 
 use super::actions::text_hash;
 use super::convert::location;
@@ -70,19 +70,19 @@ fn harm_lens(
         .collect();
     Some(lsp::CodeLens {
         range,
-        command: Some(show_references(title, uri, range.start, &locations)),
+        command: Some(show_references(&title, uri, range.start, &locations)),
         data: None,
     })
 }
 
 fn show_references(
-    title: String,
+    title: &str,
     uri: &Uri,
     position: lsp::Position,
     locations: &[lsp::Location],
 ) -> lsp::Command {
     lsp::Command {
-        title,
+        title: escape_control_characters(title),
         command: SHOW_REFERENCES.to_owned(),
         arguments: Some(vec![json!(uri), json!(position), json!(locations)]),
     }
@@ -109,7 +109,7 @@ pub(super) fn resolve_lens(
         .collect();
     let position = file.range(content.span).start;
     lens.command = Some(show_references(
-        content.title,
+        &content.title,
         &data.uri,
         position,
         &locations,
@@ -129,7 +129,7 @@ pub(super) fn inlay_hints(
     let hints = ide::hints(file.snapshot, &file.path, file.span(params.range)).into_iter();
     let to_hint = |hint: ide::Hint| lsp::InlayHint {
         position: file.range(Span::empty_at(hint.offset as usize)).start,
-        label: lsp::InlayHintLabel::String(hint.label),
+        label: lsp::InlayHintLabel::String(escape_control_characters(&hint.label)),
         kind: None,
         text_edits: None,
         tooltip: Some(lsp::InlayHintTooltip::String(hint.tooltip)),

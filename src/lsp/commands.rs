@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, Result};
 use tower_lsp::ls_types::ExecuteCommandParams;
 
+use super::notice::notice_text;
 use super::session::Session;
 use super::{explain, graph, state_fetch};
 
@@ -17,7 +18,15 @@ pub(super) const ALL: &[&str] = &[
     state_fetch::STATUS_COMMAND,
 ];
 
+/// Editors show the error of a command in a notification.
 pub(super) async fn execute(session: Arc<Session>, params: ExecuteCommandParams) -> Result<Value> {
+    run_command(session, params).await.map_err(|error| Error {
+        message: notice_text(&error.message).into(),
+        ..error
+    })
+}
+
+async fn run_command(session: Arc<Session>, params: ExecuteCommandParams) -> Result<Value> {
     let token = params.work_done_progress_params.work_done_token;
     let argument = params
         .arguments

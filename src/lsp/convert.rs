@@ -6,6 +6,7 @@ use crate::analysis::Snapshot;
 use crate::checks::{Finding, Severity};
 use crate::eval::Location;
 use crate::ide::{self, Completion, CompletionKind};
+use crate::report::markdown::prose;
 use crate::text::{self, Encoding, Source, Span};
 
 use super::help_pages;
@@ -114,8 +115,9 @@ pub(super) fn hover(
     let findings = file.workspace.findings.in_file(&file.path).iter();
     let harm = findings
         .filter(|finding| finding.location.span == hover.span)
-        .filter_map(Finding::headline);
-    let paragraphs: Vec<_> = harm.chain([hover.markdown.as_str()]).collect();
+        .filter_map(Finding::headline)
+        .map(prose);
+    let paragraphs: Vec<_> = harm.chain([hover.markdown]).collect();
     Some(lsp::Hover {
         contents: lsp::HoverContents::Markup(markdown(paragraphs.join("\n\n"))),
         range: Some(file.range(hover.span)),

@@ -8,6 +8,7 @@ use tower_lsp::ls_types::{ConfigurationItem, MessageType, Registration};
 
 use crate::settings::Settings;
 
+use super::notice::show_notice;
 use super::session::Session;
 
 /// The section of the editor's settings that belongs to gantrycd.
@@ -114,7 +115,7 @@ impl Session {
         if !mistakes.is_empty() {
             let client = self.client.clone();
             let message = format!("gantrycd settings: {}", mistakes.join(" "));
-            tokio::spawn(async move { client.show_message(MessageType::WARNING, message).await });
+            tokio::spawn(async move { show_notice(&client, MessageType::WARNING, &message).await });
         }
     }
 }

@@ -14,6 +14,7 @@ use tower_lsp::ls_types::{Position, Uri};
 use crate::report::{Explanation, find_resources, render_text};
 use crate::text::Encoding;
 
+use super::notice::notice_text;
 use super::run_blocking;
 use super::session::Session;
 use super::uri::uri_of;
@@ -32,7 +33,7 @@ pub(super) async fn execute(session: Arc<Session>, params: ExplainParams) -> Res
     let view = session.view().await;
     let response = run_blocking(move || {
         let result = explain(&session, &view, &params);
-        Some(result.unwrap_or_else(|reason| json!({ "why": reason })))
+        Some(result.unwrap_or_else(|reason| json!({ "why": notice_text(&reason) })))
     });
     Ok(response.await.unwrap_or_default())
 }

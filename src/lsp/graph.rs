@@ -17,6 +17,7 @@ use crate::analysis::Snapshot;
 use crate::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
 
 use super::actions::hash_text;
+use super::notice::show_notice;
 use super::session::Session;
 use super::uri::{path_of, uri_of};
 use super::view::AnalysisView;
@@ -122,5 +123,5 @@ async fn show_file(client: Client, path: String, can_show: bool) {
         }
     }
     let message = format!("The graph of the stacks is in {path}");
-    client.show_message(MessageType::INFO, message).await;
+    show_notice(&client, MessageType::INFO, &message).await;
 }

@@ -26,6 +26,7 @@ mod graph;
 mod help_pages;
 mod loading;
 mod navigation;
+mod notice;
 mod open_workspaces;
 mod parent_process;
 mod publish;

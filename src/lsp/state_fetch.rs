@@ -23,6 +23,7 @@ use crate::fetch::{
 use crate::settings::Settings;
 
 use super::file_watcher::FileChanges;
+use super::notice::show_notice;
 use super::session::Session;
 use request::{FetchRequest, WorkspaceTargets};
 
@@ -264,7 +265,7 @@ impl Session {
             .next()
             .map_or("", |_| " (the others are in the log)");
         let message = format!("gantrycd: {summary}{first}{more}");
-        self.client.show_message(kind, message).await;
+        show_notice(&self.client, kind, &message).await;
     }
 
     fn log_failures(&self, summary: &FetchSummary) {

@@ -4,6 +4,7 @@ use tower_lsp::ls_types as lsp;
 
 use crate::fetch::CancelToken;
 use crate::ide::{self, FoundSymbol, MAX_SYMBOLS};
+use crate::text::escape_control_characters;
 
 use super::convert::location;
 use super::session::Session;
@@ -25,7 +26,7 @@ pub(super) fn symbols(
     let to_symbol = |(snapshot, symbol): (_, FoundSymbol)| {
         Some(lsp::WorkspaceSymbol {
             location: lsp::OneOf::Left(location(session, snapshot, &symbol.location)?),
-            name: symbol.name,
+            name: escape_control_characters(&symbol.name),
             // kinds that every client knows
             kind: match symbol.kind {
                 ide::SymbolKind::Stack => lsp::SymbolKind::MODULE,
@@ -33,7 +34,7 @@ pub(super) fn symbols(
                 ide::SymbolKind::DataSource => lsp::SymbolKind::VARIABLE,
             },
             tags: None,
-            container_name: symbol.container,
+            container_name: symbol.container.as_deref().map(escape_control_characters),
             data: None,
         })
     };

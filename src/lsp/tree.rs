@@ -11,6 +11,7 @@ use tower_lsp::jsonrpc::{Error, Result};
 
 use crate::analysis::Snapshot;
 use crate::ide::tree::{TreeNode, children};
+use crate::text::escape_control_characters;
 
 use super::convert::location;
 use super::session::Session;
@@ -80,8 +81,8 @@ fn child_items(session: &Session, snapshot: &Snapshot, node: Option<&TreeNode>) 
             "location": shown_at.and_then(|it| location(session, snapshot, &it)),
             "hasChildren": line.node.is_some(),
             "id": line.node.and_then(|node| node_id(snapshot, Some(node))),
-            "label": line.label,
-            "description": line.description,
+            "label": escape_control_characters(&line.label),
+            "description": escape_control_characters(&line.description),
             "tooltip": line.tooltip,
             "kind": line.kind,
             "isOpen": line.is_open,

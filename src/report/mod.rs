@@ -8,7 +8,9 @@ mod explanation;
 mod explanation_json;
 pub mod json;
 mod lasting;
+pub mod markdown;
 mod phrases;
+mod pipeline_log;
 mod query;
 mod related;
 mod suggestions;
@@ -21,6 +23,7 @@ pub use phrases::{
     MAX_NAMES, Markup, count_noun, describe_state, join_names, name_in_stack, row_name,
     timing_prefix,
 };
+pub use pipeline_log::{OutputSyntax, escape_output};
 pub use query::{QueryKind, Relation, ResourceMatch, ResourceMatches, find_resources};
 pub use related::{
     OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_rows,

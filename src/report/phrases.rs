@@ -5,21 +5,22 @@ use std::time::SystemTime;
 use crate::analysis::Snapshot;
 use crate::checks::format_age;
 use crate::claims::{RowOrStack, Timing};
-use crate::identity::Identity;
+use crate::identity::{Identity, NoIdentity};
 use crate::plan::Stack;
 use crate::settings::StateSettings;
 
+use super::markdown::{code, prose};
 use super::{IdentityStatus, ResourceReport};
 
 /// The maximum number of names in a list. Further names are only counted.
 pub const MAX_NAMES: usize = 10;
 
-/// How identities are written.
+/// How identities and reasons are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Markup {
     /// Without markup.
     Plain,
-    /// In backticks.
+    /// As Markdown, with identities as inline code.
     Markdown,
 }
 
@@ -27,8 +28,17 @@ impl Markup {
     fn identity(self, identity: &Identity) -> String {
         match (self, &identity.realm) {
             (Markup::Plain, _) => identity.to_string(),
-            (Markup::Markdown, Some(realm)) => format!("`{}` in realm `{realm}`", identity.id),
-            (Markup::Markdown, None) => format!("`{}`", identity.id),
+            (Markup::Markdown, Some(realm)) => {
+                format!("{} in realm {}", code(&identity.id), code(realm))
+            }
+            (Markup::Markdown, None) => code(&identity.id),
+        }
+    }
+
+    fn reason(self, reason: &NoIdentity) -> String {
+        match self {
+            Markup::Plain => reason.to_string(),
+            Markup::Markdown => prose(&reason.to_string()),
         }
     }
 }
@@ -41,7 +51,7 @@ impl IdentityStatus<'_> {
             IdentityStatus::Reads(identity) => format!("reads {}", markup.identity(identity)),
             IdentityStatus::ReadsUnknown => "reads another object in an unknown realm".to_owned(),
             IdentityStatus::UnknownId => "an id that is not known yet".to_owned(),
-            IdentityStatus::NoIdentity(reason) => format!("no identity: {reason}"),
+            IdentityStatus::NoIdentity(reason) => format!("no identity: {}", markup.reason(reason)),
             IdentityStatus::NotInState => "not in the state".to_owned(),
         }
     }

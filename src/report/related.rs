@@ -157,13 +157,13 @@ pub struct OtherRealmRow<'a> {
 }
 
 impl OtherRealmRow<'_> {
-    /// `NAME claims it in realm R`.
-    pub fn describe(&self, name: &str) -> String {
+    /// `claims it in realm R`.
+    pub fn describe(&self) -> String {
         let realm = match &self.identity.realm {
             Some(realm) => format!("in realm {realm}"),
             None => "without a realm".to_owned(),
         };
-        format!("{name} {} {realm}", self.relation.phrase())
+        format!("{} {realm}", self.relation.phrase())
     }
 }
 

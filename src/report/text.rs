@@ -76,10 +76,11 @@ impl ReportPrinter<'_> {
         self.write_wrapped(&format!("    {label:<14} "), text);
     }
 
-    /// Writes a text behind `lead`. Its other lines start in the same column.
+    /// Writes a text behind `lead`, with escaped control characters. Its other lines start in the
+    /// same column.
     fn write_wrapped(&mut self, lead: &str, text: &str) {
-        let indent = lead.chars().count();
-        for (index, line) in wrap_words(text, WIDTH - indent).iter().enumerate() {
+        let (indent, text) = (lead.chars().count(), escape_control_characters(text));
+        for (index, line) in wrap_words(&text, WIDTH - indent).iter().enumerate() {
             let lead = if index == 0 { lead } else { "" };
             self.write_line(&format!("{lead:<indent$}{line}"));
         }
@@ -155,8 +156,7 @@ impl ReportPrinter<'_> {
         let resource_type = &explanation.address.resource_type;
         self.write_field("type", &format!("{resource_type}, {mode}"));
         let provider = explanation.provider_source.as_deref();
-        let provider = escape_control_characters(provider.unwrap_or("unknown"));
-        self.write_field("provider", &provider);
+        self.write_field("provider", provider.unwrap_or("unknown"));
         self.write_declaration(explanation);
         self.write_state(explanation);
         if let Some(trace) = &explanation.recorded_trace {
@@ -170,7 +170,7 @@ impl ReportPrinter<'_> {
                 let location = self.describe_location(&finding.location);
                 let severity = finding.severity.as_str();
                 self.write_line(&format!("    {severity}[{}] {location}", finding.code));
-                self.write_wrapped("      ", &escape_control_characters(&finding.message()));
+                self.write_wrapped("      ", &finding.message());
             }
         }
     }
@@ -231,7 +231,7 @@ impl ReportPrinter<'_> {
         if let Some(states) = &explanation.read_states {
             let text = states.describe(|owner| self.snapshot.stacks[owner.stack].name.to_string());
             self.write_heading("  Others");
-            return self.write_wrapped("    ", &escape_control_characters(&text));
+            return self.write_wrapped("    ", &text);
         }
         let reads = matches!(explanation.recorded(), IdentityStatus::Reads(_));
         let mut owners = explanation.related(RowRelation::Owner, |it| it.is_recorded());
@@ -253,7 +253,7 @@ impl ReportPrinter<'_> {
         self.write_rows(
             "the same id in another realm",
             other_realms,
-            |printer, other| other.describe(&printer.describe_row(other.row)),
+            |printer, other| format!("{} {}", printer.describe_row(other.row), other.describe()),
         );
     }
 
@@ -271,7 +271,7 @@ impl ReportPrinter<'_> {
     }
 
     fn describe_row(&self, row: RowRef) -> String {
-        let name = escape_control_characters(&row_name(self.snapshot, row));
+        let name = row_name(self.snapshot, row);
         match self.snapshot.location(row) {
             Some(location) => format!("{name} ({})", self.describe_location(&location)),
             None => name,

@@ -15,6 +15,7 @@ mod inputs;
 #[cfg(target_os = "linux")]
 mod interrupted_writes;
 mod many_findings;
+mod names;
 mod plans;
 mod providers;
 mod released;

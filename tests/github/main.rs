@@ -7,6 +7,7 @@ mod faults;
 mod live;
 mod other_tools;
 mod programs;
+mod names;
 mod property;
 mod refusals;
 mod saved_files;

@@ -5,6 +5,7 @@
 pub mod client;
 pub mod editor;
 pub mod example;
+pub mod names;
 pub mod process;
 pub mod programs;
 pub mod random;

@@ -71,5 +71,6 @@ async function openSource({ path: file, line, character }: OpenMessage): Promise
       // The file is in another folder.
     }
   }
-  void vscode.window.showWarningMessage(`gantrycd: ${file} cannot be opened.`);
+  // In a notification, `[label](address)` would be a link.
+  void vscode.window.showWarningMessage(`gantrycd: ${file.replaceAll('](', '] (')} cannot be opened.`);
 }

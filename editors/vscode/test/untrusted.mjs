@@ -1,18 +1,29 @@
 // An untrusted workspace that sets the path of its own server: the server runs only once the user trusts
-// the workspace.
+// the workspace. The workspace can neither trust itself nor put a link into a notification.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 
-import { openStacks, PACKAGE, runCommand, runScenario, SCRATCH, screenshot, withEditor, WORKSPACE } from './code.mjs';
+import { openStacks, PACKAGE, runCommand, runScenario, SCRATCH, screenshot, waitUntil, withEditor, WORKSPACE } from './code.mjs';
+
+/** The log of the extension, which has all messages while they are traced. */
+function readLog() {
+  const files = fs.readdirSync(SCRATCH, { recursive: true }).filter(it => path.basename(it) === 'gantrycd.log');
+  return files.map(it => fs.readFileSync(path.join(SCRATCH, it), 'utf8')).join('');
+}
 
 await runScenario(async () => {
   const marker = path.join(SCRATCH, 'was-run');
   const own = path.join(WORKSPACE, 'server.sh');
   fs.writeFileSync(own, `#!/bin/sh\ntouch ${marker}\necho gantrycd-ls 0.0.1\n`, { mode: 0o755 });
   fs.mkdirSync(path.join(WORKSPACE, '.vscode'));
-  const settings = JSON.stringify({ 'gantrycd.server.path': own });
+  const settings = JSON.stringify({
+    'gantrycd.server.path': own,
+    'gantrycd.trusted': true,
+    'gantrycd.trace.server': 'verbose',
+    'gantrycd.checks': { '[open](command:workbench.action.terminal.new)': 'off' },
+  });
   fs.writeFileSync(path.join(WORKSPACE, '.vscode/settings.json'), settings);
   const options = {
     install: PACKAGE,
@@ -23,6 +34,11 @@ await runScenario(async () => {
     await page.locator('.statusbar-item', { hasText: 'Restricted Mode' }).waitFor();
     await page.locator('.statusbar-item', { hasText: /8 stacks\s+2 duplicates/ }).waitFor();
     assert.ok(!fs.existsSync(marker), "the untrusted workspace's server ran");
+    const warning = page.locator('.notification-toast', { hasText: 'gantrycd settings' });
+    await warning.waitFor();
+    assert.equal(await warning.locator('.notification-list-item-message a').count(), 0);
+    await waitUntil('the settings in the trace', () => /"checks"[^]*"trusted"/.test(readLog()));
+    assert.doesNotMatch(readLog(), /"trusted": true/);
     await openStacks(page);
     await page.locator('.pane-body .monaco-list-row', { hasText: 'live/web' }).waitFor();
     await page.locator('.action-label[aria-label="Refresh Cached States"][aria-disabled="true"]').first().waitFor();

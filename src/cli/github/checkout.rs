@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::cli::messages::{print_message, print_rendered};
 use crate::cli::resolve;
 use crate::config::ConfigFile;
 use crate::fetch::write_private;
@@ -68,7 +69,7 @@ impl<'a> Checkout<'a> {
             Ok(serde_json::to_writer(file, &cache)?)
         });
         if let Err(error) = saved {
-            eprintln!("warning: cannot write {}: {error}", path.display());
+            print_message(format!("warning: cannot write {}: {error}", path.display()));
         }
         result
     }
@@ -92,7 +93,7 @@ impl<'a> Checkout<'a> {
         };
         let file = SettingsFile::read(&self.parse_file(path)?.into());
         for problem in &file.problems {
-            anstream::eprintln!("{}\n", problem_text(&file, problem));
+            print_rendered(&(problem_text(&file, problem) + "\n\n"));
         }
         match file.problems.len() {
             0 => Ok(Some(file)),

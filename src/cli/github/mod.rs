@@ -10,7 +10,9 @@ use crate::github::file::{SettingsFile, SettingsFormat};
 use crate::github_sync::api::GithubClient;
 use crate::github_sync::kinds::{KindId, Prune};
 use crate::github_sync::plan::{self, SettingsPlan};
+use crate::report::OutputSyntax;
 
+use super::messages::{print_error, print_rendered};
 use super::{OutputFormat, print, print_json};
 use checkout::Checkout;
 use output::{PlanPrinter, change_line};
@@ -85,7 +87,7 @@ pub(super) fn run(arguments: &GithubArgs) -> Result<ExitCode, String> {
         } => match checkout.and_then(|checkout| print_plan(&checkout, plan)) {
             Ok(1..) if *detailed_exitcode => Ok(ExitCode::from(2)),
             Err(error) if *detailed_exitcode => {
-                eprintln!("error: {error}");
+                print_error(&error);
                 Ok(ExitCode::FAILURE)
             }
             result => result.map(|_| ExitCode::SUCCESS),
@@ -155,7 +157,7 @@ fn apply(
     // A failure to print must not stop the work between two changes.
     let show = |text: &str| match arguments.format {
         OutputFormat::Text => _ = print(text),
-        OutputFormat::Json => eprint!("{text}"),
+        OutputFormat::Json => print_rendered(text),
     };
     show(&printer.plan_text());
     let mut failure = None;
@@ -169,7 +171,7 @@ fn apply(
             .apply(client, |change| show(&(change_line(change) + "\n")))
             .err();
         if let Some(failure) = &failure {
-            anstream::eprintln!("{}", printer.failure_text(failure));
+            print_rendered(&(printer.failure_text(failure) + "\n"));
         }
         show(&printer.outcome_text(failure.as_ref()));
     }
@@ -198,7 +200,7 @@ fn export(checkout: &Checkout, arguments: &GithubExportArgs) -> Result<(), Strin
     let exported = checkout.with_client(|client| Ok(plan::export(client)?))?;
     let document = arguments.format.document(&exported);
     if !arguments.write {
-        return print(&document);
+        return super::print_as(OutputSyntax::Json, &document);
     }
     let Some(file) = checkout.read_settings()? else {
         let path = arguments.format.path();

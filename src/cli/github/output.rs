@@ -11,7 +11,7 @@ use crate::github_sync::kinds::KindId;
 use crate::github_sync::plan::{FailedChange, SettingsPlan};
 use crate::report::count_noun;
 use crate::report::json::{FORMAT_VERSION, range_json};
-use crate::text::Span;
+use crate::text::{Span, escape_control_characters};
 
 pub(super) struct PlanPrinter<'a> {
     /// `OWNER/NAME`.
@@ -181,7 +181,7 @@ pub(super) fn problem_text(file: &SettingsFile, problem: &DeclarationProblem) ->
         .annotation(AnnotationKind::Primary.span(problem.span.range()))
         .annotations(first.map(|first| first.label("the first declaration")));
     Renderer::styled().render(&[Level::ERROR
-        .primary_title(problem.message())
+        .primary_title(escape_control_characters(&problem.message()))
         .element(snippet)])
 }
 

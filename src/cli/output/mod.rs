@@ -14,6 +14,7 @@ use clap::ValueEnum;
 
 use super::plans::Redaction;
 use crate::checks::Severity;
+use crate::report::OutputSyntax;
 use crate::report::json::format_json;
 
 pub(super) use report::CheckReport;
@@ -53,5 +54,11 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
         CheckFormat::Junit => junit::render(report, options.failing)?,
     };
     let redaction = Redaction::new(report.snapshot).map_err(|it| it.to_string())?;
-    super::print(&redaction.apply(output))
+    let syntax = match options.format {
+        CheckFormat::Text => OutputSyntax::Text,
+        CheckFormat::Json | CheckFormat::Sarif => OutputSyntax::Json,
+        CheckFormat::Github => OutputSyntax::Annotations,
+        CheckFormat::Junit => OutputSyntax::Xml,
+    };
+    super::print_as(syntax, &redaction.apply(output))
 }

@@ -73,7 +73,8 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec
         Severity::Hint => Level::HELP.with_name("hint"),
     };
     let locations = problem_locations(snapshot, problem);
-    let title = level.clone().primary_title(&finding.title).id(finding.code);
+    let title = escape_control_characters(&finding.title);
+    let title = level.clone().primary_title(title).id(finding.code);
     let label = finding.label.as_deref();
     let mut groups = Vec::new();
     let mut last = Group::with_title(title)

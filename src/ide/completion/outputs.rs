@@ -8,6 +8,7 @@ use crate::analysis::Snapshot;
 use crate::config::{BlockRef, ConfigFile, MergedBlock};
 use crate::plan::find_output_reads_in_block;
 use crate::project::StackId;
+use crate::report::markdown::prose;
 use crate::text::{Source, Span};
 
 use super::{Completion, CompletionKind};
@@ -110,12 +111,7 @@ fn is_valid(block: &BlockRef) -> bool {
 }
 
 fn description(output: &MergedBlock) -> Option<String> {
-    Some(
-        output
-            .attribute("description")?
-            .value
-            .literal()?
-            .0
-            .to_owned(),
-    )
+    let description = output.attribute("description")?;
+    let lines = description.value.literal()?.0.lines();
+    Some(Vec::from_iter(lines.map(prose)).join("\n"))
 }

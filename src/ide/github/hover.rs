@@ -6,8 +6,8 @@ use crate::config::ConfigFile;
 use crate::github::repository::GithubRepository;
 use crate::github::workflows::{StackApply, TextPart};
 use crate::ide::{Hover, LinkBuilder};
-use crate::report::{count_noun, join_names};
-use crate::text::{Encoding, escape_control_characters};
+use crate::report::{count_noun, join_names, markdown};
+use crate::text::Encoding;
 
 use super::completion::KeyCursor;
 use super::{GithubSymbol, find_mentions, intersect, resolve, symbols_at, uses};
@@ -33,7 +33,7 @@ pub(in crate::ide) fn hover(
             let source = repository.workflows[&location.path].file.source();
             let line = source.position(location.span.start, Encoding::Utf8).line + 1;
             let name = location.path.file_name().unwrap_or_default().display();
-            format!("[{name}:{line}]({})", link(location))
+            markdown::link(&markdown::prose(&format!("{name}:{line}")), &link(location))
         });
     if workflows.len() > 0 {
         paragraphs.push(format!("Workflows: {}", join_names(workflows, ", ")));
@@ -105,14 +105,10 @@ fn step_symbols<'a>(repository: &GithubRepository, step: &'a StackApply) -> Vec<
     variables.chain(environment).collect()
 }
 
-/// Any text as inline code of Markdown.
+/// The start of a text as inline code.
 fn code(text: &str) -> String {
-    let text = match text.char_indices().nth(MAX_CHARACTERS) {
-        Some((end, _)) => escape_control_characters(&text[..end]) + "…",
-        None => escape_control_characters(text),
-    };
-    match text.matches('`').count() {
-        0 => format!("`{text}`"),
-        count => format!("{0} {text} {0}", "`".repeat(count + 1)),
+    match text.char_indices().nth(MAX_CHARACTERS) {
+        Some((end, _)) => markdown::code(format!("{}…", &text[..end])),
+        None => markdown::code(text),
     }
 }

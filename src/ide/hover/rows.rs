@@ -4,6 +4,7 @@ use crate::checks::unreached_tag;
 use crate::claims::RowRef;
 use crate::eval::Location;
 use crate::identity::{Declaration, IdOrigin, IdSource, Identity, Realm, Section, TagScheme};
+use crate::report::markdown::{code, prose, table_cell};
 use crate::report::{
     IdentityStatus, MAX_NAMES, Markup, ResourceReport, describe_state, group_by_phrase,
     lasting_relations,
@@ -20,12 +21,15 @@ impl HoverPrinter<'_> {
         let mut lines = Vec::new();
         match report.recorded {
             IdentityStatus::NotInState => {
-                lines.push(format!("Not in the state of stack `{}` yet", stack.name));
+                lines.push(format!(
+                    "Not in the state of stack {} yet",
+                    code(&stack.name)
+                ));
             }
             IdentityStatus::Claims(identity) | IdentityStatus::Reads(identity) => {
                 let is_reader = matches!(report.recorded, IdentityStatus::Reads(_));
                 let title = if is_reader { "Reads" } else { "Identity" };
-                lines.push(format!("{title} `{}`", identity.id));
+                lines.push(format!("{title} {}", code(&identity.id)));
                 lines.push(self.describe_identity_source(at, identity));
                 lines.extend(self.describe_unreached_tag(at));
             }
@@ -40,8 +44,8 @@ impl HoverPrinter<'_> {
         if record.is_some() {
             let state = describe_state(stack, Some(&self.states));
             lines.push(format!(
-                "Recorded in the state of stack `{}`{state}",
-                stack.name
+                "Recorded in the state of stack {}{state}",
+                code(&stack.name)
             ));
         }
         lines.join("  \n")
@@ -80,7 +84,7 @@ impl HoverPrinter<'_> {
             },
             None => String::new(),
         };
-        format!("{id}, realm `{realm}`{source}")
+        format!("{id}, realm {}{source}", code(realm))
     }
 
     /// Where the configuration has the realm that a row got from its default tags.
@@ -99,12 +103,12 @@ impl HoverPrinter<'_> {
         let unreached = unreached_tag(self.snapshot, at)?;
         let name = format!("{} of {}", unreached.declaration, unreached.section());
         let resource_type = &self.snapshot.address(at).resource_type;
+        let tagging = unreached.tagging.describe(resource_type);
         Some(format!(
-            "The {} does not reach it: `{}` {} ({})",
-            self.markdown_link(&name, &unreached.location),
-            resource_type,
-            unreached.tagging.describe(resource_type),
-            unreached.evidence
+            "The {} does not reach it: {} {}",
+            self.markdown_link(&prose(&name), &unreached.location),
+            code(resource_type),
+            prose(&format!("{tagging} ({})", unreached.evidence))
         ))
     }
 
@@ -119,8 +123,8 @@ impl HoverPrinter<'_> {
         if related.is_empty() && matches!(status, IdentityStatus::Reads(_)) {
             lines.push("No stack of this workspace owns it".to_owned());
             for other in report.other_realms().iter().take(MAX_NAMES) {
-                let other = other.describe(&self.row_link(other.row));
-                lines.push(format!("Another realm: {other}"));
+                let (name, relation) = (self.row_link(other.row), prose(&other.describe()));
+                lines.push(format!("Another realm: {name} {relation}"));
             }
         }
         lines
@@ -139,8 +143,8 @@ impl HoverPrinter<'_> {
         let reports: Vec<_> = all_reports.take(MAX_NAMES).collect();
         for report in &reports {
             let mut cells = vec![
-                format!("`{}`", self.snapshot.stack(report.row).name),
-                format!("`{}`", self.snapshot.address(report.row)),
+                code(&self.snapshot.stack(report.row).name),
+                code(self.snapshot.address(report.row)),
                 report.recorded.describe(Markup::Markdown),
             ];
             if has_changes {
@@ -148,7 +152,7 @@ impl HoverPrinter<'_> {
                 cells.push(planned.unwrap_or_else(|| "the same".to_owned()));
             }
             for cell in cells {
-                out += &format!("| {} ", cell.replace('|', "\\|"));
+                out += &format!("| {} ", table_cell(&cell));
             }
             out += "|\n";
         }
@@ -157,8 +161,8 @@ impl HoverPrinter<'_> {
         }
         for report in &reports {
             for line in self.related_lines(report) {
-                let address = self.snapshot.address(report.row);
-                out += &format!("\n`{address}`: {line}  ");
+                let address = code(self.snapshot.address(report.row));
+                out += &format!("\n{address}: {line}  ");
             }
         }
         out

@@ -4,6 +4,7 @@ use crate::analysis::Snapshot;
 use crate::eval::Location;
 use crate::plan::{Tag, missing_support};
 use crate::project::StackId;
+use crate::report::markdown::prose;
 
 use super::Hover;
 
@@ -36,10 +37,10 @@ pub(super) fn hover(
             let (tagging, evidence) = missing_support(stack, resource_type, source)?;
             let (noun, tagging) = (configured.scheme.noun, tagging.describe(resource_type));
             hover.get_or_insert_with(|| Hover {
-                markdown: format!(
+                markdown: prose(&format!(
                     "This {noun} has no effect: {resource_type} {tagging} ({}). Use an ignore comment to opt out.",
                     evidence.summary()
-                ),
+                )),
                 span,
             });
         }

@@ -2,7 +2,6 @@
 
 use crate::identity::{DefaultTagsSyntax, TagScheme};
 use crate::plan::{Action, Change, IdentityAfter, PlanReason, ResolvedTagValue};
-use crate::text::escape_control_characters;
 
 use super::super::{ConfiguredTag, ConfiguredTags, Explanation, IdentityStatus, Markup};
 use super::{EFFECTIVE_MARK, ReportPrinter};
@@ -40,7 +39,7 @@ impl ReportPrinter<'_> {
                 None => "unknown until it is created".to_owned(),
             },
         };
-        self.write_inner_field("after apply", &escape_control_characters(&text));
+        self.write_inner_field("after apply", &text);
         let row = explanation.report.as_ref().map(|it| it.row);
         if let Some(address) = row.and_then(|row| self.snapshot.row(row).moved_to.as_ref()) {
             self.write_inner_field("", &format!("moved to {address}"));
@@ -163,7 +162,7 @@ impl ReportPrinter<'_> {
 
     fn write_unknowns(&mut self, configured: &ConfiguredTag) {
         for unknown in configured.tag.unknown_references().unwrap_or_default() {
-            let reference = escape_control_characters(&unknown.reference);
+            let reference = &unknown.reference;
             let location = self.describe_location(&unknown.location);
             self.write_inner_field("", &format!("{reference} {} ({location})", unknown.reason));
         }

@@ -12,7 +12,7 @@ impl ReportPrinter<'_> {
     pub(super) fn write_state(&mut self, explanation: &Explanation) {
         let stack = &self.snapshot.stacks[explanation.stack];
         for unreadable in &stack.unreadable {
-            let path = escape_control_characters(&self.snapshot.relative(&unreadable.path));
+            let path = self.snapshot.relative(&unreadable.path);
             let text = format!("{path} cannot be read: {}", unreadable.problem);
             self.write_field("state", &text);
         }
@@ -22,14 +22,13 @@ impl ReportPrinter<'_> {
             }
             return;
         };
-        let path = escape_control_characters(&self.snapshot.relative(&state.path));
+        let path = self.snapshot.relative(&state.path);
         let is_missing = explanation.record().is_none();
         let missing = if is_missing { " does not have it" } else { "" };
         self.write_field("state", &format!("{path}{missing}"));
         let format = state.file.format.as_str();
         self.write_field("", &format!("{format}{}", describe_state(stack, None)));
         if let Some(lineage) = &state.file.lineage {
-            let lineage = escape_control_characters(lineage);
             self.write_field("", &format!("lineage {lineage}"));
         }
     }

@@ -1,0 +1,78 @@
+//! Keeps output from controlling the terminal or the pipeline that shows it.
+//!
+//! GitHub Actions runs a line that starts with `::`, also after spaces, and `##[…]` anywhere in a
+//! line. Azure Pipelines does the same with `##vso[…]`. So even quoted source code and JSON can
+//! contain a command. One escaped character disarms it.
+
+use std::fmt::Write as _;
+
+use crate::text::is_control_character;
+
+/// The format of an output. It decides how a character is escaped.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum OutputSyntax {
+    /// Text for people. It may have colours, so names in it must have no control characters.
+    Text,
+    /// Our own commands for GitHub Actions, one on each line.
+    Annotations,
+    /// JSON, and the strings of HCL and YAML. Their readers get the original text.
+    Json,
+    /// XML, HTML and the strings of Graphviz. Their readers get the original text.
+    Xml,
+}
+
+/// Escapes commands, and the control characters that are no part of the layout.
+pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
+    let mut escaped = String::with_capacity(output.len());
+    let mut is_line_start = true;
+    for (at, letter) in output.char_indices() {
+        let needs_escape = match letter {
+            ':' if syntax == OutputSyntax::Annotations => false,
+            ':' => is_line_start && output[at..].starts_with("::"),
+            '[' => output[..at]
+                .trim_end_matches(|it: char| it.is_ascii_alphabetic())
+                .ends_with("##"),
+            '\n' | '\t' | '\u{1b}' => false,
+            _ => is_control_character(letter),
+        };
+        is_line_start = letter == '\n' || is_line_start && letter.is_whitespace();
+        let number = u32::from(letter);
+        match syntax {
+            _ if !needs_escape => escaped.push(letter),
+            OutputSyntax::Json => _ = write!(escaped, "\\u{number:04x}"),
+            OutputSyntax::Xml => _ = write!(escaped, "&#{number};"),
+            OutputSyntax::Text | OutputSyntax::Annotations => {
+                escaped.extend(letter.escape_unicode());
+            }
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::OutputSyntax::*;
+    use super::*;
+
+    #[test]
+    fn commands_are_escaped_in_the_syntax_of_the_output() {
+        let output = "::a::\n \u{a0}::b ##[c] ###vso[d]\u{9b}";
+        for (syntax, escapes) in [
+            (Text, [r"\u{3a}", r"\u{5b}", r"\u{9b}"]),
+            (Annotations, [":", r"\u{5b}", r"\u{9b}"]),
+            (Json, [r"\u003a", r"\u005b", r"\u009b"]),
+            (Xml, ["&#58;", "&#91;", "&#155;"]),
+        ] {
+            let [colon, bracket, control] = escapes;
+            let expected =
+                format!("{colon}:a::\n \u{a0}{colon}:b ##{bracket}c] ###vso{bracket}d]{control}");
+            assert_eq!(escape_output(output, syntax), expected);
+        }
+    }
+
+    #[test]
+    fn similar_text_is_unchanged() {
+        let output = "arn:aws:s3:::a ::b\n: c #[d] ## e[0]\t\u{1b}[1m\n";
+        assert_eq!(escape_output(output, Text), output);
+    }
+}

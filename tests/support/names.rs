@@ -1,0 +1,33 @@
+//! Names that could become Markdown, control a terminal, or run a command of a pipeline.
+
+/// Each is a valid file name on Unix. No line of an output for people may start with `BREAK`.
+pub const AWKWARD_NAMES: &[&str] = &[
+    "x`[Z](e.example)",
+    "``a`](e.example) ![Z](e.example) <img src=z> www.e.example *Z*",
+    "x\n\nBREAK\n# Z\n::error::Z\r::error::Z\n  ::error::Z",
+    "::error::Z ##[error]Z ##vso[task.complete]Z",
+    "x\u{1b}[2J\u{1b}]0;Z\u{7}\u{9b}2J\u{202e}",
+    "a|b\\|[Z](e.example) \"%%{init: {}}%% &lt;",
+];
+
+/// Asserts that an output has no control character and no command of a pipeline.
+#[track_caller]
+pub fn assert_no_commands(output: &str) {
+    for line in output.split('\n') {
+        let is_control = |letter: char| letter.is_control() || letter == '\u{202e}';
+        assert!(!line.contains(is_control), "{line:?}");
+        assert!(!line.trim_start().starts_with("::"), "{line:?}");
+        assert!(
+            !line.contains("##[") && !line.contains("##vso["),
+            "{line:?}"
+        );
+    }
+}
+
+/// Also asserts that no name continues on a new line.
+#[track_caller]
+pub fn assert_names_stay_text(output: &str) {
+    assert_no_commands(output);
+    let mut lines = output.lines();
+    assert_eq!(lines.find(|it| it.trim_start().starts_with("BREAK")), None);
+}
