@@ -39,6 +39,7 @@ pub(super) fn redact_message(message: &mut Value) {
                 let name = &**name;
                 let is_path = URI_MEMBERS.contains(&name) || PATH_MEMBERS.contains(&name);
                 match value {
+                    value if name == "variables" => redact_values(value),
                     _ if UNREDACTED_MEMBERS.contains(&name) => {}
                     Value::String(path) if is_path => *path = redact_path(path),
                     value => redact_message(value),
@@ -46,6 +47,17 @@ pub(super) fn redact_message(message: &mut Value) {
             }
         }
         Value::Null | Value::Bool(_) | Value::Number(_) => {}
+    }
+}
+
+/// Masks the values of the user's variables. A variable may be called `token` or `uri`, too.
+fn redact_values(value: &mut Value) {
+    match value {
+        Value::String(text) => *text = redact_text(text),
+        Value::Number(number) => *number = 0.into(),
+        Value::Array(items) => items.iter_mut().for_each(redact_values),
+        Value::Object(members) => members.values_mut().for_each(redact_values),
+        Value::Null | Value::Bool(_) => {}
     }
 }
 
@@ -113,10 +125,15 @@ mod tests {
         assert_eq!(document["languageId"], "terraform");
         assert_eq!(document["version"], 1);
         assert_eq!(document["text"], "xxxxxxxx = \"xxxxxxx\"\n");
+    }
 
-        let mut settings = json!({ "settings": { "variables": { "password": "hunter2" } } });
+    #[test]
+    fn masks_variables_of_any_name() {
+        let variables = json!({ "password": "a1", "token": "b", "db": [{ "uri": "c", "pin": 7 }] });
+        let mut settings = json!({ "settings": { "variables": variables } });
         redact_message(&mut settings);
-        assert!(!settings.to_string().contains("hunter2"));
+        let masked = json!({ "password": "xx", "token": "x", "db": [{ "uri": "x", "pin": 0 }] });
+        assert_eq!(settings["settings"]["variables"], masked);
     }
 
     #[test]

@@ -153,8 +153,12 @@ impl SessionLog {
     }
 }
 
+/// Only the user can read a new file, because a recording has the texts of open documents.
 fn create_file(path: &Path) -> Result<Mutex<File>, String> {
-    let file = File::create(path);
+    let mut options = File::options();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let file = options.write(true).create(true).truncate(true).open(path);
     file.map(Mutex::new)
         .map_err(|error| format!("{}: {error}", path.display()))
 }

@@ -77,6 +77,17 @@ fn the_log_contains_methods_and_times_but_no_texts() {
     }
 }
 
+#[cfg(unix)]
+#[test]
+fn a_recording_has_the_texts_of_documents_and_is_private() {
+    use std::os::unix::fs::PermissionsExt as _;
+    let (example, output) = (workspace_with_finding("main.tf"), Example::empty());
+    record(&example, &output, false);
+    assert!(output.read("record").contains("hunter2 pässwörd"));
+    let permissions = output.path("record").metadata().unwrap().permissions();
+    assert_eq!(permissions.mode() & 0o077, 0);
+}
+
 #[test]
 fn a_recording_can_be_replayed() {
     let (example, output) = (workspace_with_finding("main.tf"), Example::empty());
