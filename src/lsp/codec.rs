@@ -15,7 +15,7 @@ pub(super) enum Message {
 }
 
 #[derive(Debug)]
-pub(super) struct InvalidMessage {
+pub struct InvalidMessage {
     pub(super) reason: String,
     pub(super) body: Vec<u8>,
 }
@@ -28,14 +28,14 @@ impl InvalidMessage {
 }
 
 /// Splits an input into messages. After a wrong `Content-Length`, it continues at the next header.
-pub(super) struct MessageReader<R> {
+pub struct MessageReader<R> {
     input: R,
     /// The last line of an invalid message. The next header may start in it.
     last_line: Vec<u8>,
 }
 
 impl<R: AsyncBufRead + Unpin> MessageReader<R> {
-    pub(super) fn new(input: R) -> Self {
+    pub fn new(input: R) -> Self {
         Self {
             input,
             last_line: Vec::new(),
@@ -46,7 +46,7 @@ impl<R: AsyncBufRead + Unpin> MessageReader<R> {
     ///
     /// # Errors
     /// If the input cannot be read or ends, even within a message.
-    pub(super) async fn read_message(&mut self) -> io::Result<Result<Value, InvalidMessage>> {
+    pub async fn read_message(&mut self) -> io::Result<Result<Value, InvalidMessage>> {
         match self.read_header().await? {
             Ok(length) => self.read_body(length).await,
             Err(body) => {

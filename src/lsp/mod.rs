@@ -55,6 +55,7 @@ use tower_lsp::ls_types as lsp;
 
 use crate::fetch::CancelToken;
 
+pub use codec::MessageReader;
 use session::Session;
 pub use session_log::LogOptions;
 use session_log::SessionLog;

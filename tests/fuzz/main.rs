@@ -1,0 +1,88 @@
+//! Runs the fuzz targets on their seeds, on seeded mutations, and on each input that once failed.
+
+#[allow(dead_code)] // this binary uses a part of it
+#[path = "../support/random.rs"]
+mod random;
+mod targets;
+
+use std::panic::catch_unwind;
+
+use random::Random;
+use targets::Target;
+
+/// Characters with a meaning in one of the languages, and characters of several bytes.
+const TOKENS: &[&str] = &[
+    "\"", "'", "\\", "{", "}", "[", "]", "(", ")", "${", "%{", "#", "/*", "<<E\n", ":", ",", "=",
+    "-", "*", "&", "\n", "\r\n", "\r", " ", "\0", "0", "null", "é", "😀", "\u{feff}",
+];
+
+/// Replaces a few short parts of a seed: with nothing, a token, a byte, or a part of another seed.
+fn mutate(seeds: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
+    let pick_part = |input: &[u8], random: &mut Random| {
+        let (start, longest) = (random.below(input.len() + 1), 1 << random.below(6));
+        start..input.len().min(start + random.below(longest))
+    };
+    let mut input = seeds[random.below(seeds.len())].clone();
+    for _ in 0..=random.below(3) {
+        let other = &seeds[random.below(seeds.len())];
+        let replacement = match random.below(4) {
+            0 => Vec::new(),
+            1 => random.pick(TOKENS).into(),
+            2 => vec![random.next() as u8],
+            _ => other[pick_part(other, random)].into(),
+        };
+        input.splice(pick_part(&input, random), replacement);
+    }
+    input
+}
+
+fn run(target: &Target, mutation_count: usize) {
+    let seeds = target.seeds();
+    assert!(!seeds.is_empty());
+    let mut random = Random(1);
+    let mutations = (0..mutation_count).map(|_| mutate(&seeds, &mut random));
+    for input in seeds.iter().cloned().chain(mutations) {
+        let result = catch_unwind(|| (target.check)(&input));
+        assert!(result.is_ok(), "the input is b\"{}\"", input.escape_ascii());
+    }
+}
+
+#[test]
+fn caches() {
+    run(&targets::cache::TARGET, 2000);
+}
+
+#[test]
+fn evaluator() {
+    run(&targets::eval::TARGET, 3000);
+}
+
+#[test]
+fn hcl() {
+    run(&targets::hcl::TARGET, 1000);
+}
+
+#[test]
+fn json_configuration() {
+    run(&targets::json_config::TARGET, 300);
+}
+
+#[test]
+fn lsp_framing() {
+    run(&targets::lsp_framing::TARGET, 500);
+}
+
+#[test]
+fn workflow_shell() {
+    run(&targets::shell::TARGET, 300);
+}
+
+#[test]
+fn states() {
+    run(&targets::state::TARGET, 300);
+}
+
+#[test]
+fn yaml() {
+    run(&targets::yaml::TARGET, 300);
+}

@@ -1,0 +1,46 @@
+//! Binary states, `github.json` and provider schemas: a file that is read can be written and read
+//! again with the same result.
+
+use std::fmt::Debug;
+
+use gantrycd_ls::github::cache::GithubCache;
+use gantrycd_ls::project::ProviderSchema;
+use gantrycd_ls::state::{self, binary};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::Target;
+
+pub const TARGET: Target = Target {
+    name: "cache",
+    check,
+    fixtures,
+};
+
+fn fixtures() -> Vec<Vec<u8>> {
+    let files = super::state::fixtures();
+    let states = files.iter().filter_map(|file| state::read(file).ok());
+    states.filter_map(|state| binary::encode(&state)).collect()
+}
+
+fn check(input: &[u8]) {
+    if let Some(state) = binary::decode(input)
+        && let Some(encoded) = binary::encode(&state)
+    {
+        let again = binary::decode(&encoded).unwrap();
+        assert_eq!(format!("{again:?}"), format!("{state:?}"));
+    }
+    read_json_twice::<ProviderSchema>(input);
+    if let Some(cache) = read_json_twice::<GithubCache>(input) {
+        for scope in cache.scopes() {
+            cache.scope(&scope).unwrap().read_at();
+        }
+    }
+}
+
+fn read_json_twice<T: Serialize + DeserializeOwned + PartialEq + Debug>(input: &[u8]) -> Option<T> {
+    let value: T = serde_json::from_slice(input).ok()?;
+    let written = serde_json::to_vec(&value).unwrap();
+    assert_eq!(serde_json::from_slice::<T>(&written).unwrap(), value);
+    Some(value)
+}

@@ -1,0 +1,105 @@
+//! The evaluator: a known result does not depend on unknown values, a secret keeps its mark, and a
+//! written string is read back.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_ls::eval::{
+    Marks, ResolvedReference, Scope, Value, evaluate, json_to_value, parse_type_constraint,
+    value_to_json,
+};
+use gantrycd_ls::syntax::{Expression, parse_expression, string_literal};
+use gantrycd_ls::text::{Source, Span};
+use serde_json::json;
+
+use super::spans::assert_span;
+use super::{Target, read_files};
+
+pub const TARGET: Target = Target {
+    name: "eval",
+    check,
+    fixtures,
+};
+
+const SECRET: &str = "7e3a91c5d04b";
+
+/// Each line of these files is an expression.
+fn fixtures() -> Vec<Vec<u8>> {
+    let files = ["functions.txt", "operators.txt", "values.txt", "yaml.txt"];
+    let texts = files.map(|name| read_files("terraform/expressions", name).concat());
+    let lines = texts.iter().flat_map(|it| it.split(|byte| *byte == b'\n'));
+    let expressions = lines.filter(|line| !matches!(line, [] | [b'#', ..]));
+    expressions.map(Vec::from).collect()
+}
+
+/// The references of the fixtures. `var.unset` and `var.unset_text` have the given value.
+struct FixtureScope(Value);
+
+impl Scope for FixtureScope {
+    fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference> {
+        let value = match (root, *names.first()?) {
+            ("var", "unset" | "unset_text") => self.0.clone(),
+            ("var", "realm") => Value::text("alice"),
+            ("var", "secret") => Value::text(SECRET).with_marks(Marks::SENSITIVE),
+            ("local", "tags") => json_to_value(&json!({"Name": "web", "count": 3, "none": null})),
+            ("local", "list") => Value::texts(["a", "b", "c"]),
+            ("local", "users") => json_to_value(&json!([{"name": "a"}, {"name": "b", "age": 2}])),
+            _ => return None,
+        };
+        Some(ResolvedReference::new(value, 1))
+    }
+}
+
+fn check(input: &[u8]) {
+    let Ok(source) = Source::from_bytes(input) else {
+        return;
+    };
+    let file: Arc<Path> = Path::new("/stack/main.tf").into();
+    let expression = parse(&source);
+    let evaluate_with = |unset| evaluate(&expression, &FixtureScope(unset), &file);
+
+    let value = evaluate_with(Value::unknown());
+    assert_well_formed(&source, &value);
+    parse_type_constraint(&expression, &file).apply(&value);
+    let may_reveal = |word| source.text().contains(word);
+    if !may_reveal("nonsensitive") && !may_reveal(SECRET) {
+        assert_hides_secret(&value);
+    }
+    if let Some(claimed) = value_to_json(&value) {
+        for unset in [json!("a"), json!(true), json!([1]), json!({"a": "b"})] {
+            // An error of Terraform is unknown here, and contradicts nothing.
+            if let Some(real) = value_to_json(&evaluate_with(json_to_value(&unset))) {
+                assert_eq!(claimed, real, "the unknown value may be {unset}");
+            }
+        }
+    }
+
+    let literal = parse(&Source::new(&string_literal(source.text())));
+    assert_eq!(literal.literal().unwrap().0, source.text());
+}
+
+fn parse(source: &Source) -> Expression {
+    parse_expression(source, Span::new(0, source.text().len()))
+}
+
+fn assert_well_formed(source: &Source, value: &Value) {
+    if let Some(origin) = &value.origin {
+        assert_span(source, origin.location.span);
+    }
+    let entries = value.entries();
+    assert!(entries.is_sorted_by(|a, b| a.key < b.key), "{entries:?}");
+    for child in value.children() {
+        assert_well_formed(source, child);
+    }
+}
+
+fn assert_hides_secret(value: &Value) {
+    if value.is_sensitive() {
+        return;
+    }
+    let keys = value.entries().iter().map(|entry| &*entry.key);
+    for text in keys.chain(value.as_text()) {
+        assert!(!text.contains(SECRET), "{text} is not sensitive");
+    }
+    value.children().for_each(assert_hides_secret);
+}

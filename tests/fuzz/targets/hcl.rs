@@ -1,0 +1,68 @@
+//! HCL: spans are valid, chunks cover the text, and an edit gives the result of a fresh parse.
+
+use std::path::Path;
+
+use gantrycd_ls::config::{ConfigFile, Module};
+use gantrycd_ls::github::file::SettingsFile;
+use gantrycd_ls::syntax::HclFile;
+use gantrycd_ls::text::Source;
+
+use super::spans::{assert_file, assert_github_settings, assert_span};
+use super::{Target, parse_file, pick_below, read_files};
+
+pub const TARGET: Target = Target {
+    name: "hcl",
+    check,
+    fixtures: || [read_files("hcl", ""), read_files("cases/hcl", ".tf")].concat(),
+};
+
+fn check(input: &[u8]) {
+    let Some(file) = parse_file("/stack/main.tf", input) else {
+        return;
+    };
+    assert_file(&file);
+    let syntax = file.syntax().unwrap();
+    assert_chunks_cover_the_text(syntax);
+    for comment in syntax.comments() {
+        assert_span(file.source(), comment.span);
+    }
+    assert!(file.is_complete() || !file.syntax_errors().is_empty());
+    assert_github_settings(&SettingsFile::read(&file));
+    Module::new(Path::new("/stack").into(), vec![file.clone()], None);
+
+    let text = file.source().text();
+    let mut borders = (0..=pick_below(text.len() + 1, input)).rev();
+    let cursor = borders.find(|at| text.is_char_boundary(*at)).unwrap();
+    if let Some(context) = syntax.cursor_context(cursor as u32) {
+        assert_span(file.source(), context.word.span);
+    }
+    assert_edit_equals_fresh_parse(&file, cursor);
+}
+
+fn assert_chunks_cover_the_text(syntax: &HclFile) {
+    let mut end = 0;
+    for chunk in syntax.chunks() {
+        assert_span(syntax.source(), chunk.span);
+        assert_eq!(chunk.span.start, end, "a gap or an overlap");
+        end = chunk.span.end;
+    }
+    assert_eq!(end as usize, syntax.source().text().len());
+}
+
+/// Deletes the character at `cursor`. The edited file reuses the bodies of the other blocks.
+fn assert_edit_equals_fresh_parse(file: &ConfigFile, cursor: usize) {
+    let (before, after) = file.source().text().split_at(cursor);
+    let mut after = after.chars();
+    after.next();
+    let source = Source::new(&[before, after.as_str()].concat());
+    // The edited text has replacements in place of these bytes, like the text of an editor.
+    if !file.source().invalid_offsets().is_empty() {
+        return;
+    }
+    let describe = |file: ConfigFile| {
+        let bodies = Vec::from_iter(file.block_ids().map(|id| file.body(id)));
+        format!("{bodies:?} {:?}", file.syntax_errors())
+    };
+    let fresh = ConfigFile::parse(file.path.clone(), source.clone());
+    assert_eq!(describe(file.edited(source)), describe(fresh));
+}

@@ -1,0 +1,28 @@
+//! `.tf.json` and `.tfvars.json`: spans are valid, and every JSON object is accepted.
+
+use std::path::Path;
+
+use gantrycd_ls::config::Module;
+
+use super::spans::assert_file;
+use super::{Target, parse_file};
+
+pub const TARGET: Target = Target {
+    name: "json_config",
+    check,
+    fixtures: Vec::new,
+};
+
+fn check(input: &[u8]) {
+    let object = serde_json::from_slice::<serde_json::Map<_, _>>(input);
+    for path in ["/stack/main.tf.json", "/stack/terraform.tfvars.json"] {
+        let Some(file) = parse_file(path, input) else {
+            return;
+        };
+        assert_file(&file);
+        if object.is_ok() {
+            assert_eq!(file.syntax_errors(), []);
+        }
+        Module::new(Path::new("/stack").into(), vec![file], None);
+    }
+}

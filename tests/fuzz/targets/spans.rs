@@ -1,0 +1,74 @@
+//! Asserts that spans can be shown in an editor and cut from their text.
+
+use gantrycd_ls::config::ConfigFile;
+use gantrycd_ls::github::file::SettingsFile;
+use gantrycd_ls::syntax::{Body, Expression};
+use gantrycd_ls::text::{Source, Span};
+
+/// The span is within the text, and starts and ends between characters.
+#[track_caller]
+pub fn assert_span(source: &Source, span: Span) {
+    let is_valid = source.text().get(span.range()).is_some();
+    assert!(is_valid, "{span:?} is no part of the text");
+}
+
+pub fn assert_expression(source: &Source, expression: &Expression) {
+    assert_span(source, expression.span);
+    assert_span(source, expression.text_span());
+    for entry in expression.entries() {
+        assert_span(source, entry.key.span());
+    }
+    for child in expression.children() {
+        assert_expression(source, child);
+    }
+}
+
+pub fn assert_body(source: &Source, body: &Body) {
+    for attribute in &body.attributes {
+        assert_span(source, attribute.name.span);
+        assert_expression(source, &attribute.value);
+    }
+    for block in &body.blocks {
+        assert_span(source, block.header);
+        for name in block.labels.iter().chain([&block.keyword]) {
+            assert_span(source, name.span);
+        }
+        assert_body(source, &block.body);
+    }
+}
+
+/// Covers headers, bodies, ignore comments and syntax errors.
+pub fn assert_file(file: &ConfigFile) {
+    let source = file.source();
+    for block in file.blocks() {
+        assert_span(source, block.span);
+        assert_span(source, block.header);
+        for label in &block.labels {
+            assert_span(source, label.span);
+        }
+        assert_body(source, &file.body(block.id));
+    }
+    assert_body(source, &file.top_level());
+    for comment in &file.comments {
+        assert_span(source, comment.span);
+    }
+    for error in file.syntax_errors() {
+        assert_span(source, error.span());
+    }
+    for (_, span) in file.main_syntax_errors() {
+        assert_span(source, span);
+    }
+}
+
+/// Covers the problems of a file with GitHub settings, and their fixes.
+pub fn assert_github_settings(settings: &SettingsFile) {
+    let source = settings.file.source();
+    for problem in &settings.problems {
+        assert_span(source, problem.span);
+        if let Some(fix) = &problem.fix {
+            assert_span(source, fix.span);
+        }
+    }
+    // A half-read file must never be applied.
+    assert!(settings.has_errors() || settings.file.syntax_errors().is_empty());
+}

@@ -1,0 +1,49 @@
+//! YAML as data, workflow and GitHub settings: spans are valid, and a written string is read back.
+
+use gantrycd_ls::github::file::SettingsFile;
+use gantrycd_ls::github::workflows::Workflow;
+use gantrycd_ls::syntax::{find_ignored_yaml, parse_yaml, yaml_key_path, yaml_string};
+use gantrycd_ls::text::Source;
+
+use super::spans::{assert_expression, assert_file, assert_github_settings, assert_span};
+use super::{Target, parse_file};
+
+pub const TARGET: Target = Target {
+    name: "yaml",
+    check,
+    fixtures: Vec::new,
+};
+
+fn check(input: &[u8]) {
+    let Some(file) = parse_file("/.github/settings.yml", input) else {
+        return;
+    };
+    let source = file.source();
+    assert_file(&file);
+    assert_expression(source, file.yaml().unwrap());
+    if let Some((_, span)) = find_ignored_yaml(source) {
+        assert_span(source, span);
+    }
+    yaml_key_path(source.text());
+    assert_github_settings(&SettingsFile::read(&file));
+    assert_workflow_spans(&Workflow::read(&file));
+
+    let (written, error) = parse_yaml(&Source::new(&yaml_string(source.text())));
+    assert_eq!(error, None);
+    assert_eq!(written.literal().unwrap().0, source.text());
+}
+
+fn assert_workflow_spans(workflow: &Workflow) {
+    let source = workflow.file.source();
+    for job in &workflow.jobs {
+        let names = job.variables.iter().map(|name| name.span);
+        for span in names.chain(job.environment_span).chain([job.span]) {
+            assert_span(source, span);
+        }
+    }
+    for apply in &workflow.applies {
+        for input in apply.inputs.values() {
+            assert_span(source, input.text.span);
+        }
+    }
+}
