@@ -25,6 +25,7 @@ use super::scope::SettingScope;
 
 pub(crate) use mentions::MentionedInputs;
 pub use references::JobReferences;
+pub use shell::split_commands;
 pub use text::{TextPart, WorkflowText};
 
 use scripts::{ScriptFiles, ScriptReader};

@@ -14,8 +14,7 @@ const KEYWORDS: &[&str] = &[
 ];
 
 /// The words of each command, without redirections, keywords and assignments before it.
-pub(super) fn split_commands(script: &str) -> Vec<Vec<String>> {
-    let script = script.replace("\\\n", "");
+pub fn split_commands(script: &str) -> Vec<Vec<String>> {
     let mut splitter = CommandSplitter {
         rest: script.chars().peekable(),
         heredocs: Vec::new(),
@@ -62,6 +61,7 @@ impl CommandSplitter<'_> {
                 }
                 '<' | '>' => self.skip_redirection(),
                 '#' => self.skip_line(),
+                '\\' if self.skip_continuation() => {}
                 next if next.is_whitespace() => _ = self.rest.next(),
                 _ => {
                     let word = self.read_word();
@@ -78,6 +78,11 @@ impl CommandSplitter<'_> {
 
     fn end_command(&mut self) {
         self.commands.push(Vec::new());
+    }
+
+    /// Skips a backslash at the end of a line. Comments, heredocs and single quotes keep it.
+    fn skip_continuation(&mut self) -> bool {
+        self.rest.clone().take(2).eq(['\\', '\n']) && self.rest.nth(1).is_some()
     }
 
     fn skip_line(&mut self) {
@@ -101,6 +106,7 @@ impl CommandSplitter<'_> {
             .rest
             .next_if(|next| matches!(next, ' ' | '\t'))
             .is_some()
+            || self.skip_continuation()
         {}
         let word = self.read_word();
         if is_heredoc {
@@ -136,7 +142,7 @@ impl CommandSplitter<'_> {
                 '\'' => self.read_until('\'', &mut word),
                 '"' => self.read_quoted(&mut word),
                 '\\' => match self.rest.next() {
-                    None => {}
+                    None | Some('\n') => {}
                     Some(escaped) => word.push(escaped),
                 },
                 '$' => self.skip_expansion(&mut word),
@@ -162,7 +168,7 @@ impl CommandSplitter<'_> {
             match next {
                 '"' => return,
                 '\\' => match self.rest.next() {
-                    None => {}
+                    None | Some('\n') => {}
                     Some(escaped @ ('"' | '\\' | '$' | '`')) => word.push(escaped),
                     Some(other) => word.extend(['\\', other]),
                 },
@@ -235,6 +241,16 @@ mod tests {
         check("a \\\n  -b \\\n  -c", &["a|-b|-c"]);
         check("a # b\n# c\nd#e", &["a", "d#e"]);
         check("(a b)", &["a|b"]);
+    }
+
+    #[test]
+    fn a_backslash_continues_only_commands() {
+        check("a\\\nb \"c\\\nd\"", &["ab|cd"]);
+        check("a # b \\\nc", &["a", "c"]);
+        check("a b\\\\\nc", &["a|b\\", "c"]);
+        check("a <<'X'\nb \\\nX\nc", &["a", "c"]);
+        check("a 'b\\\nc'", &["a|b\\\nc"]);
+        check("a > \\\n  b c", &["a|c"]);
     }
 
     #[test]

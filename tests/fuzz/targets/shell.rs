@@ -1,9 +1,10 @@
-//! The script of a workflow step: quoted text, comments and heredocs are never commands, and never
-//! hide the next command.
+//! The script of a workflow step: quoted text is read back as one word. Comments and heredocs are
+//! never commands, and never hide the next command.
 
-use gantrycd_ls::github::workflows::Workflow;
+use gantrycd_ls::github::workflows::split_commands;
 use gantrycd_ls::syntax::yaml_string;
 
+use super::yaml::assert_workflow_spans;
 use super::{Target, parse_file};
 
 pub const TARGET: Target = Target {
@@ -15,29 +16,28 @@ pub const TARGET: Target = Target {
 const HEREDOC_END: &str = "END_OF_THE_INPUT";
 
 fn check(input: &[u8]) {
-    let script = String::from_utf8_lossy(input);
-    count_applies(&script);
-    // GitHub replaces expressions before the shell sees the quotes.
-    if script.contains("${{") || script.contains(HEREDOC_END) {
-        return;
-    }
-    let escape = |text: &str, letter| text.replace(letter, &format!("\\{letter}"));
-    let double_quoted = ['\\', '"', '$', '`']
-        .into_iter()
-        .fold(script.to_string(), |text, letter| escape(&text, letter));
-    for harmless in [
-        format!("echo '{}'", script.replace('\'', r"'\''")),
-        format!("echo \"{double_quoted}\""),
-        format!("# {}", script.replace('\n', "\n# ")),
-        format!("cat <<'{HEREDOC_END}'\n{script}\n{HEREDOC_END}"),
-    ] {
-        let script = format!("{harmless}\ntofu apply");
-        assert_eq!(count_applies(&script), 1, "{script}");
+    let text = &*String::from_utf8_lossy(input);
+    let workflow = format!("jobs: {{a: {{steps: [run: {}]}}}}", yaml_string(text));
+    assert_workflow_spans(&parse_file("/.github/workflows/a.yml", workflow.as_bytes()).unwrap());
+
+    let escape = |text: String, letter| text.replace(letter, &format!("\\{letter}"));
+    let double_quoted = ['\\', '"', '$', '`'].into_iter().fold(text.into(), escape);
+    assert_words(&format!("a \"{double_quoted}\""), &["a", text]);
+    assert_words(
+        &format!("a '{}'", text.replace('\'', r"'\''")),
+        &["a", text],
+    );
+    assert_words(&format!("a # {}", text.replace('\n', "\n# ")), &["a"]);
+    if !text.contains(HEREDOC_END) {
+        assert_words(
+            &format!("a <<'{HEREDOC_END}'\n{text}\n{HEREDOC_END}"),
+            &["a"],
+        );
     }
 }
 
-fn count_applies(script: &str) -> usize {
-    let workflow = format!("jobs: {{a: {{steps: [run: {}]}}}}", yaml_string(script));
-    let file = parse_file("/.github/workflows/a.yml", workflow.as_bytes()).unwrap();
-    Workflow::read(&file).applies.len()
+#[track_caller]
+fn assert_words(command: &str, words: &[&str]) {
+    let commands = split_commands(&format!("{command}\nnext"));
+    assert_eq!(commands, [words, &["next"]], "{command}");
 }

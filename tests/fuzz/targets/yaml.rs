@@ -1,5 +1,8 @@
 //! YAML as data, workflow and GitHub settings: spans are valid, and a written string is read back.
 
+use std::sync::Arc;
+
+use gantrycd_ls::config::ConfigFile;
 use gantrycd_ls::github::file::SettingsFile;
 use gantrycd_ls::github::workflows::Workflow;
 use gantrycd_ls::syntax::{find_ignored_yaml, parse_yaml, yaml_key_path, yaml_string};
@@ -26,15 +29,15 @@ fn check(input: &[u8]) {
     }
     yaml_key_path(source.text());
     assert_github_settings(&SettingsFile::read(&file));
-    assert_workflow_spans(&Workflow::read(&file));
+    assert_workflow_spans(&file);
 
     let (written, error) = parse_yaml(&Source::new(&yaml_string(source.text())));
     assert_eq!(error, None);
     assert_eq!(written.literal().unwrap().0, source.text());
 }
 
-fn assert_workflow_spans(workflow: &Workflow) {
-    let source = workflow.file.source();
+pub(super) fn assert_workflow_spans(file: &Arc<ConfigFile>) {
+    let (workflow, source) = (Workflow::read(file), file.source());
     for job in &workflow.jobs {
         let names = job.variables.iter().map(|name| name.span);
         for span in names.chain(job.environment_span).chain([job.span]) {
