@@ -151,7 +151,8 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         &arguments.output_options(),
     )?;
     if arguments.stats {
-        eprint!("{}", read.stats.with_phase("checks", duration.get()));
+        let stats = read.stats.with_phase("checks", duration.get());
+        super::messages::print_rendered(&stats.to_string());
     }
     arguments.check_states(&read.snapshot)?;
     // The process ends now, which frees the memory much faster.

@@ -38,6 +38,7 @@ pub use inventory_writer::{
 };
 
 pub(crate) use recognise::may_be_show_output;
+pub use saved_plan::read_whole_plan;
 
 use crate::identity::StateRow;
 use crate::{files, text};

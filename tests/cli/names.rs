@@ -277,7 +277,7 @@ fn names_stay_text_in_the_editor() {
     let (example, files) = workspace();
     let hints = json!({ "inlayHints": { "enable": true } });
     let mut client = Client::start_with(example.root(), json!({}), hints);
-    let (mut code, mut descriptions, mut labels) = (BTreeSet::new(), 0, Vec::new());
+    let (mut hovers, mut descriptions, mut labels) = (Vec::new(), 0, Vec::new());
     for file in files {
         let (text, path) = (example.read(&file), example.path(&file));
         let path = utf8_percent_encode(path.to_str().unwrap(), NON_ALPHANUMERIC).to_string();
@@ -286,8 +286,7 @@ fn names_stay_text_in_the_editor() {
         for position in word_positions(&text) {
             let at = json!({ "textDocument": document, "position": position });
             let hover = client.request("textDocument/hover", at.clone());
-            let markdown = hover["contents"]["value"].as_str();
-            code.extend(markdown.into_iter().flat_map(assert_plain_markdown));
+            hovers.extend(hover["contents"]["value"].as_str().map(str::to_owned));
             let completions = client.request("textDocument/completion", at);
             for item in completions["items"].as_array().into_iter().flatten() {
                 if item["label"] == "described" {
@@ -309,6 +308,18 @@ fn names_stay_text_in_the_editor() {
     let symbols = client.request("workspace/symbol", json!({ "query": "BREAK" }));
     labels.extend(members(&symbols, "/name"));
 
+    for kind in [
+        "destroy",
+        "| stack |",
+        "Reads the state",
+        "malformed",
+        "no effect",
+        "Workflows",
+        "Hidden in",
+    ] {
+        assert!(hovers.iter().any(|hover| hover.contains(kind)), "{kind}");
+    }
+    let code = BTreeSet::from_iter(hovers.iter().flat_map(|it| assert_plain_markdown(it)));
     assert_eq!(descriptions, AWKWARD_NAMES.len());
     for name in AWKWARD_NAMES {
         assert!(code.contains(&escape_control_characters(name)), "{name:?}");

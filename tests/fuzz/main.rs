@@ -73,6 +73,11 @@ fn lsp_framing() {
 }
 
 #[test]
+fn plans() {
+    run(&targets::plan::TARGET, 100);
+}
+
+#[test]
 fn workflow_shell() {
     run(&targets::shell::TARGET, 300);
 }

@@ -54,10 +54,10 @@ impl<'a> Checkout<'a> {
         let is_checked_out = connection.is_checked_out;
         let path = GithubCache::path(&self.workspace_root);
         let mut client = GithubClient::new(connection, GithubCache::read(&path), |wait| {
-            eprintln!(
+            print_message(format!(
                 "GitHub's rate limit is reached. Waiting {} s.",
                 wait.as_secs()
-            );
+            ));
         });
         let result = run(&mut client);
         // the variables of another repository prove nothing about the workflows of this one

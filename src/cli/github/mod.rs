@@ -188,7 +188,7 @@ fn ask_for_confirmation() -> Result<bool, String> {
                 .into(),
         );
     }
-    eprint!("\nType `yes` to apply these changes: ");
+    print_rendered("\nType `yes` to apply these changes: ");
     let mut answer = String::new();
     io::stdin()
         .read_line(&mut answer)

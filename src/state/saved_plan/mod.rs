@@ -17,6 +17,8 @@ mod tests;
 mod trim;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::error::Error;
+use std::fmt::Debug;
 use std::io::{BufRead as _, Read};
 
 use arcstr::ArcStr;
@@ -68,4 +70,12 @@ pub(crate) fn read_plan(
     }
     files::skip_lines_before(&mut input)?;
     reader::read_document(&mut JsonStream::new(&mut input), is_needed)
+}
+
+/// Reads a plan with all of its arguments, for the fuzzer.
+///
+/// # Errors
+/// The input is not one whole plan, or the plan failed.
+pub fn read_whole_plan(input: &mut dyn Read) -> Result<impl Debug + use<>, impl Error + use<>> {
+    read_plan(input, |_, _| true)
 }

@@ -1,7 +1,8 @@
-//! States: a stream gives the result of a file, the cache restores it, and no error quotes it.
+//! States: a stream, UTF-16 and the cache give the result of the file, and no error quotes it.
 
-use gantrycd_ls::state::{self, StateFormat, binary};
+use gantrycd_ls::state::{self, State, StateFormat, binary};
 
+use super::json_input::{SmallReads, as_utf16, assert_error_quotes_nothing};
 use super::{Target, read_files};
 
 pub const TARGET: Target = Target {
@@ -9,8 +10,6 @@ pub const TARGET: Target = Target {
     check,
     fixtures,
 };
-
-const SECRET: &str = "7e3a91c5d04b";
 
 pub(super) fn fixtures() -> Vec<Vec<u8>> {
     [
@@ -26,31 +25,21 @@ pub(super) fn fixtures() -> Vec<Vec<u8>> {
 }
 
 fn check(input: &[u8]) {
-    let (from_file, from_stream) = (state::read(input), state::read_stream(input));
-    match from_file {
-        Ok(state) if state.format == StateFormat::Inventory => assert!(from_stream.is_err()),
-        Ok(state) => {
-            let expected = format!("{state:?}");
-            assert_eq!(format!("{:?}", from_stream.unwrap()), expected);
-            let cached = binary::decode(&binary::encode(&state).unwrap()).unwrap();
-            assert_eq!(format!("{cached:?}"), expected);
-        }
-        Err(error) => assert!(from_stream.is_err(), "{error:?}"),
+    let from_file = state::read(input);
+    let describe = |state: Option<&State>| format!("{state:?}");
+    let expected = describe(from_file.as_ref().ok());
+    if let Some(utf16) = as_utf16(input) {
+        assert_eq!(describe(state::read(&utf16).ok().as_ref()), expected);
+    }
+    let from_stream = state::read_stream(SmallReads::new(input)).ok();
+    match &from_file {
+        Ok(state) if state.format == StateFormat::Inventory => assert!(from_stream.is_none()),
+        _ => assert_eq!(describe(from_stream.as_ref()), expected),
+    }
+    if let Some(cached) = from_file.ok().as_ref().and_then(binary::encode) {
+        assert_eq!(describe(binary::decode(&cached).as_ref()), expected);
     }
     assert_error_quotes_nothing(input, |input| {
         Some(format!("{:?}", state::read(input).err()?))
     });
-}
-
-/// Puts a secret into each string that follows a colon, and looks for it in the error.
-pub(super) fn assert_error_quotes_nothing(input: &[u8], find_error: fn(&[u8]) -> Option<String>) {
-    let mut marked = Vec::new();
-    for part in input.split_inclusive(|byte| *byte == b'"') {
-        marked.extend(part);
-        if part.trim_ascii_start().starts_with(b":") {
-            marked.extend(SECRET.bytes());
-        }
-    }
-    let error = find_error(&marked).unwrap_or_default();
-    assert!(!error.contains(SECRET), "{error}");
 }

@@ -1,0 +1,37 @@
+//! Plans: a stream and UTF-16 give the result of the file, a part of a plan is refused, and no
+//! error quotes a value.
+
+use std::io::Read;
+
+use gantrycd_ls::state::read_whole_plan;
+use serde::de::IgnoredAny;
+
+use super::json_input::{SmallReads, as_utf16, assert_error_quotes_nothing};
+use super::{Target, pick_below, read_files};
+
+pub const TARGET: Target = Target {
+    name: "plan",
+    check,
+    fixtures: || read_files("cases/plans", "plan.json"),
+};
+
+fn check(input: &[u8]) {
+    let expected = describe(input);
+    assert_eq!(describe(SmallReads::new(input)), expected);
+    if let Some(utf16) = as_utf16(input) {
+        assert_eq!(describe(&*utf16), expected);
+    }
+    if expected.is_some() && serde_json::from_slice::<IgnoredAny>(input).is_ok() {
+        let length = pick_below(input.trim_ascii_end().len(), input);
+        assert_eq!(describe(&input[..length]), None, "cut at {length}");
+    }
+    assert_error_quotes_nothing(input, |mut input| {
+        let error = read_whole_plan(&mut input).err()?.to_string();
+        // This error names an address.
+        Some(error).filter(|error| !error.contains("unknown action"))
+    });
+}
+
+fn describe(mut input: impl Read) -> Option<String> {
+    Some(format!("{:?}", read_whole_plan(&mut input).ok()?))
+}
