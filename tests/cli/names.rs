@@ -85,6 +85,7 @@ fn state(name: &str) -> String {
         queue("kept", "live", Value::Null),
         queue("gone", "old", Value::Null),
         queue("many", name, name.into()),
+        queue("many", name, "b".into()),
         queue(name, "other", Value::Null),
     ];
     let outputs = json!({ name: { "value": 1 }, "described": { "value": 1 } });
@@ -111,14 +112,11 @@ fn workspace() -> (Example, Vec<String>) {
         write(format!("{name}/main.tf"), fill(OWNER));
         write(format!("{name}-reader/main.tf"), fill(READER));
         write(format!(".github/workflows/{name}.yml"), fill(WORKFLOW));
-        example.write(&format!("{name}/terraform.tfstate"), &state(name));
-        example.write(&format!("{name}-reader/terraform.tfstate"), &state(name));
+        example.write(&format!("{name}/terraform.tfstate"), state(name));
+        example.write(&format!("{name}-reader/terraform.tfstate"), state(name));
         example.write(&format!("{name}-unreadable/terraform.tfstate"), "{");
         // `check` quotes the lines of a syntax error
-        example.write(
-            &format!("{name}-unreadable/main.tf"),
-            &format!("a = {name}"),
-        );
+        example.write(&format!("{name}-unreadable/main.tf"), format!("a = {name}"));
     }
     let names = Vec::from_iter(AWKWARD_NAMES.iter().map(|name| string_literal(name)));
     let (name, names) = (&names[1], names.join(", "));
@@ -277,6 +275,9 @@ fn names_stay_text_in_the_editor() {
     let (example, files) = workspace();
     let hints = json!({ "inlayHints": { "enable": true } });
     let mut client = Client::start_with(example.root(), json!({}), hints);
+    // Unlike a hover, the graph waits until all states are read.
+    let graph = json!({ "command": "gantrycd.showGraph", "arguments": [{ "open": false }] });
+    client.request("workspace/executeCommand", graph);
     let (mut hovers, mut descriptions, mut labels) = (Vec::new(), 0, Vec::new());
     for file in files {
         let (text, path) = (example.read(&file), example.path(&file));
@@ -311,7 +312,7 @@ fn names_stay_text_in_the_editor() {
     for kind in [
         "destroy",
         "| stack |",
-        "Reads the state",
+        "reads the state",
         "malformed",
         "no effect",
         "Workflows",

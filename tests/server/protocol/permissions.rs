@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::support::client::{Client, uri};
 use crate::support::example::Example;
@@ -44,6 +44,13 @@ fn read_all_files(root: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
         .collect()
 }
 
+fn execute(client: &mut Client, command: &str, argument: Value) -> String {
+    let params = json!({ "command": command, "arguments": [argument] });
+    client
+        .request("workspace/executeCommand", params)
+        .to_string()
+}
+
 #[test]
 fn without_a_refresh_a_session_writes_nothing_and_sends_no_secret_of_a_state() {
     const FILE: &str = "live/orders/database.tf";
@@ -52,30 +59,23 @@ fn without_a_refresh_a_session_writes_nothing_and_sends_no_secret_of_a_state() {
     assert!(state.contains("not-a-real-secret"));
     let before = read_all_files(example.root());
     let mut client = Client::start(example.root(), json!({}));
+    // The graph waits until all states are read.
+    let graph = execute(
+        &mut client,
+        "gantrycd.showGraph",
+        json!({ "format": "html", "open": false }),
+    );
     client.open(FILE);
     client.edit(FILE, 2, &[([0, 0, 0, 0], "# gantrycd:ignore\n")]);
     let document = json!({ "textDocument": { "uri": uri(&example.path(FILE)) } });
     client.notify("textDocument/didSave", document);
-    let mut answers = json!(client.code_actions(FILE, [0, 0, 99, 0], None)).to_string();
+    let mut answers = graph + &json!(client.code_actions(FILE, [0, 0, 99, 0], None)).to_string();
     for (line, _) in (0..).zip(example.read(FILE).lines()) {
         answers += &format!("{:?}", client.hover(FILE, line, 3));
     }
-    for (command, argument) in [
-        (
-            "gantrycd.explain",
-            json!({ "subject": "aws_db_instance.orders" }),
-        ),
-        (
-            "gantrycd.showGraph",
-            json!({ "format": "html", "open": false }),
-        ),
-        ("gantrycd.status", json!({})),
-    ] {
-        let params = json!({ "command": command, "arguments": [argument] });
-        answers += &client
-            .request("workspace/executeCommand", params)
-            .to_string();
-    }
+    let subject = json!({ "subject": "aws_db_instance.orders" });
+    answers += &execute(&mut client, "gantrycd.explain", subject);
+    answers += &execute(&mut client, "gantrycd.status", json!({}));
     assert!(answers.contains("decided by"), "{answers}");
     assert!(!answers.contains("not-a-real-secret"));
     assert!(read_all_files(example.root()) == before);
