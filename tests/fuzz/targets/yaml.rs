@@ -1,5 +1,6 @@
 //! YAML as data, workflow and GitHub settings: spans are valid, and a written string is read back.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_ls::config::ConfigFile;
@@ -37,7 +38,9 @@ fn check(input: &[u8]) {
 }
 
 pub(super) fn assert_workflow_spans(file: &Arc<ConfigFile>) {
-    let (workflow, source) = (Workflow::read(file), file.source());
+    // The input must not make the reader open a real script.
+    let workflow = Workflow::read(file, Path::new("/nonexistent/repository"));
+    let source = file.source();
     for job in &workflow.jobs {
         let names = job.variables.iter().map(|name| name.span);
         for span in names.chain(job.environment_span).chain([job.span]) {
