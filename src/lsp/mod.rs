@@ -43,6 +43,7 @@ mod tree;
 mod uri;
 mod view;
 
+use std::io::Write as _;
 use std::panic::resume_unwind;
 use std::path::Path;
 use std::process::ExitCode;
@@ -92,7 +93,7 @@ fn run_in_runtime(future: impl Future<Output = std::result::Result<ExitCode, Str
             exit_code
         });
     result.unwrap_or_else(|error| {
-        eprintln!("error: {error}");
+        _ = writeln!(std::io::stderr(), "error: {error}");
         ExitCode::from(2)
     })
 }
