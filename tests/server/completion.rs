@@ -84,6 +84,8 @@ fn tag_keys_are_plain_text_in_other_editors() {
 fn realms_are_completed_with_the_number_of_stacks_that_use_them() {
     let example = Example::copy();
     let mut client = Client::start(example.root(), json!({}));
+    // This duplicate appears when all states are loaded.
+    client.receive_diagnostics("live/legacy/main.tf");
     let realm = |value: &str| {
         format!("{MERGED}locals {{\n  common = {{\n    \"{REALM}\" = {value}\n  }}\n}}\n")
     };

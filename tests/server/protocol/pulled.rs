@@ -120,20 +120,16 @@ fn after_an_edit_the_server_asks_for_a_refresh_of_other_files() {
     let others = others.lines().find(|it| it.contains("localstack-alice"));
     let edit = [([line, 0, line + 1, 0], &*format!("{}\n", others.unwrap()))];
     client.edit("emulators/bob/providers.tf", 2, &edit);
-    client.answer_request(REFRESH);
-    let after = workspace_report(&mut client, &result_ids(&before));
-    assert!(
-        format_items(&after)
-            .iter()
-            .any(|it| it.ends_with(": unchanged"))
-    );
-    let other = format_items(&after);
-    let mut other = other.iter().filter(|it| !it.ends_with("unchanged"));
-    assert!(
-        other.any(|it| !it.starts_with("providers.tf")),
-        "{:?}",
-        format_items(&after)
-    );
+    // On a busy machine, the edited file gets a request of its own before the other stacks.
+    loop {
+        client.answer_request(REFRESH);
+        let after = format_items(&workspace_report(&mut client, &result_ids(&before)));
+        assert!(after.iter().any(|it| it.ends_with(": unchanged")));
+        let mut changed = after.iter().filter(|it| !it.ends_with("unchanged"));
+        if changed.any(|it| !it.starts_with("providers.tf")) {
+            break;
+        }
+    }
     client.finish();
 }
 
