@@ -7,6 +7,8 @@
 //! Each module may use those above it in this list, never those below. `tests/layers.rs` enforces
 //! this.
 
+pub mod limits;
+
 pub mod text;
 
 mod files;

@@ -357,7 +357,7 @@ impl Snapshot {
     /// The configured value of an argument of a resource. `None` if the resource does not have it.
     pub fn argument_value(&self, stack: StackId, address: &Address, name: &str) -> Option<Value> {
         let stack = &self.stacks[stack];
-        rows::argument_value(stack, address, name)
+        rows::argument_values(stack, [address], name).next()?
     }
 
     /// The identity rules that were applied to a recorded row. `None` for a row that does not exist
@@ -445,15 +445,9 @@ impl Snapshot {
         stack: &Stack,
         resource_id: ResourceId,
     ) -> Option<Location> {
-        let mut location = stack.resource(resource_id).base().header_location();
-        let nodes = stack.tree.as_ref()?.nodes();
-        let mut node = &nodes[resource_id.module_node];
-        while !is_editable(&location.path) {
-            let (caller, call) = node.caller.as_ref()?;
-            location = call.base().header_location();
-            node = &nodes[*caller];
-        }
-        Some(location)
+        let location = stack.resource(resource_id).base().header_location();
+        let tree = stack.tree.as_ref()?;
+        tree.editable_location(resource_id.module_node, location)
     }
 
     /// The location to open for a row or a stack: its block, or else its state file.

@@ -1,6 +1,7 @@
 //! Finds different configurations that write one state, and what the apply of each destroys.
 
 use std::cell::OnceCell;
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
@@ -12,6 +13,10 @@ use crate::project::{CheckoutPosition, RootEvidence, StackId, StateAddress, Writ
 
 use super::Snapshot;
 use super::configuration_digest::ConfigurationDigest;
+
+/// If this many stacks conflict with all later ones, each stack has its finding. The remaining pairs
+/// are not compared, because that would take quadratic time.
+const MAX_CONFLICTING_WRITERS: usize = 8;
 
 /// One stack writes the state of another configuration. Each pair has a conflict in both directions.
 pub(crate) struct StateConflict {
@@ -38,15 +43,26 @@ impl Snapshot {
         }
         let stacks = owners.iter().map(|id| &self.stacks[*id]);
         let writers = stacks.filter(|stack| self.is_applied_as_written(stack));
-        let writers: Vec<_> = writers.map(StateWriter::new).collect();
+        let mut writers: Vec<_> = writers.map(StateWriter::new).collect();
+        if writers.len() > MAX_CONFLICTING_WRITERS {
+            // The newest copies of the state prove the most harm.
+            writers.sort_by_key(|writer| Reverse(state_version(writer.stack)));
+        }
         let mut conflicts = Vec::new();
+        let mut conflicting = 0;
         for (position, first) in writers.iter().enumerate() {
+            let known = conflicts.len();
             for second in &writers[position + 1..] {
                 conflicts.extend(
                     self.compare_writers(address, first, second)
                         .into_iter()
                         .flatten(),
                 );
+            }
+            conflicting +=
+                usize::from(conflicts.len() - known == 2 * (writers.len() - position - 1));
+            if conflicting == MAX_CONFLICTING_WRITERS {
+                break;
             }
         }
         conflicts.sort_by_key(|it| (it.stack, it.other));

@@ -23,6 +23,7 @@ use std::sync::Arc;
 pub use finding::{Finding, RelatedLocation, Severity};
 pub use finding_store::FindingsByFile;
 pub use findings::Findings;
+pub(crate) use fixes::FixLister;
 pub use fixes::{Edit, Fix, ignore_comment_fix};
 pub use rules::{ALL, UnreachedTag, find_cycles, unreached_tag};
 pub use settings::CHECK_CODES;

@@ -25,7 +25,7 @@ pub(crate) struct MissingOutput<'a> {
     pub state: &'a StateAddress,
     pub name: &'a str,
     pub owner: StackId,
-    /// Sorted, and not empty.
+    /// Sorted. Empty only in the result of [`ClaimIndex::find_missing_output`].
     pub readers: Vec<StackId>,
     /// `None` unless the output is recorded, so that the next apply removes it.
     pub harm: Option<Harm>,
@@ -55,24 +55,42 @@ impl ClaimIndex {
                     readers.entry(&used.name).or_default().push(reader);
                 }
             }
-            missing.extend(readers.into_iter().map(|(name, readers)| {
-                let usage = Usage::Reads {
-                    may_find_successor: false,
-                };
-                let harm = outputs
-                    .actions
-                    .get(name)
-                    .and_then(|action| harm(*action, usage));
-                MissingOutput {
-                    state,
-                    name,
-                    owner,
-                    readers,
-                    harm,
-                }
+            missing.extend(readers.into_iter().map(|(name, readers)| MissingOutput {
+                readers,
+                ..self.describe_missing(state, name, owner)
             }));
         }
         missing
+    }
+
+    /// One output that an owner of a state lacks, without its readers.
+    pub(crate) fn find_missing_output<'a>(
+        &self,
+        state: &'a StateAddress,
+        name: &'a str,
+    ) -> Option<MissingOutput<'a>> {
+        let mut owners = self.states.owners(state).iter();
+        let owner = owners.find(|owner| self.facts(**owner).outputs.will_lack(name))?;
+        Some(self.describe_missing(state, name, *owner))
+    }
+
+    fn describe_missing<'a>(
+        &self,
+        state: &'a StateAddress,
+        name: &'a str,
+        owner: StackId,
+    ) -> MissingOutput<'a> {
+        let usage = Usage::Reads {
+            may_find_successor: false,
+        };
+        let action = self.facts(owner).outputs.actions.get(name);
+        MissingOutput {
+            state,
+            name,
+            owner,
+            readers: Vec::new(),
+            harm: action.and_then(|action| harm(*action, usage)),
+        }
     }
 
     /// The stacks that read each output of a state, also with a fallback.

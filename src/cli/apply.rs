@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::analysis::Snapshot;
-use crate::checks::{Edit, Finding, Fix};
+use crate::checks::{Edit, Finding, Fix, FixLister};
 use crate::files::{self, create_replacement};
 use crate::project::is_editable;
 use crate::text::{FileEncoding, Source};
@@ -104,6 +104,7 @@ impl Batch {
 fn batches(snapshot: &Snapshot, findings: &[Finding], refused: &BTreeSet<PathBuf>) -> Vec<Batch> {
     let mut batches = Vec::new();
     let mut real = HashMap::new();
+    let mut lister = FixLister::new(snapshot);
     let is_settings_fix =
         |finding: &&Finding| finding.code == "workspace-file" && has_safe_fix(snapshot, finding);
     // fixes the settings first, because they decide which other findings exist
@@ -112,7 +113,7 @@ fn batches(snapshot: &Snapshot, findings: &[Finding], refused: &BTreeSet<PathBuf
         .iter()
         .filter(|finding| !settings_first || is_settings_fix(finding))
     {
-        let mut fixes = finding.fixes(snapshot).into_iter();
+        let mut fixes = lister.fixes(finding).into_iter();
         let Some(fix) = fixes.find(|it| it.is_safe) else {
             continue;
         };

@@ -35,13 +35,18 @@ pub(crate) struct AllowComment {
     pub(crate) codes: Vec<Span>,
     /// The comment applies to the findings that start in this text.
     scope: Span,
+    /// The last end of its scope and of those of all earlier comments.
+    furthest_end: u32,
 }
 
 impl ConfigFile {
     /// Whether a comment hides a finding with this code at byte `offset`.
     pub(crate) fn allows(&self, code: &str, offset: u32) -> bool {
-        self.allow_comments()
+        let comments = self.allow_comments();
+        let first = comments.partition_point(|comment| comment.furthest_end < offset);
+        comments[first..]
             .iter()
+            .take_while(|comment| comment.scope.start <= offset)
             .filter(|comment| comment.scope.touches(offset))
             .flat_map(|comment| &comment.codes)
             .any(|span| self.source().slice(*span) == code)
@@ -73,9 +78,15 @@ pub(super) fn find_allow_comments(file: &ConfigFile) -> Box<[AllowComment]> {
         .syntax()
         .filter(|_| memmem::find(text, b"gantrycd-ls:").is_some());
     let comments = syntax.map(|it| it.comments()).unwrap_or_default();
-    (0..comments.len())
+    let mut found: Box<[AllowComment]> = (0..comments.len())
         .filter_map(|index| parse(file, &comments[index], &comments[index + 1..]))
-        .collect()
+        .collect();
+    let mut end = 0;
+    for comment in &mut found {
+        end = comment.scope.end.max(end);
+        comment.furthest_end = end;
+    }
+    found
 }
 
 fn parse(file: &ConfigFile, comment: &Comment, following: &[Comment]) -> Option<AllowComment> {
@@ -87,6 +98,7 @@ fn parse(file: &ConfigFile, comment: &Comment, following: &[Comment]) -> Option<
         code_list,
         codes: codes.map(|code| span_in(code_list, code)).collect(),
         scope: scope(file, comment, following),
+        furthest_end: 0,
     })
 }
 

@@ -25,6 +25,8 @@ pub struct ConfigFile {
     pub path: Arc<Path>,
     /// Ignore comments, in order. JSON has none.
     pub comments: Box<[IgnoreComment]>,
+    /// The blocks that these comments opt out, sorted.
+    opted_out_blocks: Box<[BlockId]>,
     allow_comments: OnceLock<Box<[AllowComment]>>,
     content: Content,
     /// The bodies of the blocks, followed by the top level.
@@ -67,8 +69,10 @@ impl ConfigFile {
                 (Content::Native(syntax), comments)
             }
         };
+        let opted_out = comments.iter().filter_map(IgnoreComment::opted_out_block);
         Self {
             path,
+            opted_out_blocks: opted_out.collect(),
             comments,
             content,
             bodies: BodyCache::default(),
@@ -102,6 +106,7 @@ impl ConfigFile {
         Self {
             path,
             comments: Box::default(),
+            opted_out_blocks: Box::default(),
             content: Content::Json(source, blocks.into()),
             bodies: BodyCache::default(),
             allow_comments: OnceLock::new(),
@@ -249,7 +254,7 @@ impl ConfigFile {
     }
 
     pub(super) fn is_opted_out(&self, id: BlockId) -> bool {
-        self.comments.iter().any(|comment| comment.opts_out(id))
+        self.opted_out_blocks.binary_search(&id).is_ok()
     }
 
     /// The body of a block. It stays in memory until [`ConfigFile::drop_bodies`].
@@ -316,17 +321,23 @@ impl ConfigFile {
     pub fn block_at(&self, offset: u32) -> Option<BlockHeader<'_>> {
         match &self.content {
             Content::Native(syntax) => Some(self.block_header(syntax.block_at(offset)?)),
-            Content::Json(..) | Content::Yaml(..) => {
-                self.blocks().find(|block| block.span.touches(offset))
+            Content::Json(_, blocks) => {
+                let index = blocks.partition_point(|block| block.span.end < offset);
+                let block = self.find_block(BlockId::from_json_index(index));
+                block.filter(|block| block.span.touches(offset))
             }
+            Content::Yaml(..) => None,
         }
     }
 
     /// The block with this id, if the file still has it.
     pub fn find_block(&self, id: BlockId) -> Option<BlockHeader<'_>> {
-        self.block_ids()
-            .any(|candidate| candidate == id)
-            .then(|| self.block_header(id))
+        let exists = match &self.content {
+            Content::Native(syntax) => syntax.has_block(id),
+            Content::Json(_, blocks) => id.index() < blocks.len(),
+            Content::Yaml(..) => false,
+        };
+        exists.then(|| self.block_header(id))
     }
 
     /// Whether the file may have a gantrycd tag, perhaps misspelt.
@@ -353,9 +364,9 @@ impl IgnoreComment {
         }
     }
 
-    fn opts_out(&self, block: BlockId) -> bool {
-        matches!(self.directive, IgnoreDirective::Ignore { ignore: true, .. })
-            && self.target_block() == Some(block)
+    fn opted_out_block(&self) -> Option<BlockId> {
+        let opts_out = matches!(self.directive, IgnoreDirective::Ignore { ignore: true, .. });
+        self.target_block().filter(|_| opts_out)
     }
 }
 

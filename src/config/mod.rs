@@ -3,6 +3,7 @@
 //!
 //! Does not evaluate expressions; `eval` does.
 
+mod address_index;
 mod allow_comment;
 mod backend;
 mod block;
@@ -16,6 +17,7 @@ mod provider;
 mod refactoring;
 mod references;
 
+pub(crate) use address_index::AddressIndex;
 pub(crate) use allow_comment::{ALLOW, AllowComment};
 pub use backend::{Backend, BackendConfig};
 pub use block::{BlockHeader, BlockRef, HeaderLabel};

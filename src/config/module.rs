@@ -12,6 +12,8 @@ use crate::identity::Mode;
 use crate::syntax::NestedBlock;
 
 use super::facts::ModuleFacts;
+use super::refactoring::RefactoringTargets;
+use super::references::ReferenceIndex;
 use super::{
     Alias, Argument, Backend, BlockHeader, BlockRef, ConfigFile, MergedBlock, MovedBlock,
     ProviderRef, normalize_provider_source,
@@ -51,6 +53,10 @@ pub struct Module {
     facts: ModuleFacts,
     /// `moved`, `removed` and `import` blocks, in order.
     pub refactorings: Vec<BlockRef>,
+    pub(super) refactoring_targets: OnceLock<Box<RefactoringTargets>>,
+    pub(super) reference_index: ReferenceIndex,
+    /// `check` blocks, in order.
+    checks: Vec<BlockRef>,
     /// The module as Terraform reads it, if it has `.tofu` files.
     pub without_tofu_files: Option<Arc<Module>>,
 }
@@ -111,6 +117,9 @@ impl Module {
             settings: Vec::new(),
             facts: ModuleFacts::default(),
             refactorings: Vec::new(),
+            refactoring_targets: OnceLock::new(),
+            reference_index: ReferenceIndex::default(),
+            checks: Vec::new(),
             without_tofu_files,
         };
         let mut overrides = Vec::new();
@@ -157,11 +166,12 @@ impl Module {
             ("terraform", []) => return self.settings.push(block_ref),
             ("locals", []) => return self.locals.push(block_ref),
             ("moved" | "removed" | "import", []) => return self.refactorings.push(block_ref),
+            ("check", _) => return self.checks.push(block_ref),
             ("module", [_]) => &mut self.calls,
             ("variable", [_]) => &mut self.variables,
             ("output", [_]) => &mut self.outputs,
             // `//` is a comment in JSON.
-            ("action" | "check" | "ephemeral" | "language" | "//", _) => return,
+            ("action" | "ephemeral" | "language" | "//", _) => return,
             _ => {
                 self.has_invalid_blocks = true;
                 return;
@@ -247,10 +257,7 @@ impl Module {
 
     /// Whether a `data` block has this type and name, also inside a `check` block.
     pub fn has_data_source(&self, resource_type: &str, name: &str) -> bool {
-        let mut checks = self.files.iter().flat_map(|file| {
-            let blocks = file.blocks().filter(|block| block.keyword == "check");
-            blocks.map(|block| file.parse_body_uncached(block.id))
-        });
+        let mut checks = self.checks.iter().map(BlockRef::parse_body_uncached);
         let is_named = |data: &Arc<NestedBlock>| {
             data.labels
                 .iter()

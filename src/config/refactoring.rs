@@ -4,7 +4,8 @@ use crate::identity::address::{AddressParts, ResourceStep};
 use crate::identity::{Address, InstanceKey, Mode, ModulePath, ModuleStep};
 use crate::syntax::Expression;
 
-use super::BlockRef;
+use super::address_index::{AddressIndex, IndexStep};
+use super::{BlockRef, Module};
 
 /// The address in a refactoring block: a module, a resource, or an instance of either, relative to the
 /// module of the block.
@@ -21,7 +22,63 @@ pub struct MovedBlock {
     to: MoveEndpoint,
 }
 
+/// The addresses in the `import` and `removed` blocks of a module.
+#[derive(Default, Debug)]
+pub(super) struct RefactoringTargets {
+    /// Each address with the position of its block in [`Module::refactorings`].
+    endpoints: Vec<(MoveEndpoint, usize)>,
+    index: AddressIndex,
+}
+
+impl RefactoringTargets {
+    fn new(blocks: &[BlockRef]) -> Self {
+        let read_target = |block: &BlockRef| match block.block().keyword {
+            "import" => MoveEndpoint::from_expression_any_key(block.body().attribute("to")?),
+            "removed" => MoveEndpoint::from_expression(block.body().attribute("from")?),
+            _ => None,
+        };
+        let mut targets = Self::default();
+        for (position, block) in blocks.iter().enumerate() {
+            if let Some(endpoint) = read_target(block) {
+                let steps = endpoint.index_steps(&[]);
+                targets.index.insert(&steps, targets.endpoints.len());
+                targets.endpoints.push((endpoint, position));
+            }
+        }
+        targets
+    }
+}
+
+impl Module {
+    /// The `import` or the `removed` blocks that may name an address, in order. The address is
+    /// relative to this module.
+    pub(crate) fn refactorings_of(&self, keyword: &str, address: &Address) -> Vec<&BlockRef> {
+        let targets = self
+            .refactoring_targets
+            .get_or_init(|| RefactoringTargets::new(&self.refactorings).into());
+        let candidates = targets.index.find(address).into_iter();
+        candidates
+            .map(|at| &targets.endpoints[at])
+            .filter(|(endpoint, _)| endpoint.covers(&ModulePath::default(), address))
+            .map(|(_, position)| &self.refactorings[*position])
+            .filter(|block| block.block().keyword == keyword)
+            .collect()
+    }
+}
+
 impl MoveEndpoint {
+    /// The address for an [`AddressIndex`], below the calls `parents`.
+    fn index_steps<'a>(&'a self, parents: &'a [Box<str>]) -> Vec<IndexStep<'a>> {
+        let parents = parents.iter().map(|name| (&**name, None));
+        let modules = self
+            .module
+            .iter()
+            .map(|(name, key)| (&**name, key.as_ref()));
+        let resource = self.resource.iter();
+        let resource = resource.map(|(_, _, name, key)| (&**name, key.as_ref()));
+        parents.chain(modules).chain(resource).collect()
+    }
+
     /// Reads `module.a["k"].aws_s3_bucket.b[0]`. `None` if it is not an address, or if a key is not a
     /// literal.
     pub fn from_expression(expression: &Expression) -> Option<Self> {
@@ -123,6 +180,12 @@ impl MovedBlock {
             from: MoveEndpoint::from_expression(body.attribute("from")?)?,
             to: MoveEndpoint::from_expression(body.attribute("to")?)?,
         })
+    }
+
+    /// Both addresses for an [`AddressIndex`]. `module` has the names of the calls that lead to the
+    /// module of the block.
+    pub(crate) fn index_steps<'a>(&'a self, module: &'a [Box<str>]) -> [Vec<IndexStep<'a>>; 2] {
+        [self.from.index_steps(module), self.to.index_steps(module)]
     }
 
     /// Whether it moves a module with all its resources.

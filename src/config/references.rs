@@ -1,14 +1,17 @@
 //! Finds the references to a managed resource in its module.
 
+use parking_lot::Mutex;
+use rustc_hash::FxHashMap;
+
 use crate::eval::Location;
-use crate::identity::{Address, Mode, ModulePath};
+use crate::identity::Mode;
 use crate::syntax::{Body, Expression, ExpressionKind};
 use crate::text::Span;
 
-use super::{BlockRef, Module, MoveEndpoint};
+use super::{BlockRef, Module};
 
 /// A reference to a managed resource.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ResourceReference {
     /// The type and the name of the resource.
     pub location: Location,
@@ -27,19 +30,14 @@ pub enum ReferencedPart {
     Everything,
 }
 
-impl Module {
-    /// The `import` blocks that may name an address, which is relative to this module.
-    pub fn imports_of(&self, address: &Address) -> impl Iterator<Item = &BlockRef> {
-        let target = |import: &BlockRef| {
-            MoveEndpoint::from_expression_any_key(import.body().attribute("to")?)
-        };
-        self.refactorings.iter().filter(move |block| {
-            block.block().keyword == "import"
-                && target(block)
-                    .is_some_and(|endpoint| endpoint.covers(&ModulePath::default(), address))
-        })
-    }
+/// The references to the resources of one type, by their name.
+type ReferencesByName = FxHashMap<Box<str>, Vec<ResourceReference>>;
 
+/// The references in a module, by resource type. A type is added when a fix first needs it.
+#[derive(Default, Debug)]
+pub(super) struct ReferenceIndex(Mutex<FxHashMap<Box<str>, Option<ReferencesByName>>>);
+
+impl Module {
     /// Whether a `data` or `module` block has a module call in its `depends_on`.
     pub fn data_may_wait_for_call(&self, call: &str) -> bool {
         let blocks = self
@@ -65,7 +63,23 @@ impl Module {
     /// blocks are no references. `None` if there may be more: in JSON, or in text that was not read.
     pub fn references_to(&self, resource: &BlockRef) -> Option<Vec<ResourceReference>> {
         let (_, resource_type, name) = resource.block().resource()?;
-        let mut references = Vec::new();
+        let mut index = self.reference_index.0.lock();
+        let by_name = index
+            .entry(resource_type.into())
+            .or_insert_with(|| self.find_references(resource_type));
+        let own = Location::new(&resource.file.path, resource.block().span);
+        let is_own = |it: &Location| it.path == own.path && own.span.contains(it.span);
+        let references = by_name.as_ref()?.get(name).into_iter().flatten();
+        Some(
+            references
+                .filter(|it| !is_own(&it.location))
+                .cloned()
+                .collect(),
+        )
+    }
+
+    fn find_references(&self, resource_type: &str) -> Option<ReferencesByName> {
+        let mut references = ReferencesByName::default();
         let files = self.files.iter();
         for file in files.filter(|file| file.source().text().contains(resource_type)) {
             if file.syntax().is_none() || !file.syntax_errors().is_empty() {
@@ -73,24 +87,18 @@ impl Module {
             }
             let mut finder = ReferenceFinder {
                 resource_type,
-                name,
                 found: Vec::new(),
             };
             for block in file.blocks() {
-                let is_own = file.path == resource.file.path && block.id == resource.id();
-                if !is_own && file.source().slice(block.span).contains(resource_type) {
+                if file.source().slice(block.span).contains(resource_type) {
                     finder.visit_body(block.keyword, &file.parse_body_uncached(block.id));
                 }
             }
-            references.extend(
-                finder
-                    .found
-                    .into_iter()
-                    .map(|(span, part)| ResourceReference {
-                        location: Location::new(&file.path, span),
-                        part,
-                    }),
-            );
+            for (name, span, part) in finder.found {
+                let location = Location::new(&file.path, span);
+                let reference = ResourceReference { location, part };
+                references.entry(name).or_default().push(reference);
+            }
         }
         self.missing_files.is_none().then_some(references)
     }
@@ -111,8 +119,8 @@ fn has_reference(expression: &Expression, matches: &dyn Fn(&str, &str) -> bool) 
 
 struct ReferenceFinder<'a> {
     resource_type: &'a str,
-    name: &'a str,
-    found: Vec<(Span, ReferencedPart)>,
+    /// The name of each resource, the span of the reference, and the part that it uses.
+    found: Vec<(Box<str>, Span, ReferencedPart)>,
 }
 
 impl ReferenceFinder<'_> {
@@ -127,7 +135,7 @@ impl ReferenceFinder<'_> {
             let first = self.found.len();
             self.visit(&attribute.value, ReferencedPart::Everything);
             if let Some(fixed_part) = fixed_part {
-                for (_, part) in &mut self.found[first..] {
+                for (.., part) in &mut self.found[first..] {
                     part.clone_from(&fixed_part);
                 }
             }
@@ -141,10 +149,8 @@ impl ReferenceFinder<'_> {
     fn visit(&mut self, expression: &Expression, used: ReferencedPart) {
         match &expression.kind {
             ExpressionKind::Attribute(source, name) => match &source.kind {
-                ExpressionKind::Variable(root)
-                    if (&**root, &*name.text) == (self.resource_type, self.name) =>
-                {
-                    self.found.push((expression.span, used));
+                ExpressionKind::Variable(root) if **root == *self.resource_type => {
+                    self.found.push((name.text.clone(), expression.span, used));
                 }
                 _ => self.visit(source, ReferencedPart::Attribute(name.text.clone())),
             },

@@ -3,6 +3,8 @@
 //! See <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go#L295> and
 //! <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/function/function.go#L211>.
 
+use std::sync::Arc;
+
 use super::convert::{EvalError, EvalResult, convert};
 use super::evaluate::{Evaluator, Frame};
 use super::functions::{self, Function};
@@ -51,11 +53,15 @@ impl Evaluator<'_> {
         call: &Call,
         frame: Frame<'_>,
     ) -> Result<Option<Vec<Value>>, EvalError> {
-        let arguments = call
-            .arguments
-            .iter()
-            .map(|argument| self.eval(argument, frame));
-        let mut arguments: Vec<Value> = arguments.collect::<Result<_, _>>()?;
+        let (mut arguments, rest) = match (&*call.name.text, &call.arguments[..]) {
+            ("lookup", [map, key, rest @ ..]) if !call.expands_last => {
+                (self.eval_map_and_key(map, key, frame)?.into(), rest)
+            }
+            (_, all) => (Vec::with_capacity(all.len()), all),
+        };
+        for argument in rest {
+            arguments.push(self.eval(argument, frame)?);
+        }
         if call.expands_last
             && let Some(last) = arguments.pop()
         {
@@ -81,7 +87,7 @@ impl Evaluator<'_> {
         }
         if !arguments
             .iter()
-            .all(|argument| self.spend_steps_for(argument))
+            .all(|argument| self.spend_steps_for(argument).is_some())
         {
             return Ok(self.unsupported());
         }
@@ -114,6 +120,9 @@ impl Evaluator<'_> {
         } else {
             (function.apply)(self, &arguments)?
         };
+        if !self.budget.produce_text(count_new_bytes(&value)) {
+            value = self.unsupported();
+        }
         if value.data == ValueData::Unknown(Type::Unknown) {
             value.data = ValueData::Unknown(function.returns.to_result_type());
         }
@@ -148,6 +157,19 @@ impl Evaluator<'_> {
             Value::bool(result.is_ok())
         })
     }
+}
+
+/// The bytes of the texts in a result that it does not share with the arguments.
+fn count_new_bytes(value: &Value) -> usize {
+    let if_new = |text: &Arc<str>| match Arc::strong_count(text) {
+        1 => text.len(),
+        _ => 0,
+    };
+    if let ValueData::Text(text) = &value.data {
+        return if_new(text);
+    }
+    let keys = value.entries().iter().map(|entry| if_new(&entry.key));
+    keys.chain(value.children().map(count_new_bytes)).sum()
 }
 
 /// The only argument of a call, if it is a call of `file`.

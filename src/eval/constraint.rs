@@ -2,13 +2,16 @@
 //!
 //! See <https://developer.hashicorp.com/terraform/language/expressions/type-constraints>.
 
+use std::cell::Cell;
 use std::path::Path;
 use std::sync::Arc;
 
+use super::budget::Budget;
 use super::convert::convert;
 use super::evaluate::evaluate;
 use super::types::Type;
 use super::value::{KeyLookup, Value, ValueData, ValueEntry};
+use crate::limits::Limit;
 use crate::syntax::{EntryExpression, Expression, ExpressionKind};
 
 /// The `type` of a variable.
@@ -57,12 +60,17 @@ impl TypeConstraint {
     }
 
     /// Converts a value and adds defaults. The result is unknown if Terraform rejects the value.
-    pub fn apply(&self, value: &Value) -> Value {
-        match self.target() {
-            Type::Unknown => Value::unknown(),
-            target => convert(&self.add_defaults(value), &target)
-                .unwrap_or_else(|_| Value::unknown_of(self.ty())),
+    pub fn apply(&self, value: &Value, budget: &Budget) -> Value {
+        let target = self.target();
+        if target == Type::Unknown {
+            return Value::unknown();
         }
+        let attributes = Cell::new(0);
+        let filled = self.add_defaults(value, &attributes);
+        let fits = budget.check(Limit::ValueSize, attributes.get())
+            && budget.measure_for_stack(&filled).is_some();
+        let converted = fits.then(|| convert(&filled, &target).ok()).flatten();
+        converted.unwrap_or_else(|| Value::unknown_of(self.ty()))
     }
 
     /// The type that values are converted to.
@@ -86,15 +94,22 @@ impl TypeConstraint {
         }
     }
 
-    /// Adds missing attributes to objects and removes those that are not declared.
-    fn add_defaults(&self, value: &Value) -> Value {
+    /// Adds missing attributes to objects and removes those that are not declared. Counts the
+    /// attributes of all objects, and stops at the limit.
+    fn add_defaults(&self, value: &Value, count: &Cell<usize>) -> Value {
+        if let TypeConstraint::Object(attributes) = self {
+            count.set(count.get() + attributes.len());
+            if !Limit::ValueSize.allows(count.get()) {
+                return Value::unknown();
+            }
+        }
         let data = match (self, &value.data) {
             (
                 TypeConstraint::List(element) | TypeConstraint::Set(element),
                 ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..),
             ) => {
                 let elements = value.elements().iter();
-                ValueData::Tuple(elements.map(|it| element.add_defaults(it)).collect())
+                ValueData::Tuple(elements.map(|it| element.add_defaults(it, count)).collect())
             }
             (TypeConstraint::Tuple(constraints), ValueData::Tuple(elements))
                 if constraints.len() == elements.len() =>
@@ -102,18 +117,18 @@ impl TypeConstraint {
                 let pairs = constraints.iter().zip(&**elements);
                 ValueData::Tuple(
                     pairs
-                        .map(|(it, element)| it.add_defaults(element))
+                        .map(|(it, element)| it.add_defaults(element, count))
                         .collect(),
                 )
             }
             (TypeConstraint::Map(element), ValueData::Object(_) | ValueData::Map(..)) => {
                 let entries = value.entries().iter();
-                let entries =
-                    entries.map(|entry| entry.with_value(element.add_defaults(&entry.value)));
+                let entries = entries
+                    .map(|entry| entry.with_value(element.add_defaults(&entry.value, count)));
                 ValueData::Object(entries.collect())
             }
             (TypeConstraint::Object(attributes), ValueData::Object(_) | ValueData::Map(..)) => {
-                let entries = attributes.iter().filter_map(|it| it.entry(value));
+                let entries = attributes.iter().filter_map(|it| it.entry(value, count));
                 Value::object(entries.collect()).data
             }
             _ => return value.clone(),
@@ -125,13 +140,13 @@ impl TypeConstraint {
 impl AttributeConstraint {
     /// The entry of `object` for this attribute. `None` if a required attribute is missing, which
     /// the conversion then rejects.
-    fn entry(&self, object: &Value) -> Option<ValueEntry> {
+    fn entry(&self, object: &Value, count: &Cell<usize>) -> Option<ValueEntry> {
         match (object.get(&self.name), &self.default) {
             (KeyLookup::Entry(entry), None) => {
-                Some(entry.with_value(self.constraint.add_defaults(&entry.value)))
+                Some(entry.with_value(self.constraint.add_defaults(&entry.value, count)))
             }
             (KeyLookup::Entry(entry), Some(_)) if !entry.value.is_null() => {
-                Some(entry.with_value(self.constraint.add_defaults(&entry.value)))
+                Some(entry.with_value(self.constraint.add_defaults(&entry.value, count)))
             }
             (_, default) => Some(ValueEntry::new(&self.name, default.clone()?)),
         }
@@ -195,7 +210,9 @@ fn parse_attribute(entry: &EntryExpression, file: &Arc<Path>) -> Option<Attribut
     };
     let constraint = parse(ty, file)?;
     let default = match default {
-        Some(default) => Some(constraint.add_defaults(&evaluate(default, &(), file))),
+        Some(default) => {
+            Some(constraint.add_defaults(&evaluate(default, &(), file), &Cell::new(0)))
+        }
         None => optional.map(|_| Value::null(constraint.target())),
     };
     Some(AttributeConstraint {

@@ -1,25 +1,41 @@
 //! Evaluates expressions.
 //!
 //! Follows HCL's evaluation in Terraform 1.11 step by step:
-//! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go>. Results that take too
-//! many steps, are nested too deeply or become too large are unknown.
+//! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go>. Results beyond the
+//! [`Budget`] are unknown.
 
 use std::cell::Cell;
 use std::path::Path;
 use std::sync::Arc;
 
+use super::budget::{BYTES_PER_STEP, Budget, ValueSize};
 use super::convert::{EvalError, EvalResult, convert};
 use super::number::Number;
 use super::scope::Scope;
 use super::types::Type;
 use super::value::{Location, Marks, Value, ValueData, ValueEntry, ValueOrigin};
+use crate::limits::Limit;
 use crate::syntax::{self, Expression, ExpressionKind, KeyExpression, Name};
 use crate::text::Span;
 
 /// Evaluates an expression of `file`. The result is unknown if Terraform reports an error for it.
 pub fn evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) -> Value {
-    let evaluator = Evaluator::new(scope, file);
-    let result = evaluator.eval(expression, Frame::default());
+    let own_budget;
+    let budget = match scope.budget() {
+        Some(shared) => shared,
+        None => {
+            own_budget = Budget::default();
+            &own_budget
+        }
+    };
+    let evaluator = Evaluator {
+        scope,
+        file,
+        budget,
+        in_template: false,
+        possible_errors: Cell::new(0),
+    };
+    let result = budget.run_expression(|| evaluator.eval(expression, Frame::default()));
     result.unwrap_or_else(|_| Value::unknown())
 }
 
@@ -28,25 +44,11 @@ pub fn constant(expression: &Expression, file: &Arc<Path>) -> Value {
     evaluate(expression, &(), file)
 }
 
-/// The steps that one evaluation can take. A step is a node, an element or some bytes of a text.
-const MAX_STEPS: u32 = 400_000;
-
-/// The largest number of values in an argument or a referenced value.
-const MAX_VALUE_SIZE: usize = 50_000;
-
-/// How deeply evaluations can be nested on one thread, including those of references. A level needs
-/// up to 8 KiB of stack in a debug build, 3 KiB in a release build.
-const MAX_DEPTH: u32 = 150;
-
-thread_local! {
-    static CURRENT_DEPTH: Cell<u32> = const { Cell::new(0) };
-}
-
 /// One evaluation.
 pub(super) struct Evaluator<'a> {
     pub(super) scope: &'a dyn Scope,
     file: &'a Arc<Path>,
-    steps_left: Cell<u32>,
+    pub(super) budget: &'a Budget,
     /// Whether it evaluates a template file.
     pub(super) in_template: bool,
     /// The number of sub-expressions that may be an error in Terraform. If it is zero, an error is
@@ -103,38 +105,8 @@ impl<'a> Frame<'a> {
     }
 }
 
-/// One level of nested evaluations, until it is dropped.
-struct EvalDepth;
-
-impl EvalDepth {
-    fn enter() -> Option<Self> {
-        let depth = CURRENT_DEPTH.get();
-        if depth >= MAX_DEPTH {
-            return None;
-        }
-        CURRENT_DEPTH.set(depth + 1);
-        Some(EvalDepth)
-    }
-}
-
-impl Drop for EvalDepth {
-    fn drop(&mut self) {
-        CURRENT_DEPTH.set(CURRENT_DEPTH.get() - 1);
-    }
-}
-
-impl<'a> Evaluator<'a> {
-    fn new(scope: &'a dyn Scope, file: &'a Arc<Path>) -> Self {
-        Self {
-            scope,
-            file,
-            steps_left: Cell::new(MAX_STEPS),
-            in_template: false,
-            possible_errors: Cell::new(0),
-        }
-    }
-
-    /// Evaluates a template file in its own scope, with the steps that are left.
+impl Evaluator<'_> {
+    /// Evaluates a template file in its own scope.
     pub(super) fn eval_template_file(
         &self,
         template: &Expression,
@@ -142,29 +114,38 @@ impl<'a> Evaluator<'a> {
         file: &Arc<Path>,
     ) -> EvalResult {
         let inner = Evaluator {
-            steps_left: self.steps_left.clone(),
+            scope,
+            file,
+            budget: self.budget,
             in_template: true,
             possible_errors: self.possible_errors.clone(),
-            ..Evaluator::new(scope, file)
         };
         let result = inner.eval(template, Frame::default());
-        self.steps_left.set(inner.steps_left.get());
         self.possible_errors.set(inner.possible_errors.get());
         result
     }
 
     /// Takes steps. Returns false if there are not enough left.
     pub(super) fn spend_steps(&self, steps: usize) -> bool {
-        let steps = u32::try_from(steps).unwrap_or(u32::MAX);
-        let left = self.steps_left.get().checked_sub(steps);
-        self.steps_left.set(left.unwrap_or(0));
-        left.is_some()
+        self.budget.spend_steps(steps)
     }
 
-    /// Takes a step for everything in a value. Returns false if there are not enough left.
-    pub(super) fn spend_steps_for(&self, value: &Value) -> bool {
-        let limit = MAX_VALUE_SIZE.min(self.steps_left.get() as usize);
-        value.size(limit).is_some_and(|size| self.spend_steps(size))
+    /// Takes the steps for reading a value with its texts. `None` if it meets a limit.
+    pub(super) fn spend_steps_for(&self, value: &Value) -> Option<ValueSize> {
+        self.budget.measure(value).filter(|size| {
+            self.budget.check(Limit::TextLength, size.bytes)
+                && self.spend_steps(size.bytes / BYTES_PER_STEP)
+        })
+    }
+
+    /// Takes the steps for a collection that a function is about to build.
+    pub(super) fn reserve_values(&self, count: usize) -> bool {
+        self.budget.check(Limit::ValueSize, count) && self.spend_steps(count)
+    }
+
+    /// Whether a function may build a text of this length.
+    pub(super) fn allows_text(&self, length: usize) -> bool {
+        self.budget.check(Limit::TextLength, length)
     }
 
     /// Notes that the current expression may be an error in Terraform.
@@ -211,10 +192,19 @@ impl<'a> Evaluator<'a> {
     }
 
     pub(super) fn eval(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
-        let (Some(_level), true) = (EvalDepth::enter(), self.spend_steps(1)) else {
-            return Ok(self.unsupported());
+        let result = if self.spend_steps(1) {
+            self.budget.descend(|| self.dispatch(expression, frame))
+        } else {
+            None
         };
-        self.dispatch(expression, frame)
+        // The spans of a template file are useless to the scope, so its call reports the limit.
+        if !self.in_template
+            && let Some(limit) = self.budget.take_exceeded()
+        {
+            self.note_possible_error();
+            self.scope.report_limit(limit, expression.span);
+        }
+        result.unwrap_or_else(|| Ok(self.unsupported()))
     }
 
     /// Each arm is a single call, so that a level needs little stack.

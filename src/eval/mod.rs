@@ -4,6 +4,7 @@
 //! [`Value`]. Everything that is not certain is unknown: a missing identity costs one finding, a
 //! wrong one merges two real objects.
 
+mod budget;
 mod call;
 mod conditional;
 mod constraint;
@@ -22,6 +23,7 @@ pub mod types;
 mod unify;
 pub mod value;
 
+pub use budget::Budget;
 pub use constraint::{TypeConstraint, parse_type_constraint};
 pub use evaluate::{constant, evaluate};
 pub use functions::json::{json_to_value, value_to_json};

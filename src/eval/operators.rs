@@ -80,7 +80,9 @@ impl Evaluator<'_> {
         }
         let value = match operator {
             Equal | NotEqual => {
-                let fits = self.spend_steps_for(left) && self.spend_steps_for(right);
+                let fits = [left, right]
+                    .iter()
+                    .all(|side| self.spend_steps_for(side).is_some());
                 let is_equal = fits.then(|| set::equal(left, right)).flatten();
                 bool_or_unknown(is_equal.map(|is_equal| is_equal == (operator == Equal)))
             }

@@ -3,7 +3,9 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use super::budget::Budget;
 use super::value::{Marks, Value};
+use crate::limits::Limit;
 use crate::text::{Source, Span};
 
 /// Resolves references and reads files for the evaluator, which does no I/O itself.
@@ -22,7 +24,22 @@ pub trait Scope {
         Marks::default()
     }
 
-    /// The content of the file that was passed to `file`, `fileexists` or `templatefile`. Relative
+    /// The budget that this evaluation shares with others. Without one, it gets its own.
+    fn budget(&self) -> Option<&Budget> {
+        None
+    }
+
+    /// Notes that a limit makes the expression at `span` unknown.
+    fn report_limit(&self, limit: Limit, span: Span) {
+        let _ = (limit, span);
+    }
+
+    /// Whether a [file](Self::file) certainly exists.
+    fn has_file(&self, path: &str) -> bool {
+        self.file(path).is_some()
+    }
+
+    /// The content of the file that was passed to `file` or `templatefile`. Relative
     /// paths start at the directory that Terraform runs in. `None` if the file is unknown or missing:
     /// it may be created before Terraform runs.
     fn file(&self, path: &str) -> Option<Arc<[u8]>> {

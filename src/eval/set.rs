@@ -1,7 +1,9 @@
 //! Equality of values, and the order of the elements of a set.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::evaluate::Evaluator;
 use super::number::Number;
 use super::types::Type;
 use super::value::{Value, ValueData};
@@ -48,6 +50,31 @@ fn has_open_type(value: &Value) -> bool {
         ValueData::Partial(_) => true,
         ValueData::Null(ty) => ty.contains_unknown(),
         _ => value.children().any(has_open_type),
+    }
+}
+
+/// Wholly known values, for asking whether one is among them.
+#[derive(Default)]
+pub(super) struct ValueSet {
+    /// Equal values are in the same group. Different ones rarely are.
+    groups: BTreeMap<Option<SortKey>, Vec<Value>>,
+}
+
+impl ValueSet {
+    /// `None` if the comparisons take too many steps.
+    pub(super) fn contains(&self, evaluator: &Evaluator<'_>, value: &Value) -> Option<bool> {
+        for known in self.groups.get(&sort_key(value)).into_iter().flatten() {
+            evaluator.spend_steps_for(known)?;
+            if equal(known, value) == Some(true) {
+                return Some(true);
+            }
+        }
+        Some(false)
+    }
+
+    pub(super) fn insert(&mut self, value: &Value) {
+        let group = self.groups.entry(sort_key(value)).or_default();
+        group.push(value.clone());
     }
 }
 

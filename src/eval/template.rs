@@ -5,6 +5,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use super::budget::BYTES_PER_STEP;
 use super::convert::{EvalError, EvalResult, convert, to_bool};
 use super::evaluate::{Evaluator, ForVariables, Frame};
 use super::scope::{ResolvedReference, Scope};
@@ -12,9 +13,6 @@ use super::types::Type;
 use super::value::{KeyLookup, Location, Marks, Value, ValueData};
 use crate::syntax::{Expression, ExpressionKind, TemplatePart, parse_template};
 use crate::text::{Source, Span};
-
-/// The largest text that a template can produce.
-const MAX_TEXT_LENGTH: usize = 1 << 20;
 
 /// The text that a template has produced so far.
 #[derive(Default)]
@@ -120,7 +118,11 @@ impl Evaluator<'_> {
 
     fn append_text(&self, part: &str, text: &mut TemplateText) {
         let length = text.text.len() + part.len();
-        if self.spend_steps(part.len() / 16) && length <= MAX_TEXT_LENGTH {
+        if !text.is_unknown
+            && self.allows_text(length)
+            && self.spend_steps(part.len() / BYTES_PER_STEP)
+            && self.budget.produce_text(part.len())
+        {
             text.text.push_str(part);
         } else {
             self.set_unknown(text);
@@ -140,7 +142,7 @@ impl Evaluator<'_> {
             _ => return Err(EvalError),
         }
         let source = Source::new(text);
-        if source.has_bom() {
+        if source.has_bom() || !self.spend_steps(text.len() / 16) {
             return Ok(self.unsupported());
         }
         let template = parse_template(&source, Span::new(0, text.len()));
@@ -173,6 +175,10 @@ impl Scope for TemplateScope<'_> {
 
     fn file(&self, path: &str) -> Option<Arc<[u8]>> {
         self.files.file(path)
+    }
+
+    fn has_file(&self, path: &str) -> bool {
+        self.files.has_file(path)
     }
 
     fn working_directory(&self) -> Option<&str> {

@@ -11,6 +11,9 @@ use super::value::{KeyLookup, ReferenceStep, Value, ValueData, ValueOrigin};
 use crate::syntax::{Expression, ExpressionKind};
 use crate::text::Span;
 
+/// The cost of resolving a reference.
+const STEPS_PER_REFERENCE: usize = 4;
+
 /// A value, and the reference that led to it, if there is one.
 type ReferencedValue = (Value, Option<Arc<str>>);
 
@@ -34,6 +37,29 @@ impl Evaluator<'_> {
         Ok(self.add_reference_step(element, reference, source.span))
     }
 
+    /// Evaluates the first two arguments of `lookup`. The map keeps only the entry with the key,
+    /// because it can be large.
+    pub(super) fn eval_map_and_key(
+        &self,
+        source: &Expression,
+        key: &Expression,
+        frame: Frame<'_>,
+    ) -> Result<[Value; 2], EvalError> {
+        let (mut map, reference) = self.eval_path(source, frame)?;
+        let key = self.eval(key, frame)?;
+        let needed = match key.as_text().map(|key| map.get(key)) {
+            Some(KeyLookup::Entry(entry)) => Some(Arc::from([entry.clone()])),
+            Some(KeyLookup::Absent) => Some(Arc::default()),
+            Some(KeyLookup::Unknown) | None => None,
+        };
+        if let (ValueData::Map(_, entries) | ValueData::Object(entries), Some(needed)) =
+            (&mut map.data, needed)
+        {
+            *entries = needed;
+        }
+        Ok([self.add_reference_step(map, reference, source.span), key])
+    }
+
     fn eval_path(
         &self,
         expression: &Expression,
@@ -52,6 +78,9 @@ impl Evaluator<'_> {
         };
         if let Some(value) = frame.find(variable) {
             return Ok((self.get_attributes(value.clone(), &names)?, None));
+        }
+        if !self.spend_steps(STEPS_PER_REFERENCE) {
+            return Ok((self.unsupported(), None));
         }
         let (mut value, reference) = match self.scope.resolve(variable, &names) {
             Some(resolved) => {
@@ -80,12 +109,13 @@ impl Evaluator<'_> {
 
     /// Adds a reference step to the origin of everything in `value`.
     fn add_reference_step(&self, value: Value, reference: Option<Arc<str>>, span: Span) -> Value {
+        // The variable of a loop counts too: each use of it can double a value.
+        if self.budget.measure(&value).is_none() {
+            return self.unsupported();
+        }
         let Some(reference) = reference else {
             return value;
         };
-        if !self.spend_steps_for(&value) {
-            return self.unsupported();
-        }
         let location = self.location(span);
         // neighbours with the same previous reference share a step
         let mut last: Option<Arc<ReferenceStep>> = None;

@@ -189,6 +189,16 @@ pub struct ReferenceStep {
     pub previous: Option<Arc<ReferenceStep>>,
 }
 
+impl Drop for ReferenceStep {
+    /// Uses a loop, because a chain of references can be too long for recursion.
+    fn drop(&mut self) {
+        let mut previous = self.previous.take();
+        while let Some(mut step) = previous.and_then(Arc::into_inner) {
+            previous = step.previous.take();
+        }
+    }
+}
+
 /// The result of looking up a key.
 #[derive(Clone, Copy, Debug)]
 pub enum KeyLookup<'a> {
@@ -508,21 +518,6 @@ impl Value {
             ..value
         };
         (self.map_all(&mut strip), marks)
-    }
-
-    /// The number of values in it, itself included. `None` if there are more than `limit` or they
-    /// are nested too deeply. Values share their parts, so the number can exceed the memory.
-    pub fn size(&self, limit: usize) -> Option<usize> {
-        let mut left = limit;
-        self.fits_within(&mut left, 100).then(|| limit - left)
-    }
-
-    fn fits_within(&self, left: &mut usize, depth: usize) -> bool {
-        if *left == 0 || depth == 0 {
-            return false;
-        }
-        *left -= 1;
-        self.children().all(|it| it.fits_within(left, depth - 1))
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
 use crate::analysis::Snapshot;
-use crate::checks::{Edit, Finding, Fix, ignore_comment_fix};
+use crate::checks::{Edit, Finding, Fix, FixLister, ignore_comment_fix};
 use crate::config::BlockRef;
 use crate::project::is_editable;
 use crate::report::ResourceReport;
@@ -29,17 +29,18 @@ pub fn actions<'a>(
 ) -> Vec<OfferedFix<'a>> {
     let touches = |other: Span| other.start <= span.end && span.start <= other.end;
     let mut actions: Vec<OfferedFix> = Vec::new();
+    let mut offered_edits = HashSet::new();
     let mut offer = |fix: Fix, finding| {
-        let is_new = !actions.iter().any(|action| action.fix.edits == fix.edits);
-        if is_new && fix.is_lasting(snapshot) {
+        if offered_edits.insert(fix.edits.clone()) && fix.is_lasting(snapshot) {
             actions.push(OfferedFix { fix, finding });
         }
     };
     let touching = findings
         .iter()
         .filter(|finding| *finding.location.path == *path && touches(finding.location.span));
+    let mut lister = FixLister::new(snapshot);
     for finding in touching {
-        for fix in finding.fixes(snapshot) {
+        for fix in lister.fixes(finding) {
             offer(fix, Some(finding));
         }
     }
@@ -87,8 +88,9 @@ pub fn fix_all(snapshot: &Snapshot, findings: &[Finding], path: &Path) -> Option
     let in_file = findings
         .iter()
         .filter(|finding| *finding.location.path == *path);
+    let mut lister = FixLister::new(snapshot);
     let safe =
-        in_file.filter_map(|finding| finding.fixes(snapshot).into_iter().find(|it| it.is_safe));
+        in_file.filter_map(|finding| lister.fixes(finding).into_iter().find(|it| it.is_safe));
     merge_fixes(safe, path)
 }
 

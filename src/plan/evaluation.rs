@@ -11,11 +11,14 @@ mod placement;
 mod read_files;
 mod references;
 mod scope;
+mod stack_limits;
 mod unknown_references;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::Hash;
 use std::path::PathBuf;
+use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
 
@@ -23,13 +26,15 @@ use crate::config::{Argument, ConfigFile, MergedBlock};
 use crate::eval::{Marks, TypeConstraint, Value, ValueEntry, evaluate, parse_type_constraint};
 use crate::project::{FileStamp, InputVariables, ModuleTree};
 use crate::syntax::{BlockId, Expression, ExpressionKind};
+use crate::text::Span;
 
 use super::DataFiles;
 use super::stack::Stack;
 
-use instances::{ModuleInstance, RepetitionKey};
+use instances::{InstancePaths, ModuleInstance, RepetitionKey};
 use placement::PlacementCache;
 use scope::EvaluationScope;
+use stack_limits::StackLimits;
 
 pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use instances::is_repeated;
@@ -37,10 +42,17 @@ pub(crate) use instances::{BlockInstances, Repetition};
 pub(super) use placement::PlacedProvider;
 pub(super) use placement::StatePlacement;
 pub(crate) use read_files::find_read_files;
+pub(super) use stack_limits::LimitUse;
 pub use unknown_references::{UnknownReason, UnknownReference};
 
-/// Longer chains of references are unknown, because they could overflow the thread's stack.
-const MAX_DEPTH: usize = 64;
+/// A block in a module instance: the instance, the address of the file, and the block.
+type BlockKey = (usize, usize, BlockId);
+
+fn block_key(instance: usize, block: &MergedBlock) -> BlockKey {
+    let declared = block.base();
+    let file = std::ptr::from_ref(&*declared.file) as usize;
+    (instance, file, declared.id())
+}
 
 /// The evaluator of one stack.
 pub(crate) struct Evaluation<'a> {
@@ -54,10 +66,18 @@ pub(crate) struct Evaluation<'a> {
     instances: RefCell<Vec<ModuleInstance>>,
     /// The position in `instances`, by parent instance, node and key.
     instance_ids: RefCell<FxHashMap<(usize, usize, RepetitionKey), usize>>,
+    /// By module node. `None` if its instances are unknown.
+    instance_paths: RefCell<FxHashMap<usize, Option<InstancePaths>>>,
     /// Shared by all blocks with neither `count` nor `for_each`.
     single_instance: BlockInstances,
-    /// The instances of each block, by module instance and file.
-    block_instances: RefCell<FxHashMap<(usize, usize, BlockId), BlockInstances>>,
+    block_instances: RefCell<FxHashMap<BlockKey, BlockInstances>>,
+    /// The instances that count for [`Limit::Instances`](crate::limits::Limit::Instances).
+    instance_count: Cell<usize>,
+    /// The values of resources and module calls with `count` or `for_each`.
+    repeated_values: RefCell<FxHashMap<BlockKey, Value>>,
+    /// The attributes of the other resources.
+    attribute_values: RefCell<FxHashMap<(BlockKey, Box<str>), Value>>,
+    /// `None` while the symbol is evaluated.
     symbol_values: RefCell<FxHashMap<(usize, ModuleSymbol), Option<Value>>>,
     /// The modules whose outputs were used.
     modules_with_used_outputs: RefCell<BTreeSet<u32>>,
@@ -66,7 +86,11 @@ pub(crate) struct Evaluation<'a> {
     pub(super) data_files: RefCell<DataFiles>,
     /// The unknown references so far. `None` if they are not collected.
     unknown_references: RefCell<Option<Vec<UnknownReference>>>,
-    depth: Cell<usize>,
+    /// The expressions whose evaluation has not ended, by module instance and file.
+    active_expressions: RefCell<Vec<(usize, usize, Span)>>,
+    /// The number of evaluations that stopped at a cycle or because they were too deep.
+    cut_count: Cell<usize>,
+    limits: Rc<StackLimits>,
 }
 
 /// A name that is defined in a module.
@@ -93,13 +117,27 @@ impl<'a> Evaluation<'a> {
             single_instance: [Repetition::Single].into_iter().collect(),
             instances: RefCell::new(vec![root]),
             instance_ids: RefCell::default(),
+            instance_paths: RefCell::default(),
             block_instances: RefCell::default(),
+            instance_count: Cell::new(0),
+            repeated_values: RefCell::default(),
+            attribute_values: RefCell::default(),
             symbol_values: RefCell::default(),
             modules_with_used_outputs: RefCell::default(),
             file_dependencies: RefCell::default(),
             data_files: RefCell::default(),
             unknown_references: RefCell::default(),
-            depth: Cell::new(0),
+            active_expressions: RefCell::default(),
+            cut_count: Cell::new(0),
+            limits: Rc::default(),
+        }
+    }
+
+    /// An evaluation of the same stack with other inputs. Both share one budget.
+    pub(super) fn with_inputs(&self, inputs: &'a InputVariables) -> Self {
+        Self {
+            limits: self.limits.clone(),
+            ..Self::new(self.tree, inputs, self.stack)
         }
     }
 
@@ -152,19 +190,48 @@ impl<'a> Evaluation<'a> {
     }
 
     fn evaluate_in(&self, scope: &EvaluationScope, expression: &Expression) -> Value {
-        if self.depth.get() >= MAX_DEPTH {
+        let file = std::ptr::from_ref(scope.file) as usize;
+        let key = (scope.instance, file, expression.span);
+        if self.active_expressions.borrow().contains(&key) {
+            self.count_cut();
             return Value::unknown();
         }
-        self.depth.set(self.depth.get() + 1);
+        self.active_expressions.borrow_mut().push(key);
         let value = evaluate(expression, scope, &scope.file.path);
-        self.depth.set(self.depth.get() - 1);
+        self.active_expressions.borrow_mut().pop();
         value
+    }
+
+    fn count_cut(&self) {
+        self.cut_count.set(self.cut_count.get() + 1);
+    }
+
+    /// Computes a result once. A result is not stored if the expressions around it
+    /// cut it short, because it may be known elsewhere.
+    fn compute_once<K: Eq + Hash, T: Clone>(
+        &self,
+        cache: &RefCell<FxHashMap<K, T>>,
+        key: K,
+        compute: impl FnOnce() -> T,
+    ) -> T {
+        if let Some(known) = cache.borrow().get(&key) {
+            return known.clone();
+        }
+        let cuts = self.cut_count.get();
+        let result = compute();
+        if cuts == self.cut_count.get() || self.active_expressions.borrow().is_empty() {
+            cache.borrow_mut().insert(key, result.clone());
+        }
+        result
     }
 
     /// The value of a symbol. `None` if it is undeclared or depends on itself.
     fn symbol_value(&self, instance: usize, symbol: ModuleSymbol) -> Option<Value> {
         let key = (instance, symbol);
         if let Some(known) = self.symbol_values.borrow().get(&key) {
+            if known.is_none() {
+                self.count_cut();
+            }
             return known.clone();
         }
         // Marks the symbol while it is evaluated, so that a cycle ends here.
@@ -178,7 +245,12 @@ impl<'a> Evaluation<'a> {
             }
             ModuleSymbol::Output(name) => self.output_value(instance, name),
         };
-        self.symbol_values.borrow_mut().insert(key, value.clone());
+        let value = value.map(|value| self.keep(value));
+        let mut values = self.symbol_values.borrow_mut();
+        match &value {
+            Some(_) => values.insert(key, value.clone()),
+            None => values.remove(&key),
+        };
         value
     }
 
@@ -188,7 +260,7 @@ impl<'a> Evaluation<'a> {
         let value = output.attribute("value")?;
         let value = self.evaluate(instance, &Repetition::Single, value);
         let value = match type_constraint(output) {
-            Some(constraint) => constraint.apply(&value),
+            Some(constraint) => constraint.apply(&value, self.budget()),
             None if output.is_complete() => value,
             // The text with the syntax error may have a type.
             None => Value::unknown(),
@@ -225,7 +297,7 @@ impl<'a> Evaluation<'a> {
         });
         let constraint = type_constraint(variable).unwrap_or_else(TypeConstraint::any);
         let value = match value {
-            Some(value) => constraint.apply(&value),
+            Some(value) => constraint.apply(&value, self.budget()),
             None => Value::unknown_of(constraint.ty()),
         };
         Some(value.with_marks(sensitive_mark(variable)))

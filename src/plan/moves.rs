@@ -3,9 +3,11 @@
 //! Like Terraform, it applies block after block before it looks at the configuration:
 //! <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/refactoring/move_execute.go>.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 
-use crate::config::{MergedBlock, MovedBlock};
+use rustc_hash::FxHashMap;
+
+use crate::config::{AddressIndex, MergedBlock, MovedBlock};
 use crate::identity::{Address, InstanceKey, Mode, ModulePath};
 use crate::project::{ModuleTree, StackTool};
 
@@ -16,6 +18,8 @@ pub(super) struct Moves<'a> {
     tree: &'a ModuleTree,
     stack: &'a Stack,
     blocks: Vec<MoveBlock>,
+    /// The positions in `blocks`, by both of their addresses.
+    index: AddressIndex,
 }
 
 /// A `moved` block, and the call path of its module.
@@ -41,6 +45,7 @@ impl<'a> Moves<'a> {
         Self {
             tree,
             stack,
+            index: index_blocks(&blocks),
             blocks,
         }
     }
@@ -54,10 +59,8 @@ impl<'a> Moves<'a> {
     ) -> Vec<Option<Address>> {
         let old: Vec<&Address> = addresses.collect();
         let mut new: Vec<Option<Address>> = vec![None; old.len()];
-        for block in &self.blocks {
-            let mut moved = block.moved_rows(&old, &new);
-            moved.retain(|(at, _)| !is_declared(new[*at].as_ref().unwrap_or(old[*at])));
-            apply_moves(moved, &old, &mut new, |it| block.occupied_address(it));
+        if !self.blocks.is_empty() {
+            self.apply_blocks(&old, &mut new, is_declared);
         }
         let unmoved = old.iter().zip(&new).enumerate();
         let unmoved = unmoved.filter(|(_, (_, new))| new.is_none());
@@ -72,14 +75,43 @@ impl<'a> Moves<'a> {
             Some((at, self.implicit_move(old, node?)?))
         });
         let unmoved = unmoved.collect();
-        apply_moves(unmoved, &old, &mut new, Address::clone);
-        apply_moves(
-            self.module_moves(&old, &new),
-            &old,
-            &mut new,
-            Address::clone,
-        );
+        apply_moves(unmoved, &old, &mut new);
+        apply_moves(self.module_moves(&old, &new), &old, &mut new);
         new
+    }
+
+    /// Applies each `moved` block to the rows that it may name at that time.
+    fn apply_blocks(
+        &self,
+        old: &[&Address],
+        new: &mut [Option<Address>],
+        is_declared: &dyn Fn(&Address) -> bool,
+    ) {
+        let mut occupied = OccupiedAddresses::default();
+        let mut candidates = vec![BTreeSet::new(); self.blocks.len()];
+        for (row, address) in old.iter().enumerate() {
+            occupied.add(address, 1);
+            for block in self.index.find(address) {
+                candidates[block].insert(row);
+            }
+        }
+        for (position, block) in self.blocks.iter().enumerate() {
+            let rows = std::mem::take(&mut candidates[position]).into_iter();
+            let moved = rows.filter_map(|row| {
+                let from = new[row].as_ref().unwrap_or(old[row]);
+                let to = block.moved.apply(&block.enclosing_module(from)?, from)?;
+                (!is_declared(from) && occupied.is_free(&block.moved, &to)).then_some((row, to))
+            });
+            for (row, to) in Vec::from_iter(moved) {
+                occupied.add(new[row].as_ref().unwrap_or(old[row]), -1);
+                occupied.add(&to, 1);
+                let blocks = self.index.find(&to).into_iter();
+                for later in blocks.filter(|other| *other > position) {
+                    candidates[later].insert(row);
+                }
+                new[row] = Some(to);
+            }
+        }
     }
 
     /// The rows that OpenTofu moves, because a module call above them gained or lost `count`.
@@ -109,6 +141,15 @@ impl<'a> Moves<'a> {
         moved
     }
 
+    /// The blocks that may name any instance of the resource at an address.
+    fn blocks_of_resource(&self, address: &Address) -> impl Iterator<Item = &MoveBlock> {
+        let modules = address.module.steps().iter();
+        let modules = modules.map(|(name, key)| (&**name, key.as_ref()));
+        let steps: Vec<_> = modules.chain([(&*address.name, None)]).collect();
+        let positions = self.index.find_matching(&steps).into_iter();
+        positions.map(|position| &self.blocks[position])
+    }
+
     /// The new address of a resource whose block got or lost its `count`. Terraform moves it
     /// without a `moved` block, unless one mentions the resource.
     fn implicit_move(&self, address: &Address, node: usize) -> Option<Address> {
@@ -120,7 +161,7 @@ impl<'a> Moves<'a> {
         let (resource_type, name) = (&*address.resource_type, &*address.name);
         let resource = module.resource(address.mode, resource_type, name)?;
         let key = recounted_key(resource, &address.key)?;
-        let has_move_block = self.blocks.iter().any(|block| {
+        let has_move_block = self.blocks_of_resource(address).any(|block| {
             let block_module = block.enclosing_module(address);
             block_module
                 .is_some_and(|block_module| block.moved.matches_resource(&block_module, address))
@@ -173,76 +214,108 @@ impl MoveBlock {
             .eq(&self.module)
             .then(|| steps.iter().cloned().collect())
     }
+}
 
-    fn moved_rows(&self, old: &[&Address], new: &[Option<Address>]) -> Vec<(usize, Address)> {
-        let addresses = old.iter().zip(new).enumerate();
-        let moved = addresses.filter_map(|(at, (old, new))| {
-            let current = new.as_ref().unwrap_or(old);
-            let to = self
-                .moved
-                .apply(&self.enclosing_module(current)?, current)?;
-            Some((at, to))
-        });
-        moved.collect()
+/// The number of rows in each module instance, each resource and each resource instance.
+#[derive(Default)]
+struct OccupiedAddresses {
+    modules: FxHashMap<ModulePath, isize>,
+    resources: FxHashMap<Address, isize>,
+    instances: FxHashMap<Address, isize>,
+}
+
+impl OccupiedAddresses {
+    fn add(&mut self, address: &Address, rows: isize) {
+        *self.modules.entry(address.module.clone()).or_default() += rows;
+        *self.resources.entry(without_key(address)).or_default() += rows;
+        *self.instances.entry(address.clone()).or_default() += rows;
     }
 
-    /// The part of an address that must be free for this move: the module, the resource or the
-    /// instance.
-    fn occupied_address(&self, address: &Address) -> Address {
-        let mut occupied = address.clone();
-        if self.moved.moves_module() {
-            occupied.resource_type = "".into();
-            occupied.name = "".into();
-            occupied.mode = Mode::Managed;
-        }
-        if !self.moved.moves_instance() || self.moved.moves_module() {
-            occupied.key = None;
-        }
-        occupied
+    /// Whether no row is in the module, the resource or the instance that a block moves a row to.
+    fn is_free(&self, block: &MovedBlock, to: &Address) -> bool {
+        let rows = if block.moves_module() {
+            self.modules.get(&to.module)
+        } else if block.moves_instance() {
+            self.instances.get(to)
+        } else {
+            self.resources.get(&without_key(to))
+        };
+        rows.is_none_or(|rows| *rows == 0)
     }
+}
+
+fn without_key(address: &Address) -> Address {
+    Address {
+        key: None,
+        ..address.clone()
+    }
+}
+
+fn index_blocks(blocks: &[MoveBlock]) -> AddressIndex {
+    let mut index = AddressIndex::default();
+    for (position, block) in blocks.iter().enumerate() {
+        for steps in block.moved.index_steps(&block.module) {
+            index.insert(&steps, position);
+        }
+    }
+    index
+}
+
+/// For each block, the blocks that apply after it.
+fn find_followers(blocks: &[MoveBlock]) -> Vec<BTreeSet<usize>> {
+    let scope = |it: &MoveBlock| it.moved.scope(&it.module);
+    let scopes: Vec<_> = blocks.iter().map(scope).collect();
+    let index = index_blocks(blocks);
+    let mut followers = vec![BTreeSet::new(); blocks.len()];
+    for (own, block) in blocks.iter().enumerate() {
+        // Two blocks have an order only if an address of one contains an address of the other.
+        let addresses = block.moved.index_steps(&block.module);
+        let others = addresses.iter().flat_map(|it| index.find_matching(it));
+        for other in others.filter(|other| *other != own) {
+            for (first, second) in [(own, other), (other, own)] {
+                if scopes[second].runs_after(&scopes[first]) {
+                    followers[first].insert(second);
+                }
+            }
+        }
+    }
+    followers
 }
 
 /// Sorts blocks in the order in which they apply: as written, but after the blocks that they depend
 /// on.
 fn sort_by_dependency(blocks: Vec<MoveBlock>) -> Vec<MoveBlock> {
-    let scope = |it: &MoveBlock| it.moved.scope(&it.module);
-    let scopes: Vec<_> = blocks.iter().map(scope).collect();
-    let waits = |a: usize, b: usize| a != b && scopes[a].runs_after(&scopes[b]);
-    let indices = 0..blocks.len();
-    let count = |a: usize| indices.clone().filter(|b| waits(a, *b)).count();
-    let mut waiting: Vec<usize> = indices.clone().map(count).collect();
+    let followers = find_followers(&blocks);
+    let mut waiting = vec![0_usize; blocks.len()];
+    for follower in followers.iter().flatten() {
+        waiting[*follower] += 1;
+    }
+    // Ready blocks come first. Terraform refuses a cycle, so any order will do for the others.
+    let mut queue: BTreeSet<_> = (0..blocks.len()).map(|at| (waiting[at] > 0, at)).collect();
     let mut pending: Vec<Option<MoveBlock>> = blocks.into_iter().map(Some).collect();
     let mut ordered = Vec::with_capacity(pending.len());
-    for _ in indices.clone() {
-        let mut remaining = indices.clone().filter(|index| pending[*index].is_some());
-        // Terraform refuses a cycle. Any order will do.
-        let first = remaining.clone().next();
-        let Some(next) = remaining.find(|index| waiting[*index] == 0).or(first) else {
-            break;
-        };
+    while let Some((_, next)) = queue.pop_first() {
         ordered.extend(pending[next].take());
-        for other in indices.clone().filter(|it| waits(*it, next)) {
-            waiting[other] = waiting[other].saturating_sub(1);
+        for &follower in &followers[next] {
+            waiting[follower] -= 1;
+            if waiting[follower] == 0 && queue.remove(&(true, follower)) {
+                queue.insert((false, follower));
+            }
         }
     }
     ordered
 }
 
 /// Moves rows to a new address, unless another row occupies it.
-fn apply_moves(
-    mut moved: Vec<(usize, Address)>,
-    old: &[&Address],
-    new: &mut [Option<Address>],
-    occupied_address: impl Fn(&Address) -> Address,
-) {
+fn apply_moves(mut moved: Vec<(usize, Address)>, old: &[&Address], new: &mut [Option<Address>]) {
     if moved.is_empty() {
         return;
     }
     let addresses = old.iter().zip(new.iter());
     let taken: HashSet<_> = addresses
-        .map(|(old, new)| occupied_address(new.as_ref().unwrap_or(old)))
+        .map(|(old, new)| new.as_ref().unwrap_or(old))
         .collect();
-    moved.retain(|(_, to)| !taken.contains(&occupied_address(to)));
+    moved.retain(|(_, to)| !taken.contains(to));
     for (at, to) in moved {
         new[at] = Some(to);
     }

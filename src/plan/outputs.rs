@@ -102,9 +102,24 @@ impl Stack {
         state: &StateAddress,
         name: &str,
     ) -> impl Iterator<Item = &OutputRead> {
-        self.output_reads
-            .iter()
-            .filter(move |read| read.name == name && *read.state == *state)
+        let reads = &self.output_reads;
+        let by_name = self.reads_by_name.get_or_init(|| {
+            let mut positions: Box<[usize]> = (0..reads.len()).collect();
+            positions.sort_by_key(|at| &reads[*at].name);
+            positions
+        });
+        let first = by_name.partition_point(|at| *reads[*at].name < *name);
+        (by_name[first..].iter().map(move |at| &reads[*at]))
+            .take_while(move |read| read.name == name)
+            .filter(move |read| *read.state == *state)
+    }
+
+    /// The references to outputs whose name is at a location.
+    pub(crate) fn reads_at(&self, location: &Location) -> &[OutputRead] {
+        let reads = &self.output_reads;
+        let first = reads.partition_point(|read| read.location < *location);
+        let end = reads.partition_point(|read| read.location <= *location);
+        &reads[first..end]
     }
 }
 

@@ -26,7 +26,7 @@ use crate::state::RecordedRow;
 use super::change::{Action, IdentityAfter};
 use super::data_files::DataFiles;
 use super::data_sources;
-use super::evaluation::Evaluation;
+use super::evaluation::{Evaluation, LimitUse};
 use super::moves::Moves;
 use super::outcome::{PlanReason, PlannedOutcome};
 use super::outputs::OutputRead;
@@ -52,6 +52,7 @@ pub(super) struct StackPlan {
     pub(super) remote_states: Vec<RemoteState>,
     pub(super) output_reads: Vec<OutputRead>,
     pub(super) data_files: DataFiles,
+    pub(super) limit_use: LimitUse,
     /// The new addresses that `import` blocks certainly name.
     imported: FxHashSet<Address>,
 }
@@ -222,6 +223,13 @@ impl<'a> Planner<'a> {
             .chain(self.without_defaults.file_dependencies());
         let all: BTreeMap<_, _> = both.collect();
         all.into_iter().collect()
+    }
+
+    /// The use of the limits, including that of reused results.
+    pub(super) fn limit_use(&self, reusable: Option<&ReusableResults>) -> LimitUse {
+        let mut used = self.evaluation.limit_use(self.without_defaults);
+        used.share += reusable.map_or(0.0, |it| it.previous().limit_use.share);
+        used
     }
 
     /// Whether a result in one module depends on the resources of all others.

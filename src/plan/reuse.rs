@@ -33,6 +33,7 @@ impl<'a> ReusableResults<'a> {
             && stack.schemas == before.schemas
             && stack.has_tool_of(before)
             && !before.depends_on_all_modules
+            && before.limit_use.is_within_limits()
             && mentions_gantrycd == before.mentions_gantrycd
             // Every module may read the same file.
             && before.file_dependencies.is_empty();

@@ -119,12 +119,15 @@ fn plan_rows(stack: &mut Stack, registry: &IdentityRegistry, before: Option<&Sta
     } else if let Some(state) = &stack.input.state {
         stack.observed_types = ObservedTypes::from_records(&state.file.rows).into();
     }
+    let mut is_reused = false;
     let results = with_planner(stack, registry, |mut planner| {
         let reusable =
             before.and_then(|it| ReusableResults::new(it, stack, planner.mentions_gantrycd));
         let mut plan = planner.plan(reusable.as_ref());
         let providers = planner.provider_configs(reusable.as_ref());
         plan.data_files = planner.data_files();
+        plan.limit_use = planner.limit_use(reusable.as_ref());
+        is_reused = reusable.is_some();
         let modules = planner.modules_with_used_outputs(reusable.as_ref());
         (
             plan,
@@ -158,6 +161,11 @@ fn plan_rows(stack: &mut Stack, registry: &IdentityRegistry, before: Option<&Sta
         stack.index_rows();
         return;
     };
+    if is_reused && !plan.limit_use.is_within_limits() {
+        // Only a plan of the whole stack shows what is beyond a limit.
+        return plan_rows(stack, registry, None);
+    }
+    stack.limit_use = plan.limit_use;
     stack.rows = plan.rows;
     stack.rows.shrink_to_fit();
     stack.planned_rows = plan.planned_rows;
@@ -185,7 +193,7 @@ fn with_planner<T>(
     let inputs = &*stack.input_variables;
     let known_inputs = inputs.without_defaults(&tree.nodes()[0].module);
     let evaluation = Evaluation::new(tree, inputs, stack);
-    let without_defaults = Evaluation::new(tree, &known_inputs, stack);
+    let without_defaults = evaluation.with_inputs(&known_inputs);
     // If every variable has a value, one evaluation serves both purposes.
     let without_defaults = if known_inputs == *inputs {
         &evaluation
@@ -216,15 +224,20 @@ pub(crate) fn declared_config(
     with_planner(stack, registry, |mut it| it.declared_config(address))?
 }
 
-/// The value of an argument. `None` if the stack does not have it.
-pub(crate) fn argument_value(stack: &Stack, address: &Address, name: &str) -> Option<Value> {
-    let tree = stack.tree.as_ref()?;
-    let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
-    let resource = evaluation.resource_at(address)?;
-    resource
-        .block
-        .attribute(name)
-        .map(|_| evaluation.argument(&resource, name))
+/// The value of an argument at each address. `None` where the stack does not have it.
+pub(crate) fn argument_values<'a>(
+    stack: &'a Stack,
+    addresses: impl IntoIterator<Item = &'a Address>,
+    name: &'a str,
+) -> impl Iterator<Item = Option<Value>> {
+    let tree = stack.tree.as_ref();
+    let evaluation = tree.map(|tree| Evaluation::new(tree, &stack.input_variables, stack));
+    addresses.into_iter().map(move |address| {
+        let evaluation = evaluation.as_ref()?;
+        let resource = evaluation.resource_at(address)?;
+        let argument = resource.block.attribute(name);
+        argument.map(|_| evaluation.argument(&resource, name))
+    })
 }
 
 /// The number of instances that a resource block declares. `None` if it is unknown.

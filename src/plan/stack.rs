@@ -8,12 +8,12 @@ use std::sync::{Arc, OnceLock};
 use crate::identity::{Address, Realm};
 use crate::project::{FileStamp, ResourceId, StackInput, StackTool, StateAddress};
 
-use super::evaluation::StatePlacement;
+use super::evaluation::{LimitUse, StatePlacement};
 use super::id_arguments::IdArguments;
 use super::resource_config::{ProviderConfig, ResourceConfig};
 use super::rows::{PlannedRow, ResolvedRow};
 use super::search_index::SearchIndex;
-use super::successor::Successor;
+use super::successor::{Successor, SuccessorsByName};
 use super::tag_support::ObservedTypes;
 use super::{DataFiles, OutputRead, RemoteState, StackOutputs};
 
@@ -27,6 +27,7 @@ pub struct Stack {
     pub planned_rows: Vec<PlannedRow>,
     /// New objects that have the same type as a removed object.
     pub(crate) successors: Box<[Successor]>,
+    pub(super) unplanned_successors: OnceLock<SuccessorsByName>,
     pub(super) id_arguments: IdArguments,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
     pub resource_configs: Vec<ResourceConfig>,
@@ -38,6 +39,8 @@ pub struct Stack {
     pub remote_states: Vec<RemoteState>,
     /// Its references to the outputs of these states, sorted by location.
     pub(crate) output_reads: Vec<OutputRead>,
+    /// The positions in `output_reads`, sorted by name. Built by the first search.
+    pub(super) reads_by_name: OnceLock<Box<[usize]>>,
     /// Its own outputs.
     pub(crate) outputs: StackOutputs,
     /// All realms of its rows after the next apply.
@@ -59,6 +62,7 @@ pub struct Stack {
     rows_by_resource: Box<[u32]>,
     /// Whether a result in one module depends on the resources of all others.
     pub(super) depends_on_all_modules: bool,
+    pub(super) limit_use: LimitUse,
     /// Read when a result first depends on it.
     tool: OnceLock<Option<StackTool>>,
     /// Built by the first search.
@@ -81,11 +85,13 @@ impl Stack {
             state_address: input.find_state_address(),
             remote_states: Vec::new(),
             output_reads: Vec::new(),
+            reads_by_name: OnceLock::new(),
             outputs: StackOutputs::default(),
             input,
             rows: Vec::new(),
             planned_rows: Vec::new(),
             successors: Box::default(),
+            unplanned_successors: OnceLock::new(),
             id_arguments: IdArguments::default(),
             resource_configs: Vec::new(),
             provider_configs: Vec::new(),
@@ -98,6 +104,7 @@ impl Stack {
             modules_with_used_outputs: Box::default(),
             rows_by_resource: Box::default(),
             depends_on_all_modules: false,
+            limit_use: LimitUse::default(),
             tool: OnceLock::new(),
             search_index: OnceLock::new(),
         }

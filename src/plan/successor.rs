@@ -3,10 +3,13 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::identity::Address;
 use crate::identity::naming::id_has_name;
+
+use super::{IdMention, Stack};
 
 /// A new or renamed object that may take the place of one that the same apply removes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -23,6 +26,34 @@ pub(crate) enum SuccessorName {
     /// It is unknown, but certainly new. For example, the provider generates it.
     New,
     Unknown,
+}
+
+/// Positions in [`Stack::successors`], by the last segment of their name.
+pub(super) type SuccessorsByName = FxHashMap<IdMention, Vec<usize>>;
+
+impl Stack {
+    /// The addresses of the successors that have no row, and whose name is the one in an id.
+    pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
+        let last_segment = |text: &str| IdMention::new(text.trim_end_matches('.'));
+        let by_name = self.unplanned_successors.get_or_init(|| {
+            let rows: FxHashSet<_> = (0..self.rows.len()).map(|row| self.address(row)).collect();
+            let mut by_name = SuccessorsByName::default();
+            for (at, successor) in self.successors.iter().enumerate() {
+                if let (Some(address), SuccessorName::Known(name)) =
+                    (&successor.address, &successor.name)
+                    && !rows.contains(address)
+                {
+                    by_name.entry(last_segment(name)).or_default().push(at);
+                }
+            }
+            by_name
+        });
+        let candidates = by_name.get(&last_segment(id)).into_iter().flatten();
+        candidates
+            .map(move |at| &self.successors[*at])
+            .filter(move |successor| successor.name.may_match(id))
+            .filter_map(|successor| successor.address.as_ref())
+    }
 }
 
 impl SuccessorName {

@@ -17,7 +17,7 @@ use super::state_files::to_stack_state;
 use super::{StackOrigin, Workspace};
 
 /// The search for the files of one block stops after this number of files and directories.
-const MAX_VISITED: usize = 200_000;
+const MAX_VISITED: usize = crate::limits::Limit::ExternalFiles.maximum();
 
 /// Directories that never contain states.
 const SKIPPED_DIRECTORIES: &[&str] = &[".git", "node_modules", ".terraform", ".terragrunt-cache"];

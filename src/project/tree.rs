@@ -6,11 +6,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::config::{
-    MergedBlock, Module, PassedProviders, ProviderInstance, ProviderRef, passed_providers,
+    BlockRef, MergedBlock, Module, PassedProviders, ProviderInstance, ProviderRef, passed_providers,
 };
-use crate::identity::ModulePath;
+use crate::eval::Location;
+use crate::identity::{Address, ModulePath};
+use crate::limits::Limit;
 use crate::settings::Tool;
 
+use super::is_editable;
 use super::manifest::Manifest;
 use super::paths::normalize;
 
@@ -23,10 +26,6 @@ pub struct ResourceId {
     pub resource: usize,
 }
 
-/// Deeper trees, and trees with more modules, are a mistake in the configuration.
-const MAX_DEPTH: usize = 32;
-const MAX_NODES: usize = 10_000;
-
 #[derive(Debug)]
 pub struct ModuleTree {
     nodes: Vec<ModuleNode>,
@@ -34,6 +33,8 @@ pub struct ModuleTree {
     pub(crate) has_tofu_files: bool,
     /// The tool that the tree was built for. Terraform skips `.tofu` files.
     pub(crate) tool: Tool,
+    /// The first node whose calls were left out, and the reason.
+    pub(crate) cut_node: Option<(usize, Limit)>,
 }
 
 /// A tree equals only itself. The analysis reuses it until one of its modules changes.
@@ -82,11 +83,23 @@ impl ModuleTree {
             }],
             has_tofu_files: root.without_tofu_files.is_some(),
             tool,
+            cut_node: None,
         };
         let mut pending = vec![(0, 0)];
         while let Some((at, depth)) = pending.pop() {
             let module = tree.nodes[at].module.clone();
-            if depth >= MAX_DEPTH || tree.nodes.len() >= MAX_NODES {
+            if module.calls.is_empty() {
+                continue;
+            }
+            let sizes = [
+                (Limit::ModuleDepth, depth + 1),
+                (
+                    Limit::ModuleCalls,
+                    tree.nodes.len() - 1 + module.calls.len(),
+                ),
+            ];
+            if let Some((limit, _)) = sizes.into_iter().find(|(limit, size)| !limit.allows(*size)) {
+                tree.cut_node.get_or_insert((at, limit));
                 continue;
             }
             let first_child = tree.nodes.len();
@@ -179,6 +192,15 @@ impl ModuleTree {
         })
     }
 
+    /// A location in the module of `node`. If the user cannot edit it, the nearest `module` call
+    /// that the user can edit.
+    pub(crate) fn editable_location(&self, node: usize, location: Location) -> Option<Location> {
+        let calls = self.with_callers(node).filter_map(|it| it.caller.as_ref());
+        let calls = calls.map(|(_, call)| call.base().header_location());
+        let mut locations = std::iter::once(location).chain(calls);
+        locations.find(|location| is_editable(&location.path))
+    }
+
     /// A node, its caller, and so on up to the root module.
     fn with_callers(&self, node: usize) -> impl Iterator<Item = &ModuleNode> {
         std::iter::successors(Some(&self.nodes[node]), |called| {
@@ -220,6 +242,31 @@ impl ModuleTree {
         let children = &self.nodes[node].children;
         let found = self.nodes[children.clone()].binary_search_by_key(&name, |child| &child.name);
         Some(children.start + found.ok()?)
+    }
+
+    /// The `import` or the `removed` blocks that may name an address, in its module and in those
+    /// above it. Those of the root module come first.
+    pub(crate) fn refactorings_of(&self, keyword: &str, address: &Address) -> Vec<&BlockRef> {
+        let steps = address.module.steps();
+        let (mut found, mut node) = (Vec::new(), 0);
+        for depth in 0..=steps.len() {
+            let module = &self.nodes[node].module;
+            if !module.refactorings.is_empty() {
+                let relative = Address {
+                    module: steps[depth..].iter().cloned().collect(),
+                    ..address.clone()
+                };
+                found.extend(module.refactorings_of(keyword, &relative));
+            }
+            match steps
+                .get(depth)
+                .and_then(|(name, _)| self.child(node, name))
+            {
+                Some(child) => node = child,
+                None => break,
+            }
+        }
+        found
     }
 
     /// Whether a module path leads through the call of a remote module that is not installed.

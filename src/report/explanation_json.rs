@@ -48,6 +48,10 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         });
         merge_objects([fields, location(&finding.location)])
     });
+    let limits = snapshot.stacks[explanation.stack].exceeded_limits();
+    let limits = limits.iter().map(|(limit, source)| {
+        merge_objects([json!({ "limit": limit.to_string() }), location(source)])
+    });
     let fields = json!({
         "stack": *snapshot.stacks[explanation.stack].name,
         "address": explanation.address.to_string(),
@@ -94,6 +98,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         "owned_after_apply_by": related(RowRelation::Owner, Timing::is_planned),
         "near": other_realms.collect::<Vec<_>>(),
         "findings": findings.collect::<Vec<_>>(),
+        "limits": limits.collect::<Vec<_>>(),
     });
     merge_objects([fields, result_json(claim)])
 }

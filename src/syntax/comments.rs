@@ -1,5 +1,7 @@
 //! Finds all comments of a file and their positions relative to its blocks.
 
+use std::ops::Range;
+
 use crate::text::Span;
 
 use super::lexer::{Lexer, LexerObserver, StopReason};
@@ -33,8 +35,19 @@ pub enum CommentPosition {
 impl HclFile {
     /// Finds all comments of the file, in order. This reads the whole text again.
     pub fn comments(&self) -> Vec<Comment> {
+        self.comments_of_items(0..self.index.len())
+    }
+
+    /// The comments of the item at byte `offset`, or of the last one before it, and those in the
+    /// space on both sides.
+    pub(crate) fn comments_near(&self, offset: u32) -> Vec<Comment> {
+        let count = self.index.count_started(offset);
+        self.comments_of_items(count.saturating_sub(1)..count)
+    }
+
+    fn comments_of_items(&self, items: Range<usize>) -> Vec<Comment> {
         let mut comments = Vec::new();
-        for index in 0..self.index.len() {
+        for index in items.clone() {
             self.add_space_comments(index, &mut comments);
             match self.index.block(index) {
                 Some((span, body, _)) => {
@@ -52,7 +65,7 @@ impl HclFile {
                 None => self.add_other_comments(self.index.span(index), &mut comments),
             }
         }
-        self.add_space_comments(self.index.len(), &mut comments);
+        self.add_space_comments(items.end, &mut comments);
         comments
     }
 

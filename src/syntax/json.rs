@@ -7,13 +7,14 @@ use jsonc_parser::ast::{Object, ObjectProp, ObjectPropName, StringLit, Value};
 use jsonc_parser::common::{Range, Ranged};
 use jsonc_parser::{CollectOptions, CommentCollectionStrategy, ParseOptions, parse_to_ast};
 
+use crate::limits::Limit;
 use crate::text::{Source, Span};
 
 use super::expression::{
     Attribute, Body, EntryExpression, Expression, ExpressionKind, KeyExpression, Name, NestedBlock,
     Template, TemplatePart,
 };
-use super::{SyntaxError, parse_expression, parse_template};
+use super::{JsonSize, SyntaxError, parse_expression, parse_template};
 
 /// A top-level block of a JSON file.
 #[derive(Debug)]
@@ -35,6 +36,9 @@ fn label_count(keyword: &str) -> usize {
 
 /// Nested blocks that have a label.
 const LABELED_BLOCKS: &[&str] = &["backend", "dynamic", "provisioner", "provider_meta"];
+
+/// Deeper properties are only arguments. Each level that is also a block copies all levels below it.
+const BLOCK_LEVELS: usize = 8;
 
 /// How to read the strings in the value of an argument.
 #[derive(Clone, Copy)]
@@ -65,7 +69,7 @@ impl StringSyntax {
 /// # Errors
 /// If the text is not a JSON object.
 pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
-    let reader = JsonConfigReader { source };
+    let reader = JsonConfigReader { source, level: 0 };
     let root = reader.parse_root()?;
     let properties = root.properties.iter();
     let blocks = properties.flat_map(|property| {
@@ -80,7 +84,7 @@ pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError>
 /// # Errors
 /// If the text is not a JSON object.
 pub fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxError> {
-    let reader = JsonConfigReader { source };
+    let reader = JsonConfigReader { source, level: 0 };
     let root = reader.parse_root()?;
     let attributes =
         arguments(&root).map(|property| reader.read_attribute(property, StringSyntax::Literal));
@@ -89,6 +93,8 @@ pub fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxEr
 
 struct JsonConfigReader<'a> {
     source: &'a Source,
+    /// The number of blocks around the values that it reads.
+    level: usize,
 }
 
 impl Span {
@@ -116,6 +122,9 @@ impl<'a> JsonConfigReader<'a> {
             tokens: false,
         };
         let text = self.source.text();
+        if let Some(at) = JsonSize::measure(text, Limit::Nesting.maximum()).too_deep_at {
+            return Err(SyntaxError::TooDeep(Span::new(at, at + 1)));
+        }
         let parsed = parse_to_ast(text, &collect, &strict).map_err(|error| {
             let range = error.range();
             SyntaxError::InvalidJson(Span::new(range.start, range.end.max(range.start)))
@@ -211,11 +220,17 @@ impl<'a> JsonConfigReader<'a> {
 
     fn read_body(&self, keyword: &str, object: &Object) -> Body {
         let mut body = Body::default();
+        let inner = Self {
+            level: self.level + 1,
+            ..*self
+        };
         for property in arguments(object) {
             let name = property.name.as_str();
             let label_count = usize::from(LABELED_BLOCKS.contains(&name));
-            let blocks = self.read_blocks(property, label_count).into_iter();
-            body.blocks.extend(blocks.map(|it| it.block.into()));
+            if inner.level < BLOCK_LEVELS {
+                let blocks = inner.read_blocks(property, label_count).into_iter();
+                body.blocks.extend(blocks.map(|it| it.block.into()));
+            }
             let syntax = StringSyntax::for_argument(keyword, name);
             body.attributes.push(self.read_attribute(property, syntax));
         }

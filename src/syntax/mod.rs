@@ -10,6 +10,7 @@ mod cursor_context;
 mod expression;
 mod header;
 mod json;
+mod json_size;
 mod lexer;
 mod parser;
 mod remap_spans;
@@ -21,6 +22,7 @@ mod yaml_cursor;
 
 use smallvec::SmallVec;
 
+use crate::limits::Limit;
 use crate::text::{Source, Span};
 
 use chunk_index::ChunkIndex;
@@ -33,6 +35,7 @@ pub use expression::{
     UnaryOperator,
 };
 pub use json::{JsonBlock, parse_json_attributes, parse_json_blocks};
+pub(crate) use json_size::JsonSize;
 pub use parser::{parse_expression, parse_template, parsed_block_count};
 pub use string_literal::{string_literal, yaml_string};
 pub use yaml::{IgnoredYaml, find_ignored_yaml, parse_yaml};
@@ -155,12 +158,23 @@ pub enum SyntaxError {
     InvalidUtf8(Span),
     /// Text with too many levels of brackets or operators for this parser. It may be valid.
     TooDeep(Span),
+    /// The first value of a YAML text that is one too many for this parser. It may be valid.
+    TooLarge(Span),
 }
 
 impl SyntaxError {
     /// The span to underline.
     pub fn span(self) -> Span {
         self.span_and_message().0
+    }
+
+    /// The limit that the text exceeds, if that is the only problem.
+    pub fn limit(self) -> Option<Limit> {
+        match self {
+            Self::TooDeep(_) => Some(Limit::Nesting),
+            Self::TooLarge(_) => Some(Limit::ValueSize),
+            _ => None,
+        }
     }
 
     fn span_and_message(self) -> (Span, &'static str) {
@@ -189,6 +203,7 @@ impl SyntaxError {
             Self::UnmatchedDirective(at) => (at, "this template directive has no counterpart"),
             Self::InvalidUtf8(at) => (at, "this is not UTF-8"),
             Self::TooDeep(at) => (at, "this has too many levels to be analysed"),
+            Self::TooLarge(at) => (at, "this has too many values to be analysed"),
         }
     }
 }
@@ -196,8 +211,9 @@ impl SyntaxError {
 impl std::fmt::Display for SyntaxError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(self.span_and_message().1)?;
-        match self {
-            Self::Missing(..) => f.write_str(" is missing here"),
+        match (self, self.limit()) {
+            (Self::Missing(..), _) => f.write_str(" is missing here"),
+            (_, Some(limit)) => write!(f, ": the limit is {limit}"),
             _ => Ok(()),
         }
     }
@@ -240,6 +256,11 @@ impl HclFile {
     /// The ids of all blocks in order.
     pub fn block_ids(&self) -> impl Iterator<Item = BlockId> {
         self.index.blocks()
+    }
+
+    /// Whether the file has a block with this id.
+    pub(crate) fn has_block(&self, id: BlockId) -> bool {
+        self.index.block(id.index()).is_some()
     }
 
     /// One block.

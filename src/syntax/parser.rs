@@ -12,6 +12,7 @@ mod template;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
+use crate::limits::Limit;
 use crate::text::{Source, Span};
 
 use super::expression::{Body, Expression, ExpressionKind, Name};
@@ -19,9 +20,8 @@ use super::lexer::{Lexer, StopReason};
 use super::string_text::heredoc_start;
 use super::{Block, BlockId, ChunkKind, HclFile, SyntaxError, header};
 
-/// The maximum height of a syntax tree. Trees are built, walked and dropped by recursion. In a
-/// debug build, parsing one level takes up to 10 kB of stack, and a thread has 2 MB.
-const MAX_DEPTH: u32 = 150;
+/// The maximum height of a syntax tree.
+const MAX_DEPTH: u32 = Limit::Nesting.maximum() as u32;
 
 static PARSED_BLOCKS: AtomicUsize = AtomicUsize::new(0);
 

@@ -7,6 +7,7 @@ use std::collections::HashMap;
 
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Tag};
 
+use crate::limits::Limit;
 use crate::text::{Source, Span};
 
 use super::SyntaxError;
@@ -14,12 +15,8 @@ use super::expression::{
     EntryExpression, Expression, ExpressionKind, KeyExpression, Name, Template, TemplatePart,
 };
 
-/// Deeper levels are unreadable, so that no text overflows the stack.
-const MAX_DEPTH: usize = 100;
-
-/// Aliases copy the value of their anchor. A text whose copies have more values than this is an
-/// attack on memory, not a configuration.
-const MAX_COPIED_VALUES: usize = 100_000;
+/// Deeper levels are unreadable.
+const MAX_DEPTH: usize = Limit::Nesting.maximum();
 
 /// Reads a YAML text. Strings are literal: they have no templates of HCL. Keys are names without
 /// quotes. An empty text is `null`.
@@ -34,18 +31,31 @@ pub fn parse_yaml(source: &Source) -> (Expression, Option<SyntaxError>) {
                 let end = reader.byte_offset(span.end.index()).max(start);
                 let start = end - skip_anchor_and_tag(&event, &text[start..end]).len();
                 let length = written_length(&event, &text[start..end]);
-                reader.read_event(event, Span::new(start, start + length));
+                let span = Span::new(start, start + length);
+                reader.read_event(event, span);
+                if !Limit::ValueSize.allows(reader.value_count) {
+                    return (
+                        reader.finish_after_error(),
+                        Some(SyntaxError::TooLarge(span)),
+                    );
+                }
             }
             // the parser would repeat the error forever
             Err(error) => {
                 let start = reader.byte_offset(error.marker().index());
                 let length = text[start..].chars().next().map_or(0, char::len_utf8);
-                let error = SyntaxError::InvalidYaml(Span::new(start, start + length));
+                let span = Span::new(start, start + length);
+                let error = match error.info() {
+                    // the parser reads ahead, and has its own limit for brackets
+                    "recursion limit exceeded" => SyntaxError::TooDeep(span),
+                    _ => SyntaxError::InvalidYaml(span),
+                };
                 return (reader.finish_after_error(), Some(error));
             }
         }
     }
-    (reader.finish(), None)
+    let error = reader.too_deep.map(SyntaxError::TooDeep);
+    (reader.finish(), error)
 }
 
 /// The text of an event without the anchor, the tag and the comments before its value.
@@ -160,7 +170,10 @@ struct YamlReader {
     root: Option<Expression>,
     /// The values with an anchor, and how many values each has in it.
     anchors: HashMap<usize, (Expression, usize)>,
-    copied_values: usize,
+    /// The values so far, with the copies that anchors and aliases need.
+    value_count: usize,
+    /// The first value that is nested too deeply.
+    too_deep: Option<Span>,
 }
 
 impl YamlReader {
@@ -173,7 +186,8 @@ impl YamlReader {
             skipped_depth: 0,
             root: None,
             anchors: HashMap::new(),
-            copied_values: 0,
+            value_count: 0,
+            too_deep: None,
         }
     }
 
@@ -188,6 +202,7 @@ impl YamlReader {
     fn read_event(&mut self, event: Event, span: Span) {
         let is_start = matches!(event, Event::SequenceStart(..) | Event::MappingStart(..));
         if self.skipped_depth > 0 || (is_start && self.open.len() == MAX_DEPTH) {
+            self.too_deep.get_or_insert(span);
             match event {
                 Event::SequenceStart(..) | Event::MappingStart(..) => self.skipped_depth += 1,
                 Event::SequenceEnd | Event::MappingEnd => self.skipped_depth -= 1,
@@ -264,13 +279,22 @@ impl YamlReader {
     fn add_value(&mut self, anchor: usize, value: Expression) {
         if anchor > 0 {
             let size = count_values(&value);
-            self.anchors.insert(anchor, (value.clone(), size));
+            self.value_count += size;
+            if Limit::ValueSize.allows(self.value_count) {
+                self.anchors.insert(anchor, (value.clone(), size));
+            }
         }
         match self.open.last_mut().map(|collection| &mut collection.kind) {
             None => self.root = Some(value),
-            Some(CollectionKind::Sequence(values)) => values.push(value),
+            Some(CollectionKind::Sequence(values)) => {
+                self.value_count += 1;
+                values.push(value);
+            }
             Some(CollectionKind::Mapping(entries, key)) => match key.take() {
-                Some(key) => entries.push(EntryExpression { key, value }),
+                Some(key) => {
+                    self.value_count += 1;
+                    entries.push(EntryExpression { key, value });
+                }
                 None => *key = Some(read_key(value)),
             },
         }
@@ -281,8 +305,9 @@ impl YamlReader {
         let Some((value, size)) = self.anchors.get(&anchor) else {
             return unreadable(span);
         };
-        self.copied_values += size;
-        if self.copied_values > MAX_COPIED_VALUES || depth(value) > MAX_DEPTH {
+        self.value_count += size;
+        if depth(value) > MAX_DEPTH {
+            self.too_deep.get_or_insert(span);
             return unreadable(span);
         }
         value.clone()
@@ -515,19 +540,16 @@ mod tests {
             let aliases = vec![format!("*a{}", level - 1); 10].join(", ");
             bomb += &format!("a{level}: &a{level} [{aliases}]\n");
         }
-        let (root, _) = parse_yaml(&Source::new(&bomb));
-        assert!(count_values(&root) < 4 * MAX_COPIED_VALUES);
+        let (root, error) = parse_yaml(&Source::new(&bomb));
+        assert!(count_values(&root) < 2 * Limit::ValueSize.maximum());
+        assert!(matches!(error, Some(SyntaxError::TooLarge(_))));
 
         for anchored in ["TEXT", "{? TEXT : 1}"] {
             let anchored = anchored.replace("TEXT", &"x".repeat(100_000));
-            let (root, _) = parse_yaml(&Source::new(&format!(
-                "[&a {anchored}{}]",
-                ", *a".repeat(500)
-            )));
-            assert!(matches!(
-                root.children()[500].kind,
-                ExpressionKind::Unreadable
-            ));
+            let text = format!("[&a {anchored}{}]", ", *a".repeat(500));
+            let (root, error) = parse_yaml(&Source::new(&text));
+            assert!(root.children().len() < 500);
+            assert!(matches!(error, Some(SyntaxError::TooLarge(_))));
         }
 
         let chain = (0..400).map(|level| format!("- &a{} [*a{level}]\n", level + 1));

@@ -7,9 +7,9 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::eval::evaluate;
 use gantrycd_ls::eval::scope::{ResolvedReference, Scope};
 use gantrycd_ls::eval::value::{KeyLookup, Value, ValueData};
+use gantrycd_ls::eval::{Budget, evaluate};
 use gantrycd_ls::syntax::{Expression, HclFile, parse_expression};
 use gantrycd_ls::text::{Source, Span};
 
@@ -19,6 +19,7 @@ struct Locals {
     path: Arc<Path>,
     expressions: HashMap<String, Arc<Expression>>,
     memo: RefCell<HashMap<String, Option<Value>>>,
+    budget: Budget,
     evaluations: Cell<u32>,
 }
 
@@ -34,6 +35,7 @@ impl Locals {
                 .map(|it| (it.name.text.into(), it.value))
                 .collect(),
             memo: RefCell::default(),
+            budget: Budget::default(),
             evaluations: Cell::new(0),
         }
     }
@@ -64,6 +66,10 @@ impl Locals {
 }
 
 impl Scope for Locals {
+    fn budget(&self) -> Option<&Budget> {
+        Some(&self.budget)
+    }
+
     fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference> {
         let name = names.first().filter(|_| root == "local")?;
         let known = self.memo.borrow().get(*name).cloned();

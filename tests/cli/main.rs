@@ -9,11 +9,13 @@ mod fix;
 mod flags;
 mod formats;
 mod graph;
+mod growth;
 mod harm;
 mod incidents;
 mod inputs;
 #[cfg(target_os = "linux")]
 mod interrupted_writes;
+mod limits;
 mod many_findings;
 mod names;
 mod plans;

@@ -86,6 +86,12 @@ fn replace_unused_block(
         &stack.tree.as_ref()?.nodes()[id.module_node].module,
     );
     let count = resource.attribute("count")?;
+    if stack
+        .rows_of_resource(id)
+        .any(|row| stack.rows[row].keeps_object())
+    {
+        return None;
+    }
     let is_zero = constant(&count.value, &count.file.path).as_integer() == Some(0)
         // In a called module, other callers may pass other values.
         || id.module_node == 0 && snapshot.nodes_of_file(&block.file).len() == 1 && snapshot.instance_count(block)? == 0;

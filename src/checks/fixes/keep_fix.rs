@@ -3,8 +3,7 @@
 use crate::analysis::Snapshot;
 use crate::claims::RowRef;
 use crate::identity::Address;
-use crate::identity::naming::id_has_name;
-use crate::plan::{Action, SuccessorName};
+use crate::plan::Action;
 
 use super::Fix;
 use super::forget_fix::{add_to_stack, forget_fix};
@@ -52,12 +51,7 @@ fn new_address(snapshot: &Snapshot, at: RowRef) -> Option<&Address> {
         .filter(|new| new.stack == at.stack && snapshot.row(*new).change.action == Action::Create)
         .map(|new| snapshot.address(new));
     // A successor without a row has no predicted id, so its name decides.
-    let with_name = stack
-        .successors
-        .iter()
-        .filter(|new| matches!(&new.name, SuccessorName::Known(name) if id_has_name(id, name)))
-        .filter_map(|new| new.address.as_ref())
-        .filter(|new| (0..stack.rows.len()).all(|row| stack.address(row) != *new));
+    let with_name = stack.unplanned_successors(id);
     with_id
         .chain(with_name)
         .find(|new| new.resource_type == *resource_type)

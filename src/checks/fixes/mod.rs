@@ -2,6 +2,7 @@
 
 pub(super) mod forget_fix;
 pub(super) mod keep_fix;
+mod lister;
 pub(super) mod object_editor;
 pub(super) mod output_fix;
 pub(super) mod read_fix;
@@ -21,6 +22,8 @@ use crate::syntax::CommentPosition;
 use crate::text::{Source, Span};
 
 use super::Finding;
+
+pub(crate) use lister::FixLister;
 
 /// A change that a user can apply.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -62,7 +65,7 @@ impl Fix {
 }
 
 /// Replaces one piece of text.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Edit {
     /// The old text. An empty span inserts.
     pub location: Location,
@@ -104,7 +107,7 @@ pub fn ignore_comment_fix(block: &BlockRef) -> Option<Fix> {
     }
     let source = file.source();
     let indent = indent_before(source, block.span.start)?;
-    let comments = syntax.comments().into_iter();
+    let comments = syntax.comments_near(block.span.start).into_iter();
     let first_line = comments
         .filter(|comment| comment.position == CommentPosition::Above(block.id))
         .map(|comment| comment.span.start)
@@ -125,7 +128,10 @@ pub fn ignore_comment_fix(block: &BlockRef) -> Option<Fix> {
 /// removed, too.
 pub(super) fn remove_comment_fix(snapshot: &Snapshot, location: &Location) -> Option<Fix> {
     let file = snapshot.file(&location.path)?;
-    let mut comments = file.syntax()?.comments().into_iter();
+    let mut comments = file
+        .syntax()?
+        .comments_near(location.span.start)
+        .into_iter();
     let comment = comments.find(|it| it.span.contains(location.span))?.span;
     let source = file.source();
     let text = source.text();

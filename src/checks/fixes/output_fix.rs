@@ -1,6 +1,7 @@
 //! Changes the name of an output in the stacks that read it.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use crate::analysis::Snapshot;
 use crate::checks::Finding;
@@ -88,17 +89,12 @@ pub(in crate::checks) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) ->
 /// The fix of a finding about an output, in its owner or in a reader.
 fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let stack = &snapshot.stacks[snapshot.stack_id(finding.stack.as_ref()?)?];
-    let read = stack
-        .output_reads
-        .iter()
-        .find(|read| read.location == finding.location);
+    let read = stack.reads_at(&finding.location).first();
     let state = read
         .map(|read| &*read.state)
         .or(stack.state_address.as_ref());
-    let mut missing = state
-        .into_iter()
-        .flat_map(|state| snapshot.claims.missing_outputs(state));
-    let output = missing.find(|output| finding.address == Some(output_address(output)))?;
+    let name = finding.address.as_ref()?.strip_prefix("output.")?;
+    let output = snapshot.claims.find_missing_output(state?, name)?;
     rename_fix(snapshot, &output).or_else(|| spelling_fix(snapshot, &output, read?))
 }
 
@@ -113,13 +109,11 @@ fn spelling_fix(snapshot: &Snapshot, output: &MissingOutput, read: &OutputRead) 
 
 fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
     let name = find_new_name(snapshot, output)?;
-    let readers = snapshot
-        .claims
-        .output_readers(output.state)
-        .remove(output.name)?;
+    let readers = snapshot.claims.states.readers(output.state).iter();
     let reads = readers
-        .into_iter()
-        .flat_map(|reader| snapshot.stacks[reader].reads_of_output(output.state, output.name));
+        .map(|reader| &snapshot.stacks[*reader])
+        .filter(|reader| reader.state_address.as_ref() != Some(output.state))
+        .flat_map(|reader| reader.reads_of_output(output.state, output.name));
     let locations: BTreeSet<_> = reads.map(|read| &read.location).collect();
     // Several readers may link to one file.
     let edited: BTreeSet<_> = locations
@@ -150,16 +144,30 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
 /// shared module can read another state in each stack.
 fn can_rename(snapshot: &Snapshot, location: &Location, name: &str) -> bool {
     let path = snapshot.resolve_symlink(&location.path);
-    let reads = snapshot.stacks.iter().flat_map(|stack| &stack.output_reads);
-    reads
-        .filter(|read| {
-            read.location.span == location.span
-                && snapshot.resolve_symlink(&read.location.path) == path
-        })
-        .all(|read| {
-            let owners = snapshot.claims.states.owners(&read.state).iter();
-            let mut planned =
-                owners.flat_map(|owner| snapshot.claims.facts(*owner).outputs.planned());
-            read.is_literal && planned.any(|planned| planned == name)
-        })
+    let links = snapshot
+        .symlinks
+        .iter()
+        .filter(|(_, target)| ***target == *path);
+    let names = links.map(|(link, _)| link.clone()).chain([Arc::from(path)]);
+    let locations: Vec<_> = names
+        .map(|name| Location::new(&name, location.span))
+        .collect();
+    let file = snapshot.file(&location.path);
+    let stacks = file
+        .map(|file| snapshot.stacks_of(file))
+        .unwrap_or_default();
+    let mut reads = stacks.into_iter().flat_map(|stack| {
+        let stack = &snapshot.stacks[stack];
+        locations
+            .iter()
+            .flat_map(move |location| stack.reads_at(location))
+    });
+    reads.all(|read| {
+        let mut owners = snapshot.claims.states.owners(&read.state).iter();
+        read.is_literal
+            && owners.any(|owner| {
+                let action = snapshot.claims.facts(*owner).outputs.actions.get(name);
+                action.is_some_and(|action| *action != Action::Destroy)
+            })
+    })
 }

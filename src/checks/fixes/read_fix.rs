@@ -9,6 +9,7 @@ use crate::config::{BlockRef, MergedBlock, Module, ReferencedPart};
 use crate::eval::Location;
 use crate::identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ProviderRules};
 use crate::plan::IdentityAfter;
+use crate::plan::rows::argument_values;
 use crate::project::StackId;
 use crate::syntax::string_literal;
 use crate::text::Span;
@@ -17,6 +18,9 @@ use super::forget_fix::{can_forget, removed_block, takes_blocks, write_lines};
 
 /// If more stacks manage the object, only the first ones are offered.
 const MAX_OWNERS: usize = 5;
+
+/// The length in bytes from which the fix does not copy the value of `for_each`.
+const LONG_FOR_EACH: usize = 200;
 
 /// The names of arguments, with their values as source text.
 type Arguments<'a> = Vec<(&'a str, String)>;
@@ -143,7 +147,7 @@ impl<'a> ReadableResource<'a> {
         if self.may_be_recorded {
             text += &format!("\n\n{}", removed_block(&format!("{resource_type}.{name}")));
         }
-        let mut edits = vec![write_lines(&block.file, block.block().span, &text)];
+        let mut edits = self.replace_block(&text);
         for reference in module.references_to(block)? {
             let Location { path, span } = &reference.location;
             if !self.data_source.has(&reference.part) || snapshot.has_other_names(path) {
@@ -159,6 +163,27 @@ impl<'a> ReadableResource<'a> {
             edits.push(takes_blocks(snapshot, &import.file).then(|| delete_block(import))?);
         }
         Some(edits)
+    }
+
+    /// Replaces the block with a text. A long `for_each` stays where it is, because the output
+    /// repeats the fix for each instance.
+    fn replace_block(&self, text: &str) -> Vec<Edit> {
+        let (file, block) = (
+            &self.resource.base().file,
+            self.resource.base().block().span,
+        );
+        let around_keys = self.resource.attribute("for_each").and_then(|each| {
+            let keys = self.source_text("for_each")?;
+            let (before, after) = text
+                .split_once(&keys)
+                .filter(|_| keys.len() > LONG_FOR_EACH)?;
+            let start = each.value.span.start;
+            Some(vec![
+                write_lines(file, (block.start..start).into(), before),
+                write_lines(file, (start + keys.len() as u32..block.end).into(), after),
+            ])
+        });
+        around_keys.unwrap_or_else(|| vec![write_lines(file, block, text)])
     }
 
     /// Whether the fix may delay the read of a data source until the apply. Its values are then
@@ -234,21 +259,20 @@ impl<'a> ReadableResource<'a> {
                 .resource
                 .attribute(&format!("{source}_prefix"))
                 .is_some();
-            let may_be_null = |row: &RowRef| {
-                let value = self.snapshot.argument_value(
-                    row.stack,
-                    self.snapshot.planned_address(*row),
-                    source,
-                );
-                value.is_none_or(|value| value.is_null() || has_prefix && !value.is_known())
+            let may_be_null = |rows: &[RowRef]| {
+                let addresses = rows.iter().map(|row| self.snapshot.planned_address(*row));
+                argument_values(self.snapshot.stack(rows[0]), addresses, source).any(|value| {
+                    value.is_none_or(|value| value.is_null() || has_prefix && !value.is_known())
+                })
             };
+            let mut by_stack = self.rows.chunk_by(|a, b| a.stack == b.stack);
             // With `ignore_changes`, the object may have another name than the argument says.
             let is_ignored =
                 self.may_be_recorded && self.resource.may_ignore_changes(&|it, _| it == source);
             let text = self
                 .source_text(source)
                 .filter(|_| !self.waits_for_resource(source))?;
-            (!is_ignored && !self.rows.iter().any(may_be_null)).then_some((&**name, text))
+            (!is_ignored && !by_stack.any(may_be_null)).then_some((&**name, text))
         };
         let lookup: Arguments = self
             .data_source

@@ -6,6 +6,9 @@
 //!
 //! A `terraform_remote_state` data source is a dependency on the stack whose state it reads.
 //!
+//! The finding lists the stacks of the cycle. If more than 128 stacks depend on each other, it may
+//! only count them.
+//!
 //! A new data source counts before its first apply if the value of its `arn` argument is known. If
 //! your edit removes a cycle, the finding becomes information until you apply.
 //!
@@ -59,7 +62,8 @@ use petgraph::graphmap::DiGraphMap;
 
 use crate::analysis::Snapshot;
 use crate::checks::{
-    Check, CheckScope, Finding, RelatedLocation, Severity, limit_related, no_fixes,
+    Check, CheckScope, Finding, MAX_RELATED, RelatedLocation, Severity, append_omitted_count,
+    no_fixes,
 };
 use crate::claims::{StackDependency, Timing};
 use crate::eval::Location;
@@ -76,16 +80,25 @@ pub(super) const CHECK: Check = Check {
 /// More stacks of a cycle than these are only counted.
 const MAX_NAMED: usize = 8;
 
+/// The search for a path stops after this number of stacks, because each dependency needs one.
+const MAX_SEARCHED: usize = 128;
+
 /// The reader and the owner.
 type StackPair = (StackId, StackId);
 
-/// For each dependency on a cycle, the path from the owner back to the reader.
-type ReturnPaths = BTreeMap<StackPair, Vec<StackId>>;
+/// The cycles of the recorded or of the planned dependencies.
+struct Cycles<'a> {
+    /// One dependency for each pair on a cycle; if possible, a recorded and planned one.
+    pairs: BTreeMap<StackPair, &'a StackDependency>,
+    graph: DiGraphMap<StackId, usize>,
+    /// For each stack on a cycle, the number of stacks that depend on each other with it.
+    sizes: BTreeMap<StackId, usize>,
+}
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let planned = return_paths(snapshot, Timing::is_planned);
-    let recorded = return_paths(snapshot, Timing::is_recorded);
-    let pairs = planned.keys().chain(recorded.keys());
+    let planned = Cycles::new(snapshot, Timing::is_planned);
+    let recorded = Cycles::new(snapshot, Timing::is_recorded);
+    let pairs = planned.pairs.keys().chain(recorded.pairs.keys());
     let readers: BTreeSet<_> = pairs.map(|(reader, _)| *reader).collect();
     let mut dependencies: Vec<_> = readers
         .into_iter()
@@ -97,51 +110,69 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
     for dependency in dependencies {
         let pair = stack_pair(dependency);
-        let planned = planned
-            .get(&pair)
-            .filter(|_| dependency.timing.is_planned());
-        let recorded = recorded
-            .get(&pair)
-            .filter(|_| dependency.timing.is_recorded());
-        if let Some(path) = planned.or(recorded)
+        let is_recorded = dependency.timing.is_recorded() && recorded.pairs.contains_key(&pair);
+        let is_planned = dependency.timing.is_planned() && planned.pairs.contains_key(&pair);
+        if (is_recorded || is_planned)
             && let Some(location) = snapshot.target_location(dependency.reader)
             && reported.insert((location.clone(), dependency.owner.stack))
         {
-            let is_planned = planned.is_some();
-            findings.push(finding(snapshot, dependency, location, path, is_planned));
+            let (cycles, timing) = match (is_recorded, is_planned) {
+                (true, true) => (&planned, Timing::Always),
+                (false, _) => (&planned, Timing::AfterApply),
+                (true, false) => (&recorded, Timing::UntilApply),
+            };
+            findings.push(finding(snapshot, dependency, location, cycles, timing));
         }
     }
     findings
 }
 
-/// Finds the cycles of the dependencies whose timing is included.
-fn return_paths(snapshot: &Snapshot, is_included: fn(Timing) -> bool) -> ReturnPaths {
-    // For each pair, whether one of its dependencies is recorded and planned.
-    let mut pairs: BTreeMap<StackPair, bool> = BTreeMap::new();
-    for dependency in snapshot.dependencies().filter(|it| is_included(it.timing)) {
-        *pairs.entry(stack_pair(dependency)).or_default() |= dependency.timing == Timing::Always;
+impl<'a> Cycles<'a> {
+    /// Finds the cycles of the dependencies whose timing is included.
+    fn new(snapshot: &'a Snapshot, is_included: fn(Timing) -> bool) -> Self {
+        let mut pairs = BTreeMap::new();
+        for dependency in snapshot.dependencies().filter(|it| is_included(it.timing)) {
+            let known = pairs.entry(stack_pair(dependency)).or_insert(dependency);
+            if known.timing != Timing::Always && dependency.timing == Timing::Always {
+                *known = dependency;
+            }
+        }
+        let cycles = find_cycles(&Vec::from_iter(pairs.keys().copied()));
+        let cycle_of: BTreeMap<StackId, usize> = (cycles.iter().enumerate())
+            .flat_map(|(index, stacks)| stacks.iter().map(move |stack| (*stack, index)))
+            .collect();
+        pairs.retain(|(reader, owner), _| {
+            let cycle = cycle_of.get(reader);
+            reader != owner && cycle.is_some() && cycle == cycle_of.get(owner)
+        });
+        // A long path of recorded and planned dependencies is better than a short one with others.
+        let max_weight = pairs.len() + 1;
+        let edges = pairs.iter().map(|((reader, owner), dependency)| {
+            let is_always = dependency.timing == Timing::Always;
+            (*reader, *owner, if is_always { 1 } else { max_weight })
+        });
+        let sizes = cycle_of.into_iter();
+        Self {
+            graph: edges.collect(),
+            sizes: sizes.map(|(stack, at)| (stack, cycles[at].len())).collect(),
+            pairs,
+        }
     }
-    let cycles = find_cycles(&Vec::from_iter(pairs.keys().copied()));
-    let cycles = cycles.into_iter().enumerate();
-    let cycle_of: BTreeMap<StackId, usize> = cycles
-        .flat_map(|(index, stacks)| stacks.into_iter().map(move |stack| (stack, index)))
-        .collect();
-    pairs.retain(|(reader, owner), _| {
-        let cycle = cycle_of.get(reader);
-        reader != owner && cycle.is_some() && cycle == cycle_of.get(owner)
-    });
-    // A long path of recorded and planned dependencies is better than a short one with others.
-    let max_weight = pairs.len() + 1;
-    let edges = pairs.iter().map(|((reader, owner), is_always)| {
-        (*reader, *owner, if *is_always { 1 } else { max_weight })
-    });
-    let graph: DiGraphMap<StackId, usize> = edges.collect();
-    let find_path = |(reader, owner): &StackPair| {
-        let is_end = |stack| stack == *reader;
-        let (_, path) = astar(&graph, *owner, is_end, |(_, _, weight)| *weight, |_| 0)?;
-        Some(((*reader, *owner), path))
-    };
-    pairs.keys().filter_map(find_path).collect()
+
+    /// The path from the owner back to the reader. `None` if the search takes too long.
+    fn return_path(&self, (reader, owner): StackPair) -> Option<Vec<StackId>> {
+        let direct = self.graph.edge_weight(owner, reader);
+        if direct == Some(&1) || direct.is_some() && self.sizes[&owner] > MAX_SEARCHED {
+            return Some(vec![owner, reader]);
+        }
+        let mut searched = 0;
+        let is_end = |stack| {
+            searched += 1;
+            stack == reader || searched == MAX_SEARCHED
+        };
+        let (_, path) = astar(&self.graph, owner, is_end, |(_, _, weight)| *weight, |_| 0)?;
+        (path.last() == Some(&reader)).then_some(path)
+    }
 }
 
 /// Finds the stacks that depend on each other, by pairs of reader and owner. Cycles that share a
@@ -165,40 +196,33 @@ fn describe_owner(snapshot: &Snapshot, dependency: &StackDependency) -> String {
     format!("{part} of {}", snapshot.stacks[dependency.owner.stack].name)
 }
 
-/// `return_path` leads from the owner back to the reader, after the next apply or only until then.
+/// The stacks of a cycle in order, from the reader back to it.
+fn describe_path(snapshot: &Snapshot, reader: StackId, return_path: &[StackId]) -> String {
+    let stacks = std::iter::once(&reader).chain(return_path);
+    let mut names: Vec<_> = stacks.map(|it| &*snapshot.stacks[*it].name).collect();
+    let omitted = format!("{} more", names.len().saturating_sub(MAX_NAMED));
+    if names.len() > MAX_NAMED {
+        names.splice(MAX_NAMED - 1..names.len() - 1, [&*omitted]);
+    }
+    names.join(" → ")
+}
+
+/// `timing` tells when the dependency is on a cycle.
 fn finding(
     snapshot: &Snapshot,
     dependency: &StackDependency,
     location: Location,
-    return_path: &[StackId],
-    is_planned: bool,
+    cycles: &Cycles,
+    timing: Timing,
 ) -> Finding {
     let name = |stack: StackId| &*snapshot.stacks[stack].name;
     let reader = dependency.reader.stack;
-    let mut cycle = vec![name(reader)];
-    cycle.extend(return_path.iter().map(|it| name(*it)));
-    let omitted = format!("{} more", cycle.len().saturating_sub(MAX_NAMED));
-    if cycle.len() > MAX_NAMED {
-        cycle.splice(MAX_NAMED - 1..cycle.len() - 1, [&*omitted]);
-    }
-    let steps = return_path.windows(2).filter_map(|step| {
-        let candidates = snapshot.dependencies_of(step[0]).iter();
-        let candidates = candidates.filter(|candidate| {
-            let timing = candidate.timing;
-            let is_active = if is_planned {
-                timing.is_planned()
-            } else {
-                timing.is_recorded()
-            };
-            candidate.owner.stack == step[1] && is_active
-        });
-        candidates.min_by_key(|candidate| candidate.timing != Timing::Always)
-    });
-    let steps: Vec<&StackDependency> = steps.collect();
-    let mut dependencies = steps.iter().copied().chain([dependency]);
+    let return_path = cycles.return_path(stack_pair(dependency));
+    let steps = return_path.iter().flat_map(|path| path.windows(2));
+    let steps: Vec<_> = steps.map(|it| cycles.pairs[&(it[0], it[1])]).collect();
     let owner = name(dependency.owner.stack);
-    let mut finding = if is_planned {
-        let title = if dependencies.all(|it| it.timing.is_recorded()) {
+    let mut finding = if timing.is_planned() {
+        let title = if timing.is_recorded() && steps.iter().all(|it| it.timing.is_recorded()) {
             format!("This stack and {owner} depend on each other")
         } else {
             format!("The next apply causes a cycle with {owner}")
@@ -215,14 +239,17 @@ fn finding(
             )
             .with_severity(Severity::Information)
     };
+    let cycle = match &return_path {
+        Some(path) => describe_path(snapshot, reader, path),
+        None => format!("{} stacks depend on each other", cycles.sizes[&reader]),
+    };
     finding.label = Some(format!(
-        "{} reads {}, which depends on {}: {}",
+        "{} reads {}, which depends on {}: {cycle}",
         snapshot.address(dependency.reader),
         describe_owner(snapshot, dependency),
         name(reader),
-        cycle.join(" → ")
     ));
-    let related = steps.into_iter().filter_map(|step| {
+    let related = steps.iter().take(MAX_RELATED).filter_map(|step| {
         let message = format!(
             "{} of {} reads {}",
             snapshot.address(step.reader),
@@ -232,8 +259,10 @@ fn finding(
         let location = snapshot.target_location(step.reader)?;
         Some(RelatedLocation { message, location })
     });
-    finding.related = limit_related(related.collect());
-    finding.source_stacks = return_path.to_vec();
+    finding.related = related.collect();
+    let omitted = steps.len().saturating_sub(MAX_RELATED);
+    append_omitted_count(&mut finding.related, omitted);
+    finding.source_stacks = return_path.unwrap_or_else(|| vec![dependency.owner.stack, reader]);
     finding.with_row(snapshot, dependency.reader)
 }
 

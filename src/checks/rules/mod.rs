@@ -2,6 +2,7 @@
 //!
 //! The doc comment of a file becomes its help page in `docs/checks`.
 
+mod analysis_limit;
 mod bare_null;
 mod breaks_reader;
 mod declaration_does_not_reach;
@@ -62,6 +63,7 @@ pub const ALL: &[Check] = &[
     dependency_cycle::CHECK,
     unreadable_state::CHECK,
     unreadable_file::CHECK,
+    analysis_limit::CHECK,
     syntax::CHECK,
     workspace_file::CHECK,
     github_settings::CHECK,

@@ -59,6 +59,8 @@
 //! resource "aws_sns_topic" "search" {}
 //! ```
 
+use std::collections::HashMap;
+
 use crate::analysis::{Snapshot, StateConflict};
 use crate::checks::allow::allow_fix;
 use crate::checks::{Check, CheckScope, Finding, Severity};
@@ -79,20 +81,27 @@ fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
         return Vec::new();
     };
     let conflicts = snapshot.state_conflicts(address);
-    let by_stack = conflicts.chunk_by(|a, b| a.stack == b.stack);
-    by_stack
-        .filter_map(|own| report_stack(snapshot, own, &conflicts))
-        .collect()
+    let mut destructive = HashMap::new();
+    for conflict in conflicts.iter().filter(|it| !it.destroyed.is_empty()) {
+        destructive.entry(conflict.other).or_insert(conflict);
+    }
+    let by_stack: Vec<_> = conflicts.chunk_by(|a, b| a.stack == b.stack).collect();
+    let findings = by_stack.iter().filter_map(|own| {
+        let suffered = destructive.get(&own[0].stack).copied();
+        report_stack(snapshot, own, suffered, by_stack.len())
+    });
+    findings.collect()
 }
 
-/// One finding for the conflicts of one stack. It names the worst of them.
-fn report_stack(
+/// One finding for the conflicts of one stack. It names the worst of them. `suffered` is a conflict
+/// that destroys resources of this stack.
+fn report_stack<'a>(
     snapshot: &Snapshot,
-    own: &[StateConflict],
-    all: &[StateConflict],
+    own: &'a [StateConflict],
+    suffered: Option<&'a StateConflict>,
+    writers: usize,
 ) -> Option<Finding> {
     let id = own[0].stack;
-    let suffered = all.iter().filter(|it| it.other == id);
     let worst = own
         .iter()
         .chain(suffered)
@@ -114,7 +123,7 @@ fn report_stack(
             other.backend_location()?,
         )
         .with_notes(describe_backend_files(snapshot, stack))
-        .with_notes((own.len() > 1).then(|| format!("{} stacks write it in total", own.len() + 1)))
+        .with_notes((own.len() > 1).then(|| format!("{writers} stacks write it in total")))
         .with_help(describe_remedy(stack));
     finding.stack = Some(stack.name.clone());
     Some(finding)

@@ -53,7 +53,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         let mut finding = CHECK
             .finding(Location::new(path, span), capitalize(&error.to_string()))
             .with_note("values that depend on this code are unknown");
-        if matches!(error, SyntaxError::TooDeep(_) | SyntaxError::InvalidYaml(_)) {
+        if error.limit().is_some() || matches!(error, SyntaxError::InvalidYaml(_)) {
             // Terraform accepts deeper nesting than our parser, and GitHub some invalid YAML.
             finding.severity = Severity::Hint;
         }

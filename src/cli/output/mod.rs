@@ -1,6 +1,7 @@
 //! The output formats of `check`, one in each file.
 
 mod closing_notes;
+mod excerpt;
 mod finding_group;
 mod github_annotations;
 mod json;

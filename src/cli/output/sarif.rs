@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
-use crate::checks::{self, Check, Finding, Fix, Severity};
+use crate::checks::{self, Check, Finding, Fix, FixLister, Severity};
 use crate::claims::Harm;
 use crate::cli::baseline::fingerprints;
 use crate::cli::plans::printable_fixes;
@@ -32,11 +32,14 @@ const URI_CHARACTERS: &AsciiSet = &NON_ALPHANUMERIC
 pub(super) fn log(checked: &CheckReport) -> Value {
     let paths = RepositoryPaths::new(checked.snapshot);
     let fingerprints = fingerprints(checked.snapshot, checked.findings);
+    let mut lister = FixLister::new(checked.snapshot);
     let results = checked
         .findings
         .iter()
         .zip(fingerprints)
-        .map(|(finding, fingerprint)| result(checked.snapshot, &paths, finding, &fingerprint));
+        .map(|(finding, fingerprint)| {
+            result(checked.snapshot, &paths, &mut lister, finding, &fingerprint)
+        });
     let driver = json!({
         "name": "gantrycd-ls",
         "version": env!("CARGO_PKG_VERSION"),
@@ -74,6 +77,7 @@ fn level(severity: Severity) -> &'static str {
 fn result(
     snapshot: &Snapshot,
     paths: &RepositoryPaths,
+    lister: &mut FixLister,
     finding: &Finding,
     fingerprint: &str,
 ) -> Value {
@@ -96,7 +100,7 @@ fn result(
         })
     });
     let harm = finding.harm.map_or("none", Harm::as_str);
-    let fixes = printable_fixes(snapshot, finding);
+    let fixes = printable_fixes(snapshot, lister, finding);
     let rule = checks::ALL
         .iter()
         .position(|check| check.code == finding.code);

@@ -8,8 +8,9 @@ use crate::analysis::Snapshot;
 use crate::checks::Severity;
 use crate::eval::Location;
 use crate::report::{count_noun, join_names};
-use crate::text::escape_control_characters;
+use crate::text::{Encoding, escape_control_characters};
 
+use super::excerpt::Excerpt;
 use super::finding_group::FindingGroup;
 use super::report::CheckReport;
 
@@ -164,21 +165,21 @@ fn snippet<'a>(
     match snapshot.source(&location.path) {
         Some(source) => {
             // the renderer is slow with long files: give it only the shown lines
-            let from = source.line_start(location.span.start) as usize;
-            let end = location.span.range().end;
-            let rest = &source.text()[end..];
-            let to = rest
-                .find('\n')
-                .map_or(source.text().len(), |length| end + length + 1);
-            let line = source
-                .position(location.span.start, Default::default())
-                .line;
-            let underline = kind.span(location.span.range().start - from..end - from);
-            let snippet = Snippet::source(&source.text()[from..to])
-                .line_start(line as usize + 1)
-                .path(path)
+            let excerpt = Excerpt::around(source.text(), location.span);
+            let (from, span) = (excerpt.span.range().start, location.span.range());
+            let start = source.position(location.span.start, Encoding::Utf32);
+            let line = start.line as usize + 1;
+            let underline = kind.span(span.start - from..span.end - from);
+            let snippet = Snippet::source(source.slice(excerpt.span))
+                .line_start(line)
                 .annotation(underline.label(label.map(escape_control_characters)));
-            vec![snippet.into()]
+            if excerpt.is_cut {
+                // the renderer would count the column from the start of the excerpt
+                let origin = Origin::path(path).line(line);
+                let column = start.character as usize + 1;
+                return vec![origin.char_column(column).into(), snippet.into()];
+            }
+            vec![snippet.path(path).into()]
         }
         None => {
             let label = label.map(|label| footer(Level::NOTE, label));

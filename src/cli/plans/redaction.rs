@@ -11,7 +11,7 @@ use aho_corasick::{AhoCorasick, BuildError, MatchKind};
 use percent_encoding::percent_decode_str;
 
 use crate::analysis::Snapshot;
-use crate::checks::{Finding, Fix};
+use crate::checks::{Finding, Fix, FixLister};
 use crate::identity::SENSITIVE;
 use crate::plan::Stack;
 use crate::text::escape_control_characters;
@@ -49,8 +49,12 @@ impl Redaction {
 }
 
 /// The fixes without a sensitive name. A fix can write the bare name of an object.
-pub(in crate::cli) fn printable_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let mut fixes = finding.fixes(snapshot);
+pub(in crate::cli) fn printable_fixes(
+    snapshot: &Snapshot,
+    lister: &mut FixLister,
+    finding: &Finding,
+) -> Vec<Fix> {
+    let mut fixes = lister.fixes(finding);
     let stacks = finding.source_stacks.iter().map(|id| &snapshot.stacks[*id]);
     for name in sensitive_names(stacks) {
         fixes.retain(|fix| {

@@ -5,9 +5,13 @@ use std::sync::Arc;
 use globset::GlobBuilder;
 
 use super::*;
+use crate::eval::budget::BYTES_PER_STEP;
 use crate::eval::set::build_set;
 
 const PATH: Parameter = TEXT.allow(UNKNOWN | SENSITIVE);
+
+/// The cost of opening a file.
+const STEPS_PER_FILE: usize = 20;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("abspath", &[TEXT], ConstType::Text, |evaluator, args| {
@@ -40,9 +44,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Ok(content.with_marks(args[0].marks))
     }),
     fixed("fileexists", &[PATH], ConstType::Bool, |evaluator, args| {
-        let exists = match read_file(evaluator, &args[0]) {
-            Some(_) => Value::bool(true),
-            None => Value::unknown_of(Type::Bool),
+        let exists = match visible_path(&args[0]) {
+            Some(path) if evaluator.scope.has_file(path) => Value::bool(true),
+            _ => Value::unknown_of(Type::Bool),
         };
         Ok(exists.with_marks(args[0].marks))
     }),
@@ -106,8 +110,11 @@ fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Opti
         rest.split('/').count()
     };
     let start = format!("{}/{prefix}", clean_path(directory));
-    let paths = evaluator.scope.files_below(&start, depth)?.into_iter();
-    let paths = paths.map(|path| format!("{prefix}{path}"));
+    let paths = evaluator.scope.files_below(&start, depth)?;
+    if !evaluator.reserve_values(paths.len()) {
+        return None;
+    }
+    let paths = paths.into_iter().map(|path| format!("{prefix}{path}"));
     let files: Vec<_> = paths
         .filter(|it| glob.is_match(it))
         .map(|it| Value::text(&it))
@@ -137,7 +144,12 @@ fn clean_path(path: &str) -> String {
 
 /// The content of a file. `None` if it is not known or too large.
 pub(super) fn read_file(evaluator: &Evaluator<'_>, path: &Value) -> Option<Arc<[u8]>> {
-    let path = path.as_text().filter(|path| !path.starts_with('~'))?;
-    let bytes = evaluator.scope.file(path)?;
-    evaluator.spend_steps(bytes.len() / 8).then_some(bytes)
+    let bytes = evaluator.scope.file(visible_path(path)?)?;
+    let steps = STEPS_PER_FILE + bytes.len() / BYTES_PER_STEP;
+    evaluator.spend_steps(steps).then_some(bytes)
+}
+
+/// The text of a path. `None` if it is unknown, or starts at the home directory.
+fn visible_path(path: &Value) -> Option<&str> {
+    path.as_text().filter(|path| !path.starts_with('~'))
 }

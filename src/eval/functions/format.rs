@@ -24,7 +24,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
 
 /// The result is unknown if a verb is not supported.
 fn format_text(evaluator: &Evaluator<'_>, template: &str, args: &[Value]) -> EvalResult {
-    if !args.iter().all(Value::is_wholly_known) {
+    let is_readable =
+        |arg: &Value| evaluator.spend_steps_for(arg).is_some() && arg.is_wholly_known();
+    if !evaluator.spend_steps(template.len() / 16) || !args.iter().all(is_readable) {
         return Ok(Value::unknown_of(Type::Text));
     }
     let mut result = String::with_capacity(template.len());
@@ -45,8 +47,13 @@ fn format_text(evaluator: &Evaluator<'_>, template: &str, args: &[Value]) -> Eva
             return Ok(Value::unknown_of(Type::Text));
         }
         let value = args.next().ok_or(EvalError)?;
-        match format_value(value, &verb[..1], options)? {
-            Some(text) if evaluator.spend_steps(text.len() / 16) => result.push_str(&text),
+        match format_value(evaluator, value, &verb[..1], options)? {
+            Some(text)
+                if evaluator.allows_text(result.len() + text.len())
+                    && evaluator.spend_steps(text.len() / 32) =>
+            {
+                result.push_str(&text)
+            }
             _ => return Ok(Value::unknown_of(Type::Text)),
         }
     }
@@ -57,7 +64,12 @@ fn format_text(evaluator: &Evaluator<'_>, template: &str, args: &[Value]) -> Eva
 }
 
 /// Formats a value for a verb like `s` and options like `-5.2`. `None` if that is not supported.
-fn format_value(value: &Value, verb: &str, options: &str) -> Result<Option<String>, EvalError> {
+fn format_value(
+    evaluator: &Evaluator<'_>,
+    value: &Value,
+    verb: &str,
+    options: &str,
+) -> Result<Option<String>, EvalError> {
     let (width, precision) = match options.split_once('.') {
         Some((width, precision)) => (width, precision.parse::<usize>().ok()),
         None => (options, None),
@@ -92,7 +104,7 @@ fn format_value(value: &Value, verb: &str, options: &str) -> Result<Option<Strin
             let value = convert(value, &Type::Text)?;
             let text = match (text(&value)?, precision) {
                 (text, None | Some(0)) => text.to_owned(),
-                (text, Some(length)) => match texts::graphemes(text) {
+                (text, Some(length)) => match texts::graphemes(evaluator, text) {
                     Some(characters) => characters.into_iter().take(length).collect(),
                     None => return Ok(None),
                 },
@@ -105,7 +117,7 @@ fn format_value(value: &Value, verb: &str, options: &str) -> Result<Option<Strin
         }
         _ => return Ok(None),
     };
-    Ok(pad(text, width))
+    Ok(pad(evaluator, text, width))
 }
 
 fn format_number(
@@ -133,12 +145,12 @@ fn format_number(
 }
 
 /// Adds spaces or zeros for a width like `5`, `-5` or `05`.
-fn pad(text: String, width: &str) -> Option<String> {
+fn pad(evaluator: &Evaluator<'_>, text: String, width: &str) -> Option<String> {
     if width.is_empty() {
         return Some(text);
     }
     let length: usize = width.trim_start_matches('-').parse().ok()?;
-    let missing = length.saturating_sub(texts::graphemes(&text)?.len());
+    let missing = length.saturating_sub(texts::graphemes(evaluator, &text)?.len());
     match width.as_bytes() {
         _ if length > 4096 => None,
         [b'-', b'1'..=b'9', ..] => Some(text + &" ".repeat(missing)),
@@ -165,6 +177,9 @@ fn formatlist(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     }
     let mut texts = Vec::new();
     for index in 0..length.unwrap_or(1) {
+        if !evaluator.spend_steps(1 + args.len()) {
+            return Ok(Value::unknown());
+        }
         let args = args.iter().map(|arg| {
             let element = arg.elements().get(index).filter(|_| is_collection(arg));
             element.unwrap_or(arg).clone()

@@ -4,11 +4,18 @@ use serde_json::Value as Json;
 
 use super::*;
 use crate::eval::value::ValueEntry;
+use crate::limits::Limit;
+use crate::syntax::JsonSize;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("jsondecode", &[TEXT], ConstType::Any, |evaluator, args| {
         let text = text(&args[0])?;
-        if !evaluator.spend_steps(text.len() / 4) {
+        let size = JsonSize::measure(text, Limit::DecodedJsonNesting.maximum());
+        if size.too_deep_at.is_some() {
+            evaluator.budget.refuse(Limit::DecodedJsonNesting);
+            return Ok(Value::unknown());
+        }
+        if !evaluator.reserve_values(size.values) || !evaluator.spend_steps(text.len() / 32) {
             return Ok(Value::unknown());
         }
         match serde_json::from_str(text) {
@@ -23,7 +30,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         &[ANY.allow(UNKNOWN | NULL)],
         ConstType::Text,
         |evaluator, args| {
-            let json = encode(&args[0]).filter(|json| evaluator.spend_steps(json.len() / 16));
+            let json = encode(&args[0]).filter(|json| evaluator.spend_steps(json.len() / 32));
             Ok(json.map_or_else(Value::unknown, |json| Value::text(&json)))
         },
     ),

@@ -15,6 +15,8 @@ mod sets;
 mod texts;
 pub(super) mod yaml;
 
+pub(super) use patterns::RegexCache;
+
 use super::convert::{EvalError, EvalResult};
 use super::evaluate::Evaluator;
 use super::number::Number;

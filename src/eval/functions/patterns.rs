@@ -3,17 +3,20 @@
 //! Go's patterns have the syntax of RE2: <https://github.com/google/re2/wiki/Syntax>. The `regex`
 //! crate agrees with it for ASCII texts and most patterns. Everything else is unknown.
 
+use std::cell::RefCell;
+use std::rc::Rc;
 use std::sync::{Arc, LazyLock};
 
 use regex::{Captures, Regex, RegexBuilder};
+use rustc_hash::FxHashMap;
 
 use super::*;
 use crate::eval::value::ValueEntry;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    fixed("regex", &[TEXT, TEXT], ConstType::Any, |_, args| {
+    fixed("regex", &[TEXT, TEXT], ConstType::Any, |evaluator, args| {
         let text = text(&args[1])?;
-        let Some(regex) = compile(&args[0], text) else {
+        let Some(regex) = compile(evaluator, &args[0], text) else {
             return Ok(Value::unknown());
         };
         let captures = regex.captures(text).ok_or(EvalError)?;
@@ -35,14 +38,59 @@ static DIFFERENT_IN_GO: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(pattern).expect("the pattern is valid")
 });
 
-/// Compiles a pattern for a text, if Go matches it in the same way.
-fn compile(pattern: &Value, text: &str) -> Option<Regex> {
-    let pattern = pattern.as_text()?;
+/// The sizes of compiled patterns, in bytes. A larger one is slower to build and to run.
+const REGEX_SIZES: [usize; 3] = [16 << 10, 128 << 10, 1 << 20];
+
+/// The last compiled patterns. All instances of a block usually use the same ones.
+#[derive(Default)]
+pub(in crate::eval) struct RegexCache(RefCell<FxHashMap<Box<str>, Option<SizedRegex>>>);
+
+/// A pattern, and the smallest of [`REGEX_SIZES`] that it fits into.
+type SizedRegex = (Rc<Regex>, usize);
+
+impl RegexCache {
+    const CAPACITY: usize = 32;
+
+    fn get(&self, evaluator: &Evaluator<'_>, pattern: &str) -> Option<SizedRegex> {
+        let mut cache = self.0.borrow_mut();
+        if let Some(known) = cache.get(pattern) {
+            return known.clone();
+        }
+        let mut compiled = None;
+        for size in REGEX_SIZES {
+            if !evaluator.spend_steps(size / 32 + 8 * pattern.len()) {
+                return None;
+            }
+            if DIFFERENT_IN_GO.is_match(pattern) {
+                break;
+            }
+            match RegexBuilder::new(pattern).size_limit(size).build() {
+                Err(regex::Error::CompiledTooBig(_)) => continue,
+                result => compiled = result.ok().map(|regex| (Rc::new(regex), size)),
+            }
+            break;
+        }
+        if cache.len() == Self::CAPACITY {
+            cache.clear();
+        }
+        cache.insert(pattern.into(), compiled.clone());
+        compiled
+    }
+}
+
+/// Compiles a pattern for a text, if Go matches it in the same way. Takes the steps for the search.
+fn compile(evaluator: &Evaluator<'_>, pattern: &Value, text: &str) -> Option<Rc<Regex>> {
     // `\s` matches a vertical tab, but not in Go
-    if !text.is_ascii() || text.contains('\u{b}') || DIFFERENT_IN_GO.is_match(pattern) {
+    if !text.is_ascii() || text.contains('\u{b}') {
         return None;
     }
-    RegexBuilder::new(pattern).size_limit(1 << 20).build().ok()
+    let (regex, size) = evaluator
+        .budget
+        .regexes
+        .get(evaluator, pattern.as_text()?)?;
+    let steps_per_byte = size / REGEX_SIZES[0] + regex.captures_len();
+    let steps = text.len().saturating_mul(steps_per_byte) / 4;
+    evaluator.spend_steps(steps).then_some(regex)
 }
 
 /// The whole match if the pattern has no groups, an object if they have names, else a tuple.
@@ -68,9 +116,13 @@ fn captures_to_value(regex: &Regex, captures: &Captures<'_>) -> EvalResult {
 
 fn regexall(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let text = text(&args[1])?;
-    let Some(regex) = compile(&args[0], text).filter(|_| evaluator.spend_steps(text.len())) else {
+    let Some(regex) = compile(evaluator, &args[0], text) else {
         return Ok(Value::unknown());
     };
+    let groups = regex.captures_len();
+    if !evaluator.reserve_values(regex.find_iter(text).count() * groups) {
+        return Ok(Value::unknown());
+    }
     let matches = regex.captures_iter(text);
     let matches = matches.map(|captures| captures_to_value(&regex, &captures));
     let matches: Arc<[Value]> = matches.collect::<Result<_, _>>()?;
@@ -88,26 +140,21 @@ fn replace(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let pattern = searched
         .strip_prefix('/')
         .and_then(|it| it.strip_suffix('/'));
-    // a reference to a group can insert the whole text at each match
-    let references = if pattern.is_some() {
-        by.matches('$').count()
-    } else {
-        0
+    // A reference to a group can insert the whole text, in all matches together.
+    let fits = |matches: usize, references: usize| {
+        let inserted = matches.saturating_mul(by.len());
+        let copied = whole.len().saturating_mul(references + 1);
+        evaluator.allows_text(inserted.saturating_add(copied)) && evaluator.spend_steps(matches / 4)
     };
-    let inserted = by
-        .len()
-        .saturating_add(whole.len().saturating_mul(references));
-    let longest = (whole.len() + 1).saturating_mul(inserted);
-    if longest > 1 << 16 && !evaluator.spend_steps(longest / 16) {
-        return Ok(Value::unknown());
-    }
-    let Some(pattern) = pattern else {
-        return Ok(Value::text(&whole.replace(searched, by)));
+    let replaced = match pattern {
+        None => fits(whole.matches(searched).count(), 0).then(|| whole.replace(searched, by)),
+        Some(pattern) => compile(evaluator, &Value::text(pattern), whole)
+            .filter(|regex| {
+                by.is_ascii() && fits(regex.find_iter(whole).count(), by.matches('$').count())
+            })
+            .map(|regex| regex.replace_all(whole, by).into_owned()),
     };
-    let regex = compile(&Value::text(pattern), whole).filter(|_| by.is_ascii());
-    Ok(regex.map_or_else(Value::unknown, |regex| {
-        Value::text(&regex.replace_all(whole, by))
-    }))
+    Ok(replaced.map_or_else(Value::unknown, |replaced| Value::text(&replaced)))
 }
 
 #[cfg(test)]

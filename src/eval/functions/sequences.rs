@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::eval::convert::convert;
-use crate::eval::set::equal;
+use crate::eval::set::ValueSet;
 use crate::eval::unify::unify;
 
 /// A collection of which unknown elements cannot make the call an error.
@@ -87,18 +87,18 @@ fn concat(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 }
 
 fn distinct(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let elements = args[0].elements();
-    let steps = elements.len().saturating_pow(2) / 4;
-    if !args[0].is_wholly_known() || !evaluator.spend_steps(steps) {
+    if !args[0].is_wholly_known() {
         return Ok(Value::unknown());
     }
-    let mut found: Vec<Value> = Vec::new();
-    for element in elements {
-        if !found
-            .iter()
-            .any(|known| equal(known, element) == Some(true))
-        {
-            found.push(element.clone());
+    let (mut found, mut seen) = (Vec::new(), ValueSet::default());
+    for element in args[0].elements() {
+        match seen.contains(evaluator, element) {
+            Some(true) => {}
+            Some(false) => {
+                seen.insert(element);
+                found.push(element.clone());
+            }
+            None => return Ok(Value::unknown()),
         }
     }
     Ok(sequence_like(&args[0], found))
@@ -137,10 +137,12 @@ fn flatten_into(value: &Value, elements: &mut Vec<Value>, marks: &mut Marks) -> 
     false
 }
 
-fn length(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+fn length(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let length = match &args[0].data {
         _ if args[0].is_uncertain_set() => None,
-        ValueData::Text(text) => texts::graphemes(text).map(|characters| characters.len()),
+        ValueData::Text(text) => {
+            texts::graphemes(evaluator, text).map(|characters| characters.len())
+        }
         ValueData::Unknown(Type::Bool | Type::Number) => return Err(EvalError),
         ValueData::Unknown(ty @ (Type::Tuple(_) | Type::Object(_))) => Some(ty.children().count()),
         ValueData::Unknown(_) => None,
@@ -152,7 +154,7 @@ fn length(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     Ok(length.with_marks(args[0].marks))
 }
 
-fn range(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+fn range(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let args: Vec<Number> = args.iter().map(number).collect::<Result<_, _>>()?;
     let zero = Number::integer(0);
     let (start, end, step) = match args[..] {
@@ -173,7 +175,7 @@ fn range(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
             return Err(EvalError);
         }
         numbers.push(next.into());
-        match next.plus(step) {
+        match next.plus(step).filter(|_| evaluator.spend_steps(1)) {
             Some(number) => next = number,
             None => return Ok(Value::unknown()),
         }

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::eval::convert::convert;
-use crate::eval::set::{build_set, equal};
+use crate::eval::set::{ValueSet, build_set};
 use crate::eval::unify::unify;
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -11,12 +11,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         &[SET],
         SET,
         ConstType::Any,
-        |evaluator, args| {
-            combine_sets(evaluator, args, |mut a, b| {
-                a.retain(|element| contains(b, element));
-                a
-            })
-        },
+        |evaluator, args| combine_sets(args, |a, b| select(evaluator, a, b, true)),
     ),
     variadic(
         "setproduct",
@@ -29,31 +24,38 @@ pub(super) const FUNCTIONS: &[Function] = &[
         "setsubtract",
         &[SET, SET],
         ConstType::Any,
-        |evaluator, args| {
-            combine_sets(evaluator, args, |mut a, b| {
-                a.retain(|element| !contains(b, element));
-                a
-            })
-        },
+        |evaluator, args| combine_sets(args, |a, b| select(evaluator, a, b, false)),
     ),
-    variadic(
-        "setunion",
-        &[SET],
-        SET,
-        ConstType::Any,
-        |evaluator, args| combine_sets(evaluator, args, |a, b| [a.as_slice(), b].concat()),
-    ),
+    variadic("setunion", &[SET], SET, ConstType::Any, |_, args| {
+        combine_sets(args, |mut a, b| {
+            a.extend_from_slice(b);
+            Some(a)
+        })
+    }),
 ];
 
-fn contains(elements: &[Value], value: &Value) -> bool {
-    let mut elements = elements.iter();
-    elements.any(|element| equal(element, value) == Some(true))
+/// The elements that are among the `others`, or those that are not. `None` beyond a limit.
+fn select(
+    evaluator: &Evaluator<'_>,
+    elements: Vec<Value>,
+    others: &[Value],
+    is_among_others: bool,
+) -> Option<Vec<Value>> {
+    evaluator.spend_steps(elements.len()).then_some(())?;
+    let mut set = ValueSet::default();
+    others.iter().for_each(|other| set.insert(other));
+    let mut selected = Vec::new();
+    for element in elements {
+        if set.contains(evaluator, &element)? == is_among_others {
+            selected.push(element);
+        }
+    }
+    Some(selected)
 }
 
 fn combine_sets(
-    evaluator: &Evaluator<'_>,
     sets: &[Value],
-    combine: fn(Vec<Value>, &[Value]) -> Vec<Value>,
+    combine: impl Fn(Vec<Value>, &[Value]) -> Option<Vec<Value>>,
 ) -> EvalResult {
     if !sets.iter().all(Value::is_wholly_known) {
         return Ok(Value::unknown());
@@ -77,17 +79,13 @@ fn combine_sets(
     let mut result: Option<Vec<Value>> = None;
     for set in sets {
         let set = convert(set, &ty)?;
-        let steps = result
-            .as_ref()
-            .map_or(0, Vec::len)
-            .saturating_mul(set.elements().len());
-        if !set.is_known() || !evaluator.spend_steps(steps) {
+        result = match result {
+            None => Some(set.elements().to_vec()),
+            Some(before) => combine(before, set.elements()),
+        };
+        if !set.is_known() || result.is_none() {
             return Ok(Value::unknown());
         }
-        result = Some(match result {
-            None => set.elements().to_vec(),
-            Some(before) => combine(before, set.elements()),
-        });
     }
     let element = ty.children().next().cloned().unwrap_or(Type::Unknown);
     Ok(build_set(element, result.unwrap_or_default()).into())
@@ -102,13 +100,22 @@ fn setproduct(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let mut marks: Marks = args.iter().map(|arg| arg.marks).collect();
     let mut types = Vec::new();
     let mut product: Vec<Vec<Value>> = vec![Vec::new()];
+    let (mut values, mut bytes) = (0_usize, 0_usize);
     for arg in args {
         let ValueData::List(ty, elements) = convert(arg, &Type::list(Type::Any))?.data else {
             return Ok(Value::unknown().with_marks(marks));
         };
-        let length = product.len().saturating_mul(elements.len());
+        let Some(size) = evaluator.spend_steps_for(arg) else {
+            return Ok(Value::unknown().with_marks(marks));
+        };
+        // Each tuple so far is repeated for each element, and each element for each tuple.
+        let grow = |total: usize, added: usize| {
+            let repeated = total.saturating_mul(elements.len());
+            repeated.saturating_add(added.saturating_mul(product.len()))
+        };
+        (values, bytes) = (grow(values, size.values), grow(bytes, size.bytes));
         let is_open = ty.is_dynamic() && !elements.is_empty();
-        if is_open || !evaluator.spend_steps(length.saturating_mul(args.len())) {
+        if is_open || !evaluator.allows_text(bytes) || !evaluator.reserve_values(values) {
             return Ok(Value::unknown().with_marks(marks));
         }
         let before = product.iter();

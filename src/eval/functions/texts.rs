@@ -1,10 +1,16 @@
 //! Texts.
 
+use std::collections::BTreeSet;
+
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::*;
+use crate::limits::Limit;
+
+/// The bytes of one step in a function that reads each character.
+const CHARACTERS_PER_STEP: usize = 8;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("chomp", &[TEXT], ConstType::Text, |_, args| {
@@ -29,22 +35,24 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Ok(decoded.map_or_else(Value::unknown, |decoded| Value::text(&decoded)))
     }),
     variadic("join", &[TEXT], TEXTS, ConstType::Text, join),
-    fixed("lower", &[TEXT], ConstType::Text, |_, args| {
-        Ok(map_chars(text(&args[0])?, |c| {
-            single_char(c.to_lowercase())
-        }))
+    fixed("lower", &[TEXT], ConstType::Text, |evaluator, args| {
+        Ok(match text(&args[0])? {
+            text if text.is_ascii() => Value::text(&text.to_ascii_lowercase()),
+            text => map_chars(evaluator, text, |c| single_char(c.to_lowercase())),
+        })
     }),
-    fixed("upper", &[TEXT], ConstType::Text, |_, args| {
-        Ok(map_chars(text(&args[0])?, |c| {
-            single_char(c.to_uppercase())
-        }))
+    fixed("upper", &[TEXT], ConstType::Text, |evaluator, args| {
+        Ok(match text(&args[0])? {
+            text if text.is_ascii() => Value::text(&text.to_ascii_uppercase()),
+            text => map_chars(evaluator, text, |c| single_char(c.to_uppercase())),
+        })
     }),
     fixed("title", &[TEXT], ConstType::Text, title),
     fixed("split", &[TEXT, TEXT], ConstType::Texts, split),
     fixed("substr", &[TEXT, NUMBER, NUMBER], ConstType::Text, substr),
     fixed("trim", &[TEXT, TEXT], ConstType::Text, |_, args| {
-        let removed = text(&args[1])?;
-        let trimmed = text(&args[0])?.trim_matches(|c| removed.contains(c));
+        let removed: BTreeSet<char> = text(&args[1])?.chars().collect();
+        let trimmed = text(&args[0])?.trim_matches(|c| removed.contains(&c));
         Ok(Value::text(trimmed))
     }),
     fixed("trimprefix", &[TEXT, TEXT], ConstType::Text, |_, args| {
@@ -64,12 +72,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
 
 /// The characters as Terraform counts them: grapheme clusters. `None` for Indic scripts, where the
 /// versions of Unicode differ.
-pub(super) fn graphemes(text: &str) -> Option<Vec<&str>> {
+pub(super) fn graphemes<'a>(evaluator: &Evaluator<'_>, text: &'a str) -> Option<Vec<&'a str>> {
     let is_indic = |c: char| {
         matches!(c, '\u{900}'..='\u{dff}' | '\u{1000}'..='\u{109f}' | '\u{1700}'..='\u{1cff}'
             | '\u{a800}'..='\u{abff}' | '\u{11000}'..='\u{11fff}')
     };
-    (!text.contains(is_indic)).then(|| text.graphemes(true).collect())
+    (evaluator.spend_steps(text.len() / CHARACTERS_PER_STEP) && !text.contains(is_indic))
+        .then(|| text.graphemes(true).collect())
 }
 
 /// Go converts the case of one character to one character, Rust to up to three.
@@ -78,15 +87,22 @@ fn single_char(mut converted: impl Iterator<Item = char>) -> Option<char> {
     first.filter(|_| converted.next().is_none())
 }
 
-fn map_chars(text: &str, change: impl FnMut(char) -> Option<char>) -> Value {
+fn map_chars(
+    evaluator: &Evaluator<'_>,
+    text: &str,
+    change: impl FnMut(char) -> Option<char>,
+) -> Value {
+    if !evaluator.spend_steps(text.len() / CHARACTERS_PER_STEP) {
+        return Value::unknown();
+    }
     let changed: Option<String> = text.chars().map(change).collect();
     changed.map_or_else(Value::unknown, |changed| Value::text(&changed))
 }
 
 /// Capitalizes each word, see <https://pkg.go.dev/strings#Title>.
-fn title(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+fn title(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let mut previous = ' ';
-    Ok(map_chars(text(&args[0])?, |c| {
+    Ok(map_chars(evaluator, text(&args[0])?, |c| {
         let starts_word = if previous.is_ascii() {
             !(previous.is_ascii_alphanumeric() || previous == '_')
         } else {
@@ -113,7 +129,7 @@ fn join(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let parts = lists.iter().flat_map(Value::elements).map(text);
     let parts: Vec<&str> = parts.collect::<Result<_, _>>()?;
     let length: usize = parts.iter().map(|part| part.len() + separator.len()).sum();
-    if !evaluator.spend_steps(length / 16) {
+    if !evaluator.allows_text(length) {
         return Ok(Value::unknown());
     }
     Ok(Value::text(&parts.join(separator)))
@@ -121,7 +137,8 @@ fn join(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 
 fn split(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let (separator, whole) = (text(&args[0])?, text(&args[1])?);
-    if !evaluator.spend_steps(whole.len() / 4) {
+    let parts = whole.matches(separator).take(Limit::ValueSize.maximum());
+    if !evaluator.reserve_values(parts.count() + 1) {
         return Ok(Value::unknown());
     }
     if separator.is_empty() {
@@ -133,9 +150,9 @@ fn split(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     Ok(Value::texts(whole.split(separator)))
 }
 
-fn substr(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+fn substr(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let (offset, length) = (integer(&args[1])?, integer(&args[2])?);
-    let Some(characters) = graphemes(text(&args[0])?) else {
+    let Some(characters) = graphemes(evaluator, text(&args[0])?) else {
         return Ok(Value::unknown());
     };
     if offset >= 0 && length == 0 {

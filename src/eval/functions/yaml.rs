@@ -12,7 +12,10 @@ use regex::Regex;
 use super::*;
 use crate::eval::convert::convert;
 use crate::eval::value::{Location, ValueEntry, ValueOrigin};
-use crate::syntax::{EntryExpression, Expression, ExpressionKind, find_ignored_yaml, parse_yaml};
+use crate::limits::Limit;
+use crate::syntax::{
+    EntryExpression, Expression, ExpressionKind, SyntaxError, find_ignored_yaml, parse_yaml,
+};
 use crate::text::{Source, Span};
 
 pub(super) const FUNCTIONS: &[Function] = &[fixed(
@@ -33,6 +36,9 @@ pub(in crate::eval) const DECODE_FILE: Function =
         Ok(decode(evaluator, &source, path))
     });
 
+/// The cost of parsing and converting one value.
+const STEPS_PER_VALUE: usize = 3;
+
 /// Scalars that Terraform may read as a number or a date.
 static NUMBER_OR_DATE: LazyLock<Regex> = LazyLock::new(|| {
     let number = r"[-+]?([0-9_]*\.?[0-9_]*(e[-+]?[0-9]+)?|0[box][0-9a-f_]+|\.inf|\.nan)$";
@@ -40,10 +46,15 @@ static NUMBER_OR_DATE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 fn decode(evaluator: &Evaluator<'_>, source: &Source, path: Option<Arc<Path>>) -> Value {
-    if !evaluator.spend_steps(source.text().len() / 4) || find_ignored_yaml(source).is_some() {
+    if !evaluator.spend_steps(source.text().len() / 16) || find_ignored_yaml(source).is_some() {
         return evaluator.unsupported();
     }
     let (root, error) = parse_yaml(source);
+    if let Some(limit) = error.and_then(SyntaxError::limit) {
+        evaluator.budget.refuse(limit);
+        // Aliases make even a short text expensive.
+        evaluator.spend_steps(Limit::ValueSize.maximum());
+    }
     // a text without a document is an error
     if error.is_some() || matches!(root.kind, ExpressionKind::Null) {
         return evaluator.unsupported();
@@ -65,6 +76,9 @@ struct YamlDecoder<'a> {
 
 impl YamlDecoder<'_> {
     fn value(&self, expression: &Expression) -> Value {
+        if !self.evaluator.spend_steps(STEPS_PER_VALUE) {
+            return self.evaluator.unsupported();
+        }
         let value = match &expression.kind {
             ExpressionKind::Tuple(elements) => Some(Value::tuple(Vec::from_iter(
                 elements.iter().map(|it| self.value(it)),

@@ -2,13 +2,13 @@
 //!
 //! See <https://docs.github.com/en/actions/how-tos/write-workflows/choose-what-workflows-do/run-job-variations>.
 
+use crate::limits::Limit;
 use crate::syntax::Expression;
 use crate::text::Source;
 
 use super::text::{WorkflowText, evaluate};
 
-/// GitHub's limit for a workflow.
-const MAX_RUNS: usize = 256;
+const MAX_RUNS: usize = Limit::MatrixRuns.maximum();
 
 /// The values of `matrix` in one run of a job. Names that it lacks are unknown.
 #[derive(Clone, Default, Debug)]

@@ -3,6 +3,7 @@
 //! See <https://docs.github.com/en/actions/reference/workflows-and-actions/expressions>. Only
 //! references are evaluated, not functions and operators.
 
+use crate::limits::Limit;
 use crate::syntax::{Expression, ExpressionKind, Name};
 use crate::text::{Source, Span};
 
@@ -24,6 +25,17 @@ pub enum TextPart {
     Variable(Name),
     /// Known only when the workflow runs.
     Unknown,
+}
+
+impl TextPart {
+    /// Its memory, in bytes.
+    fn size(&self) -> usize {
+        size_of::<Self>()
+            + match self {
+                Self::Literal(text) | Self::Variable(Name { text, .. }) => text.len(),
+                Self::Unknown => 0,
+            }
+    }
 }
 
 impl WorkflowText {
@@ -97,13 +109,19 @@ fn evaluate_text(
     contexts: &dyn Contexts,
 ) -> Vec<TextPart> {
     let mut parts = Vec::new();
-    let mut start = 0;
+    let (mut start, mut inserted) = (0, 0);
     for range in expression_ranges(text) {
         // the text before `${{`
         if start < range.start - 3 {
             parts.push(TextPart::Literal(text[start..range.start - 3].into()));
         }
-        parts.extend(evaluate_expression(text, range.clone(), span_at, contexts));
+        if Limit::WorkflowText.allows(inserted) {
+            let value = evaluate_expression(text, range.clone(), span_at, contexts);
+            inserted += value.iter().map(TextPart::size).sum::<usize>();
+            parts.extend(value);
+        } else {
+            parts.push(TextPart::Unknown);
+        }
         start = (range.end + 2).min(text.len());
     }
     if start < text.len() {

@@ -1,15 +1,15 @@
 //! Expands `count` and `for_each` of modules and blocks into instances.
 
 use std::rc::Rc;
-use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
 use crate::config::{Argument, MergedBlock};
 use crate::eval::{Value, ValueData, ValueEntry, ValueOrigin};
 use crate::identity::{InstanceKey, ModulePath, ModuleStep};
+use crate::limits::Limit;
 
-use super::Evaluation;
+use super::{Evaluation, block_key};
 
 /// An instance of a module.
 #[derive(Clone, Debug)]
@@ -18,6 +18,9 @@ pub(super) struct ModuleInstance {
     pub(super) parent: Option<usize>,
     pub(super) repetition: Repetition,
 }
+
+/// The instances of one module node, with their paths.
+pub(crate) type InstancePaths = Vec<(usize, ModulePath)>;
 
 /// An instance of a block.
 #[derive(Clone, Debug)]
@@ -142,24 +145,31 @@ impl Evaluation<'_> {
     }
 
     /// All instances of a module with their paths. `None` if they are unknown.
-    pub(crate) fn module_instances(&self, node: usize) -> Option<Vec<(usize, ModulePath)>> {
+    pub(crate) fn module_instances(&self, node: usize) -> Option<InstancePaths> {
         let Some((caller, call)) = &self.tree.nodes()[node].caller else {
             return Some(vec![(0, ModulePath::default())]);
         };
-        let name = &self.tree.nodes()[node].name;
-        let mut all = Vec::new();
-        for (parent, path) in self.module_instances(*caller)? {
-            let BlockInstances::Known(keys) = self.block_instances(parent, call) else {
-                return None;
-            };
-            for repetition in keys.all.iter().cloned() {
-                let key = repetition.key().cloned();
-                let steps = path.steps().iter().cloned();
-                let path = steps.chain([(name.clone(), key)]).collect();
-                all.push((self.intern_instance(parent, node, |_| repetition), path));
+        let all = self.compute_once(&self.instance_paths, node, || {
+            let name = &self.tree.nodes()[node].name;
+            let mut all = Vec::new();
+            for (parent, path) in self.module_instances(*caller)? {
+                let BlockInstances::Known(keys) = self.block_instances(parent, call) else {
+                    return None;
+                };
+                for repetition in keys.all.iter().cloned() {
+                    let key = repetition.key().cloned();
+                    let steps = path.steps().iter().cloned();
+                    let path = steps.chain([(name.clone(), key)]).collect();
+                    all.push((self.intern_instance(parent, node, |_| repetition), path));
+                }
             }
+            Some(all)
+        })?;
+        let has_steps = self.budget().spend_stack_steps(all.len());
+        if !has_steps {
+            self.report_refusal(self.any_instance(*caller), || call.base().header_location());
         }
-        Some(all)
+        has_steps.then_some(all)
     }
 
     pub(super) fn instance_data(&self, instance: usize) -> ModuleInstance {
@@ -225,26 +235,28 @@ impl Evaluation<'_> {
 
     /// The instances of a block, from its `count` or `for_each`.
     pub(crate) fn block_instances(&self, instance: usize, block: &MergedBlock) -> BlockInstances {
-        let declared = block.base();
-        let file = Arc::as_ptr(&declared.file) as usize;
-        let key = (instance, file, declared.id());
-        if let Some(known) = self.block_instances.borrow().get(&key) {
-            return known.clone();
-        }
-        let found = self.evaluate_instances(instance, block);
-        // A nested evaluation may stop at a cycle or at the depth limit, so its result is not cached.
-        if self.depth.get() == 0 {
-            self.block_instances.borrow_mut().insert(key, found.clone());
-        }
-        found
+        self.compute_once(&self.block_instances, block_key(instance, block), || {
+            // The size of its files bounds the single blocks of the root module.
+            let has_room = instance == 0 || self.add_instances(1);
+            let instances = has_room.then(|| self.evaluate_instances(instance, block));
+            self.report_refusal(instance, || block.base().header_location());
+            instances.unwrap_or(BlockInstances::Unknown)
+        })
+    }
+
+    /// Whether the limit of instances is used up, so that no called module has further ones.
+    pub(in crate::plan) fn lacks_room_for_instances(&self) -> bool {
+        self.instance_count.get() == Limit::Instances.maximum()
     }
 
     fn evaluate_instances(&self, instance: usize, block: &MergedBlock) -> BlockInstances {
         let evaluated = |it: Argument| self.evaluate(instance, &Repetition::Single, it);
+        // In a called module, the block itself is already counted.
+        let fits = |count: usize| self.add_instances(count.saturating_sub(instance.min(1)));
         if let Some(count) = block.attribute("count") {
             let count = evaluated(count);
             let known = count.as_integer().filter(|_| !count.is_sensitive());
-            return match known.filter(|count| (0..=10_000).contains(count)) {
+            return match known.filter(|count| usize::try_from(*count).is_ok_and(fits)) {
                 Some(count) => {
                     let keyed =
                         |index| Repetition::Keyed(InstanceKey::Index(index), EachObject::unknown());
@@ -260,7 +272,11 @@ impl Evaluation<'_> {
                 _ => BlockInstances::Unknown,
             };
         };
-        BlockInstances::from_for_each(&evaluated(each))
+        let each = evaluated(each);
+        if !fits(each.children().count()) {
+            return BlockInstances::Unknown;
+        }
+        BlockInstances::from_for_each(&self.keep(each))
     }
 
     /// Whether OpenTofu's `enabled` argument keeps the only instance of a block:

@@ -7,11 +7,11 @@ use std::cell::RefCell;
 use rustc_hash::FxHashMap;
 
 use crate::config::Argument;
-use crate::eval::{TextPattern, Value};
+use crate::eval::{Location, TextPattern, Value};
 use crate::syntax::{Call, Expression, ExpressionKind, TemplatePart};
 
 use super::scope::EvaluationScope;
-use super::{BlockInstance, Evaluation, MAX_DEPTH, ModuleSymbol, Repetition};
+use super::{BlockInstance, Evaluation, ModuleSymbol, Repetition};
 
 /// The patterns of variables and locals, by module instance. Most names share a few of them.
 pub(super) type SymbolPatterns = RefCell<FxHashMap<(usize, ModuleSymbol), TextPattern>>;
@@ -40,10 +40,7 @@ impl Evaluation<'_> {
             file: argument.file,
             loop_variables: &[],
         };
-        self.depth.set(self.depth.get() + 1);
-        let pattern = scope.pattern(&argument.value);
-        self.depth.set(self.depth.get() - 1);
-        pattern
+        scope.pattern(&argument.value)
     }
 
     fn append_symbol(&self, instance: usize, symbol: ModuleSymbol, pattern: &mut TextPattern) {
@@ -65,7 +62,6 @@ impl Evaluation<'_> {
         let called = self.instance_data(instance);
         let node = &self.tree.nodes()[called.module_node];
         match symbol {
-            _ if self.depth.get() >= MAX_DEPTH => None,
             ModuleSymbol::Local(name) => {
                 Some(self.pattern_in(instance, &Repetition::Single, &node.module.local(name)?))
             }
@@ -123,8 +119,20 @@ impl EvaluationScope<'_> {
         pattern
     }
 
-    /// Plain templates and symbols bypass the evaluator, which also records where values come from.
     fn append(&self, expression: &Expression, pattern: &mut TextPattern) {
+        let budget = self.evaluation.budget();
+        if budget
+            .descend(|| self.append_parts(expression, pattern))
+            .is_none()
+        {
+            pattern.push_gap();
+        }
+        let location = || Location::new(&self.file.path, expression.span);
+        self.evaluation.report_refusal(self.instance, location);
+    }
+
+    /// Plain templates and symbols bypass the evaluator, which also records where values come from.
+    fn append_parts(&self, expression: &Expression, pattern: &mut TextPattern) {
         if let ExpressionKind::Template(template) = &expression.kind
             && !template.parts.iter().any(is_directive)
         {

@@ -6,7 +6,7 @@ use crate::identity::{InstanceKey, Mode};
 
 use super::computed::computed_attributes;
 use super::instances::{BlockInstances, Repetition, is_repeated};
-use super::{BlockInstance, Evaluation, ModuleSymbol};
+use super::{BlockInstance, Evaluation, ModuleSymbol, block_key};
 
 impl Evaluation<'_> {
     /// The value of one `attribute` of a resource, or of the whole resource, as far as the
@@ -33,16 +33,40 @@ impl Evaluation<'_> {
                 let value = self.resource_object(instance, &Repetition::Single, resource);
                 return Some(ResolvedReference::new(value, name_count));
             };
-            let value = self.attribute_value(instance, &Repetition::Single, resource, attribute);
+            let key = (block_key(instance, resource), attribute.into());
+            let value = self.compute_once(&self.attribute_values, key, || {
+                self.keep(self.attribute_value(instance, &Repetition::Single, resource, attribute))
+            });
             return Some(ResolvedReference::new(value, name_count + 1));
         }
-        let value = match self.block_instances(instance, resource) {
-            BlockInstances::Unknown => Value::unknown(),
-            BlockInstances::Known(all) => combine_instances(resource, &all.all, |repetition| {
-                self.resource_object(instance, repetition, resource)
-            }),
-        };
+        let value = self.repeated_value(instance, resource, |repetition| {
+            self.resource_object(instance, repetition, resource)
+        });
+        let value = value.unwrap_or_else(Value::unknown);
         Some(ResolvedReference::new(value, name_count))
+    }
+
+    /// The values of all instances of a block. `None` if the instances are unknown.
+    fn repeated_value(
+        &self,
+        instance: usize,
+        block: &MergedBlock,
+        instance_value: impl Fn(&Repetition) -> Value,
+    ) -> Option<Value> {
+        let BlockInstances::Known(known) = self.block_instances(instance, block) else {
+            return None;
+        };
+        Some(
+            self.compute_once(&self.repeated_values, block_key(instance, block), || {
+                let values = known.all.iter().map(|repetition| {
+                    let value = instance_value(repetition);
+                    let fits = self.budget().keep(&value);
+                    fits.then_some((repetition, value))
+                });
+                let values: Option<Vec<_>> = values.collect();
+                values.map_or_else(Value::unknown, |values| combine_instances(block, values))
+            }),
+        )
     }
 
     /// The configured arguments of a resource. The provider adds the other attributes.
@@ -143,10 +167,7 @@ impl Evaluation<'_> {
                 return Some(ResolvedReference::new(value, 2));
             }
             (false, None) => outputs(&Repetition::Single),
-            (true, _) => match self.block_instances(instance, block) {
-                BlockInstances::Known(all) => combine_instances(block, &all.all, outputs),
-                BlockInstances::Unknown => return None,
-            },
+            (true, _) => self.repeated_value(instance, block, outputs)?,
         };
         Some(ResolvedReference::new(value, 1))
     }
@@ -175,21 +196,16 @@ fn reads_as_another_type(text: &str) -> bool {
 }
 
 /// Combines the values of all instances into a tuple or an object.
-fn combine_instances(
-    block: &MergedBlock,
-    all: &[Repetition],
-    instance_value: impl Fn(&Repetition) -> Value,
-) -> Value {
+fn combine_instances(block: &MergedBlock, instances: Vec<(&Repetition, Value)>) -> Value {
+    let instances = instances.into_iter();
     if block.attribute("count").is_some() {
-        return Value::tuple(all.iter().map(instance_value).collect::<Vec<_>>());
+        return Value::tuple(instances.map(|(_, value)| value).collect::<Vec<_>>());
     }
-    let entry = |repetition: &Repetition| match repetition {
-        Repetition::Keyed(InstanceKey::Name(name), _) => {
-            Some(ValueEntry::new(name, instance_value(repetition)))
-        }
+    let entry = |(repetition, value): (&Repetition, Value)| match repetition {
+        Repetition::Keyed(InstanceKey::Name(name), _) => Some(ValueEntry::new(name, value)),
         _ => None,
     };
-    match all.iter().map(entry).collect() {
+    match instances.map(entry).collect() {
         Some(entries) => Value::object(entries),
         None => Value::unknown(),
     }

@@ -1,13 +1,13 @@
 //! Resolves names, paths and files for an expression.
 
-use std::fs::Metadata;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::config::ConfigFile;
-use crate::eval::{Marks, ResolvedReference, Scope, Value, ValueEntry};
+use crate::eval::{Budget, Location, Marks, ResolvedReference, Scope, Value, ValueEntry};
 use crate::files::{self, is_encrypted};
 use crate::identity::{InstanceKey, Mode};
+use crate::limits::Limit;
 use crate::project::{FileStamp, is_local, normalize};
 use crate::settings::Tool;
 use crate::text::{Source, Span};
@@ -15,11 +15,8 @@ use crate::text::{Source, Span};
 use super::instances::Repetition;
 use super::{Evaluation, ModuleSymbol};
 
-/// Larger files are not read.
-const MAX_FILE_SIZE: u64 = 1 << 20;
-
-/// Directories with more entries are not listed, because this happens after each edit.
-const MAX_LISTED_ENTRIES: usize = 1000;
+/// The cost of listing a file or a directory.
+const STEPS_PER_ENTRY: usize = 20;
 
 /// The scope of an expression in a block of a module instance.
 pub(super) struct EvaluationScope<'a> {
@@ -93,18 +90,24 @@ impl Scope for EvaluationScope<'_> {
         self.collect_reference(root, names, span)
     }
 
+    fn budget(&self) -> Option<&Budget> {
+        Some(self.evaluation.budget())
+    }
+
+    fn report_limit(&self, limit: Limit, span: Span) {
+        let location = Location::new(&self.file.path, span);
+        self.evaluation.report_limit(limit, self.instance, location);
+    }
+
+    fn has_file(&self, path: &str) -> bool {
+        self.evaluation.find_file(path).is_some()
+    }
+
     /// Reads a file of the configuration. A missing file is unknown, because it may be created
     /// before Terraform runs.
     fn file(&self, path: &str) -> Option<Arc<[u8]>> {
-        let root = self.evaluation.working_directory();
-        let path = root.join(path);
-        // The home directory and absolute paths elsewhere do not belong to the configuration.
-        let outside = path.is_absolute() && !path.starts_with(root);
-        if !outside {
-            self.evaluation.depend_on(&path);
-        }
-        let small = |metadata: &Metadata| metadata.is_file() && metadata.len() <= MAX_FILE_SIZE;
-        if outside || !std::fs::metadata(&path).is_ok_and(|it| small(&it)) {
+        let (path, size) = self.evaluation.find_file(path)?;
+        if !self.evaluation.budget().check(Limit::FileSize, size) {
             return None;
         }
         let bytes = files::read(&path).ok()?;
@@ -128,7 +131,13 @@ impl Scope for EvaluationScope<'_> {
             .max_depth(Some(depth));
         let mut files = Vec::new();
         for (count, entry) in walk.build().enumerate() {
-            let entry = entry.ok().filter(|_| count < MAX_LISTED_ENTRIES)?;
+            let budget = self.evaluation.budget();
+            if !budget.check(Limit::ListedFiles, count)
+                || !budget.spend_stack_steps(STEPS_PER_ENTRY)
+            {
+                return None;
+            }
+            let entry = entry.ok()?;
             if !entry.file_type()?.is_dir() {
                 let path = entry.path().strip_prefix(&start).ok()?;
                 files.push(path.to_str()?.replace(std::path::MAIN_SEPARATOR, "/"));
@@ -152,6 +161,19 @@ impl Scope for EvaluationScope<'_> {
 }
 
 impl Evaluation<'_> {
+    /// The path and the size of a regular file of the configuration.
+    fn find_file(&self, path: &str) -> Option<(PathBuf, usize)> {
+        let root = self.working_directory();
+        let path = root.join(path);
+        // The home directory and absolute paths elsewhere do not belong to the configuration.
+        if path.is_absolute() && !path.starts_with(root) {
+            return None;
+        }
+        self.depend_on(&path);
+        let metadata = std::fs::metadata(&path).ok().filter(|it| it.is_file())?;
+        Some((path, usize::try_from(metadata.len()).unwrap_or(usize::MAX)))
+    }
+
     /// Records that results depend on a file or a directory.
     fn depend_on(&self, path: &Path) {
         let mut dependencies = self.file_dependencies.borrow_mut();

@@ -132,7 +132,14 @@ impl OutputTracer<'_> {
             if self.contains_source[child]
                 || mentions(call, &carriers) && self.passes_outputs(instance, child)
             {
+                let files = called.module.files.iter();
+                let bytes: usize = files.map(|file| file.source().text().len()).sum();
                 for repetition in self.repetitions(instance, call) {
+                    // Each visit searches the text of the module.
+                    if !self.evaluation.budget().spend_stack_steps(50 + bytes / 128) {
+                        let location = || call.base().header_location();
+                        return self.evaluation.report_refusal(instance, location);
+                    }
                     let mode = match repetition {
                         Repetition::Unknown => ReadMode::Optional,
                         _ => mode,

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use crate::eval::{Location, Value, ValueData};
+use crate::limits::Limit;
 use crate::syntax::{
     BinaryOperator, Call, EntryExpression, Expression, ExpressionKind, ForExpression,
     KeyExpression, Name, Splat, TemplatePart,
@@ -16,11 +17,8 @@ use super::OutputRead;
 use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope};
 
-/// Deeper expressions and longer chains of references could overflow the thread's stack.
-const MAX_DEPTH: usize = 64;
-
-/// After this number of elements, the collections in a block count as unknown.
-const MAX_ITERATIONS: usize = 10_000;
+/// The cost of tracing one node of an expression.
+const STEPS_PER_NODE: usize = 4;
 
 /// The variable for the current element of a splat. No variable of the user has this name.
 const SPLAT_ELEMENT: &str = "*";
@@ -42,13 +40,15 @@ struct SelectedKey<'a> {
 impl OutputTracer<'_> {
     /// Records the reads in an expression, and returns the trace of its value.
     pub(super) fn trace(&self, expression: &Expression, scope: &TraceScope) -> OutputTrace {
-        if self.depth.get() >= MAX_DEPTH {
-            return OutputTrace::Empty;
-        }
-        self.depth.set(self.depth.get() + 1);
-        let trace = self.dispatch(expression, scope);
-        self.depth.set(self.depth.get() - 1);
-        trace
+        let budget = self.evaluation.budget();
+        let trace = if budget.spend_stack_steps(STEPS_PER_NODE) {
+            budget.descend(|| self.dispatch(expression, scope))
+        } else {
+            None
+        };
+        let location = || Location::new(&scope.file.path, expression.span);
+        self.evaluation.report_refusal(scope.instance, location);
+        trace.unwrap_or_default()
     }
 
     fn dispatch(&self, expression: &Expression, scope: &TraceScope) -> OutputTrace {
@@ -234,7 +234,13 @@ impl OutputTracer<'_> {
         }
         let elements = known_elements(&self.evaluate(collection, scope));
         self.iterations.set(self.iterations.get() + elements.len());
-        if elements.is_empty() || self.iterations.get() > MAX_ITERATIONS {
+        let is_too_long = !Limit::TracedElements.allows(self.iterations.get());
+        if is_too_long {
+            let location = Location::new(&scope.file.path, collection.span);
+            self.evaluation
+                .report_limit(Limit::TracedElements, scope.instance, location);
+        }
+        if elements.is_empty() || is_too_long {
             return Some(body(LoopElement::unknown(&trace), &scope.branch(false)));
         }
         for (key, value) in elements {

@@ -30,8 +30,6 @@ pub(super) struct OutputTracer<'a> {
     pub reads: RefCell<Vec<OutputRead>>,
     /// The module nodes whose reads from before an edit are still valid.
     pub reused_nodes: RefCell<FxHashSet<usize>>,
-    /// The number of nested expressions that are being traced.
-    pub depth: Cell<usize>,
     /// The number of elements that loops have traced in the current block.
     pub iterations: Cell<usize>,
     /// Grows whenever an expression selects a part of a traced value.
@@ -125,7 +123,6 @@ impl<'a> OutputTracer<'a> {
             symbols: RefCell::default(),
             reads: RefCell::default(),
             reused_nodes: RefCell::default(),
-            depth: Cell::new(0),
             iterations: Cell::new(0),
             selections: Cell::new(0),
         }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::config::{BlockRef, MergedBlock, MissingFiles, MoveEndpoint};
+use crate::config::{MergedBlock, MissingFiles};
 use crate::identity::{Address, InstanceKey, ModulePath};
 use crate::plan::evaluation::{BlockInstance, BlockInstances};
 use crate::plan::moves::recounted_module;
@@ -157,27 +157,6 @@ impl<'a> Planner<'a> {
         self.last_module
             .replace(Some((path.clone(), context.clone())));
         context
-    }
-
-    /// The `removed` blocks that cover an address, in order.
-    pub(super) fn removed_blocks(&self, address: &Address) -> Vec<&'a BlockRef> {
-        let steps = address.module.steps();
-        let mut found = Vec::new();
-        for length in 0..=steps.len() {
-            let module_path: ModulePath = steps[..length].iter().cloned().collect();
-            let Some(node) = self.tree.find(&module_path) else {
-                break;
-            };
-            let blocks = self.tree.nodes()[node].module.refactorings.iter();
-            let removed = blocks.filter(|block| block.block().keyword == "removed");
-            found.extend(removed.filter(|block| {
-                let body = block.body();
-                let from = body.attribute("from");
-                let from = from.and_then(|it| MoveEndpoint::from_expression(it));
-                from.is_some_and(|it| it.covers(&module_path, address))
-            }));
-        }
-        found
     }
 
     /// Whether an address certainly is not declared. This requires that all its modules were read

@@ -15,6 +15,9 @@ use crate::plan::tags::SectionTags;
 use super::new_resources::new_claim;
 use super::{Planner, StackPlan};
 
+/// The cost of one imported instance.
+const STEPS_PER_IMPORT: usize = 100;
+
 /// An `import` block in one module instance.
 struct ModuleImport<'a> {
     block: &'a BlockRef,
@@ -26,20 +29,11 @@ struct ModuleImport<'a> {
 impl Stack {
     /// The `import` blocks that may name an address, in its module and in those above it.
     pub(crate) fn imports_of(&self, address: &Address) -> Vec<BlockRef> {
-        let steps = address.module.steps();
-        let mut imports = Vec::new();
-        for depth in 0..=steps.len() {
-            let [above, below] =
-                [&steps[..depth], &steps[depth..]].map(|it| it.iter().cloned().collect());
-            if let Some(node) = self.tree.as_ref().and_then(|tree| tree.find(&above)) {
-                let relative = Address {
-                    module: below,
-                    ..address.clone()
-                };
-                imports.extend(self.node_module(node).imports_of(&relative).cloned());
-            }
-        }
-        imports
+        let blocks = self
+            .tree
+            .iter()
+            .flat_map(|tree| tree.refactorings_of("import", address));
+        blocks.cloned().collect()
     }
 }
 
@@ -77,11 +71,17 @@ impl Planner<'_> {
             Some(each) => BlockInstances::from_for_each(&each),
             None => [Repetition::Single].into_iter().collect(),
         };
-        if let BlockInstances::Known(repeated) = repeated {
+        let BlockInstances::Known(repeated) = repeated else {
+            return;
+        };
+        let steps = (1 + repeated.all.len()) * STEPS_PER_IMPORT;
+        if self.evaluation.budget().spend_stack_steps(steps) {
             for repetition in &repeated.all {
                 self.plan_import(import, repetition, rows, plan);
             }
         }
+        let location = || import.block.header_location();
+        self.evaluation.report_refusal(import.instance, location);
     }
 
     fn plan_import(

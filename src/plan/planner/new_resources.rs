@@ -92,6 +92,9 @@ impl Planner<'_> {
             let block_instances = self.evaluation.block_instances(*module_instance, resource);
             let BlockInstances::Known(known) = block_instances else {
                 are_all_known = false;
+                if self.evaluation.lacks_room_for_instances() {
+                    break;
+                }
                 continue;
             };
             instances.extend(known.all.iter().map(|repetition| ResourceInstance {

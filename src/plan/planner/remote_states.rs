@@ -3,7 +3,7 @@
 use rustc_hash::FxHashMap;
 
 use crate::config::MergedBlock;
-use crate::identity::Address;
+use crate::identity::{Address, Mode};
 use crate::plan::evaluation::{BlockInstance, Repetition};
 use crate::plan::outcome::{PlanReason, PlannedOutcome};
 use crate::plan::outputs::{OutputSource, find_output_reads};
@@ -23,6 +23,9 @@ pub struct RemoteState {
     pub address: StateAddress,
 }
 
+/// The positions of recorded rows, by their address after `moved` blocks.
+type RowsByAddress = FxHashMap<Address, usize>;
+
 impl Planner<'_> {
     /// Evaluates all these data sources, and adds a row for each instance without one.
     pub(super) fn plan_remote_states(
@@ -40,8 +43,11 @@ impl Planner<'_> {
                 resource,
             })
         });
+        let mut recorded = None;
         for resource_id in blocks {
-            self.plan_remote_state(resource_id, plan);
+            let recorded = recorded.get_or_insert_with(|| self.recorded_data_sources(plan));
+            let rows = recorded.remove(&resource_id).unwrap_or_default();
+            self.plan_remote_state(resource_id, rows, plan);
         }
         if !plan.remote_states.is_empty() {
             plan.output_reads = find_output_reads(
@@ -53,9 +59,13 @@ impl Planner<'_> {
         }
     }
 
-    fn plan_remote_state(&self, resource_id: ResourceId, plan: &mut StackPlan) {
+    fn plan_remote_state(
+        &self,
+        resource_id: ResourceId,
+        mut recorded: RowsByAddress,
+        plan: &mut StackPlan,
+    ) {
         let block = self.resource(resource_id);
-        let mut recorded = self.recorded_rows(resource_id, plan);
         let module_instances = self.evaluation.module_instances(resource_id.module_node);
         let (instances, _) = self.instances(block, module_instances.as_deref());
         let has_instances = !instances.is_empty() || !recorded.is_empty();
@@ -90,20 +100,16 @@ impl Planner<'_> {
             }));
     }
 
-    /// The positions of the recorded rows of a block, by their address after `moved` blocks.
-    fn recorded_rows(&self, block: ResourceId, plan: &StackPlan) -> FxHashMap<Address, usize> {
-        let rows = plan.rows.iter().zip(self.stack.records()).enumerate();
-        rows.filter(|(_, (row, _))| row.resource_id == Some(block))
-            .map(|(at, (row, record))| {
-                (
-                    row.moved_to
-                        .as_deref()
-                        .unwrap_or(&record.row.address)
-                        .clone(),
-                    at,
-                )
-            })
-            .collect()
+    /// The recorded rows of each `data` block.
+    fn recorded_data_sources(&self, plan: &StackPlan) -> FxHashMap<ResourceId, RowsByAddress> {
+        let mut blocks: FxHashMap<_, RowsByAddress> = FxHashMap::default();
+        for (at, (row, record)) in plan.rows.iter().zip(self.stack.records()).enumerate() {
+            let address = row.moved_to.as_deref().unwrap_or(&record.row.address);
+            if let (Some(block), Mode::Data) = (row.resource_id, address.mode) {
+                blocks.entry(block).or_default().insert(address.clone(), at);
+            }
+        }
+        blocks
     }
 
     /// The state that one instance of the block reads. `None` if it is unknown.

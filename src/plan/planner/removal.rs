@@ -84,7 +84,7 @@ impl Planner<'_> {
     /// The `removed` block that counts for an address. Of several, OpenTofu follows the last one, and
     /// Terraform any that keeps the object.
     pub(super) fn removed_block(&self, address: &Address) -> Option<BlockRef> {
-        let blocks = self.removed_blocks(address);
+        let blocks = self.tree.refactorings_of("removed", address);
         let (last, earlier) = blocks.split_last()?;
         let keeping = earlier.iter().find(|block| {
             self.tool() != Some(Tool::Tofu) && self.removed_block_destroys(block) != Some(true)

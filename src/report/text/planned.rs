@@ -44,6 +44,11 @@ impl ReportPrinter<'_> {
         if let Some(address) = row.and_then(|row| self.snapshot.row(row).moved_to.as_ref()) {
             self.write_inner_field("", &format!("moved to {address}"));
         }
+        for (limit, location) in self.snapshot.stacks[explanation.stack].exceeded_limits() {
+            let location = self.describe_location(&location);
+            let text = format!("the stack exceeds {limit} ({location}), so a part is unknown");
+            self.write_inner_field("limit", &text);
+        }
     }
 
     fn write_configured_tags(&mut self, configured: &ConfiguredTags, scheme: &TagScheme) {

@@ -1,0 +1,228 @@
+//! Measures how the processor time and the peak memory of the binary grow with its input, and what
+//! an input near or beyond a limit costs.
+//!
+//! `cargo bench --bench growth -- --size 300 --runs 3 --program BINARY WORD` sets the smaller of the
+//! two sizes, the runs of which the cheapest counts, another build, and a word in the names of the
+//! inputs to run. The benchmark fails if an answer is wrong, or if a figure misses its target.
+
+#[path = "../../tests/support/client.rs"]
+#[allow(dead_code)]
+mod client;
+#[path = "../../tests/support/large_inputs.rs"]
+mod large_inputs;
+mod meter;
+mod shapes;
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode};
+use std::time::Duration;
+use std::{fs, io};
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use client::Client;
+use large_inputs::{Files, LARGE_INPUTS, LargeInput, SLOW_INPUTS};
+use meter::{Cost, measure};
+use shapes::{GrowingShape, SHAPES, Usage};
+
+/// Ten times the input may take this many times the time and the memory.
+const MAX_RATIO: f64 = 15.0;
+
+/// Each of its findings examines all stacks, so its ratios are only printed.
+const QUADRATIC_SHAPE: &str = "stacks with one bucket";
+
+/// The most that an input near or beyond a limit may cost.
+const MAX_COST: Cost = Cost {
+    seconds: 1.0,
+    megabytes: 512.0,
+};
+
+struct GrowthOptions {
+    size: usize,
+    runs: usize,
+    program: PathBuf,
+    word: String,
+}
+
+impl GrowthOptions {
+    fn read() -> Self {
+        let mut options = Self {
+            size: 300,
+            runs: 3,
+            program: env!("CARGO_BIN_EXE_gantrycd-ls").into(),
+            word: String::new(),
+        };
+        let mut arguments = std::env::args().skip(1);
+        while let Some(argument) = arguments.next() {
+            let mut value = || arguments.next().expect("a value follows the option");
+            match argument.as_str() {
+                "--bench" => {}
+                "--size" => options.size = value().parse().expect("the size is a number"),
+                "--runs" => options.runs = value().parse().expect("the runs are a number"),
+                "--program" => options.program = value().into(),
+                _ => options.word = argument,
+            }
+        }
+        options
+    }
+
+    fn cheapest(&self, mut run: impl FnMut() -> io::Result<Cost>) -> io::Result<Cost> {
+        (1..self.runs).try_fold(run()?, |best, _| Ok(best.min(run()?)))
+    }
+}
+
+fn main() -> io::Result<ExitCode> {
+    if let Some(result) = meter::run_as_meter() {
+        return result;
+    }
+    let options = GrowthOptions::read();
+    let mut misses = 0;
+    let mut mark = |is_met: bool| {
+        misses += usize::from(!is_met);
+        if is_met { "" } else { "  MISSED" }
+    };
+    println!(
+        "{} and {} times each; the ratios must be at most {MAX_RATIO}",
+        options.size,
+        10 * options.size
+    );
+    for shape in SHAPES.iter().filter(|it| it.name.contains(&options.word)) {
+        for usage in shape.usages {
+            let cost = |size| options.cheapest(|| run_shape(&options.program, shape, *usage, size));
+            let (small, large) = (cost(options.size)?, cost(10 * options.size)?);
+            let (time, memory) = (
+                large.seconds / small.seconds,
+                large.megabytes / small.megabytes,
+            );
+            println!(
+                "{:32}{:8}{:7.3} s{:7.3} s{time:6.1}×{:6.0} MB{:6.0} MB{memory:6.1}×{}",
+                shape.name,
+                format!("{usage:?}"),
+                small.seconds,
+                large.seconds,
+                small.megabytes,
+                large.megabytes,
+                mark(time.max(memory) <= MAX_RATIO || shape.name == QUADRATIC_SHAPE)
+            );
+        }
+    }
+    println!(
+        "\nnear and beyond the limits: at most {} s and {} MB",
+        MAX_COST.seconds, MAX_COST.megabytes
+    );
+    for input in LARGE_INPUTS
+        .iter()
+        .chain(SLOW_INPUTS)
+        .filter(|it| it.name.contains(&options.word))
+    {
+        let root = write(input.files())?;
+        let cost = options.cheapest(|| run_large_input(&options.program, input, root.path()))?;
+        println!(
+            "{:32}{:7.3} s{:6.0} MB  {}{}",
+            input.name,
+            cost.seconds,
+            cost.megabytes,
+            input.limit.unwrap_or("within the limits"),
+            mark(cost.seconds <= MAX_COST.seconds && cost.megabytes <= MAX_COST.megabytes)
+        );
+    }
+    Ok(ExitCode::from(u8::from(misses > 0)))
+}
+
+fn write(files: Files) -> io::Result<TempDir> {
+    let root = tempfile::tempdir()?;
+    fs::write(root.path().join("gantrycd.hcl"), "")?;
+    for (path, text) in files {
+        let path = root.path().join(path);
+        fs::create_dir_all(path.parent().expect("it is below the root"))?;
+        fs::write(path, text)?;
+    }
+    Ok(root)
+}
+
+/// Runs `check`, and returns its output followed by its standard error.
+fn check(program: &Path, root: &Path, options: &[&str]) -> io::Result<(String, Cost)> {
+    let run = |command: &mut Command| {
+        command
+            .arg("check")
+            .args(options)
+            .current_dir(root)
+            .output()
+    };
+    let (output, cost) = measure(program, run)?;
+    let output = output?;
+    assert!(matches!(output.status.code(), Some(0 | 1)), "{output:?}");
+    let text = [output.stdout, output.stderr].concat();
+    Ok((String::from_utf8_lossy(&text).into_owned(), cost))
+}
+
+fn count(list: &Value, key: &str, code: &str) -> usize {
+    let items = list.as_array().expect("the output has a list");
+    items.iter().filter(|it| it[key] == code).count()
+}
+
+fn run_shape(program: &Path, shape: &GrowingShape, usage: Usage, size: usize) -> io::Result<Cost> {
+    let root = write((shape.files)(size))?;
+    let (code, expected) = (shape.code, (shape.findings)(size));
+    let options: &[&str] = match usage {
+        Usage::Text => &[],
+        Usage::Json => &["--format", "json"],
+        Usage::Sarif => &["--format", "sarif"],
+        Usage::Fix => &["--fix"],
+        Usage::Actions => return request_actions(program, root.path()),
+    };
+    let (output, cost) = check(program, root.path(), options)?;
+    let parsed = || serde_json::from_str::<Value>(&output);
+    let found = match usage {
+        Usage::Json => count(&parsed()?["findings"], "code", code),
+        Usage::Sarif => count(&parsed()?["runs"][0]["results"], "ruleId", code),
+        _ => {
+            let problems = output.matches(&format!("[{code}]")).count();
+            let fixed = output.matches("fixed: ").count();
+            // The text has one problem for all findings about one object.
+            match (code, problems) {
+                ("duplicate-identity", 1) => size,
+                ("duplicate-identity", _) => 2 * problems,
+                _ => problems + fixed,
+            }
+        }
+    };
+    assert_eq!(found, expected, "{code} in {} as {usage:?}", shape.name);
+    Ok(cost)
+}
+
+/// The cost of a whole session, because the system measures a process more exactly than a request.
+fn request_actions(program: &Path, root: &Path) -> io::Result<Cost> {
+    let root = root.canonicalize()?;
+    let session = |command: &mut Command| {
+        let mut client = Client::run(command, &root);
+        let literals = json!({ "codeActionKind": { "valueSet": ["quickfix"] } });
+        client.initialize(
+            json!({ "textDocument": { "codeAction": { "codeActionLiteralSupport": literals } } }),
+        );
+        client.notify("initialized", json!({}));
+        client.open("a/main.tf");
+        let is_complete =
+            |message: &Value| message["params"]["diagnostics"][0]["code"] == "duplicate-identity";
+        client.receive("duplicates", is_complete);
+        for _ in 0..10 {
+            let actions = client.code_actions("a/main.tf", [0, 1, 0, 1], None);
+            assert_eq!(actions[0]["title"], "Read it here, manage it in b");
+        }
+        while client.next(Duration::from_millis(300)).is_some() {}
+        client.finish();
+    };
+    Ok(measure(program, session)?.1)
+}
+
+fn run_large_input(program: &Path, input: &LargeInput, root: &Path) -> io::Result<Cost> {
+    let (output, cost) = check(program, root, &[])?;
+    for expected in [
+        input.limit.unwrap_or("[malformed-realm]"),
+        "[duplicate-identity]",
+    ] {
+        assert!(output.contains(expected), "{}: {output}", input.name);
+    }
+    Ok(cost)
+}

@@ -1,0 +1,395 @@
+//! Workspaces whose size is one number, with the findings that they must have.
+
+use serde_json::{Value, json};
+
+use crate::large_inputs::{Files, file, repeat};
+
+/// The way in which the binary is used.
+#[derive(Clone, Copy, Debug)]
+pub enum Usage {
+    Text,
+    Json,
+    Sarif,
+    Fix,
+    /// Requests for the code actions in the first line of `a/main.tf`.
+    Actions,
+}
+
+/// A workspace that grows.
+pub struct GrowingShape {
+    pub name: &'static str,
+    pub usages: &'static [Usage],
+    pub files: fn(usize) -> Files,
+    /// The code of its findings.
+    pub code: &'static str,
+    /// The number of these findings in JSON. Two duplicates are one problem in the text.
+    pub findings: fn(usize) -> usize,
+}
+
+const ALL: &[Usage] = &[
+    Usage::Text,
+    Usage::Json,
+    Usage::Sarif,
+    Usage::Fix,
+    Usage::Actions,
+];
+const JSON: &[Usage] = &[Usage::Json];
+const DUPLICATE: &str = "duplicate-identity";
+
+const fn shape(
+    name: &'static str,
+    usages: &'static [Usage],
+    (code, findings): (&'static str, fn(usize) -> usize),
+    files: fn(usize) -> Files,
+) -> GrowingShape {
+    GrowingShape {
+        name,
+        usages,
+        files,
+        code,
+        findings,
+    }
+}
+
+pub const SHAPES: &[GrowingShape] = &[
+    shape(
+        "duplicates with for_each",
+        ALL,
+        (DUPLICATE, |n| 2 * n),
+        |n| {
+            let state = state(keyed_buckets("b", n));
+            two_stacks([
+                (for_each_block(n), state.clone()),
+                (for_each_block(n), state),
+            ])
+        },
+    ),
+    shape(
+        "duplicates in separate blocks",
+        ALL,
+        (DUPLICATE, |n| 2 * n),
+        |n| beside_owner(n, blocks("b", n), buckets("b", n)),
+    ),
+    shape(
+        "duplicates with references",
+        JSON,
+        (DUPLICATE, |n| 2 * n),
+        |n| {
+            let outputs = repeat(n, |it| {
+                format!("output \"o{it}\" {{\n  value = aws_s3_bucket.b{it}.arn\n}}\n")
+            });
+            beside_owner(n, blocks("b", n) + &outputs, buckets("b", n))
+        },
+    ),
+    shape(
+        "moved blocks",
+        &[Usage::Text, Usage::Json],
+        (DUPLICATE, |n| 2 * n),
+        |n| {
+            let moved = repeat(n, |it| moved(&format!("old{it}"), &format!("b{it}")));
+            beside_owner(n, blocks("b", n) + &moved, buckets("old", n))
+        },
+    ),
+    shape(
+        "moved blocks into for_each",
+        JSON,
+        (DUPLICATE, |n| 2 * n),
+        |n| {
+            let moved = repeat(n, |it| {
+                moved(&format!("old{it}"), &format!("b[\"files-{it}\"]"))
+            });
+            beside_owner(n, for_each_block(n) + &moved, buckets("old", n))
+        },
+    ),
+    shape(
+        "import blocks",
+        &[Usage::Text, Usage::Json],
+        (DUPLICATE, |n| 2 * n),
+        |n| {
+            let imports = repeat(n, |it| import(&format!("b{it}"), it));
+            beside_owner(n, blocks("b", n) + &imports, Vec::new())
+        },
+    ),
+    shape(
+        "import blocks into for_each",
+        JSON,
+        (DUPLICATE, |n| 2 * n),
+        |n| {
+            let imports = repeat(n, |it| import(&format!("b[\"files-{it}\"]"), it));
+            beside_owner(n, for_each_block(n) + &imports, Vec::new())
+        },
+    ),
+    shape("removed blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
+        let removed = repeat(n, |it| {
+            format!(
+                "removed {{\n  from = aws_s3_bucket.b{it}\n  lifecycle {{\n    destroy = true\n  }}\n}}\n"
+            )
+        });
+        beside_owner(n, removed, buckets("b", n))
+    }),
+    shape("deleted blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
+        beside_owner(
+            n,
+            "terraform {\n  backend \"local\" {}\n}\n".into(),
+            buckets("b", n),
+        )
+    }),
+    shape("renamed blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
+        beside_owner(n, blocks("b", n), buckets("old", n))
+    }),
+    shape(
+        "deleted keys of for_each",
+        JSON,
+        (DUPLICATE, |n| 2 * n),
+        |n| {
+            let block = for_each_block(n).replace("files-", "other-");
+            beside_owner(n, block, keyed_buckets("b", n))
+        },
+    ),
+    shape("allow comments", JSON, (DUPLICATE, |n| n), |n| {
+        let allowed = "\n# gantrycd-ls: allow duplicate-identity\nresource";
+        beside_owner(
+            n,
+            blocks("b", n).replace("resource", allowed),
+            buckets("b", n),
+        )
+    }),
+    shape("ignore comments", JSON, (DUPLICATE, |_| 0), |n| {
+        let ignored = "\n# gantrycd:resource-identity: ignore=true\nresource";
+        beside_owner(
+            n,
+            blocks("b", n).replace("resource", ignored),
+            buckets("b", n),
+        )
+    }),
+    shape(
+        "safe fixes in one file",
+        &[Usage::Json, Usage::Fix],
+        ("bare-null", |n| n),
+        |n| {
+            let tags = "\n  tags = { \"gantrycd:resource-identity\" = null }\n}";
+            vec![file("a/main.tf", blocks("b", n).replace("\n}", tags))]
+        },
+    ),
+    shape(
+        ".tf.json of one line",
+        &[Usage::Text, Usage::Json],
+        ("malformed-realm", |n| n),
+        |n| {
+            let block = json!({ "tags": { "gantrycd:resource-identity-realm": "a/b" } });
+            let blocks: Value = (0..n).map(|it| (format!("b{it}"), block.clone())).collect();
+            let text = json!({ "resource": { "aws_s3_bucket": blocks } }).to_string();
+            vec![
+                file("a/main.tf.json", text),
+                file("a/terraform.tfstate", state(buckets("b", n))),
+            ]
+        },
+    ),
+    shape(
+        "stacks in one cycle",
+        &[Usage::Text, Usage::Json],
+        ("dependency-cycle", |n| n),
+        |n| {
+            stacks(n, |it| {
+                (
+                    remote_state("next", &format!("s{}", (it + 1) % n)),
+                    state(Vec::new()),
+                )
+            })
+        },
+    ),
+    shape(
+        "stacks in cycles with one",
+        JSON,
+        ("dependency-cycle", |n| 2 * n),
+        |n| {
+            let mut files = stacks(n, |_| (remote_state("a", "a"), state(Vec::new())));
+            files.push(file(
+                "a/main.tf",
+                repeat(n, |it| remote_state(&format!("s{it}"), &format!("s{it}"))),
+            ));
+            files.push(file("a/terraform.tfstate", state(Vec::new())));
+            files
+        },
+    ),
+    shape(
+        "stacks with one bucket",
+        &[Usage::Text, Usage::Json],
+        (DUPLICATE, |n| n),
+        |n| stacks(n, |_| (blocks("b", 1), state(buckets("b", 1)))),
+    ),
+    shape(
+        "stacks that share a state",
+        JSON,
+        ("shared-state", |n| n),
+        |n| {
+            let backend = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \"one\"\n  }\n}\n";
+            let own = |it| format!("{backend}resource \"aws_vpc\" \"v{it}\" {{}}\n");
+            (0..n)
+                .map(|it| file(format!("s{it}/main.tf"), own(it)))
+                .collect()
+        },
+    ),
+    shape(
+        "readers of a deleted bucket",
+        JSON,
+        ("breaks-reader", |_| 1),
+        |n| {
+            let data = "data \"aws_s3_bucket\" \"b0\" {\n  bucket = \"files-0\"\n}\n";
+            let read = state(buckets("b", 1)).replace("\"managed\"", "\"data\"");
+            let mut files = stacks(n, |_| (data.to_owned(), read.clone()));
+            files.push(file(
+                "a/main.tf",
+                "terraform {\n  backend \"local\" {}\n}\n",
+            ));
+            files.push(file("a/terraform.tfstate", state(buckets("b", 1))));
+            files
+        },
+    ),
+    shape(
+        "deleted buckets of one reader",
+        JSON,
+        ("breaks-reader", |n| n),
+        |n| {
+            let read = state(buckets("b", n)).replace("\"managed\"", "\"data\"");
+            two_stacks([
+                (
+                    "terraform {\n  backend \"local\" {}\n}\n".into(),
+                    state(buckets("b", n)),
+                ),
+                (blocks("b", n).replace("resource", "data"), read),
+            ])
+        },
+    ),
+    shape(
+        "readers of a missing output",
+        JSON,
+        ("missing-output", |n| n),
+        |n| {
+            let mut files = stacks(n, |_| {
+                (remote_state("a", "a") + &output_reads(1), state(Vec::new()))
+            });
+            files.push(file("a/main.tf", "output \"other\" {\n  value = 1\n}\n"));
+            files.push(file("a/terraform.tfstate", state(Vec::new())));
+            files
+        },
+    ),
+    shape("missing outputs", JSON, ("missing-output", |n| n), |n| {
+        let others = repeat(10, |it| {
+            format!("output \"other{it}\" {{\n  value = 1\n}}\n")
+        });
+        two_stacks([
+            (others, state(Vec::new())),
+            (remote_state("a", "a") + &output_reads(n), state(Vec::new())),
+        ])
+    }),
+    shape("deleted outputs", JSON, ("breaks-reader", |n| n), |n| {
+        let outputs: Value = (0..n)
+            .map(|it| (format!("o{it}"), json!({ "value": 1, "type": "number" })))
+            .collect();
+        let recorded =
+            state(Vec::new()).replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"));
+        two_stacks([
+            ("terraform {\n  backend \"local\" {}\n}\n".into(), recorded),
+            (remote_state("a", "a") + &output_reads(n), state(Vec::new())),
+        ])
+    }),
+];
+
+fn blocks(name: &str, count: usize) -> String {
+    repeat(count, |it| {
+        format!("resource \"aws_s3_bucket\" \"{name}{it}\" {{\n  bucket = \"files-{it}\"\n}}\n")
+    })
+}
+
+fn for_each_block(count: usize) -> String {
+    let keys = repeat(count, |it| format!("    \"files-{it}\",\n"));
+    format!(
+        "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset([\n{keys}  ])\n  bucket = each.key\n}}\n"
+    )
+}
+
+fn moved(from: &str, to: &str) -> String {
+    format!("moved {{\n  from = aws_s3_bucket.{from}\n  to = aws_s3_bucket.{to}\n}}\n")
+}
+
+fn import(to: &str, number: usize) -> String {
+    format!("import {{\n  to = aws_s3_bucket.{to}\n  id = \"files-{number}\"\n}}\n")
+}
+
+fn remote_state(name: &str, stack: &str) -> String {
+    format!(
+        "data \"terraform_remote_state\" \"{name}\" {{\n  backend = \"local\"\n  \
+         config = {{ path = \"../{stack}/terraform.tfstate\" }}\n}}\n"
+    )
+}
+
+fn output_reads(count: usize) -> String {
+    repeat(count, |it| {
+        format!(
+            "output \"read{it}\" {{\n  value = data.terraform_remote_state.a.outputs.o{it}\n}}\n"
+        )
+    })
+}
+
+fn instance(number: usize) -> Value {
+    let name = format!("files-{number}");
+    let arn = format!("arn:aws:s3:::{name}");
+    json!({ "attributes": { "arn": arn, "id": name, "bucket": name, "tags": {}, "tags_all": {} } })
+}
+
+fn resource(name: &str, instances: Vec<Value>) -> Value {
+    json!({
+        "mode": "managed", "type": "aws_s3_bucket", "name": name, "instances": instances,
+        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+    })
+}
+
+fn buckets(name: &str, count: usize) -> Vec<Value> {
+    (0..count)
+        .map(|it| resource(&format!("{name}{it}"), vec![instance(it)]))
+        .collect()
+}
+
+fn keyed_buckets(name: &str, count: usize) -> Vec<Value> {
+    let keyed = |number| {
+        let mut instance = instance(number);
+        instance["index_key"] = json!(format!("files-{number}"));
+        instance
+    };
+    vec![resource(name, (0..count).map(keyed).collect())]
+}
+
+fn state(resources: Vec<Value>) -> String {
+    let state = json!({ "version": 4, "serial": 1, "lineage": "LINEAGE", "outputs": {}, "resources": resources });
+    state.to_string()
+}
+
+fn stack(name: &str, (configuration, state): (String, String)) -> [(String, String); 2] {
+    [
+        file(format!("{name}/main.tf"), configuration),
+        file(
+            format!("{name}/terraform.tfstate"),
+            state.replace("LINEAGE", name),
+        ),
+    ]
+}
+
+/// The stacks `s0`, `s1`, … with their configuration and state.
+fn stacks(count: usize, content: impl Fn(usize) -> (String, String)) -> Files {
+    (0..count)
+        .flat_map(|it| stack(&format!("s{it}"), content(it)))
+        .collect()
+}
+
+fn two_stacks([a, b]: [(String, String); 2]) -> Files {
+    [stack("a", a), stack("b", b)].concat()
+}
+
+/// Stack `a`, and a stack `b` that manages the buckets in separate blocks.
+fn beside_owner(count: usize, configuration: String, resources: Vec<Value>) -> Files {
+    two_stacks([
+        (configuration, state(resources)),
+        (blocks("b", count), state(buckets("b", count))),
+    ])
+}

@@ -1,0 +1,62 @@
+//! Computes the fixes of many findings.
+//!
+//! A block with `for_each` has a duplicate for each of its instances. They all have the same fixes,
+//! and each of these fixes examines all instances.
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::analysis::Snapshot;
+use crate::checks::Finding;
+use crate::eval::Location;
+
+use super::Fix;
+
+/// A larger fix is listed only for the first finding of its block. Otherwise, the output would grow
+/// with the square of the instances.
+const MAX_REPEATED_BYTES: usize = 4096;
+
+/// The size of an edit in the output, without its text.
+const BYTES_PER_EDIT: usize = 64;
+
+/// The check, the location, and the link through which a stack uses the file.
+type FixSource = (&'static str, Location, Option<Arc<Path>>);
+
+/// Lists the fixes of findings. It computes the fixes that findings share only once.
+pub(crate) struct FixLister<'a> {
+    snapshot: &'a Snapshot,
+    repeated: HashMap<FixSource, Vec<Fix>>,
+}
+
+impl<'a> FixLister<'a> {
+    pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
+        Self {
+            snapshot,
+            repeated: HashMap::new(),
+        }
+    }
+
+    /// Like [`Finding::fixes`], but without large fixes that an earlier finding had.
+    pub(crate) fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
+        let group = finding.object.as_ref();
+        let group = group.and_then(|object| self.snapshot.duplicate_group(object));
+        // The fixes of a loss keep one object. Those of other duplicates depend only on the block.
+        if group.is_none_or(|group| group.is_loss()) {
+            return finding.fixes(self.snapshot);
+        }
+        let source = (finding.code, finding.location.clone(), finding.link.clone());
+        if let Some(known) = self.repeated.get(&source) {
+            return known.clone();
+        }
+        let fixes = finding.fixes(self.snapshot);
+        let small = fixes.iter().filter(|fix| size(fix) <= MAX_REPEATED_BYTES);
+        self.repeated.insert(source, small.cloned().collect());
+        fixes
+    }
+}
+
+fn size(fix: &Fix) -> usize {
+    let edits = fix.edits.iter();
+    edits.map(|it| BYTES_PER_EDIT + it.new_text.len()).sum()
+}

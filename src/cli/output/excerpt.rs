@@ -1,0 +1,47 @@
+//! The part of a file that the text output shows for one location.
+
+use memchr::{memchr, memrchr};
+
+use crate::text::Span;
+
+/// The bytes of a line that are shown on each side of a span. A generated file can be one line,
+/// and the renderer reads all text that it gets.
+const MAX_CONTEXT: usize = 500;
+
+/// The lines of a span, or a part of them.
+pub(super) struct Excerpt {
+    pub(super) span: Span,
+    /// Whether it starts inside of a line.
+    pub(super) is_cut: bool,
+}
+
+impl Excerpt {
+    pub(super) fn around(text: &str, span: Span) -> Self {
+        let (bytes, span) = (text.as_bytes(), span.range());
+        let earliest = (span.start.saturating_sub(MAX_CONTEXT)..span.start)
+            .find(|at| text.is_char_boundary(*at))
+            .unwrap_or(span.start);
+        let latest = (span.end..=text.len().min(span.end + MAX_CONTEXT))
+            .rfind(|at| text.is_char_boundary(*at))
+            .unwrap_or(span.end);
+        let start = memrchr(b'\n', &bytes[earliest..span.start]).map(|at| earliest + at + 1);
+        let end = memchr(b'\n', &bytes[span.end..latest]).map(|at| span.end + at + 1);
+        Self {
+            span: Span::new(start.unwrap_or(earliest), end.unwrap_or(latest)),
+            is_cut: start.is_none() && earliest > 0,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_long_lines_are_cut() {
+        let short = Excerpt::around("a\nb c d\ne", Span::new(4, 5));
+        assert_eq!((short.span, short.is_cut), (Span::new(2, 8), false));
+        let long = Excerpt::around(&"€".repeat(10_000), Span::new(3000, 3003));
+        assert_eq!((long.span, long.is_cut), (Span::new(2502, 3501), true));
+    }
+}

@@ -1,0 +1,86 @@
+//! Finds the `moved`, `removed` and `import` blocks that may name an address, without a search
+//! through all of them.
+
+use rustc_hash::FxHashMap;
+
+use crate::identity::{Address, InstanceKey};
+
+/// A module call or a resource in an address: its name and its key. `None` matches every key.
+pub(crate) type IndexStep<'a> = (&'a str, Option<&'a InstanceKey>);
+
+/// Positions in a list, by address. It ignores the types of resources, so the caller must still
+/// compare each result.
+#[derive(Default, Debug)]
+pub(crate) struct AddressIndex {
+    positions: Vec<usize>,
+    children: FxHashMap<Box<str>, FxHashMap<Option<InstanceKey>, AddressIndex>>,
+}
+
+impl AddressIndex {
+    pub(crate) fn insert(&mut self, steps: &[IndexStep<'_>], position: usize) {
+        let mut node = self;
+        for (name, key) in steps {
+            let by_key = node.children.entry((*name).into()).or_default();
+            node = by_key.entry(key.cloned()).or_default();
+        }
+        node.positions.push(position);
+    }
+
+    /// The positions of an address and of the modules around it, sorted.
+    pub(crate) fn find(&self, address: &Address) -> Vec<usize> {
+        if self.children.is_empty() {
+            return Vec::new();
+        }
+        let modules = address.module.steps().iter();
+        let mut steps: Vec<_> = modules.map(|(name, key)| (&**name, key.as_ref())).collect();
+        steps.push((&address.name, address.key.as_ref()));
+        self.search(&steps, false)
+    }
+
+    /// Like [`Self::find`], for all addresses that match the steps.
+    pub(crate) fn find_matching(&self, steps: &[IndexStep<'_>]) -> Vec<usize> {
+        self.search(steps, true)
+    }
+
+    fn search(&self, steps: &[IndexStep<'_>], has_wildcards: bool) -> Vec<usize> {
+        let (mut nodes, mut found) = (vec![self], Vec::new());
+        for (name, key) in steps {
+            let parents = std::mem::take(&mut nodes).into_iter();
+            for by_key in parents.filter_map(|node| node.children.get(*name)) {
+                match key {
+                    None if has_wildcards => nodes.extend(by_key.values()),
+                    None => nodes.extend(by_key.get(&None)),
+                    Some(key) => {
+                        let keys = [None, Some((*key).clone())];
+                        nodes.extend(keys.iter().filter_map(|key| by_key.get(key)));
+                    }
+                }
+            }
+            found.extend(nodes.iter().flat_map(|node| &node.positions));
+        }
+        found.sort_unstable();
+        found.dedup();
+        found
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_finds_only_its_own_among_many_keys() {
+        let keys: Vec<_> = (0..1000).map(InstanceKey::Index).collect();
+        let mut index = AddressIndex::default();
+        for (position, key) in keys.iter().enumerate() {
+            index.insert(&[("m", Some(key)), ("b", None)], position);
+        }
+        index.insert(&[("m", None)], 1000);
+        index.insert(&[("m", None), ("other", None)], 1001);
+        let find = |address| index.find(&Address::parse(address).unwrap());
+        assert_eq!(find("module.m[7].aws_s3_bucket.b[\"k\"]"), [7, 1000]);
+        assert_eq!(find("module.m.aws_s3_bucket.other"), [1000, 1001]);
+        assert_eq!(find("aws_s3_bucket.b"), [0; 0]);
+        assert_eq!(index.find_matching(&[("m", None), ("b", None)]).len(), 1001);
+    }
+}

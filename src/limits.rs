@@ -1,0 +1,131 @@
+//! The limits of the analysis. They bound its time, its memory and the depth of its recursion.
+//!
+//! Everything beyond a limit is unknown, and the user gets a note. `docs/limits.md` has the same
+//! table; a test compares them.
+
+use std::fmt;
+
+const MIB: usize = 1 << 20;
+
+/// A quantity that the analysis limits.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Limit {
+    /// The height of a syntax tree or of a value. Both are built, walked and dropped by recursion.
+    /// In a debug build, parsing one level takes up to 10 kB of stack, and a thread has 2 MB.
+    Nesting,
+    /// The limit of `serde_json`.
+    DecodedJsonNesting,
+    /// Nested expressions, including those that references lead to.
+    EvaluationDepth,
+    /// The bytes of a file that a function reads.
+    FileSize,
+    /// The entries that one `fileset` visits. It does so after each edit.
+    ListedFiles,
+    /// The values in one value or YAML text. Each alias counts as a copy.
+    ValueSize,
+    /// The bytes of all texts in one value.
+    TextLength,
+    /// A step is a node of an expression, an element or some bytes of a text. It allocates at most
+    /// one value, so this also bounds the memory of an expression.
+    ExpressionSteps,
+    /// The steps of all expressions of a stack.
+    StackSteps,
+    /// The bytes of all texts that the functions and templates of a stack produce.
+    ProducedText,
+    /// The values that stay in memory while a stack is planned.
+    KeptValues,
+    /// The instances of all blocks of a stack. Blocks of the root module count only if they repeat.
+    Instances,
+    /// The depth of a module tree.
+    ModuleDepth,
+    /// The nodes of a module tree.
+    ModuleCalls,
+    /// The elements of one block's loops through which outputs of other states are followed.
+    TracedElements,
+    /// GitHub's own limit for the matrix of a job.
+    MatrixRuns,
+    /// The bytes that the `${{ }}` of a workflow insert into one text.
+    WorkflowText,
+    /// The entries that the search for the states of one `external` block visits.
+    ExternalFiles,
+}
+
+impl Limit {
+    /// The table: the largest allowed quantity, and its name.
+    #[rustfmt::skip]
+    const fn row(self) -> (usize, &'static str) {
+        match self {
+            Self::Nesting            => (150,        "levels of nesting"),
+            Self::DecodedJsonNesting => (127,        "levels of nesting in `jsondecode`"),
+            Self::EvaluationDepth    => (500,        "levels of expressions and references"),
+            Self::FileSize           => (8 * MIB,    "in a file that a function reads"),
+            Self::ListedFiles        => (20_000,     "files and directories below a `fileset`"),
+            Self::ValueSize          => (200_000,    "elements in one value"),
+            Self::TextLength         => (8 * MIB,    "of text in one value"),
+            Self::ExpressionSteps    => (1_000_000,  "steps in one expression"),
+            Self::StackSteps         => (5_000_000,  "steps in one stack"),
+            Self::ProducedText       => (64 * MIB,   "of text from the functions of one stack"),
+            Self::KeptValues         => (1_000_000,  "elements in all values of one stack"),
+            Self::Instances          => (50_000,     "instances in one stack"),
+            Self::ModuleDepth        => (32,         "levels of module calls"),
+            Self::ModuleCalls        => (10_000,     "module calls in one stack"),
+            Self::TracedElements     => (10_000,     "loop elements in a block that reads outputs"),
+            Self::MatrixRuns         => (256,        "runs in the matrix of a workflow job"),
+            Self::WorkflowText       => (MIB,        "that expressions insert into a workflow text"),
+            Self::ExternalFiles      => (200_000,    "files and directories below an `external` path"),
+        }
+    }
+
+    /// The largest allowed quantity.
+    pub const fn maximum(self) -> usize {
+        self.row().0
+    }
+
+    /// Whether a quantity is within the limit.
+    pub const fn allows(self, quantity: usize) -> bool {
+        quantity <= self.maximum()
+    }
+}
+
+impl fmt::Display for Limit {
+    /// The maximum and its name: `50,000 instances in one stack`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (maximum, name) = self.row();
+        match self {
+            Self::FileSize | Self::TextLength | Self::ProducedText | Self::WorkflowText => {
+                write!(f, "{} MiB {name}", maximum / MIB)
+            }
+            _ => write!(f, "{} {name}", group_digits(maximum)),
+        }
+    }
+}
+
+fn group_digits(number: usize) -> String {
+    match number {
+        0..1000 => number.to_string(),
+        _ => format!("{},{:03}", group_digits(number / 1000), number % 1000),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Limit::*;
+
+    #[test]
+    fn the_page_has_the_same_table() {
+        #[rustfmt::skip]
+        let all = [
+            Nesting, DecodedJsonNesting, EvaluationDepth, FileSize, ListedFiles, ValueSize,
+            TextLength, ExpressionSteps, StackSteps, ProducedText, KeptValues, Instances,
+            ModuleDepth, ModuleCalls, TracedElements, MatrixRuns, WorkflowText, ExternalFiles,
+        ];
+        assert_eq!(all.len(), ExternalFiles as usize + 1);
+        let page = include_str!("../docs/limits.md");
+        let rows = page.lines().skip_while(|it| !it.starts_with("| limit |"));
+        let rows = rows.skip(2).map_while(|it| it.split('|').nth(1));
+        assert_eq!(
+            Vec::from_iter(rows.map(str::trim)),
+            all.map(|limit| limit.to_string())
+        );
+    }
+}

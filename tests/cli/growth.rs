@@ -1,0 +1,122 @@
+//! The output grows in proportion to the input. The benchmark `growth` measures time and memory.
+
+use serde_json::Value;
+
+use super::{json, run};
+use crate::support::example::Example;
+
+/// Two stacks with the same buckets in one block, and more text in the first one.
+fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
+    let keys: Vec<_> = (0..count).map(|it| format!("files-{it}")).collect();
+    let instance = |key| {
+        let attributes =
+            json!({ "arn": format!("arn:aws:s3:::{key}"), "tags": {}, "tags_all": {} });
+        json!({ "index_key": key, "attributes": attributes })
+    };
+    let example = Example::empty();
+    example.write("gantrycd.hcl", "");
+    for stack in ["a", "b"] {
+        let resource = json!({
+            "mode": "managed", "type": "aws_s3_bucket", "name": "b",
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "instances": keys.iter().map(instance).collect::<Value>(),
+        });
+        let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [resource] });
+        example.write(&format!("{stack}/terraform.tfstate"), state.to_string());
+        let mut text = format!(
+            "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset({keys:?})\n  bucket = each.key\n}}\n"
+        );
+        if stack == "a" {
+            text.extend(keys.iter().map(|key| more(key)));
+        }
+        example.write(&format!("{stack}/main.tf"), text);
+    }
+    example
+}
+
+#[test]
+fn the_fixes_of_one_block_do_not_grow_with_each_finding() {
+    let import =
+        |key: &str| format!("import {{\n  to = aws_s3_bucket.b[{key:?}]\n  id = {key:?}\n}}\n");
+    for more in [&import as &dyn Fn(&str) -> String, &|_: &str| String::new()] {
+        for format in ["json", "sarif"] {
+            let [small, large] = [100, 400].map(|count| {
+                let example = copied_stack(count, more);
+                run(example.root(), &["check", "--format", format])
+                    .out
+                    .len()
+            });
+            assert!(large < 5 * small, "{format}: {small} and {large} bytes");
+        }
+    }
+}
+
+#[test]
+fn each_finding_has_the_fix_that_keeps_a_long_for_each() {
+    let example = copied_stack(500, |_| String::new());
+    let report = json(&run(example.root(), &["check", "a", "--format", "json"]));
+    let findings = report["findings"].as_array().unwrap();
+    assert_eq!(findings.len(), 500);
+    assert!(
+        findings
+            .iter()
+            .all(|it| it["fixes"] == findings[0]["fixes"])
+    );
+    let edits = findings[499]["fixes"][0]["edits"].as_array().unwrap();
+    let texts: Vec<_> = edits
+        .iter()
+        .map(|it| it["new_text"].as_str().unwrap())
+        .collect();
+    assert_eq!(texts[0], "data \"aws_s3_bucket\" \"b\" {\n  for_each = ");
+    assert!(
+        texts[1].starts_with("\n\n  bucket = each.key\n}\n\nremoved {"),
+        "{texts:?}"
+    );
+    let line = example.read("a/main.tf").lines().nth(1).unwrap().len();
+    assert_eq!(
+        edits[0]["range"]["end"],
+        json!({ "line": 1, "character": 13 })
+    );
+    assert_eq!(
+        edits[1]["range"]["start"],
+        json!({ "line": 1, "character": line })
+    );
+}
+
+#[test]
+fn a_finding_in_a_long_line_has_its_column() {
+    let example = Example::empty();
+    let text = format!(
+        r#"{{"//": "{}", "resource": {{"aws_vpc": {{"v": {{"tags": {{"gantrycd:resource-identity-realm": "a/b"}}}}}}}}}}"#,
+        "é".repeat(5000)
+    );
+    example.write("main.tf.json", &text);
+    let column = text.split("a/b").next().unwrap().chars().count() + 1;
+    let out = run(example.root(), &["check"]).out;
+    assert!(
+        out.contains(&format!("--> main.tf.json:1:{column}\n")),
+        "{out}"
+    );
+    assert!(out.contains("\"a/b\"") && out.len() < 2000, "{out}");
+}
+
+#[test]
+fn each_stack_of_a_long_cycle_has_a_finding() {
+    for (count, path) in [(30, "s0 → s1 → "), (200, "200 stacks depend on each other")] {
+        let example = Example::empty();
+        example.write("gantrycd.hcl", "");
+        for number in 0..count {
+            let block = format!(
+                "data \"terraform_remote_state\" \"next\" {{\n  backend = \"local\"\n  \
+                 config = {{ path = \"../s{}/terraform.tfstate\" }}\n}}\n",
+                (number + 1) % count
+            );
+            example.write(&format!("s{number}/main.tf"), block);
+            let state = json!({ "version": 4, "serial": 1, "lineage": number.to_string(), "resources": [] });
+            example.write(&format!("s{number}/terraform.tfstate"), state.to_string());
+        }
+        let out = run(example.root(), &["check"]).out;
+        assert_eq!(out.matches("warning[dependency-cycle]").count(), count);
+        assert!(out.contains(path), "{out}");
+    }
+}

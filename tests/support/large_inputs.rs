@@ -1,0 +1,351 @@
+//! Stacks near and beyond each limit of the analysis, for tests and for the benchmark `growth`.
+
+/// Paths and their texts.
+pub type Files = Vec<(String, String)>;
+
+/// A stack `c` beside two stacks with one duplicate.
+pub struct LargeInput {
+    pub name: &'static str,
+    /// The limit that it exceeds. Without one, its realm must be known, and is `a/b`.
+    pub limit: Option<&'static str>,
+    files: fn() -> Files,
+}
+
+impl LargeInput {
+    pub fn files(&self) -> Files {
+        let mut files = vec![file("gantrycd.hcl", "")];
+        for stack in ["a", "b"] {
+            let block = "resource \"aws_s3_bucket\" \"b\" { bucket = \"shared\" }\n";
+            files.push(file(format!("{stack}/main.tf"), block));
+            files.push(file(format!("{stack}/terraform.tfstate"), state("shared")));
+        }
+        files.push(file("c/terraform.tfstate", state("own")));
+        files.extend((self.files)());
+        files
+    }
+}
+
+pub fn file(path: impl Into<String>, text: impl Into<String>) -> (String, String) {
+    (path.into(), text.into())
+}
+
+/// Joins the texts for `0..count`.
+pub fn repeat(count: usize, text: impl Fn(usize) -> String) -> String {
+    (0..count).map(text).collect()
+}
+
+fn state(bucket: &str) -> String {
+    let state = serde_json::json!({
+        "version": 4, "serial": 1, "lineage": bucket,
+        "resources": [{
+            "mode": "managed", "type": "aws_s3_bucket", "name": "b",
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "instances": [{
+                "attributes": { "arn": format!("arn:aws:s3:::{bucket}"), "tags": {}, "tags_all": {} },
+            }],
+        }],
+    });
+    state.to_string()
+}
+
+fn bucket(name: &str, arguments: &str, realm: &str) -> String {
+    format!(
+        "resource \"aws_s3_bucket\" \"{name}\" {{\n  {arguments}\n  \
+         tags = {{ \"gantrycd:resource-identity-realm\" = {realm} }}\n}}\n"
+    )
+}
+
+/// The stack with a realm, more blocks and more files.
+fn stack(realm: &str, blocks: &str, mut files: Files) -> Files {
+    files.push(file("c/main.tf", bucket("b", "", realm) + blocks));
+    files
+}
+
+/// The realm `a/b`, which is known only if the value is. No check of literals can see it.
+fn needing(value: &str) -> String {
+    format!("base64decode(length({value}) >= 0 ? \"YS9i\" : \"eHh4\")")
+}
+
+fn with_text(bytes: usize, realm: &str, blocks: &str) -> Files {
+    let blocks = format!("locals {{ text = file(\"text\") }}\n{blocks}");
+    stack(realm, &blocks, vec![file("c/text", "x".repeat(bytes))])
+}
+
+fn data_file(function: &str, more: &str) -> Files {
+    let text = format!("{{\"r\": \"a/b\", \"more\": {more}}}");
+    let realm = format!("{function}(file(\"data\")).r");
+    stack(&realm, "", vec![file("c/data", text)])
+}
+
+fn records(count: usize) -> String {
+    let record = |it| format!("{{\"name\": \"service-{it:06}\", \"owner\": \"{it:020}\"}},\n");
+    format!("[{}1]", repeat(count, record))
+}
+
+fn brackets(levels: usize) -> String {
+    "[".repeat(levels) + &"]".repeat(levels)
+}
+
+fn fileset(count: usize) -> Files {
+    let files = (0..count).map(|it| file(format!("c/files/{it}.txt"), ""));
+    let realm = needing("fileset(path.module, \"files/*.txt\")");
+    stack(&realm, "", files.collect())
+}
+
+/// Each local is `link` with the next local in place of `NEXT`.
+fn chain(length: usize, link: &str, last: &str, realm: &str) -> Files {
+    let local = |it| {
+        let value = link.replace("NEXT", &format!("local.l{}", it + 1));
+        format!("  l{it} = {value}\n")
+    };
+    let locals = format!(
+        "locals {{\n{}  l{length} = {last}\n}}\n",
+        repeat(length, local)
+    );
+    stack(realm, &locals, Vec::new())
+}
+
+/// Modules that each call the next one `calls` times. The last one has a bucket.
+fn modules(levels: usize, calls: usize, arguments: &str) -> Files {
+    let call = |level: usize| {
+        repeat(calls, |it| {
+            format!("module \"m{it}\" {{\n  source = \"../m{level}\"\n  {arguments}\n}}\n")
+        })
+    };
+    let mut files: Files = (1..levels)
+        .map(|level| file(format!("m{level}/main.tf"), call(level + 1)))
+        .collect();
+    files.push(file(
+        format!("m{levels}/main.tf"),
+        bucket("b", "", "\"fine\""),
+    ));
+    stack("\"fine\"", &call(1), files)
+}
+
+const fn within(name: &'static str, files: fn() -> Files) -> LargeInput {
+    LargeInput {
+        name,
+        limit: None,
+        files,
+    }
+}
+
+const fn beyond(name: &'static str, limit: &'static str, files: fn() -> Files) -> LargeInput {
+    LargeInput {
+        name,
+        limit: Some(limit),
+        files,
+    }
+}
+
+const INSTANCES: &str = "50,000 instances in one stack";
+const ELEMENTS: &str = "200,000 elements in one value";
+const TEXT: &str = "8 MiB of text in one value";
+const STEPS: &str = "1,000,000 steps in one expression";
+
+pub const LARGE_INPUTS: &[LargeInput] = &[
+    within("JSON of 1.1 MB", || {
+        data_file("jsondecode", &records(19_000))
+    }),
+    within("YAML of 1.1 MB", || {
+        data_file("yamldecode", &records(19_000))
+    }),
+    within("fileset of 1,100 files", || fileset(1100)),
+    within("chain of 70 locals", || {
+        chain(70, "lower(trimspace(\"${NEXT}\"))", "\"a/b\"", "local.l0")
+    }),
+    within("sets of 2,000 names", || {
+        let names =
+            "locals { names = [for it in setproduct(range(50), range(40)) : join(\"-\", it)] }";
+        let realm = needing("setsubtract(distinct(local.names), local.names)");
+        stack(&realm, names, Vec::new())
+    }),
+    within("40 resources that double", || {
+        let link = |it| {
+            let next = format!("aws_vpc.v{}.name", it + 1);
+            format!("resource \"aws_vpc\" \"v{it}\" {{\n  name = coalesce({next}, {next})\n}}\n")
+        };
+        let last = "resource \"aws_vpc\" \"v40\" {\n  name = \"a/b\"\n}\n";
+        stack("aws_vpc.v0.name", &(repeat(40, link) + last), Vec::new())
+    }),
+    within("fileexists of a large file", || {
+        with_text(
+            9 << 20,
+            &needing("fileexists(\"text\") ? \"a\" : \"bb\""),
+            "",
+        )
+    }),
+    beyond("2 levels of count = 1000", INSTANCES, || {
+        modules(2, 1, "count = 1000")
+    }),
+    beyond("4 levels of count = 100", INSTANCES, || {
+        modules(4, 1, "count = 100")
+    }),
+    beyond("25 levels of count = 2", INSTANCES, || {
+        modules(25, 1, "count = 2")
+    }),
+    beyond("count = 1e12", INSTANCES, || modules(1, 1, "count = 1e12")),
+    beyond("33 levels of modules", "32 levels of module calls", || {
+        modules(33, 1, "")
+    }),
+    beyond(
+        "20 levels of 2 calls",
+        "10,000 module calls in one stack",
+        || modules(20, 2, ""),
+    ),
+    beyond(
+        "20,000 copies of 512 KB",
+        "64 MiB of text from the functions of one stack",
+        || {
+            let copies = "[for i in range(1000) : [for j in range(20) : base64encode(local.text)]]";
+            with_text(512 << 10, &needing(&format!("{copies}[0][0]")), "")
+        },
+    ),
+    beyond(
+        "file of 9 MiB",
+        "8 MiB in a file that a function reads",
+        || with_text(9 << 20, "local.text", ""),
+    ),
+    beyond(
+        "fileset of 20,001 files",
+        "20,000 files and directories below a `fileset`",
+        || fileset(20_001),
+    ),
+    beyond(
+        "chain of 600 locals",
+        "500 levels of expressions and references",
+        || chain(600, "NEXT", "\"a/b\"", "local.l0"),
+    ),
+    beyond("value of 200 levels", "150 levels of nesting", || {
+        chain(200, "[NEXT]", "1", "jsonencode(local.l0)")
+    }),
+    beyond("YAML of 200 levels", "150 levels of nesting", || {
+        data_file("yamldecode", &brackets(200))
+    }),
+    beyond(
+        "JSON of 200 levels",
+        "127 levels of nesting in `jsondecode`",
+        || data_file("jsondecode", &brackets(200)),
+    ),
+    beyond("JSON of 300,000 objects", ELEMENTS, || {
+        data_file("jsondecode", &format!("[{}1]", "{\"\":1},".repeat(300_000)))
+    }),
+    beyond("YAML aliases that double", ELEMENTS, || {
+        let lists = repeat(40, |it| format!(", &a{} [*a{it}, *a{it}]", it + 1));
+        data_file("yamldecode", &format!("[&a0 [1]{lists}]"))
+    }),
+    beyond("loop variables that double", ELEMENTS, || {
+        let nested = (0..40).fold("x".to_owned(), |inner, _| {
+            format!("[for x in [[x, x]] : {inner}]")
+        });
+        stack(&format!("[for x in [1] : {nested}]"), "", Vec::new())
+    }),
+    beyond("5,000 defaults of 5,000 texts", ELEMENTS, || {
+        let (texts, objects) = ("1,".repeat(5000), "{},".repeat(5000));
+        let variable = format!(
+            "variable \"v\" {{\n  type = list(object({{ a = optional(list(string), [{texts}]) }}))\n  \
+             default = [{objects}]\n}}\n"
+        );
+        stack("var.v[0].a[0]", &variable, Vec::new())
+    }),
+    beyond("setproduct of 10^9", ELEMENTS, || {
+        stack(
+            &needing("setproduct(range(1000), range(1000), range(1000))"),
+            "",
+            Vec::new(),
+        )
+    }),
+    beyond("split of 4 MiB", ELEMENTS, || {
+        with_text(4 << 20, &needing("split(\"\", local.text)"), "")
+    }),
+    beyond("templates that double", TEXT, || {
+        chain(40, "\"${NEXT}${NEXT}\"", "\"x\"", "local.l0")
+    }),
+    beyond("jsonencode of 512 MB", TEXT, || {
+        with_text(
+            512 << 10,
+            "jsonencode([for i in range(1000) : local.text])",
+            "",
+        )
+    }),
+    beyond("replace by a long text", TEXT, || {
+        with_text(64 << 10, "replace(local.text, \"x\", local.text)", "")
+    }),
+    beyond("formatlist of 512 MB", STEPS, || {
+        with_text(
+            512 << 10,
+            &needing("formatlist(\"${local.text}%d\", range(1000))"),
+            "",
+        )
+    }),
+    beyond("10^6 ranges", STEPS, || {
+        let ranges = "[for i in range(1000) : [for j in range(1000) : range(1000)]]";
+        stack(&needing(ranges), "", Vec::new())
+    }),
+    beyond("10^6 regular expressions", STEPS, || {
+        let matches =
+            r#"[for i in range(1000) : [for j in range(1000) : regexall("\\w{9}${i}-${j}", "x")]]"#;
+        stack(&needing(matches), "", Vec::new())
+    }),
+    beyond(
+        "1,000 searches in 4 MiB",
+        "5,000,000 steps in one stack",
+        || {
+            let realm = "startswith(local.text, \"x\") ? \"fine\" : \"other\"";
+            with_text(4 << 20, "\"fine\"", &bucket("many", "count = 1000", realm))
+        },
+    ),
+    beyond(
+        "1,000 modules with a long list",
+        "1,000,000 elements in all values of one stack",
+        || {
+            let call = "module \"m\" {\n  source = \"../m\"\n  count = 1000\n  list = [range(1000), range(100)]\n}\n";
+            let module = bucket("b", "", "\"r${length(var.list[1])}\"") + "variable \"list\" {}\n";
+            stack("\"fine\"", call, vec![file("m/main.tf", module)])
+        },
+    ),
+    beyond(
+        "loops around an output",
+        "10,000 loop elements in a block that reads outputs",
+        || {
+            let blocks = "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  \
+            config = { path = \"../elsewhere.tfstate\" }\n}\n\
+            output \"o\" {\n  value = [for i in range(1000) : [for j in range(1000) : \
+            data.terraform_remote_state.a.outputs.x]]\n}\n";
+            stack("\"fine\"", blocks, Vec::new())
+        },
+    ),
+];
+
+/// These need many seconds in a debug build, so only the benchmark runs them.
+#[allow(dead_code)]
+pub const SLOW_INPUTS: &[LargeInput] = &[
+    beyond(
+        "1,000 loops of 100,000 calls",
+        "5,000,000 steps in one stack",
+        || {
+            let list = "[for i in range(1000) : [for j in range(100) : lower(\"${i}-${j}\")]]";
+            let realm = format!("\"r${{length({list})}}\"");
+            stack(
+                "\"fine\"",
+                &bucket("many", "count = 1000", &realm),
+                Vec::new(),
+            )
+        },
+    ),
+    beyond(
+        "1,000 decodings of 1.1 MB",
+        "5,000,000 steps in one stack",
+        || {
+            let many = bucket("many", "count = 1000", "yamldecode(file(\"data\"))[0].name");
+            stack("\"fine\"", &many, vec![file("c/data", records(19_000))])
+        },
+    ),
+    beyond("count = 49,000 and 2,000", INSTANCES, || {
+        let [first, second] = [("x", 49_000), ("y", 2000)].map(|(name, count)| {
+            let arguments = format!("count = {count}\n  bucket = \"{name}-${{count.index}}\"");
+            bucket(name, &arguments, "\"fine\"")
+        });
+        stack("\"fine\"", &(first + &second), Vec::new())
+    }),
+];
