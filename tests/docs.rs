@@ -16,6 +16,7 @@ fn repository() -> &'static Path {
 fn pages() -> Vec<PathBuf> {
     let mut pages = vec![
         repository().join("README.md"),
+        repository().join("CHANGELOG.md"),
         repository().join("CONTRIBUTING.md"),
     ];
     for folder in ["docs", "editors"] {
@@ -87,6 +88,28 @@ fn files_of_the_source_exist() {
         }
     }
     assert!(missing.is_empty(), "{missing:#?}");
+}
+
+#[test]
+fn the_tests_of_the_security_page_exist() {
+    let folders = ["src", "tests"].map(|folder| ignore::Walk::new(repository().join(folder)));
+    let files = folders
+        .into_iter()
+        .flatten()
+        .map(|file| file.unwrap().into_path());
+    let files = files.filter(|path| path.extension().is_some_and(|it| it == "rs"));
+    let code: String = files
+        .map(|path| fs::read_to_string(path).unwrap())
+        .collect();
+    let page = prose(&repository().join("docs/security.md"));
+    let name = Regex::new(r"`([a-z]+(?:_[a-z]+){2,})`").unwrap();
+    let mut names: Vec<_> = name
+        .captures_iter(&page)
+        .map(|it| it[1].to_owned())
+        .collect();
+    assert!(names.len() > 30, "{names:?}");
+    names.retain(|name| !code.contains(&format!("fn {name}()")));
+    assert!(names.is_empty(), "{names:#?}");
 }
 
 fn collect_fields(value: &Value, fields: &mut BTreeSet<String>) {
