@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_ls::eval::{
-    Marks, ResolvedReference, Scope, Value, evaluate, json_to_value, parse_type_constraint,
+    Budget, Marks, ResolvedReference, Scope, Value, evaluate, json_to_value, parse_type_constraint,
     value_to_json,
 };
 use gantrycd_ls::syntax::{Expression, parse_expression, string_literal};
@@ -60,7 +60,7 @@ fn check(input: &[u8]) {
 
     let value = evaluate_with(Value::unknown());
     assert_well_formed(&source, &value);
-    parse_type_constraint(&expression, &file).apply(&value);
+    parse_type_constraint(&expression, &file).apply(&value, &Budget::default());
     let may_reveal = |word| source.text().contains(word);
     if !may_reveal("nonsensitive") && !may_reveal(SECRET) {
         assert_hides_secret(&value);
