@@ -45,6 +45,10 @@ fn first_comment(text: &str) -> &str {
     if text.starts_with("/*") {
         return text.split_once("*/").map_or("", |(comment, _)| comment);
     }
+    // JSON can be one very long line.
+    if !text.starts_with(['#', '/']) {
+        return "";
+    }
     let is_comment = |line: &&str| {
         ["#", "//"]
             .iter()

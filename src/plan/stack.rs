@@ -1,11 +1,12 @@
 //! A stack: a root module, one state of it, and the identity of each resource.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
-use crate::identity::{Address, Realm};
+use crate::eval::Location;
+use crate::identity::{Address, Realm, TagScheme};
 use crate::project::{FileStamp, ResourceId, StackInput, StackTool, StateAddress};
 
 use super::evaluation::{LimitUse, StatePlacement};
@@ -67,6 +68,10 @@ pub struct Stack {
     tool: OnceLock<Option<StackTool>>,
     /// Built by the first search.
     search_index: OnceLock<SearchIndex>,
+    /// The strictest spelling that the realm at each location must suit. Built by the first fix.
+    pub(crate) realm_schemes: OnceLock<HashMap<Location, &'static TagScheme>>,
+    /// Whether its objects are in an emulator. Decided by the first fix.
+    pub(crate) uses_emulator: OnceLock<bool>,
 }
 
 /// The fields of the input can be used like those of the stack.
@@ -107,6 +112,8 @@ impl Stack {
             limit_use: LimitUse::default(),
             tool: OnceLock::new(),
             search_index: OnceLock::new(),
+            realm_schemes: OnceLock::new(),
+            uses_emulator: OnceLock::new(),
         }
     }
 

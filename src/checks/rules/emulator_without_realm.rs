@@ -85,8 +85,10 @@ pub(crate) fn uses_emulator(stack: &Stack) -> bool {
     let mut arns = stack
         .records()
         .filter_map(|it| it.row.attributes.arn.as_ref());
-    endpoints.any(|(endpoint, _)| is_local_endpoint(endpoint))
-        || arns.any(|arn| is_in_emulator_account(arn))
+    *stack.uses_emulator.get_or_init(|| {
+        endpoints.any(|(endpoint, _)| is_local_endpoint(endpoint))
+            || arns.any(|arn| is_in_emulator_account(arn))
+    })
 }
 
 fn is_in_emulator_account(id: &str) -> bool {

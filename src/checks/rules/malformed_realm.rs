@@ -46,7 +46,7 @@
 
 mod literals;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use crate::analysis::Snapshot;
 use crate::checks::fixes::tag_fix;
@@ -240,10 +240,13 @@ fn realm_use_by_tags(identity: &Tag, ignored: &IgnoredTags) -> RealmUse {
 
 /// The strictest spelling that the realm at a location must suit.
 fn strictest_scheme(snapshot: &Snapshot, location: &Location) -> Option<&'static TagScheme> {
-    let sections = tag_keys::sections_near(snapshot, location)
-        .filter(|(tags, _)| tags.realm.location() == Some(location));
-    let strictest = sections
-        .map(|(_, scheme)| scheme)
+    let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
+    let strictest = stacks
+        .filter_map(|stack| {
+            realm_schemes(&snapshot.stacks[stack])
+                .get(location)
+                .copied()
+        })
         .max_by_key(|it| it.has_strict_values);
     // If no stack evaluates the realm, the keys in its block decide.
     strictest.or_else(|| {
@@ -254,6 +257,17 @@ fn strictest_scheme(snapshot: &Snapshot, location: &Location) -> Option<&'static
             .tag_schemes()
             .filter(|it| text.contains(it.realm_key))
             .max_by_key(|it| it.has_strict_values)
+    })
+}
+
+fn realm_schemes(stack: &Stack) -> &HashMap<Location, &'static TagScheme> {
+    stack.realm_schemes.get_or_init(|| {
+        let mut realms: Vec<_> = tag_keys::sections(stack)
+            .filter_map(|(tags, scheme, _)| Some((tags.realm.location()?.clone(), scheme)))
+            .collect();
+        // The last entry for a location wins.
+        realms.sort_by_key(|(_, scheme)| scheme.has_strict_values);
+        realms.into_iter().collect()
     })
 }
 
