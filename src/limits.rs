@@ -46,6 +46,10 @@ pub enum Limit {
     MatrixRuns,
     /// The bytes that the `${{ }}` of a workflow insert into one text.
     WorkflowText,
+    /// The bytes of a script or a local action that a workflow runs.
+    ScriptSize,
+    /// The length of a chain of scripts and local actions.
+    ScriptDepth,
     /// The entries that the search for the states of one `external` block visits.
     ExternalFiles,
 }
@@ -72,6 +76,8 @@ impl Limit {
             Self::TracedElements     => (10_000,     "loop elements in a block that reads outputs"),
             Self::MatrixRuns         => (256,        "runs in the matrix of a workflow job"),
             Self::WorkflowText       => (MIB,        "that expressions insert into a workflow text"),
+            Self::ScriptSize         => (MIB,        "in a script of a workflow"),
+            Self::ScriptDepth        => (16,         "levels of scripts and local actions"),
             Self::ExternalFiles      => (200_000,    "files and directories below an `external` path"),
         }
     }
@@ -92,7 +98,11 @@ impl fmt::Display for Limit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (maximum, name) = self.row();
         match self {
-            Self::FileSize | Self::TextLength | Self::ProducedText | Self::WorkflowText => {
+            Self::FileSize
+            | Self::TextLength
+            | Self::ProducedText
+            | Self::WorkflowText
+            | Self::ScriptSize => {
                 write!(f, "{} MiB {name}", maximum / MIB)
             }
             _ => write!(f, "{} {name}", group_digits(maximum)),
@@ -117,7 +127,8 @@ mod tests {
         let all = [
             Nesting, DecodedJsonNesting, EvaluationDepth, FileSize, ListedFiles, ValueSize,
             TextLength, ExpressionSteps, StackSteps, ProducedText, KeptValues, Instances,
-            ModuleDepth, ModuleCalls, TracedElements, MatrixRuns, WorkflowText, ExternalFiles,
+            ModuleDepth, ModuleCalls, TracedElements, MatrixRuns, WorkflowText,
+            ScriptSize, ScriptDepth, ExternalFiles,
         ];
         assert_eq!(all.len(), ExternalFiles as usize + 1);
         let page = include_str!("../docs/limits.md");

@@ -33,14 +33,18 @@
 
 use crate::analysis::Snapshot;
 use crate::checks::allow::allow_fix;
-use crate::checks::{Check, CheckScope, Severity, StackFindings};
+use crate::checks::{Check, CheckScope, Finding, Severity, StackFindings};
+use crate::config::ConfigFile;
+use crate::eval::Location;
+use crate::limits::Limit;
 use crate::project::StackId;
+use crate::text::Span;
 
 pub(super) const CHECK: Check = Check {
     code: "analysis-limit",
     page: include_str!("../../../docs/checks/analysis-limit.md"),
     severity: Severity::Information,
-    scope: CheckScope::Stack(check),
+    scope: CheckScope::StackOrFile(check, check_workflow),
     fixes: |snapshot, finding| Vec::from_iter(allow_fix(snapshot, finding)),
 };
 
@@ -50,14 +54,33 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         if let Some(source) = snapshot.source(&location.path) {
             location.span = source.first_line(location.span);
         }
-        let title = format!("A part of {} is too large to be analysed", stack.name);
-        let finding = CHECK
-            .finding(location, title)
-            .with_label(format!("this exceeds the limit of {limit}"))
-            .with_note("everything beyond the limit is unknown, so findings may be missing")
-            .with_help("make it smaller, or check the real plan with `check --plan`");
-        findings.report(finding);
+        findings.report(limit_finding(location, &stack.name, limit));
     }
+}
+
+/// Only the values of a workflow that applies a stack matter.
+fn check_workflow(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
+    let repository = snapshot.github().of_file(&file.path);
+    let workflow = repository.and_then(|it| it.workflows.get(&file.path));
+    let workflow = workflow.filter(|it| !it.applies.is_empty());
+    let limits = workflow.into_iter().flat_map(|it| &it.exceeded_limits);
+    let source = file.source();
+    let first_line = source.first_line(Span::new(0, source.text().len()));
+    let location = Location::new(&file.path, first_line);
+    // Findings at one location are merged, so it names only the first limit.
+    let finding = limits.map(|limit| limit_finding(location.clone(), "this workflow", *limit));
+    finding.take(1).collect()
+}
+
+fn limit_finding(location: Location, subject: &str, limit: Limit) -> Finding {
+    CHECK
+        .finding(
+            location,
+            format!("A part of {subject} is too large to be analysed"),
+        )
+        .with_label(format!("this exceeds the limit of {limit}"))
+        .with_note("everything beyond the limit is unknown, so findings may be missing")
+        .with_help("make it smaller, or check the real plan with `check --plan`")
 }
 
 #[cfg(test)]
@@ -86,6 +109,27 @@ resource "aws_vpc" "v" {
 }
 "#,
         );
+    }
+
+    #[test]
+    fn a_workflow_that_applies_a_stack_names_its_limit() {
+        let large = format!("#- s0.sh\n# {}\n", "x".repeat(1 << 20));
+        let chain = (0..20).map(|at| format!("#- s{at}.sh\n./s{}.sh\n", at + 1));
+        let insertions = format!("echo {}", "${{ env.A }}".repeat(300));
+        for (command, scripts, limit) in [
+            ("./s0.sh", large, Limit::ScriptSize),
+            ("./s0.sh", chain.collect(), Limit::ScriptDepth),
+            (&insertions, String::new(), Limit::WorkflowText),
+        ] {
+            let mark = format!("^^^^^^^^ analysis-limit: {limit}\n");
+            for (last_step, mark) in [("terraform apply", &*mark), ("echo", "")] {
+                check(&format!(
+                    "#- main.tf\nlocals {{}}\n{scripts}#- .github/workflows/w.yml\non: push\n{mark}\
+                     env:\n  A: {}\njobs:\n  j:\n    steps:\n      - run: {command}\n      - run: {last_step}\n",
+                    "a".repeat(4096)
+                ));
+            }
+        }
     }
 
     /// The edited module alone is within the limit, and the results of the other one are reusable.

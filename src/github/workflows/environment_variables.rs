@@ -1,5 +1,6 @@
 //! The environment variables of a step.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
@@ -41,6 +42,8 @@ pub(super) struct EnvironmentVariables<'a> {
     pub(super) step: Option<&'a Expression>,
     pub(super) job: Option<&'a Expression>,
     pub(super) workflow: Option<&'a Expression>,
+    /// Set if a text is too long.
+    pub(super) has_long_text: &'a Cell<bool>,
 }
 
 impl<'a> EnvironmentVariables<'a> {
@@ -90,6 +93,10 @@ impl Contexts for EnvironmentVariables<'_> {
             _ => MatrixContext(*self).resolve(context, names),
         }
     }
+
+    fn report_long_text(&self) {
+        self.has_long_text.set(true);
+    }
 }
 
 /// The contexts in `env` of a job or a workflow.
@@ -100,6 +107,10 @@ impl Contexts for MatrixContext<'_> {
         let variables = &self.0;
         let is_matrix = context == "matrix";
         is_matrix.then(|| variables.matrix.resolve(names, variables.source))?
+    }
+
+    fn report_long_text(&self) {
+        self.0.report_long_text();
     }
 }
 

@@ -1,11 +1,13 @@
 //! Follows the steps of a job up to those that apply a stack.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::LazyLock;
 
 use regex::Regex;
 
+use crate::limits::Limit;
 use crate::syntax::Expression;
 use crate::text::Source;
 
@@ -124,6 +126,7 @@ struct JobRun<'a> {
     workflow: &'a Expression,
     job: &'a Expression,
     environment: JobEnvironment,
+    has_long_text: Cell<bool>,
 }
 
 impl<'a> JobRun<'a> {
@@ -139,6 +142,7 @@ impl<'a> JobRun<'a> {
             workflow,
             job,
             environment: JobEnvironment::None,
+            has_long_text: Cell::new(false),
         };
         if let Some(name) = environment_name(job) {
             let name = evaluate(name, source, &run.variables(None, &EarlierSteps::default()));
@@ -163,6 +167,7 @@ impl<'a> JobRun<'a> {
             step: step.and_then(|it| it.get("env")),
             job: self.job.get("env"),
             workflow: self.workflow.get("env"),
+            has_long_text: &self.has_long_text,
         }
     }
 
@@ -206,6 +211,9 @@ impl<'a> JobRun<'a> {
                 }
             }
             earlier.merge(&effects);
+        }
+        if self.has_long_text.get() {
+            scripts.exceeded_limits.insert(Limit::WorkflowText);
         }
         calls
     }

@@ -20,6 +20,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::config::ConfigFile;
+use crate::limits::Limit;
 
 use super::scope::SettingScope;
 
@@ -38,6 +39,8 @@ pub struct Workflow {
     pub applies: Vec<StackApply>,
     pub(crate) mentioned: MentionedInputs,
     pub jobs: Vec<JobReferences>,
+    /// The limits that make some of its values unknown.
+    pub(crate) exceeded_limits: BTreeSet<Limit>,
     scripts: ScriptFiles,
 }
 
@@ -141,6 +144,7 @@ impl Workflow {
             applies,
             mentioned,
             jobs: references::find_references(root, source),
+            exceeded_limits: scripts.exceeded_limits,
             scripts: scripts.files,
         }
     }

@@ -8,6 +8,7 @@ use std::sync::{Arc, LazyLock};
 use regex::{Captures, NoExpand, Regex};
 
 use crate::files;
+use crate::limits::Limit;
 use crate::syntax::{Expression, parse_yaml};
 use crate::text::Source;
 
@@ -16,12 +17,6 @@ use super::directory::{CommandDirectory, StepCheckout};
 use super::environment_variables::EarlierSteps;
 use super::script_calls::{ScriptCalls, is_shell_script};
 use super::shell::UNKNOWN;
-
-/// A larger file counts as code that is not read.
-const MAX_SCRIPT_BYTES: u64 = 1 << 20;
-
-/// A longer chain of scripts counts as code that is not read.
-const MAX_SCRIPT_DEPTH: usize = 16;
 
 static ACTION_PATH: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"\$\{\{\s*github\.action_path\s*\}\}|\$\{GITHUB_ACTION_PATH\}|\$GITHUB_ACTION_PATH")
@@ -76,9 +71,15 @@ impl ScriptFiles {
 }
 
 fn read_script(path: &Path) -> Option<Source> {
-    let metadata = path.metadata().ok();
-    metadata.filter(|it| it.len() <= MAX_SCRIPT_BYTES)?;
+    if is_too_large(path) {
+        return None;
+    }
     Some(Source::new(&files::read_text(path).ok()?))
+}
+
+fn is_too_large(path: &Path) -> bool {
+    let metadata = path.metadata();
+    metadata.is_ok_and(|it| it.len() > Limit::ScriptSize.maximum() as u64)
 }
 
 pub(super) struct ScriptReader<'a> {
@@ -88,6 +89,8 @@ pub(super) struct ScriptReader<'a> {
     /// By the path of a script and the directory in which it runs, or by the path of an action.
     effects: HashMap<(PathBuf, Option<PathBuf>), ScriptEffects>,
     depth: usize,
+    /// The limits that the workflow has exceeded so far.
+    pub(super) exceeded_limits: BTreeSet<Limit>,
 }
 
 impl<'a> ScriptReader<'a> {
@@ -97,7 +100,19 @@ impl<'a> ScriptReader<'a> {
             files: ScriptFiles::default(),
             effects: HashMap::new(),
             depth: 0,
+            exceeded_limits: BTreeSet::new(),
         }
+    }
+
+    fn read(&mut self, path: PathBuf) -> Option<Arc<Source>> {
+        // A compiled program would not be read either if it were small.
+        let is_text = path
+            .extension()
+            .is_some_and(|it| it == "sh" || it == "yml" || it == "yaml");
+        if is_text && is_too_large(&path) {
+            self.exceeded_limits.insert(Limit::ScriptSize);
+        }
+        self.files.get(path)
     }
 
     /// The effects of a shell script with the files that it runs. `directory` is `None` outside of the
@@ -123,7 +138,7 @@ impl<'a> ScriptReader<'a> {
             };
             let key = (path.clone(), Some(directory.path.clone()));
             effects.merge(&self.follow_once(key, |reader| {
-                let source = reader.files.get(reader.root.join(path))?;
+                let source = reader.read(reader.root.join(path))?;
                 let text = Some(source.text()).filter(|text| is_shell_script(file, text))?;
                 let mut effects = reader.follow_script(text, Some(directory.clone()), checkouts);
                 effects.generated_files.extend(find_generated_files(text));
@@ -163,7 +178,7 @@ impl<'a> ScriptReader<'a> {
     ) -> Option<ScriptEffects> {
         let directory = self.root.join(directory);
         let mut names = ["action.yml", "action.yaml"].into_iter();
-        let source = names.find_map(|name| self.files.get(directory.join(name)))?;
+        let source = names.find_map(|name| self.read(directory.join(name)))?;
         let (action, None) = parse_yaml(&source) else {
             return None;
         };
@@ -197,7 +212,8 @@ impl<'a> ScriptReader<'a> {
         if let Some(known) = self.effects.get(&key) {
             return known.clone();
         }
-        if self.depth == MAX_SCRIPT_DEPTH {
+        if self.depth == Limit::ScriptDepth.maximum() {
+            self.exceeded_limits.insert(Limit::ScriptDepth);
             return ScriptEffects::unread();
         }
         // A cycle ends here.

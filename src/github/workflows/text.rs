@@ -58,6 +58,9 @@ impl WorkflowText {
 pub(super) trait Contexts {
     /// The value of `env.NAME` or `matrix.NAME.NAME`.
     fn resolve(&self, context: &str, names: &[&str]) -> Option<WorkflowText>;
+
+    /// Notes that a text exceeds [`Limit::WorkflowText`].
+    fn report_long_text(&self) {}
 }
 
 /// No context is known.
@@ -120,6 +123,7 @@ fn evaluate_text(
             inserted += value.iter().map(TextPart::size).sum::<usize>();
             parts.extend(value);
         } else {
+            contexts.report_long_text();
             parts.push(TextPart::Unknown);
         }
         start = (range.end + 2).min(text.len());
