@@ -19,7 +19,7 @@ pub enum Limit {
     EvaluationDepth,
     /// The bytes of a file that a function reads.
     FileSize,
-    /// The entries that one `fileset` visits. It does so after each edit.
+    /// The entries that one `fileset` visits. It visits them again after each edit.
     ListedFiles,
     /// The values in one value or YAML text. Each alias counts as a copy.
     ValueSize,
@@ -40,7 +40,8 @@ pub enum Limit {
     ModuleDepth,
     /// The nodes of a module tree.
     ModuleCalls,
-    /// The elements of one block's loops through which outputs of other states are followed.
+    /// The loop elements in one block that are traced to find the outputs that it reads from other
+    /// states.
     TracedElements,
     /// GitHub's own limit for the matrix of a job.
     MatrixRuns,

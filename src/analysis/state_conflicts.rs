@@ -14,8 +14,8 @@ use crate::project::{CheckoutPosition, RootEvidence, StackId, StateAddress, Writ
 use super::Snapshot;
 use super::configuration_digest::ConfigurationDigest;
 
-/// If this many stacks conflict with all later ones, each stack has its finding. The remaining pairs
-/// are not compared, because that would take quadratic time.
+/// Once this many stacks conflict with all later ones, every stack has a finding. The remaining
+/// pairs are not compared, because that would take quadratic time.
 const MAX_CONFLICTING_WRITERS: usize = 8;
 
 /// One stack writes the state of another configuration. Each pair has a conflict in both directions.

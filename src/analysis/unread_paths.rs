@@ -5,7 +5,7 @@ use crate::project::Workspace;
 use super::{Snapshot, SnapshotDiff};
 
 impl Snapshot {
-    /// Adds the paths whose problem may have changed to the diff.
+    /// Adds a path to the diff if its problem may have changed.
     pub(super) fn update_unread_paths(
         &mut self,
         workspace: &Workspace,

@@ -63,7 +63,7 @@ impl ClaimIndex {
         missing
     }
 
-    /// One output that an owner of a state lacks, without its readers.
+    /// Finds an owner of the state that will lack the output `name`. The result lists no readers.
     pub(crate) fn find_missing_output<'a>(
         &self,
         state: &'a StateAddress,

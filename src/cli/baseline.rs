@@ -70,7 +70,7 @@ impl Baseline {
     /// Removes the findings that the baseline accepts.
     pub(super) fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) {
         let current = fingerprints(snapshot, findings);
-        // Version 0.1 hashed the line ends of Windows as they were.
+        // Version 0.1 hashed Windows line ends without converting them.
         let older = fingerprints_with(snapshot, findings, |text| text.into());
         let mut fingerprints = current.into_iter().zip(older);
         findings.retain(|finding| {

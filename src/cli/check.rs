@@ -127,7 +127,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     };
     let mut read = arguments.plans.load_workspace(&arguments.paths[0])?;
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
-    // The findings of other stacks are not printed, but their states are needed.
+    // The findings of other stacks are not printed, but the check needs their states.
     super::warn_unreadable_states_if(&read.snapshot, |stack| {
         !parts.iter().any(|part| stack.directory.starts_with(part))
     });

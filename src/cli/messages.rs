@@ -1,4 +1,4 @@
-//! Messages on standard error. Names in them stay text. A failure to write them is ignored.
+//! Prints messages to standard error. Names in them are escaped. Write errors are ignored.
 
 use std::fmt::Display;
 use std::io::Write as _;
@@ -14,14 +14,14 @@ pub(super) fn print_message(message: impl Display) {
     print_rendered(&(escape_control_characters(&message.to_string()) + "\n"));
 }
 
-/// Prints the error that ends a command. Its further lines must be indented, because other line
-/// breaks count as a part of a name.
+/// Prints the error that ends a command. Each line after the first must be indented. Any other line
+/// break counts as part of a name.
 pub(super) fn print_error(error: &str) {
     let lines = Vec::from_iter(error.split(CONTINUATION).map(escape_control_characters));
     print_rendered(&format!("error: {}\n", lines.join(CONTINUATION)));
 }
 
-/// Prints lines whose names have no control characters. Only a terminal gets their colours.
+/// Prints rendered lines. Names in them must have no control characters. Only a terminal gets colours.
 pub(super) fn print_rendered(text: &str) {
     _ = anstream::stderr().write_all(escape_output(text, OutputSyntax::Text).as_bytes());
 }

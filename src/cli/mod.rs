@@ -298,7 +298,7 @@ fn print(text: &str) -> Result<(), String> {
     print_as(OutputSyntax::Text, text)
 }
 
-/// Prints to standard output, without commands for a pipeline. Ignores a closed pipe.
+/// Prints to standard output, and escapes pipeline commands. Ignores a closed pipe.
 ///
 /// # Errors
 /// The output cannot be written.

@@ -20,12 +20,12 @@ pub(super) fn possible_names(argument: &str, root: &Path, current: &Path) -> Vec
         .into_iter()
         .flatten()
         .map(|path| format!("{}{suffix}", relative(root, &path)).into());
-    // The name of an external stack is no path.
+    // The name of an external stack is not a path.
     let name = (!is_path).then(|| argument.into());
     name.into_iter().chain(names).collect()
 }
 
-/// The directory, and `@NAME` or nothing.
+/// Splits an argument into the directory and the suffix `@NAME`, which may be empty.
 pub(super) fn split_suffix(argument: &str) -> (&str, &str) {
     let suffix = argument
         .rfind('@')

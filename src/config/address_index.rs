@@ -8,7 +8,7 @@ use crate::identity::{Address, InstanceKey};
 /// A module call or a resource in an address: its name and its key. `None` matches every key.
 pub(crate) type IndexStep<'a> = (&'a str, Option<&'a InstanceKey>);
 
-/// Positions in a list, by address. It ignores the types of resources, so the caller must still
+/// Maps addresses to positions in a list. It ignores resource types, so the caller must still
 /// compare each result.
 #[derive(Default, Debug)]
 pub(crate) struct AddressIndex {
@@ -26,7 +26,7 @@ impl AddressIndex {
         node.positions.push(position);
     }
 
-    /// The positions of an address and of the modules around it, sorted.
+    /// The sorted positions for an address and for the modules that contain it.
     pub(crate) fn find(&self, address: &Address) -> Vec<usize> {
         if self.children.is_empty() {
             return Vec::new();

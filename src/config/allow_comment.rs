@@ -35,7 +35,7 @@ pub(crate) struct AllowComment {
     pub(crate) codes: Vec<Span>,
     /// The comment applies to the findings that start in this text.
     scope: Span,
-    /// The last end of its scope and of those of all earlier comments.
+    /// The largest end offset among the scopes of this comment and all earlier ones.
     furthest_end: u32,
 }
 

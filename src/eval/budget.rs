@@ -9,14 +9,14 @@ use crate::limits::Limit;
 /// The bytes of text that one step reads.
 pub(super) const BYTES_PER_STEP: usize = 128;
 
-/// The stack that must be free at each level. A level needs up to 8 KiB in a debug build, but it
-/// can also parse a block or walk a value.
+/// The bytes of call stack that must be free at each level. A level needs up to 8 KiB in a debug
+/// build, but it can also parse a block or walk a value.
 const STACK_RESERVE: usize = 512 << 10;
 const STACK_SEGMENT: usize = 8 << 20;
 
-/// The resources that the evaluations of one stack have used.
+/// The steps and the memory that the evaluations of one stack have used.
 ///
-/// A method that returns false has met a limit. The caller must then give an unknown value.
+/// A method returns false if a limit is exceeded. The caller must then return an unknown value.
 #[derive(Default)]
 pub struct Budget {
     depth: Cell<usize>,
@@ -25,13 +25,13 @@ pub struct Budget {
     stack_steps: Cell<usize>,
     produced_bytes: Cell<usize>,
     kept_values: Cell<usize>,
-    /// The limit behind the last refusal, until it is reported.
+    /// The limit that caused the last refusal, until it is reported.
     exceeded: Cell<Option<Limit>>,
-    /// The patterns whose compilation was already paid for.
+    /// The compiled patterns. The steps for compiling them are already counted.
     pub(super) regexes: RegexCache,
 }
 
-/// The size of a value. Values share their parts, so it can exceed the memory.
+/// The size of a value. Values share their parts, so the size can exceed the memory in use.
 #[derive(Clone, Copy, Default)]
 pub(super) struct ValueSize {
     /// The value itself and everything in it.
@@ -71,7 +71,7 @@ impl Budget {
         self.exceeded.set(self.exceeded.get().or(Some(limit)));
     }
 
-    /// The limit that was met since the last call.
+    /// The limit that was exceeded since the last call.
     pub(crate) fn take_exceeded(&self) -> Option<Limit> {
         self.exceeded.take()
     }
@@ -113,7 +113,7 @@ impl Budget {
         self.add(&self.stack_steps, Limit::StackSteps, steps)
     }
 
-    /// Takes a step for everything in a value. `None` if it meets a limit.
+    /// Takes a step for each element of a value. `None` if that exceeds a limit.
     pub(super) fn measure(&self, value: &Value) -> Option<ValueSize> {
         let mut size = ValueSize::default();
         let result = size.add(value, 0).map_err(|limit| self.refuse(limit));
@@ -146,7 +146,7 @@ impl Budget {
         is_kept
     }
 
-    /// The largest part of any limit for the whole stack that is used. 1 is all of it.
+    /// The highest use of any per-stack limit, as a fraction. 1 means that the limit is used up.
     pub(crate) fn used_share(&self) -> f64 {
         let counters = [
             (&self.stack_steps, Limit::StackSteps),

@@ -159,7 +159,7 @@ impl Evaluator<'_> {
     }
 }
 
-/// The bytes of the texts in a result that it does not share with the arguments.
+/// Counts the bytes of text in a result, except for texts that it shares with the arguments.
 fn count_new_bytes(value: &Value) -> usize {
     let if_new = |text: &Arc<str>| match Arc::strong_count(text) {
         1 => text.len(),

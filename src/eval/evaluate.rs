@@ -130,7 +130,7 @@ impl Evaluator<'_> {
         self.budget.spend_steps(steps)
     }
 
-    /// Takes the steps for reading a value with its texts. `None` if it meets a limit.
+    /// Takes the steps for reading a value with its texts. `None` if that exceeds a limit.
     pub(super) fn spend_steps_for(&self, value: &Value) -> Option<ValueSize> {
         self.budget.measure(value).filter(|size| {
             self.budget.check(Limit::TextLength, size.bytes)
@@ -197,7 +197,7 @@ impl Evaluator<'_> {
         } else {
             None
         };
-        // The spans of a template file are useless to the scope, so its call reports the limit.
+        // The scope cannot use the spans of a template file, so the limit is reported at the call.
         if !self.in_template
             && let Some(limit) = self.budget.take_exceeded()
         {

@@ -53,7 +53,7 @@ fn has_open_type(value: &Value) -> bool {
     }
 }
 
-/// Wholly known values, for asking whether one is among them.
+/// A set of wholly known values, for membership tests.
 #[derive(Default)]
 pub(super) struct ValueSet {
     /// Equal values are in the same group. Different ones rarely are.

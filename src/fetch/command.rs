@@ -57,7 +57,8 @@ const STDERR_GRACE: Duration = Duration::from_millis(200);
 const REMOVED_VARIABLES: &[&str] = &["TF_CLI_ARGS", "TF_LOG", "TF_TEMP_LOG_PATH", "TF_WORKSPACE"];
 
 /// Environment variables that name the files of a step in GitHub Actions. A wrapper around the tool
-/// can copy a state into them. Without the variables, it would print the state a second time.
+/// can copy a state into these files. If the variables were unset, the wrapper would print the
+/// state twice.
 const STEP_FILES: &[&str] = &[
     "GITHUB_ENV",
     "GITHUB_OUTPUT",

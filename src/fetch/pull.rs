@@ -71,7 +71,7 @@ pub enum FetchOutcome {
     },
     /// The stack has no state yet.
     NoState,
-    /// Reading the state could have created it. The note says what to do.
+    /// The state was not read, because reading could have created it. The note says what to do.
     Skipped,
     /// The user cancelled the run.
     Cancelled,

@@ -261,7 +261,8 @@ fn is_remote(stack: &Stack) -> bool {
     stack.backend.as_ref().is_some_and(|it| !it.is_local())
 }
 
-/// Whether the configuration changed after the state was cached, or this release has not cached it.
+/// Whether the configuration changed after the state was cached. Also true if no state is cached,
+/// or if an older release cached it.
 fn is_config_newer(snapshot: &Snapshot, stack: &Stack) -> bool {
     // compares times of files, because the clock of a network drive can differ from ours
     let modified = |path: &Path| -> Option<SystemTime> { path.metadata().ok()?.modified().ok() };

@@ -87,7 +87,7 @@ fn search_directories(path: &OsStr) -> impl Iterator<Item = PathBuf> {
 }
 
 /// The actions setup-terraform and setup-opentofu rename the tool to `NAME-bin`, and put a wrapper
-/// in its place. The wrapper copies states into the outputs of the step, so it is passed over.
+/// in its place. The wrapper copies states into the outputs of the step, so this function skips it.
 fn find_tool_in(directory: &Path, tool: Tool) -> Option<PathBuf> {
     let name = tool.as_str();
     let wrapped = find_program_in(directory, &format!("{name}-bin"));

@@ -1,7 +1,7 @@
 //! Decides which Terraform workspaces of a stack are fetched, and how the tool selects them.
 //!
-//! `state pull` creates a workspace that does not exist. Most backends make an exception for
-//! `default`, some do not, and HCP Terraform has no such workspace.
+//! `state pull` creates a workspace that does not exist. Most backends never create `default`, but
+//! some do. HCP Terraform has no `default` workspace.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -74,7 +74,8 @@ impl WorkspaceScheme {
     }
 }
 
-/// Whether a stack stands for the default workspace of a service that has none. It never gets a state.
+/// Whether a stack stands for `default` in a service without that workspace. Such a stack never
+/// gets a state.
 pub(crate) fn is_missing_default(stack: &Stack) -> bool {
     use WorkspaceScheme::{FromVariable, Matched};
     *stack.workspace == *DEFAULT_WORKSPACE
@@ -132,8 +133,9 @@ pub(super) async fn resolve_workspaces(
     all
 }
 
-/// Handles a state that is cached for a default workspace that does not exist. No run renews it. If
-/// it is a copy of a state that was just fetched, it is deleted: both would count as duplicates.
+/// Handles the cached state of a default workspace that does not exist. No run updates that state.
+/// Deletes it if it is a copy of a state that was just fetched, because their resources would count
+/// as duplicates.
 pub(super) fn discard_missing_default(
     context: &FetchContext,
     default: &FetchTarget,
@@ -166,7 +168,7 @@ fn read_variable<'a>(targets: impl Iterator<Item = &'a FetchTarget>) -> Option<S
 
 struct WorkspaceResolver<'a> {
     context: &'a FetchContext,
-    /// The directories for which this run also fetches another workspace than `default`.
+    /// The directories for which this run also fetches a workspace other than `default`.
     with_named_workspace: BTreeSet<Arc<Path>>,
     /// The name for [`WorkspaceScheme::FromVariable`].
     variable: Option<String>,
@@ -213,7 +215,8 @@ impl WorkspaceResolver<'_> {
         Ok(listed_targets(&ready, &names).into())
     }
 
-    /// Without other workspaces, the user's `init` has created `default`. With them, it may be missing.
+    /// If the backend has no other workspace, the user's `init` has created `default`. Otherwise
+    /// `default` may be missing.
     async fn resolve_creating(
         &self,
         target: &FetchTarget,

@@ -11,7 +11,7 @@ use crate::text::to_utf8;
 /// Input with more bytes before its first `{` is some other kind of data.
 const MAX_SKIPPED_BYTES: u64 = 16 << 20;
 
-/// Why input does not have exactly one JSON object.
+/// The reason why the input is not exactly one JSON object.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DocumentError {
     #[error(transparent)]
@@ -33,8 +33,8 @@ pub(crate) enum JsonError {
     Content(#[from] serde_json::Error),
 }
 
-/// Parses the JSON object of a file in any encoding. Errors can quote the object, so it must not have
-/// secrets.
+/// Parses the JSON object of a file in any encoding. Errors can quote the object, so do not use
+/// this for files with secrets.
 pub(crate) fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JsonError> {
     let mut rest = &*to_utf8(bytes);
     skip_lines_before(&mut rest)?;
@@ -62,7 +62,7 @@ pub(crate) fn skip_lines_before(input: impl BufRead) -> Result<usize, DocumentEr
 /// Reads the input after the end of the object.
 ///
 /// # Errors
-/// If it looks like JSON. It is then a second document, or the rest of a damaged one.
+/// If the remaining input looks like JSON. It is then a second document, or the rest of a damaged one.
 pub(crate) fn check_lines_after(mut input: impl BufRead) -> Result<(), DocumentError> {
     if skip_indentation(&mut input)?.is_some_and(|byte| byte != b'\n') {
         return Err(DocumentError::TrailingText);

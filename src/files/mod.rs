@@ -1,7 +1,7 @@
-//! The one way to read and to write files.
+//! Reads and writes files. Other modules should use these functions instead of `std::fs`.
 //!
-//! Readers get the same result for a file from Windows, from a wrapper or behind a link as for a clean
-//! one. Writers replace a file completely or not at all.
+//! Reading gives the same result if a file comes from Windows, from a wrapper or through a link.
+//! Writing replaces a file completely or not at all.
 
 mod json_document;
 mod write;
@@ -20,7 +20,7 @@ pub(crate) use write::{create, create_replacement, write, write_privately};
 /// Opens a file that the program found by itself.
 ///
 /// # Errors
-/// Also if it is no regular file: a named pipe would block, and a device may never end.
+/// Also if it is not a regular file: a named pipe would block, and a device may never end.
 pub(crate) fn open(path: &Path) -> io::Result<File> {
     regular_length(path)?;
     File::open(path)
@@ -55,9 +55,10 @@ pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
     parse_json(&read(path).ok()?).ok()
 }
 
-/// A stream in any encoding, as UTF-8 without a byte order mark. Only UTF-16 is read at once.
+/// Decodes a stream in any encoding to UTF-8 without a byte order mark. Only UTF-16 is read into
+/// memory as a whole.
 ///
-/// The first `fill_buf` returns enough bytes to recognise a format, also if a pipe delivers fewer.
+/// The first `fill_buf` returns enough bytes to recognise a format, even if a pipe delivers fewer.
 pub(crate) fn decode_stream(mut stream: impl Read) -> io::Result<impl BufRead> {
     const HEAD_LENGTH: u64 = 1024;
     let mut head = Vec::new();
@@ -69,21 +70,21 @@ pub(crate) fn decode_stream(mut stream: impl Read) -> io::Result<impl BufRead> {
     Ok(BufReader::new(head.chain(stream)))
 }
 
-/// Whether something is at a path that may be a file, but cannot be reached: a broken link, or an
-/// entry of a directory that the user may not enter.
+/// Whether a path may name a file that cannot be reached. This is true for a broken link, and for
+/// an entry of a directory that the user has no permission to enter.
 pub(crate) fn is_unreachable(path: &Path) -> bool {
     fs::metadata(path)
         .is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied || path.is_symlink())
 }
 
-/// Whether macOS made a file for the attributes of another one. Archives have such a `._NAME` beside
-/// each `NAME`.
+/// Whether macOS created this file to hold the attributes of another. Archives have such a `._NAME`
+/// beside each `NAME`.
 pub(crate) fn is_companion(path: &Path) -> bool {
     path.file_name()
         .is_some_and(|name| name.as_encoded_bytes().starts_with(b"._"))
 }
 
-/// Whether git-crypt has locked a file with this content.
+/// Whether the bytes are those of a file that git-crypt has locked.
 pub(crate) fn is_encrypted(bytes: &[u8]) -> bool {
     bytes.starts_with(b"\0GITCRYPT\0")
 }

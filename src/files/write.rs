@@ -1,7 +1,8 @@
-//! Writes a file completely or not at all, also if the process is killed or the disk is full.
+//! Writes a file completely or not at all, even if the process is killed or the disk is full.
 //!
-//! The content goes to a hidden file beside the target, and then to the disk. Only then does that file
-//! get the name of the target. Readers skip hidden files, and an error removes them.
+//! The content is written to a hidden file beside the target, and flushed to the disk. Only then is
+//! that file renamed to the target. Readers skip hidden files. After an error, the hidden file is
+//! removed.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -49,8 +50,8 @@ pub(crate) fn write_privately(
     Ok(())
 }
 
-/// Creates a file beside another, with its permissions and, if possible, its owner. The caller
-/// persists it.
+/// Creates a replacement beside `file`, with the same permissions and, if possible, the same owner.
+/// The caller persists it.
 pub(crate) fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
     let metadata = fs::metadata(file)?;
     if metadata.permissions().readonly() {

@@ -25,7 +25,7 @@ pub struct GithubRepositories {
 #[derive(Default)]
 pub struct GithubRepository {
     pub root: PathBuf,
-    /// The settings file. If there are two, the one in HCL. The file of another tool does not count.
+    /// The settings file. If there are two, the one in HCL. Another tool's settings file does not count.
     pub settings: Option<SettingsFile>,
     pub workflows: BTreeMap<Arc<Path>, Arc<Workflow>>,
     pub cache: Option<Arc<GithubCache>>,

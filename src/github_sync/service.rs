@@ -65,7 +65,7 @@ impl ApiError {
         Self { help, ..self }
     }
 
-    /// Puts the failed step before the message. It can contain names from GitHub.
+    /// Puts the failed step before the message. The step can contain names from GitHub.
     pub(super) fn in_context(self, context: &str) -> Self {
         let message = format!("{}: {}", escape_control_characters(context), self.message);
         Self { message, ..self }

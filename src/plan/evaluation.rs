@@ -206,8 +206,8 @@ impl<'a> Evaluation<'a> {
         self.cut_count.set(self.cut_count.get() + 1);
     }
 
-    /// Computes a result once. A result is not stored if the expressions around it
-    /// cut it short, because it may be known elsewhere.
+    /// Computes a result once. A result is not stored if a cycle or the depth of the enclosing
+    /// expressions stopped its evaluation. It may be known elsewhere.
     fn compute_once<K: Eq + Hash, T: Clone>(
         &self,
         cache: &RefCell<FxHashMap<K, T>>,

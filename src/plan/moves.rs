@@ -231,7 +231,7 @@ impl OccupiedAddresses {
         *self.instances.entry(address.clone()).or_default() += rows;
     }
 
-    /// Whether no row is in the module, the resource or the instance that a block moves a row to.
+    /// Whether the target of a move has no row. The target is a module, a resource or an instance.
     fn is_free(&self, block: &MovedBlock, to: &Address) -> bool {
         let rows = if block.moves_module() {
             self.modules.get(&to.module)

@@ -32,7 +32,7 @@ pub(crate) enum SuccessorName {
 pub(super) type SuccessorsByName = FxHashMap<IdMention, Vec<usize>>;
 
 impl Stack {
-    /// The addresses of the successors that have no row, and whose name is the one in an id.
+    /// The addresses of the successors that have no row and whose name may match `id`.
     pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
         let last_segment = |text: &str| IdMention::new(text.trim_end_matches('.'));
         let by_name = self.unplanned_successors.get_or_init(|| {

@@ -157,7 +157,7 @@ impl Listing {
     fn add_show_output(&mut self, root: &Path, entry: DirEntry) {
         let may_be_state = match files::open(entry.path()) {
             Ok(file) => may_be_show_output(file),
-            // Without its content, only the name can show it.
+            // If the content cannot be read, only the name can show that the file is a state.
             Err(_) => entry.file_name().to_string_lossy().contains("state"),
         };
         if may_be_state {

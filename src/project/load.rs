@@ -36,7 +36,7 @@ pub(super) fn load_config_file(path: &Arc<Path>, old: &TrackedConfigFile) -> Tra
     read
 }
 
-/// Terraform refuses UTF-16, so only the files that it does not read may have this encoding.
+/// Terraform refuses UTF-16, so this encoding is accepted only for files that Terraform does not read.
 fn decode(path: &Path, bytes: &[u8]) -> Result<Source, DecodeError> {
     if path.ends_with(WORKSPACE_FILE) || owning_directory(path).is_some() {
         Source::from_any_encoding(bytes)

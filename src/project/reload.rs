@@ -389,7 +389,7 @@ fn reload_state_with(
     old: Option<StateFile>,
     load: impl FnOnce(Option<FileStamp>, &LoadedState) -> LoadedState,
 ) -> (StateFile, bool) {
-    // With this order, a file that is replaced during the read is read again.
+    // The stamp is taken first, so a file that is replaced during the read is read again.
     let stamp = FileStamp::from_path(path);
     let is_first = old.is_none();
     let previous = match old {

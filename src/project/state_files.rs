@@ -99,8 +99,8 @@ pub(super) fn states_by_directory<'a>(
             Some(named) => *named,
             None => workspaces.parent().filter(|_| by_default),
         };
-        // The target of a link is the state of the link's stack. It is that of a second stack only
-        // if this has configuration.
+        // The target of a link is the state of the link's stack. It is also the state of the stack
+        // at its own path, but only if that stack has configuration.
         let is_only_target = path == target
             && targets.contains(path)
             && !modules.contains_key(stack_directory.unwrap_or(parent));

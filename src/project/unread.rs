@@ -31,7 +31,7 @@ impl Workspace {
         directories.map(|(path, reason)| (&**path, &**reason))
     }
 
-    /// The user's module files and directories of which nothing was read.
+    /// The user's module files and directories that could not be read at all.
     pub(crate) fn unread_paths(&self) -> BTreeMap<Arc<Path>, UnreadPath> {
         let files = self
             .problems()
@@ -61,8 +61,8 @@ impl Workspace {
             && still_exists(path)
     }
 
-    /// Everything that was not read except states, and paths in the settings without a match, one
-    /// line each.
+    /// One line for each thing that was not read, except states, and for each path in the settings
+    /// that matches nothing.
     pub fn warnings(&self) -> Vec<String> {
         let line = |path: &Path, reason: &str| format!("{}: {reason}", relative(&self.root, path));
         let files = self.problems().filter(|(path, _)| still_exists(path));

@@ -21,7 +21,7 @@ pub enum OutputSyntax {
     Xml,
 }
 
-/// Escapes commands, and the control characters that are no part of the layout.
+/// Escapes pipeline commands, and control characters that are not part of the layout.
 pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
     let mut escaped = String::with_capacity(output.len());
     let mut is_line_start = true;

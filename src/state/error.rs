@@ -41,12 +41,12 @@ pub enum Problem {
     Encrypted,
     /// JSON in none of the formats.
     NotAState,
-    /// A known format, in which the list of resources has another type.
+    /// The format is known, but its list of resources has the wrong type.
     Malformed,
 }
 
 impl ReadError {
-    /// `skipped_lines` were before the JSON.
+    /// `skipped_lines` is the number of lines before the JSON.
     pub(super) fn from_json(error: serde_json::Error, skipped_lines: usize) -> Self {
         match error.classify() {
             Category::Io => io::Error::from(error).into(),

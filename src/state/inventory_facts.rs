@@ -6,7 +6,7 @@ use crate::identity::{IdSource, MissingValues, StateRow};
 /// A kind of fact that not every inventory has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum InventoryFact {
-    /// Ids that are no ARN: those of Google and Azure, and Terraform identities.
+    /// Ids other than ARNs: those of Google and Azure, and Terraform identities.
     Ids,
     /// Whether a row is tainted, and whether its object survives a destruction.
     Lifecycle,
@@ -39,7 +39,7 @@ impl InventoryFact {
     }
 }
 
-/// The values of a row that an inventory without these facts cannot have.
+/// Finds the values of a row that are unknown because the inventory lacks the `missing` facts.
 pub(super) fn find_missing_values(row: &StateRow, missing: &[InventoryFact]) -> MissingValues {
     let lacks = |fact| missing.contains(&fact);
     let id = match IdSource::for_type(&row.address.resource_type, row.address.mode) {

@@ -235,7 +235,7 @@ json_object! {
         planned_values: Option<IgnoredAny> = "planned_values",
         resource_changes: Option<IgnoredAny> = "resource_changes",
         _unused: Option<IgnoredAny> = "terraform_version" | "checks",
-        /// Any other key. Without `values`, it shows that the file is no state.
+        /// Any other key. A file with such a key and without `values` is not a state.
         other: Option<IgnoredAny> = _,
     }
 }

@@ -7,7 +7,8 @@ use memchr::memmem;
 use super::json_stream::{JsonStream, StreamError};
 use crate::files;
 
-/// Later versions of the tools may add keys. More unknown keys than these show another kind of file.
+/// Later versions of the tools may add keys. A file with more unknown keys than this is another
+/// kind of file.
 const MAX_UNKNOWN_KEYS: usize = 4;
 
 /// Why the walk through the keys ended early.

@@ -119,7 +119,7 @@ impl V4Instance {
     }
 }
 
-/// The mode of an entry. `None` for an ephemeral resource, which has no lasting object and is no row.
+/// The mode of an entry. `None` for an ephemeral resource, which has no lasting object and gets no row.
 pub(super) struct EntryMode(pub Option<Mode>);
 
 impl EntryMode {

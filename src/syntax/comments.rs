@@ -38,8 +38,8 @@ impl HclFile {
         self.comments_of_items(0..self.index.len())
     }
 
-    /// The comments of the item at byte `offset`, or of the last one before it, and those in the
-    /// space on both sides.
+    /// The comments in and around the item at byte `offset`. If no item is there, the last item
+    /// before it counts.
     pub(crate) fn comments_near(&self, offset: u32) -> Vec<Comment> {
         let count = self.index.count_started(offset);
         self.comments_of_items(count.saturating_sub(1)..count)

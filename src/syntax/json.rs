@@ -37,7 +37,8 @@ fn label_count(keyword: &str) -> usize {
 /// Nested blocks that have a label.
 const LABELED_BLOCKS: &[&str] = &["backend", "dynamic", "provisioner", "provider_meta"];
 
-/// Deeper properties are only arguments. Each level that is also a block copies all levels below it.
+/// Properties below this depth are read only as arguments, not as blocks. Reading a level as a
+/// block copies all levels below it.
 const BLOCK_LEVELS: usize = 8;
 
 /// How to read the strings in the value of an argument.

@@ -1,4 +1,4 @@
-//! Measures a JSON text before it is parsed, because its tree needs many times its memory.
+//! Measures a JSON text before it is parsed, because the tree needs many times the memory of the text.
 
 /// The size of a JSON text. For invalid JSON, it is an estimate.
 #[derive(Default, PartialEq, Debug)]

@@ -158,7 +158,7 @@ pub enum SyntaxError {
     InvalidUtf8(Span),
     /// Text with too many levels of brackets or operators for this parser. It may be valid.
     TooDeep(Span),
-    /// The first value of a YAML text that is one too many for this parser. It may be valid.
+    /// The first value of a YAML text that exceeds the limit on values. The text may still be valid.
     TooLarge(Span),
 }
 

@@ -77,7 +77,7 @@ pub(crate) fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
     FileEncoding::detect(bytes).decode(bytes)
 }
 
-/// The text with the line ends of Unix. Git gives a checkout on Windows other line ends.
+/// Converts a text to Unix line ends. On Windows, Git checks files out with other line ends.
 pub(crate) fn with_unix_line_ends(text: &str) -> Cow<'_, str> {
     if text.contains("\r\n") {
         text.replace("\r\n", "\n").into()

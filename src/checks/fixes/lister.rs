@@ -23,7 +23,7 @@ const BYTES_PER_EDIT: usize = 64;
 /// The check, the location, and the link through which a stack uses the file.
 type FixSource = (&'static str, Location, Option<Arc<Path>>);
 
-/// Lists the fixes of findings. It computes the fixes that findings share only once.
+/// Lists the fixes of findings. Computes a fix only once if several findings share it.
 pub(crate) struct FixLister<'a> {
     snapshot: &'a Snapshot,
     repeated: HashMap<FixSource, Vec<Fix>>,
@@ -41,7 +41,8 @@ impl<'a> FixLister<'a> {
     pub(crate) fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
         let group = finding.object.as_ref();
         let group = group.and_then(|object| self.snapshot.duplicate_group(object));
-        // The fixes of a loss keep one object. Those of other duplicates depend only on the block.
+        // The fixes of a loss are specific to one object. Those of other duplicates depend only on
+        // the block.
         if group.is_none_or(|group| group.is_loss()) {
             return finding.fixes(self.snapshot);
         }

@@ -19,7 +19,7 @@ use super::forget_fix::{can_forget, removed_block, takes_blocks, write_lines};
 /// If more stacks manage the object, only the first ones are offered.
 const MAX_OWNERS: usize = 5;
 
-/// The length in bytes from which the fix does not copy the value of `for_each`.
+/// The fix does not copy a `for_each` expression that has more bytes than this.
 const LONG_FOR_EACH: usize = 200;
 
 /// The names of arguments, with their values as source text.

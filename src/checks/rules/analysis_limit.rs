@@ -58,7 +58,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// Only the values of a workflow that applies a stack matter.
+/// Reports a limit that a workflow exceeds, but only if the workflow applies a stack.
 fn check_workflow(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     let repository = snapshot.github().of_file(&file.path);
     let workflow = repository.and_then(|it| it.workflows.get(&file.path));
@@ -67,7 +67,7 @@ fn check_workflow(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     let source = file.source();
     let first_line = source.first_line(Span::new(0, source.text().len()));
     let location = Location::new(&file.path, first_line);
-    // Findings at one location are merged, so it names only the first limit.
+    // Findings at one location are merged, so only the first limit is reported.
     let finding = limits.map(|limit| limit_finding(location.clone(), "this workflow", *limit));
     finding.take(1).collect()
 }

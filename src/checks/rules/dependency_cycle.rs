@@ -80,7 +80,7 @@ pub(super) const CHECK: Check = Check {
 /// More stacks of a cycle than these are only counted.
 const MAX_NAMED: usize = 8;
 
-/// The search for a path stops after this number of stacks, because each dependency needs one.
+/// The search for a path stops after this many stacks, because it runs for each dependency.
 const MAX_SEARCHED: usize = 128;
 
 /// The reader and the owner.
@@ -88,10 +88,10 @@ type StackPair = (StackId, StackId);
 
 /// The cycles of the recorded or of the planned dependencies.
 struct Cycles<'a> {
-    /// One dependency for each pair on a cycle; if possible, a recorded and planned one.
+    /// One dependency for each pair on a cycle. Prefers one that is both recorded and planned.
     pairs: BTreeMap<StackPair, &'a StackDependency>,
     graph: DiGraphMap<StackId, usize>,
-    /// For each stack on a cycle, the number of stacks that depend on each other with it.
+    /// For each stack on a cycle, the number of stacks in that cycle.
     sizes: BTreeMap<StackId, usize>,
 }
 
@@ -128,7 +128,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 impl<'a> Cycles<'a> {
-    /// Finds the cycles of the dependencies whose timing is included.
+    /// Finds the cycles among the dependencies whose timing passes `is_included`.
     fn new(snapshot: &'a Snapshot, is_included: fn(Timing) -> bool) -> Self {
         let mut pairs = BTreeMap::new();
         for dependency in snapshot.dependencies().filter(|it| is_included(it.timing)) {
@@ -145,7 +145,7 @@ impl<'a> Cycles<'a> {
             let cycle = cycle_of.get(reader);
             reader != owner && cycle.is_some() && cycle == cycle_of.get(owner)
         });
-        // A long path of recorded and planned dependencies is better than a short one with others.
+        // Prefer a path whose dependencies are all both recorded and planned, even if it is longer.
         let max_weight = pairs.len() + 1;
         let edges = pairs.iter().map(|((reader, owner), dependency)| {
             let is_always = dependency.timing == Timing::Always;

@@ -140,7 +140,7 @@ fn replace(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let pattern = searched
         .strip_prefix('/')
         .and_then(|it| it.strip_suffix('/'));
-    // A reference to a group can insert the whole text, in all matches together.
+    // Over all matches, each reference to a group can insert at most the whole text.
     let fits = |matches: usize, references: usize| {
         let inserted = matches.saturating_mul(by.len());
         let copied = whole.len().saturating_mul(references + 1);

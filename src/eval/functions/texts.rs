@@ -9,7 +9,7 @@ use unicode_segmentation::UnicodeSegmentation;
 use super::*;
 use crate::limits::Limit;
 
-/// The bytes of one step in a function that reads each character.
+/// The bytes that count as one step in a function that reads each character.
 const CHARACTERS_PER_STEP: usize = 8;
 
 pub(super) const FUNCTIONS: &[Function] = &[

@@ -29,7 +29,8 @@ static EXPORTED_CONTEXT: LazyLock<Regex> = LazyLock::new(|| {
         .unwrap()
 });
 
-/// The name of an action in another repository that says that it sets environment variables.
+/// Matches the name of an action in another repository if the name suggests that it sets
+/// environment variables.
 static EXPORTING_ACTION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?i)^\w.*[/_-](dot|dir|set)?env(vars?|file)?[/_@-]").unwrap());
 

@@ -17,7 +17,7 @@ const COMMAND_PREFIXES: &[&str] = &[
     "command", "env", "exec", "nohup", "sudo", "timeout", "xargs",
 ];
 
-/// The first words of commands that run code from a file which they find by themselves.
+/// The first words of commands that run code from a file that they find by themselves.
 const TASK_RUNNERS: &[&[&str]] = &[
     &["make"],
     &["just"],
@@ -39,14 +39,14 @@ pub(super) struct ScriptCalls {
     /// The paths as written. They can have unknown parts.
     pub(super) files: Vec<String>,
     pub(super) has_task_runner: bool,
-    /// Whether the paths may be relative to another directory than that of the step.
+    /// Whether the paths may be relative to a directory other than that of the step.
     pub(super) changes_directory: bool,
 }
 
 impl ScriptCalls {
     pub(super) fn find(script: &str) -> Self {
         let mut calls = Self::default();
-        // the splitter passes over the commands in `$(…)`
+        // the splitter skips the commands in `$(…)`
         let substitutions = script
             .split("$(")
             .skip(1)

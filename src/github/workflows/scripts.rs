@@ -105,7 +105,7 @@ impl<'a> ScriptReader<'a> {
     }
 
     fn read(&mut self, path: PathBuf) -> Option<Arc<Source>> {
-        // A compiled program would not be read either if it were small.
+        // Only scripts and actions count for the limit. A compiled program is not read at any size.
         let is_text = path
             .extension()
             .is_some_and(|it| it == "sh" || it == "yml" || it == "yaml");
@@ -203,7 +203,7 @@ impl<'a> ScriptReader<'a> {
         Some(effects)
     }
 
-    /// Calls `follow` only the first time. It returns `None` for code that it cannot read.
+    /// Calls `follow` only once for each key. `follow` returns `None` for code that it cannot read.
     fn follow_once(
         &mut self,
         key: (PathBuf, Option<PathBuf>),
@@ -232,7 +232,7 @@ fn locate(directory: &CommandDirectory, path: &str, checkouts: &[StepCheckout]) 
     (!located.may_be_below).then_some(located.path)
 }
 
-/// The `.tfvars` files that a text names elsewhere than in `-var-file`, perhaps to create them.
+/// Finds the `.tfvars` files that a text names outside of `-var-file`. The text may create them.
 pub(super) fn find_generated_files(text: &str) -> BTreeSet<UnknownSource> {
     text.lines()
         .filter(|line| !line.trim_start().starts_with('#'))

@@ -95,7 +95,7 @@ impl ConnectionSources<'_> {
         }
         let settings = (self.run)("ssh", &["-G", &host.written]).unwrap_or_default();
         let server = settings.lines().find_map(|it| it.strip_prefix("hostname "));
-        // A server with a full name can have another address for SSH than for its API.
+        // A host with a full domain name can use different addresses for SSH and for its API.
         let server = server.and_then(parse_host);
         let server = server.filter(|it| is_github_cloud(it) || !host.name.contains('.'));
         server.unwrap_or(host.name)
@@ -146,7 +146,7 @@ fn is_repository_name(text: &str) -> bool {
 struct RemoteHost {
     /// In lower case. Only HTTPS keeps its port.
     name: String,
-    /// SSH tells upper from lower case in aliases.
+    /// The host as written, because SSH aliases are case-sensitive.
     written: String,
     is_ssh: bool,
 }

@@ -9,7 +9,7 @@ use ureq::http::{HeaderMap, StatusCode};
 use crate::github_sync::service::{ApiError, ApiResult};
 use crate::text::{capitalize, escape_control_characters};
 
-/// Stands in `X-Accepted-GitHub-Permissions` of an endpoint that is open to all tokens.
+/// The value of `X-Accepted-GitHub-Permissions` for an endpoint that is open to all tokens.
 const NO_PERMISSION_NEEDED: &str = "allows_permissionless_access";
 
 pub(super) struct ApiResponse {

@@ -236,7 +236,7 @@ impl Evaluation<'_> {
     /// The instances of a block, from its `count` or `for_each`.
     pub(crate) fn block_instances(&self, instance: usize, block: &MergedBlock) -> BlockInstances {
         self.compute_once(&self.block_instances, block_key(instance, block), || {
-            // The size of its files bounds the single blocks of the root module.
+            // The root module's blocks do not count here: the size of its files bounds their number.
             let has_room = instance == 0 || self.add_instances(1);
             let instances = has_room.then(|| self.evaluate_instances(instance, block));
             self.report_refusal(instance, || block.base().header_location());
@@ -244,7 +244,7 @@ impl Evaluation<'_> {
         })
     }
 
-    /// Whether the limit of instances is used up, so that no called module has further ones.
+    /// Whether the instance limit is reached. Called modules then get no further instances.
     pub(in crate::plan) fn lacks_room_for_instances(&self) -> bool {
         self.instance_count.get() == Limit::Instances.maximum()
     }

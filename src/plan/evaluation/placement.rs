@@ -108,8 +108,8 @@ impl<'a> Evaluation<'a> {
         Some(provider)
     }
 
-    /// Whether the configuration that serves an address may be for another cloud with the same ids.
-    /// Without a `resource` block, the default configuration of the root module serves it.
+    /// Whether the provider configuration of an address may select another cloud with the same ids.
+    /// An address without a `resource` block uses the default configuration of the root module.
     pub(in crate::plan) fn may_be_in_other_cloud(&self, address: &Address) -> bool {
         let rules = ProviderRules::for_type(&address.resource_type);
         let (instance, wanted) = match self.resource_at(address) {

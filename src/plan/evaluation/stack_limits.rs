@@ -23,7 +23,7 @@ pub(super) struct StackLimits {
 #[derive(Default, Debug)]
 pub(in crate::plan) struct LimitUse {
     pub exceeded: ExceededLimits,
-    /// An upper bound for the used part of any limit for the whole stack. 1 is all of it.
+    /// An upper bound for the highest use of any per-stack limit. 1 means that the limit is used up.
     pub share: f64,
 }
 
@@ -77,7 +77,7 @@ impl Evaluation<'_> {
         });
     }
 
-    /// Reports the limit behind the last refusal of the budget, if there was one.
+    /// Reports the limit that caused the budget's last refusal, if there was one.
     pub(in crate::plan) fn report_refusal(
         &self,
         instance: usize,
@@ -88,7 +88,7 @@ impl Evaluation<'_> {
         }
     }
 
-    /// The value if it may stay in memory, otherwise an unknown one.
+    /// Returns the value if it fits within the limits, and otherwise an unknown value.
     pub(super) fn keep(&self, value: Value) -> Value {
         if self.budget().keep(&value) {
             value
