@@ -100,7 +100,7 @@ const BLOCKS: &[&str] = &[
     "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:realm\" = \"x\" }\n}",
     "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity\" = null }\n}",
     "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity\" = var.secret }\n}\nvariable \"secret\" {\n  sensitive = true\n  default = \"x\"\n}",
-    "resource \"aws_sqs_queue\" \"q\" {\n  count = 2\n  tags = { \"gantrycd:resource-identity\" = \"n\" }\n}",
+    "resource \"aws_sqs_queue\" \"q\" {\n  count = 2\n  tags = { \"gantrycd:resource-identity\" = \"n\" }\n}\nresource \"aws_vpc\" \"many\" {\n  count = 1e6\n}",
     "resource \"aws_autoscaling_group\" \"g\" {\n  tags = { \"gantrycd:resource-identity\" = \"n\" }\n}",
     "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n  }\n}\nresource \"aws_autoscaling_group\" \"g\" {}",
     "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \"d/v\" }\n  }\n}",

@@ -44,6 +44,12 @@ async function serverProcess(): Promise<number> {
   return serverProcesses()[0] ?? 0;
 }
 
+/** The extension and its server have the same version. */
+function ownVersion(): string {
+  const manifest = fs.readFileSync(path.join(extensionPath(), 'package.json'), 'utf8');
+  return (JSON.parse(manifest) as { version: string }).version;
+}
+
 export const server: Test[] = [
   [
     "the setting's server comes first, then the extension's own, then the one on the PATH",
@@ -56,7 +62,7 @@ export const server: Test[] = [
       const relative = path.relative(process.cwd(), directory);
       try {
         process.env['PATH'] = ['', relative, '/nowhere', directory, originalPath].join(path.delimiter);
-        const version = '0.1.0';
+        const version = ownVersion();
         assert.deepEqual(await findServer(onPath, extensionPath()), { command: onPath, version });
         assert.deepEqual(await findServer('', extensionPath()), { command: own, version });
         assert.deepEqual(await findServer('', '/nowhere'), { command: onPath, version });
@@ -182,9 +188,9 @@ export const server: Test[] = [
           await vscode.commands.executeCommand('gantrycd.explainSubject', 'aws_sqs_queue.orders');
         });
         assert.deepEqual(messages, [
-          'gantrycd-ls 0.1.0 cannot refresh cached states. Install a newer version.',
-          'gantrycd-ls 0.1.0 cannot draw the stack graph. Install a newer version.',
-          'gantrycd-ls 0.1.0 cannot explain resources. Install a newer version.',
+          `gantrycd-ls ${ownVersion()} cannot refresh cached states. Install a newer version.`,
+          `gantrycd-ls ${ownVersion()} cannot draw the stack graph. Install a newer version.`,
+          `gantrycd-ls ${ownVersion()} cannot explain resources. Install a newer version.`,
         ]);
       });
       await serverProcess();
