@@ -205,7 +205,7 @@ impl WorkspaceResolver<'_> {
             listed => listed?,
         };
         if names.is_empty() {
-            return Err(no_workspace("none of its workspaces is listed"));
+            return Err(no_workspace("its backend lists no workspace"));
         }
         Ok((ready, names))
     }
@@ -236,11 +236,11 @@ impl WorkspaceResolver<'_> {
         );
         // `--init` has just created it
         if others.is_empty() || may_read_default(target) || ready.temporary.is_some() {
-            ready.note = misses_others.then(|| format!("besides the workspace default, {hint}"));
+            ready.note = misses_others.then(|| format!("besides the workspace `default`, {hint}"));
             resolved.targets.push(ready);
             return Ok(resolved);
         }
-        let reason = "the workspace default was not read, because that creates its state if it \
+        let reason = "the workspace `default` was not read, because that creates its state if it \
                       has none. If it has one, use `--workspace default`";
         if misses_others {
             return Err(no_workspace(format!("{reason}. Besides default, {hint}")));

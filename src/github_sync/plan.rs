@@ -151,7 +151,8 @@ fn check_variable_counts(api: &dyn SettingsApi, changes: &[SettingChange]) -> Ap
         let max = max_variables(&change.scope);
         if *count > max {
             let message = format!("{change}: GitHub allows at most {max} variables here");
-            return Err(ApiError::new(message).with_help("delete others in an earlier apply"));
+            return Err(ApiError::new(message)
+                .with_help("first delete other variables, in an apply of its own"));
         }
     }
     Ok(())

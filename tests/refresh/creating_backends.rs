@@ -44,7 +44,7 @@ fn write_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: &s
     world.write("tool.tfrc", "");
 }
 
-const NOT_READ: &str = "the workspace default was not read, because that creates its state if it \
+const NOT_READ: &str = "the workspace `default` was not read, because that creates its state if it \
                         has none. If it has one, use `--workspace default`";
 
 #[test]
@@ -125,7 +125,7 @@ fn refresh_fresh_clone(tool: Tool) {
         messages[3],
         "plain@prd: there is no workspace prd in plain: it has default"
     );
-    let note = "note: both: besides the workspace default, it has prod";
+    let note = "note: both: besides the workspace `default`, it has prod";
     assert!(run.err.contains(note), "{run:?}");
 }
 

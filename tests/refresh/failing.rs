@@ -129,10 +129,7 @@ fn only_reading_commands_are_run() {
     world.outside.write("workspaces", "");
     let none = world.run(&["refresh", "a", "--all-workspaces"]);
     assert_eq!(none.code, Some(1));
-    assert_eq!(
-        none.stack_messages(),
-        ["a: none of its workspaces is listed"]
-    );
+    assert_eq!(none.stack_messages(), ["a: its backend lists no workspace"]);
 }
 
 #[test]

@@ -21,7 +21,7 @@ pub(super) fn render(report: &CheckReport) -> String {
     }
     if let count @ 1.. = report.summary.stacks_with_older_inventory {
         notes += &format!(
-            "An older gantrycd-ls stored {}, so some harm cannot be found. Run `gantrycd-ls refresh \
+            "An older gantrycd-ls stored {}, so findings may be missing. Run `gantrycd-ls refresh \
              --changed`, or `import-state` again.\n",
             count_noun(count, "state")
         );

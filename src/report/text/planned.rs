@@ -46,7 +46,9 @@ impl ReportPrinter<'_> {
         }
         for (limit, location) in self.snapshot.stacks[explanation.stack].exceeded_limits() {
             let location = self.describe_location(&location);
-            let text = format!("the stack exceeds {limit} ({location}), so a part is unknown");
+            let text = format!(
+                "the stack exceeds {limit} ({location}), so some of its values are unknown"
+            );
             self.write_inner_field("limit", &text);
         }
     }
