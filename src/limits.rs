@@ -132,7 +132,8 @@ mod tests {
             ScriptSize, ScriptDepth, ExternalFiles,
         ];
         assert_eq!(all.len(), ExternalFiles as usize + 1);
-        let page = include_str!("../docs/limits.md");
+        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/limits.md"))
+            .unwrap();
         let rows = page.lines().skip_while(|it| !it.starts_with("| limit |"));
         let rows = rows.skip(2).map_while(|it| it.split('|').nth(1));
         assert_eq!(

@@ -31,6 +31,12 @@ fn resources_have_the_ids_that_terraform_imports() {
     let theirs = terraform::recorded("imports", plan_imports);
     let directory = tempfile::tempdir().unwrap();
     write_files(directory.path(), &MODULES.replace("TYPE", "aws_sqs_queue"));
+    // Without a provider, it may be a module whose caller overrides the defaults.
+    std::fs::write(
+        directory.path().join("provider.tf"),
+        "provider \"aws\" {}\n",
+    )
+    .unwrap();
     let snapshot = analyse(directory.path(), ".");
     let stack = &snapshot.stacks[0];
     let imported = stack.rows.iter().enumerate().filter_map(|(row, it)| {

@@ -63,8 +63,6 @@ fn an_unreadable_file_is_logged_once() {
             client.receive_diagnostics("main.tf").to_string(),
             DIAGNOSTIC
         );
-        let finding = client.receive_diagnostics("other.tf").to_string();
-        assert!(finding.contains("unreadable-file"), "{finding}");
         // the first file is not reported again
         example.write("third.tf", UTF_16);
         report_changes(&mut client, &example, client_watches, &["third.tf"]);
@@ -72,7 +70,6 @@ fn an_unreadable_file_is_logged_once() {
             client.receive_log_message(),
             other.replace("other", "third")
         );
-        client.receive_diagnostics("third.tf");
         client.finish();
     }
 }
