@@ -46,12 +46,12 @@ impl BracketCounter {
     #[inline(always)]
     fn classify(&mut self, block: &[u8; BLOCK]) -> BlockMasks {
         let (parts, _) = block.as_chunks();
-        let bytes = [parts[0], parts[1], parts[2], parts[3]].map(u8x16::new);
+        let bytes = map_parts([parts[0], parts[1], parts[2], parts[3]], u8x16::new);
         let quotes = find(bytes, b'"') & !self.find_escaped(find(bytes, b'\\'));
         let strings = fill_pairs(quotes) ^ u64::from(self.is_in_string).wrapping_neg();
         self.is_in_string = strings >> 63 == 1;
         // This bit turns square brackets into curly ones.
-        let curly = bytes.map(|part| part | u8x16::splat(0x20));
+        let curly = map_parts(bytes, |part| part | u8x16::splat(0x20));
         BlockMasks {
             opening: find(curly, b'{') & !strings,
             closing: find(curly, b'}') & !strings,
@@ -146,16 +146,25 @@ pub(super) fn split_members<'a>(
 #[inline]
 pub(super) fn plain_string_length(bytes: &[u8]) -> Option<usize> {
     let content = bytes.strip_prefix(b"\"")?;
-    let [low, high] = content.as_chunks().0.first_chunk()?.map(u8x16::new);
+    let [low, high] = *content.as_chunks().0.first_chunk()?;
+    let (low, high) = (u8x16::new(low), u8x16::new(high));
     let parts = [low, high, u8x16::splat(0), u8x16::splat(0)];
     let length = (find(parts, b'"') | find(parts, b'\\')).trailing_zeros() as usize;
     (length < 32 && content[length] == b'"').then_some(length)
 }
 
+/// Like `array::map`, which is not always inlined. Its calls would take more time than the search.
+#[inline(always)]
+fn map_parts<T, U>([a, b, c, d]: [T; 4], map: impl Fn(T) -> U) -> [U; 4] {
+    [map(a), map(b), map(c), map(d)]
+}
+
 /// The mask of the bytes that equal `wanted`.
-#[inline]
+#[inline(always)]
 fn find(bytes: [u8x16; 4], wanted: u8) -> u64 {
-    let [a, b, c, d] = bytes.map(|part| part.cmp_eq(u8x16::splat(wanted)).move_mask() as u64);
+    let [a, b, c, d] = map_parts(bytes, |part| {
+        part.cmp_eq(u8x16::splat(wanted)).move_mask() as u64
+    });
     a | b << 16 | c << 32 | d << 48
 }
 
