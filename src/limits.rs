@@ -68,7 +68,7 @@ impl Limit {
             Self::ValueSize          => (200_000,    "elements in one value"),
             Self::TextLength         => (8 * MIB,    "of text in one value"),
             Self::ExpressionSteps    => (1_000_000,  "steps in one expression"),
-            Self::StackSteps         => (5_000_000,  "steps in one stack"),
+            Self::StackSteps         => (2_000_000,  "steps in one stack"),
             Self::ProducedText       => (64 * MIB,   "of text from the functions of one stack"),
             Self::KeptValues         => (1_000_000,  "elements in all values of one stack"),
             Self::Instances          => (50_000,     "instances in one stack"),

@@ -289,7 +289,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     }),
     beyond(
         "1,000 searches in 4 MiB",
-        "5,000,000 steps in one stack",
+        "2,000,000 steps in one stack",
         || {
             let realm = "startswith(local.text, \"x\") ? \"fine\" : \"other\"";
             with_text(4 << 20, "\"fine\"", &bucket("many", "count = 1000", realm))
@@ -322,7 +322,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
 pub const SLOW_INPUTS: &[LargeInput] = &[
     beyond(
         "1,000 loops of 100,000 calls",
-        "5,000,000 steps in one stack",
+        "2,000,000 steps in one stack",
         || {
             let list = "[for i in range(1000) : [for j in range(100) : lower(\"${i}-${j}\")]]";
             let realm = format!("\"r${{length({list})}}\"");
@@ -335,7 +335,7 @@ pub const SLOW_INPUTS: &[LargeInput] = &[
     ),
     beyond(
         "1,000 decodings of 1.1 MB",
-        "5,000,000 steps in one stack",
+        "2,000,000 steps in one stack",
         || {
             let many = bucket("many", "count = 1000", "yamldecode(file(\"data\"))[0].name");
             stack("\"fine\"", &many, vec![file("c/data", records(19_000))])

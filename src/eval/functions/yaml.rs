@@ -46,7 +46,7 @@ static NUMBER_OR_DATE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 fn decode(evaluator: &Evaluator<'_>, source: &Source, path: Option<Arc<Path>>) -> Value {
-    if !evaluator.spend_steps(source.text().len() / 16) || find_ignored_yaml(source).is_some() {
+    if !evaluator.spend_steps(source.text().len() / 8) || find_ignored_yaml(source).is_some() {
         return evaluator.unsupported();
     }
     let (root, error) = parse_yaml(source);
