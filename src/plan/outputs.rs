@@ -29,6 +29,8 @@ pub(crate) use sources::OutputSource;
 pub(crate) struct StackOutputs {
     /// The action of the next apply on each declared or recorded output.
     pub actions: BTreeMap<ArcStr, Action>,
+    /// The names in `actions` that the state may not have yet, sorted.
+    pub unrecorded: Box<[ArcStr]>,
     /// Whether the configuration certainly declares no other output.
     pub is_complete: bool,
     /// Whether the outputs in the state are known.
@@ -71,10 +73,22 @@ impl StackOutputs {
                 None => _ = actions.insert(ArcStr::from(&**name), unrecorded),
             }
         }
+        Self::new(actions, is_complete, recorded.is_some())
+    }
+
+    pub(super) fn new(
+        actions: BTreeMap<ArcStr, Action>,
+        is_complete: bool,
+        are_recorded: bool,
+    ) -> Self {
+        let unrecorded = actions
+            .iter()
+            .filter(|(_, action)| matches!(action, Action::Create | Action::Unknown));
         Self {
+            unrecorded: unrecorded.map(|(name, _)| name.clone()).collect(),
             actions,
             is_complete,
-            are_recorded: recorded.is_some(),
+            are_recorded,
         }
     }
 

@@ -131,7 +131,7 @@ pub(super) fn resolve_outputs(stack: &Stack, plan: &SavedPlan) -> StackOutputs {
         };
         outputs.actions.insert(name.clone(), action);
     }
-    outputs
+    StackOutputs::new(outputs.actions, outputs.is_complete, outputs.are_recorded)
 }
 
 fn resolve_change(

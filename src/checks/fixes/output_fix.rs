@@ -44,10 +44,8 @@ pub(in crate::checks) fn find_new_name<'a>(
     snapshot: &'a Snapshot,
     output: &MissingOutput,
 ) -> Option<&'a str> {
-    let actions = snapshot.claims.facts(output.owner).outputs.actions.iter();
-    let unrecorded =
-        actions.filter(|(_, action)| matches!(action, Action::Create | Action::Unknown));
-    let names: Vec<_> = unrecorded.map(|(name, _)| name.as_str()).collect();
+    let unrecorded = &snapshot.claims.facts(output.owner).outputs.unrecorded;
+    let names: Vec<_> = unrecorded.iter().map(|name| name.as_str()).collect();
     let in_place = deletion_location(snapshot, output).and_then(|line| snapshot.block_at(&line));
     let in_place = in_place.and_then(|block| {
         let header = Some(block.block()).filter(|header| header.keyword == "output")?;
