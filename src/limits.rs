@@ -70,7 +70,7 @@ impl Limit {
             Self::ExpressionSteps    => (1_000_000,  "steps in one expression"),
             Self::StackSteps         => (2_000_000,  "steps in one stack"),
             Self::ProducedText       => (64 * MIB,   "of text from the functions of one stack"),
-            Self::KeptValues         => (1_000_000,  "elements in all values of one stack"),
+            Self::KeptValues         => (500_000,    "elements in all values of one stack"),
             Self::Instances          => (50_000,     "instances in one stack"),
             Self::ModuleDepth        => (32,         "levels of module calls"),
             Self::ModuleCalls        => (10_000,     "module calls in one stack"),

@@ -297,7 +297,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     ),
     beyond(
         "1,000 modules with a long list",
-        "1,000,000 elements in all values of one stack",
+        "500,000 elements in all values of one stack",
         || {
             let call = "module \"m\" {\n  source = \"../m\"\n  count = 1000\n  list = [range(1000), range(100)]\n}\n";
             let module = bucket("b", "", "\"r${length(var.list[1])}\"") + "variable \"list\" {}\n";

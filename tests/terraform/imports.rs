@@ -34,7 +34,7 @@ fn resources_have_the_ids_that_terraform_imports() {
     // Without a provider, it may be a module whose caller overrides the defaults.
     std::fs::write(
         directory.path().join("provider.tf"),
-        "provider \"aws\" {}\n",
+        "provider \"aws\" { region = \"eu-west-1\" }\n",
     )
     .unwrap();
     let snapshot = analyse(directory.path(), ".");
