@@ -299,8 +299,10 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         "1,000 modules with a long list",
         "500,000 elements in all values of one stack",
         || {
-            let call = "module \"m\" {\n  source = \"../m\"\n  count = 1000\n  list = [range(1000), range(100)]\n}\n";
-            let module = bucket("b", "", "\"r${length(var.list[1])}\"") + "variable \"list\" {}\n";
+            let call = "module \"m\" {\n  source = \"../m\"\n  count = 1000\n}\n";
+            let locals = "locals {\n  a = range(100)\n  b = [local.a, local.a, local.a, local.a]\n  \
+                c = local.b\n  d = local.c\n}\n";
+            let module = bucket("b", "", "\"r${length(local.d[1])}\"") + locals;
             stack("\"fine\"", call, vec![file("m/main.tf", module)])
         },
     ),
