@@ -258,7 +258,7 @@ mod tests {
             ("work:a/b", "work=x.test", "a/b https://x.test/api/v3 x.test"),
             ("git@x.test:a/b", "x.test=10.0.0.1", "a/b https://x.test/api/v3 x.test"),
             ("git@github.com:a/b", "github.com=x.test", cloud),
-            ("https://work/a/b", "work=github.com", "a/b https://work/api/v3 work"),
+            ("https://office/a/b", "office=github.com", "a/b https://office/api/v3 office"),
         ] {
             assert_eq!(connect(origin, &format!("GH_TOKEN=1 {alias}")), expected, "{origin}");
         }
