@@ -349,6 +349,8 @@ joined   = join(local.a12, [for a in range(1000) : local.a12])
     ] {
         assert!(!locals.get(name).is_wholly_known(), "{name}");
     }
+    // Together, these values have used up the steps of the stack.
+    let locals = Locals::read(&text);
     assert_eq!(locals.get("calls").as_text(), Some("X"));
     assert_eq!(locals.get("c30").as_text(), Some("C"));
     assert_eq!(entry(&locals.get("circle"), "b").as_text(), Some("x"));
