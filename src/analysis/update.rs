@@ -17,9 +17,9 @@ use crate::config::{MissingFiles, Module};
 use crate::github::paths::owning_directory;
 use crate::plan::{DataFiles, Stack, Stacks, plan_stack};
 use crate::project::{
-    InputSources, ModuleTree, PendingChanges, RootEvidence, StackDefinition, StackId, StackInput,
-    StackTrees, WORKSPACE_FILE, Workspace, discover, is_module_file, is_variables_file,
-    local_directories, local_state_path, workspace_dir,
+    InputSources, ModuleTree, PendingChanges, RootEvidence, SourcePattern, StackDefinition,
+    StackId, StackInput, StackTrees, WORKSPACE_FILE, Workspace, discover, is_module_file,
+    is_variables_file, local_directories, local_state_path, source_patterns, workspace_dir,
 };
 
 use super::diff::SnapshotDiff;
@@ -125,6 +125,7 @@ struct DiscoveryKey {
     local_path: Option<Option<PathBuf>>,
     workspace_dir: Option<PathBuf>,
     calls: BTreeSet<PathBuf>,
+    possible_calls: Vec<SourcePattern>,
 }
 
 impl DiscoveryKey {
@@ -137,6 +138,7 @@ impl DiscoveryKey {
             local_path: local.map(|it| local_state_path(&module.directory, it)),
             workspace_dir: backend.and_then(|it| workspace_dir(&module.directory, it)),
             calls: local_directories(module).into_values().collect(),
+            possible_calls: source_patterns(module).collect(),
         }
     }
 }
@@ -383,7 +385,8 @@ impl AnalysisCache {
             let input = match update {
                 StackUpdate::Unchanged(stack) => return stack,
                 StackUpdate::Recompute(stack, tree) => {
-                    snapshot.sources.resolve(workspace, stack, tree)
+                    let input = snapshot.sources.resolve(workspace, stack, tree);
+                    input.with_computed_calls(workspace, &self.modules)
                 }
             };
             let previous = snapshot.stacks.get(input.id);

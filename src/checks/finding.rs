@@ -64,6 +64,8 @@ pub struct Finding {
     pub address: Option<String>,
     /// The object of a duplicate. All findings with the same object are one problem.
     pub object: Option<ObjectKey>,
+    /// The sorted stacks that depend on each other. Text output joins the findings of one cycle.
+    pub(crate) cycle: Option<Arc<[StackId]>>,
     /// Other locations that explain the problem.
     pub related: Vec<RelatedLocation>,
     /// The stacks whose states prove the problem.
@@ -119,6 +121,7 @@ impl Check {
             stack: None,
             address: None,
             object: None,
+            cycle: None,
             related: Vec::new(),
             source_stacks: Vec::new(),
             is_unnecessary: false,

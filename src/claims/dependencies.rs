@@ -21,6 +21,9 @@ pub struct StackDependency {
     /// The resource, or the whole stack if its state is read.
     pub owner: RowOrStack,
     pub timing: Timing,
+    /// Whether the state is that of another Terraform workspace of the owner. The dependencies of
+    /// that workspace are unknown, so this one proves no cycle.
+    pub is_other_workspace: bool,
 }
 
 impl StackDependency {
@@ -77,25 +80,25 @@ impl ClaimIndex {
         }
         let stack = self.facts(reader);
         let mut found = BTreeMap::new();
-        let mut add =
-            |row: u32, addresses: (&Address, Option<&Address>), owner: RowOrStack, timing| {
-                let reader = RowRef {
-                    stack: reader,
-                    row: row as usize,
-                };
-                // A deposed and a current object at one address are one owner.
-                let key = (
-                    addresses.0.to_string(),
-                    owner.stack,
-                    addresses.1.map(Address::to_string),
-                );
-                let known = found.entry(key).or_insert(StackDependency {
-                    reader,
-                    owner,
-                    timing,
-                });
-                known.timing = known.timing.or(timing);
-            };
+        let mut add = |addresses: (&Address, Option<&Address>), new: StackDependency| {
+            // A deposed and a current object at one address are one owner.
+            let key = (
+                addresses.0.to_string(),
+                new.owner.stack,
+                addresses.1.map(Address::to_string),
+            );
+            let known = found.entry(key).or_insert(new);
+            known.timing = known.timing.or(new.timing);
+        };
+        let dependency = |row: u32, owner: RowOrStack, timing| StackDependency {
+            reader: RowRef {
+                stack: reader,
+                row: row as usize,
+            },
+            owner,
+            timing,
+            is_other_workspace: false,
+        };
         for object in &stack.objects {
             let UseRole::Reader(role) = &object.role else {
                 continue;
@@ -105,18 +108,29 @@ impl ClaimIndex {
                     && let Some(timing) = dependency_timing(object.timing, role, owner)
                 {
                     let addresses = (&object.address, Some(&owner.object.address));
-                    add(object.row, addresses, owner.row().into(), timing);
+                    add(
+                        addresses,
+                        dependency(object.row, owner.row().into(), timing),
+                    );
                 }
             }
         }
         for read in &stack.state_reads {
-            for &stack in self.states.owners(&read.state) {
-                add(
-                    read.row,
-                    (&read.address, None),
-                    RowOrStack { stack, row: None },
-                    read.timing,
-                );
+            let on_state =
+                |stack| dependency(read.row, RowOrStack { stack, row: None }, read.timing);
+            for &owner in self.states.owners(&read.state) {
+                add((&read.address, None), on_state(owner));
+            }
+            if let Some(owner) = self
+                .states
+                .workspace_owner(&read.state)
+                .filter(|it| *it != reader)
+            {
+                let on_workspace = StackDependency {
+                    is_other_workspace: true,
+                    ..on_state(owner)
+                };
+                add((&read.address, None), on_workspace);
             }
         }
         found.into_values().collect()

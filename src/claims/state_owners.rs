@@ -14,12 +14,29 @@ type StacksByState = HashMap<StateAddress, Vec<StackId>>;
 pub(crate) struct StateUsers {
     owners: StacksByState,
     readers: StacksByState,
+    /// The same by the patterns that match the states of all Terraform workspaces of a stack.
+    pattern_owners: StacksByState,
+    pattern_readers: StacksByState,
 }
 
 impl StateUsers {
     /// The stacks that write this state. There are several if they share it.
     pub(crate) fn owners(&self, address: &StateAddress) -> &[StackId] {
         self.owners.get(address).map_or(&[], Vec::as_slice)
+    }
+
+    /// The only stack whose backend has this state in another Terraform workspace. That workspace is
+    /// no stack before its state is fetched.
+    pub(crate) fn workspace_owner(&self, address: &StateAddress) -> Option<StackId> {
+        if self.owners.contains_key(address) {
+            return None;
+        }
+        let patterns = address.workspace_patterns();
+        let mut owners = patterns
+            .iter()
+            .filter_map(|it| self.pattern_owners.get(it))
+            .flatten();
+        owners.next().filter(|_| owners.next().is_none()).copied()
     }
 
     pub(crate) fn readers(&self, address: &StateAddress) -> &[StackId] {
@@ -33,29 +50,55 @@ impl StateUsers {
 
     /// Updates one stack. Returns the readers of the states that gained or lost it as their owner.
     pub(super) fn update(&mut self, change: &FactsChange) -> Vec<StackId> {
+        let stack = change.stack;
         for address in change.old.iter().flat_map(|facts| facts.read_states()) {
-            remove(&mut self.readers, address, change.stack);
+            remove(&mut self.readers, address, stack);
+            for pattern in address.workspace_patterns() {
+                remove(&mut self.pattern_readers, &pattern, stack);
+            }
         }
         for address in change.new.iter().flat_map(|facts| facts.read_states()) {
-            insert(&mut self.readers, address, change.stack);
+            insert(&mut self.readers, address, stack);
+            for pattern in address.workspace_patterns() {
+                insert(&mut self.pattern_readers, &pattern, stack);
+            }
         }
-        let [old, new] =
-            [&change.old, &change.new].map(|facts| facts.as_ref()?.state.address.as_ref());
-        if old == new {
-            return Vec::new();
-        }
-        if let Some(address) = old {
-            remove(&mut self.owners, address, change.stack);
-        }
-        if let Some(address) = new {
-            insert(&mut self.owners, address, change.stack);
-        }
-        let addresses = old.into_iter().chain(new);
-        addresses
-            .flat_map(|address| self.readers(address))
-            .copied()
-            .collect()
+        let states = [&change.old, &change.new].map(|facts| Some(&facts.as_ref()?.state));
+        let addresses = states.map(|state| state?.address.as_ref());
+        let patterns = states.map(|state| state?.workspace_pattern.as_ref());
+        let mut readers = move_owner(&mut self.owners, &self.readers, addresses, stack);
+        readers.extend(move_owner(
+            &mut self.pattern_owners,
+            &self.pattern_readers,
+            patterns,
+            stack,
+        ));
+        readers
     }
+}
+
+/// Moves a stack from its old address to its new one. Returns the readers of both if they differ.
+fn move_owner(
+    owners: &mut StacksByState,
+    readers: &StacksByState,
+    [old, new]: [Option<&StateAddress>; 2],
+    stack: StackId,
+) -> Vec<StackId> {
+    if old == new {
+        return Vec::new();
+    }
+    if let Some(address) = old {
+        remove(owners, address, stack);
+    }
+    if let Some(address) = new {
+        insert(owners, address, stack);
+    }
+    let addresses = old.into_iter().chain(new);
+    addresses
+        .filter_map(|it| readers.get(it))
+        .flatten()
+        .copied()
+        .collect()
 }
 
 fn insert(states: &mut StacksByState, address: &StateAddress, stack: StackId) {

@@ -51,8 +51,15 @@ fn is_affected(snapshot: &Snapshot, stack: &Stack, changed: &BTreeSet<PathBuf>) 
     let paths = || changed.iter().chain(&links);
     let mut settings_files = stack.tool_files();
     settings_files.push(snapshot.root.join(WORKSPACE_FILE));
+    let is_module = |directory: &Path| {
+        directories.contains(directory)
+            || stack
+                .tree
+                .iter()
+                .any(|it| it.possible_modules.contains(directory))
+    };
     let is_configuration = |path: &PathBuf| {
-        is_module_file(path) && path.parent().is_some_and(|it| directories.contains(it))
+        is_module_file(path) && path.parent().is_some_and(is_module)
             || stack.is_passed(path)
             || may_set_variables(stack, path)
             || settings_files.contains(path)

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use crate::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
+use crate::report::count_noun;
 
 /// Arguments of `graph`.
 #[derive(clap::Args)]
@@ -68,6 +69,16 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
             crate::files::write(file, text.as_bytes()).map_err(with_path)?;
         }
         None => super::print(&text)?,
+    }
+    // JSON lists these blocks.
+    if arguments.format != GraphFormat::Json
+        && let count @ 1.. = graph.unowned_readers().len()
+    {
+        super::print_message(format!(
+            "note: the graph lacks the owner for {} of a state. `--format json`, `explain` and the \
+             hover say why",
+            count_noun(count, "reader")
+        ));
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use serde_json::Value as Json;
 
-use crate::eval::{constant, value_to_json};
+use crate::eval::{Scope, evaluate, value_to_json};
 use crate::syntax::{Body, NestedBlock};
 
-use super::{BlockRef, ConfigFile};
+use super::{BlockRef, ConfigFile, StaticScope};
 
 /// A `backend` or `cloud` block.
 #[derive(Clone, Debug)]
@@ -17,7 +17,7 @@ pub struct Backend {
     pub file: Arc<ConfigFile>,
     /// Its syntax tree.
     pub block: Arc<NestedBlock>,
-    /// Its type and arguments, without those of backend files.
+    /// Its type and arguments, without those of backend files and variables.
     pub config: Arc<BackendConfig>,
 }
 
@@ -26,7 +26,7 @@ pub struct Backend {
 pub struct BackendConfig {
     /// The label of the block, or `cloud`.
     pub kind: Box<str>,
-    /// A value is `None` if it is not constant. Nested blocks are objects.
+    /// A value is `None` if it is unknown. Nested blocks are objects.
     pub arguments: BTreeMap<Box<str>, Option<Json>>,
     /// Whether all text could be read. Only then is a missing argument certainly unset.
     pub is_complete: bool,
@@ -47,11 +47,19 @@ impl Backend {
                 block: block.clone(),
                 config: Arc::new(BackendConfig {
                     kind,
-                    arguments: read_arguments(&settings.file, &block.body),
+                    arguments: read_arguments(&settings.file, &block.body, &()),
                     is_complete: block.body.errors.is_empty(),
                 }),
             })
         })
+    }
+
+    /// Evaluates the references in its arguments. Only OpenTofu accepts them.
+    pub(crate) fn evaluate(&self, scope: &StaticScope) -> BackendConfig {
+        BackendConfig {
+            arguments: read_arguments(&self.file, &self.block.body, scope),
+            ..BackendConfig::clone(&self.config)
+        }
     }
 }
 
@@ -65,11 +73,15 @@ impl BackendConfig {
             return;
         };
         self.arguments
-            .extend(read_arguments(file, &file.top_level()));
+            .extend(read_arguments(file, &file.top_level(), &()));
         for block in file.blocks() {
-            let object = read_object(file, &file.body(block.id));
+            let object = read_object(file, &file.body(block.id), &());
             self.arguments.insert(block.keyword.into(), object);
         }
+    }
+
+    pub(crate) fn has_unknown_arguments(&self) -> bool {
+        self.arguments.values().any(Option::is_none)
     }
 
     /// Whether the state is a file on this disk.
@@ -98,18 +110,27 @@ impl BackendConfig {
     }
 }
 
-fn read_arguments(file: &ConfigFile, body: &Body) -> BTreeMap<Box<str>, Option<Json>> {
+fn read_arguments(
+    file: &ConfigFile,
+    body: &Body,
+    scope: &dyn Scope,
+) -> BTreeMap<Box<str>, Option<Json>> {
     let attributes = body.attributes.iter().map(|attribute| {
-        let value = value_to_json(&constant(&attribute.value, &file.path));
+        let value = value_to_json(&evaluate(&attribute.value, scope, &file.path));
         (attribute.name.text.clone(), value)
     });
     let blocks = body.blocks.iter();
-    let blocks = blocks.map(|block| (block.keyword.text.clone(), read_object(file, &block.body)));
+    let blocks = blocks.map(|block| {
+        (
+            block.keyword.text.clone(),
+            read_object(file, &block.body, scope),
+        )
+    });
     attributes.chain(blocks).collect()
 }
 
-fn read_object(file: &ConfigFile, body: &Body) -> Option<Json> {
-    let arguments = read_arguments(file, body).into_iter();
+fn read_object(file: &ConfigFile, body: &Body, scope: &dyn Scope) -> Option<Json> {
+    let arguments = read_arguments(file, body, scope).into_iter();
     let object: Option<Json> = arguments
         .map(|(name, value)| Some((name, value?)))
         .collect();

@@ -1,13 +1,13 @@
 //! Values that the analysis needs of every module. They are read once, so that bodies need not be
 //! parsed again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::syntax::{EntryExpression, Expression, ExpressionKind};
 
-use super::{Alias, Backend, BlockRef, MergedBlock};
+use super::{Alias, Backend, BlockRef, ComputedSource, MergedBlock, Module, StaticScope};
 
-/// The facts of one module. Only literals are read.
+/// The facts of one module.
 #[derive(Default, Debug)]
 pub(super) struct ModuleFacts {
     /// The alias of each provider block, in the order of the module.
@@ -17,22 +17,19 @@ pub(super) struct ModuleFacts {
     pub(super) provider_sources: BTreeMap<Box<str>, Option<Box<str>>>,
     /// Whether `required_providers` has no syntax error, so that `provider_sources` is complete.
     pub(super) has_all_sources: bool,
-    /// Sources of module calls, by the name of the call.
+    /// The calls whose source or version is no literal, by name.
+    pub(super) computed_sources: BTreeMap<Box<str>, ComputedSource>,
+    /// Literal sources of module calls, by the name of the call.
     pub(super) call_sources: BTreeMap<Box<str>, Box<str>>,
-    /// Versions of module calls, by the name of the call.
+    /// Literal versions of module calls, by the name of the call.
     pub(super) call_versions: BTreeMap<Box<str>, Box<str>>,
     /// Whether a provider block has content.
     pub(super) configures_provider: bool,
 }
 
 impl ModuleFacts {
-    /// Reads everything but the aliases. `settings` are the `terraform` blocks; later ones win.
-    pub(super) fn read(
-        &mut self,
-        settings: &[BlockRef],
-        calls: &BTreeMap<Box<str>, MergedBlock>,
-        providers: &[MergedBlock],
-    ) {
+    /// Reads the facts of `terraform` and `provider` blocks. Later `settings` win.
+    pub(super) fn read(&mut self, settings: &[BlockRef], providers: &[MergedBlock]) {
         self.backend = settings.iter().rev().find_map(Backend::from_settings);
         self.has_all_sources = true;
         for block in settings {
@@ -47,19 +44,47 @@ impl ModuleFacts {
                 }
             }
         }
-        let read_argument = |argument| {
-            let calls = calls
-                .iter()
-                .filter(|(_, call)| call.contains_word(argument));
-            let literals = calls.filter_map(|(name, call)| {
-                let value = call.attribute_uncached(argument)?;
-                Some((name.clone(), literal_text(&value)?))
-            });
-            literals.collect()
-        };
-        self.call_sources = read_argument("source");
-        self.call_versions = read_argument("version");
         self.configures_provider = providers.iter().any(MergedBlock::has_content);
+    }
+
+    /// Reads the literal sources and versions. Returns the names of the other calls.
+    fn read_calls(&mut self, calls: &BTreeMap<Box<str>, MergedBlock>) -> BTreeSet<Box<str>> {
+        let mut computed = BTreeSet::new();
+        let arguments = [
+            ("source", &mut self.call_sources),
+            ("version", &mut self.call_versions),
+        ];
+        for (argument, literals) in arguments {
+            for (name, call) in calls.iter().filter(|(_, it)| it.contains_word(argument)) {
+                match call
+                    .attribute_uncached(argument)
+                    .as_deref()
+                    .map(literal_text)
+                {
+                    Some(Some(text)) => _ = literals.insert(name.clone(), text),
+                    Some(None) => _ = computed.insert(name.clone()),
+                    None => {}
+                }
+            }
+        }
+        computed
+    }
+}
+
+impl Module {
+    /// Reads the facts that can depend on locals. All other parts of the module must be complete.
+    pub(super) fn read_computed_facts(&mut self) {
+        for name in self.facts.read_calls(&self.calls) {
+            let source = ComputedSource::new(self, &self.calls[&name]);
+            self.facts.computed_sources.insert(name, source);
+        }
+        let backend = self
+            .backend()
+            .filter(|it| it.config.has_unknown_arguments());
+        let config = backend.map(|it| it.evaluate(&StaticScope::without_variables(self)));
+        if let Some((backend, config)) = self.facts.backend.as_mut().zip(config) {
+            backend.config = config.into();
+        }
     }
 }
 

@@ -1,13 +1,14 @@
 //! The configuration of one directory: resources, providers, module calls, variables, locals and
 //! refactorings, each with its location.
 //!
-//! Does not evaluate expressions; `eval` does.
+//! Evaluates only the expressions that `init` needs; `plan` evaluates the others.
 
 mod address_index;
 mod allow_comment;
 mod backend;
 mod block;
 mod body_cache;
+mod computed_source;
 mod facts;
 mod file;
 mod generator;
@@ -16,11 +17,14 @@ mod module;
 mod provider;
 mod refactoring;
 mod references;
+mod static_scope;
+mod variable;
 
 pub(crate) use address_index::AddressIndex;
 pub(crate) use allow_comment::{ALLOW, AllowComment};
 pub use backend::{Backend, BackendConfig};
 pub use block::{BlockHeader, BlockRef, HeaderLabel};
+pub(crate) use computed_source::{ComputedSource, SourceEnds};
 pub use file::{ConfigFile, IgnoreComment, mentions_gantrycd_tag};
 pub use generator::Generator;
 pub use merged_block::{Argument, IgnoredPart, MergedBlock};
@@ -31,3 +35,4 @@ pub use provider::{
 };
 pub use refactoring::{MoveEndpoint, MoveScope, MovedBlock};
 pub use references::{ReferencedPart, ResourceReference};
+pub(crate) use static_scope::StaticScope;

@@ -15,8 +15,8 @@ use super::facts::ModuleFacts;
 use super::refactoring::RefactoringTargets;
 use super::references::ReferenceIndex;
 use super::{
-    Alias, Argument, Backend, BlockHeader, BlockRef, ConfigFile, MergedBlock, MovedBlock,
-    ProviderRef, normalize_provider_source,
+    Alias, Argument, Backend, BlockHeader, BlockRef, ComputedSource, ConfigFile, MergedBlock,
+    MovedBlock, ProviderRef, normalize_provider_source,
 };
 
 /// The configuration files of one directory.
@@ -50,7 +50,7 @@ pub struct Module {
     local_positions: OnceLock<HashMap<Box<str>, (u32, u32)>>,
     /// `terraform` blocks, in order.
     settings: Vec<BlockRef>,
-    facts: ModuleFacts,
+    pub(super) facts: ModuleFacts,
     /// `moved`, `removed` and `import` blocks, in order.
     pub refactorings: Vec<BlockRef>,
     pub(super) refactoring_targets: OnceLock<Box<RefactoringTargets>>,
@@ -147,9 +147,8 @@ impl Module {
         for block in overrides {
             module.apply_override(block);
         }
-        module
-            .facts
-            .read(&module.settings, &module.calls, &module.providers);
+        module.facts.read(&module.settings, &module.providers);
+        module.read_computed_facts();
         module
     }
 
@@ -371,6 +370,11 @@ impl Module {
     /// The version constraint of a module call, if it is a literal.
     pub fn call_version(&self, name: &str) -> Option<&str> {
         self.facts.call_versions.get(name).map(|version| &**version)
+    }
+
+    /// The sources of the calls whose source or version is no literal, by name.
+    pub(crate) fn computed_sources(&self) -> &BTreeMap<Box<str>, ComputedSource> {
+        &self.facts.computed_sources
     }
 
     /// Whether a provider block has content. An empty one only declares that the caller passes a

@@ -3,11 +3,13 @@
 use serde_json::{Value, json};
 
 use crate::claims::{DuplicateGroup, RowOrStack};
+use crate::report::MissingOwner;
 use crate::report::json::{
     FORMAT_VERSION, dependency_object_json, location_json, timed_state_json,
 };
 use crate::state::merge_objects;
 
+use super::unowned_readers::UnownedReader;
 use super::{Graph, GraphDependency, GraphNode, timing_name};
 
 /// The graph. `cycle` is an index in `cycles`, and the `duplicates` of a line are indices in
@@ -29,6 +31,26 @@ pub(super) fn graph_json(graph: &Graph) -> Value {
         "duplicate_lines": lines.collect::<Vec<_>>(),
         "cycles": graph.cycles,
         "left_out": graph.left_out,
+    })
+}
+
+/// The graph with the parts that the HTML page does not show.
+pub(super) fn document_json(graph: &Graph) -> Value {
+    let readers = graph.unowned_readers();
+    let readers: Vec<_> = readers.iter().map(|it| reader_json(graph, it)).collect();
+    merge_objects([
+        graph_json(graph),
+        json!({ "readers_without_owner": readers }),
+    ])
+}
+
+fn reader_json(graph: &Graph, reader: &UnownedReader) -> Value {
+    let stack = &graph.snapshot.stacks[reader.stack];
+    let location = stack.resource(reader.block).base().header_location();
+    json!({
+        "stack": stack.name,
+        "source": location_json(graph.snapshot, &location),
+        "reasons": Vec::from_iter(reader.reasons.iter().map(MissingOwner::to_json)),
     })
 }
 

@@ -7,6 +7,7 @@ mod mermaid;
 mod page;
 mod selection;
 mod svg;
+mod unowned_readers;
 
 use std::collections::BTreeMap;
 
@@ -156,7 +157,7 @@ impl<'a> Graph<'a> {
             GraphFormat::Dot => dot::render(self),
             GraphFormat::Mermaid => mermaid::render(self),
             GraphFormat::Json => {
-                let document = report::json::format_json(&json::graph_json(self));
+                let document = report::json::format_json(&json::document_json(self));
                 report::escape_output(&document, report::OutputSyntax::Json)
             }
             GraphFormat::Svg => svg::render(self),
@@ -254,7 +255,7 @@ fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<StackId>> {
     for is_active in [Timing::is_recorded, Timing::is_planned] {
         let reads = snapshot
             .dependencies()
-            .filter(|read| is_active(read.timing));
+            .filter(|read| is_active(read.timing) && !read.is_other_workspace);
         let reads: Vec<_> = reads.map(stacks_of).collect();
         let cycles = checks::find_cycles(&reads);
         in_cycles.extend(reads.into_iter().filter(|(reader, owner)| {

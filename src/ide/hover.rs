@@ -1,6 +1,7 @@
 //! The hover text for a resource, a provider block, a gantrycd tag or an ignore comment.
 
 mod rows;
+mod state_reader;
 mod untaggable;
 
 use std::collections::BTreeSet;
@@ -16,7 +17,7 @@ use crate::identity::{DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
 use crate::plan::{OutputSource, ProviderConfig, Tag};
 use crate::project::StackId;
 use crate::report::markdown::{self, code, prose};
-use crate::report::{ReadStates, count_noun, join_names};
+use crate::report::{count_noun, join_names};
 use crate::settings::{Settings, StateSettings};
 use crate::syntax::BlockId;
 use crate::text::{Span, capitalize};
@@ -188,8 +189,7 @@ impl HoverPrinter<'_> {
     fn resource(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
         let rows = self.snapshot.rows_of(file, block.id);
         if block.label().and_then(OutputSource::from_type).is_some() {
-            let states = ReadStates::new(self.snapshot, &rows)?;
-            return Some(capitalize(&states.describe(|it| self.stack_link(it))));
+            return self.state_reader(file, block, &rows);
         }
         match &rows[..] {
             [] => self.resource_without_row(file, block),

@@ -23,9 +23,9 @@ use std::rc::Rc;
 use rustc_hash::FxHashMap;
 
 use crate::config::{Argument, ConfigFile, MergedBlock};
-use crate::eval::{Marks, TypeConstraint, Value, ValueEntry, evaluate, parse_type_constraint};
+use crate::eval::{Value, ValueEntry, evaluate};
 use crate::project::{FileStamp, InputVariables, ModuleTree};
-use crate::syntax::{BlockId, Expression, ExpressionKind};
+use crate::syntax::{BlockId, Expression};
 use crate::text::Span;
 
 use super::DataFiles;
@@ -259,24 +259,20 @@ impl<'a> Evaluation<'a> {
         let output = module.outputs.get(name)?;
         let value = output.attribute("value")?;
         let value = self.evaluate(instance, &Repetition::Single, value);
-        let value = match type_constraint(output) {
+        let value = match output.type_constraint() {
             Some(constraint) => constraint.apply(&value, self.budget()),
             None if output.is_complete() => value,
             // The text with the syntax error may have a type.
             None => Value::unknown(),
         };
-        Some(value.with_marks(sensitive_mark(output)))
+        Some(value.with_marks(output.sensitive_mark()))
     }
 
     fn variable_value(&self, instance: usize, name: &str) -> Option<Value> {
         let module_instance = self.instance_data(instance);
         let node = &self.tree.nodes()[module_instance.module_node];
         let variable = node.module.variables.get(name)?;
-        // Terraform keeps ephemeral values out of the state.
-        if !variable.is_complete() || literal_bool(variable, "ephemeral") == Some(true) {
-            return Some(Value::unknown());
-        }
-        let input = match (&node.caller, module_instance.parent) {
+        let input = || match (&node.caller, module_instance.parent) {
             (Some((_, call)), Some(parent)) => match call.attribute(name) {
                 Some(argument) => {
                     Some(self.evaluate(parent, &module_instance.repetition, argument))
@@ -284,49 +280,10 @@ impl<'a> Evaluation<'a> {
                 None if call.is_complete() => None,
                 None => Some(Value::unknown()),
             },
-            _ => match self.inputs.values.get(name) {
-                None if !self.inputs.is_complete => Some(Value::unknown()),
-                input => input.cloned(),
-            },
+            _ => self.inputs.input(name),
         };
-        let nullable = literal_bool(variable, "nullable") != Some(false);
-        let input = input.filter(|value| nullable || !value.is_null());
-        let value = input.or_else(|| {
-            let default = variable.attribute("default")?;
-            Some(self.evaluate(instance, &Repetition::Single, default))
-        });
-        let constraint = type_constraint(variable).unwrap_or_else(TypeConstraint::any);
-        let value = match value {
-            Some(value) => constraint.apply(&value, self.budget()),
-            None => Value::unknown_of(constraint.ty()),
-        };
-        Some(value.with_marks(sensitive_mark(variable)))
-    }
-}
-
-/// The `type` of a variable or an output.
-fn type_constraint(block: &MergedBlock) -> Option<TypeConstraint> {
-    let attribute = block.attribute("type")?;
-    Some(parse_type_constraint(
-        &attribute.value,
-        &attribute.file.path,
-    ))
-}
-
-fn sensitive_mark(block: &MergedBlock) -> Marks {
-    if literal_bool(block, "sensitive") == Some(true) {
-        Marks::SENSITIVE
-    } else {
-        Marks::default()
-    }
-}
-
-/// The value of an argument that is `true` or `false`, with or without quotes.
-fn literal_bool(block: &MergedBlock, name: &str) -> Option<bool> {
-    let value = block.attribute(name)?.value;
-    match value.kind {
-        ExpressionKind::Bool(value) => Some(value),
-        _ => value.literal()?.0.parse().ok(),
+        let default = |default: Argument<'_>| self.evaluate(instance, &Repetition::Single, default);
+        Some(variable.variable_value(input, default, self.budget()))
     }
 }
 

@@ -37,6 +37,7 @@ pub(crate) use id_arguments::IdMention;
 pub use ignored_tags::IgnoredTags;
 pub use outcome::{Exclusion, PlanReason, PlannedOutcome};
 pub(crate) use outputs::{OutputRead, OutputSource, StackOutputs, find_output_reads_in_block};
+pub(crate) use planner::ReadTarget;
 pub use planner::{RemoteState, may_ignore_tag_changes};
 pub(crate) use real_plan::is_needed_argument;
 pub use resource_config::{ProviderConfig, ResourceConfig};

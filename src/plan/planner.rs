@@ -7,6 +7,7 @@ mod ids;
 mod imports;
 mod new_resources;
 mod object_names;
+mod read_targets;
 mod remote_states;
 mod removal;
 
@@ -40,6 +41,7 @@ use declarations::ModuleContext;
 use existing_resources::ExistingResource;
 pub(super) use existing_resources::{change_to, has_gantrycd_tag, is_independent_of_id};
 
+pub(crate) use read_targets::ReadTarget;
 pub use remote_states::RemoteState;
 
 /// The planned rows of a stack, and the configuration behind them.

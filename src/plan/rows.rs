@@ -224,6 +224,15 @@ pub(crate) fn declared_config(
     with_planner(stack, registry, |mut it| it.declared_config(address))?
 }
 
+/// The state that each instance of a data source reads. The address is `None` for unknown instances.
+pub(crate) fn read_targets(
+    stack: &Stack,
+    registry: &IdentityRegistry,
+    block: ResourceId,
+) -> Vec<(Option<Address>, super::ReadTarget)> {
+    with_planner(stack, registry, |it| it.read_targets(block)).unwrap_or_default()
+}
+
 /// The value of an argument at each address. `None` where the stack does not have it.
 pub(crate) fn argument_values<'a>(
     stack: &'a Stack,

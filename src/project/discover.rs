@@ -9,11 +9,11 @@ use crate::github::inputs::SiblingStacks;
 
 use super::given_plans::{add_planned_workspaces, attach_plans};
 use super::layout::BackendFiles;
+use super::module_sources::{local_directories, source_patterns};
 use super::paths::{is_editable, normalize, relative};
 use super::root_modules::RootModules;
 use super::same_state::remove_copies;
 use super::state_files::{DirectoryStates, default_state, states_by_directory, to_stack_state};
-use super::tree::local_directories;
 use super::{
     StackDefinition, StackId, StackOrigin, StackState, UnreadableState, Workspace, external,
 };
@@ -228,12 +228,22 @@ fn define_stacks(workspace: &Workspace, mut stacks: Vec<FoundStack>) -> Vec<Stac
     definitions
 }
 
-/// The directories that modules of this workspace call.
+/// The directories that modules of this workspace call, or may call through a computed source.
 pub(crate) fn called_directories(modules: &HashMap<Arc<Path>, Arc<Module>>) -> HashSet<PathBuf> {
     let calls = modules
         .values()
         .flat_map(|module| local_directories(module).into_values());
-    calls.collect()
+    let patterns = modules.values().flat_map(|module| source_patterns(module));
+    let patterns: Vec<_> = patterns.filter(|it| it.is_selective()).collect();
+    // A computed source can also match root modules, which usually configure a provider.
+    let possible = modules.values().filter(|module| {
+        patterns.iter().any(|it| it.matches(&module.directory))
+            && !module.configures_provider()
+            && module.computed_sources().is_empty()
+    });
+    calls
+        .chain(possible.map(|module| module.directory.to_path_buf()))
+        .collect()
 }
 
 /// Root modules to which Terragrunt may add files and variables before they run. These are the

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::config::{BackendConfig, ConfigFile, Module};
+use crate::config::{BackendConfig, ConfigFile, Module, StaticScope};
 use crate::eval::{ValueEntry, ValueOrigin};
 use crate::github::inputs::WorkflowInputs;
 use crate::github::repository::GithubRepositories;
@@ -88,11 +88,29 @@ impl InputSources {
 
     /// The backend of a stack, with the arguments of its backend files.
     fn backend(&self, stack: &StackDefinition, root: &Module) -> Option<Arc<BackendConfig>> {
-        let mut config = root.backend()?.config.clone();
+        let mut config = self.evaluate_backend(stack, root)?;
         for path in &stack.backend_files {
             Arc::make_mut(&mut config).add_file(self.passed_files.get(path).map(|it| &**it));
         }
         Some(config)
+    }
+
+    /// The backend block of a stack, with the values of the variables that it uses.
+    fn evaluate_backend(
+        &self,
+        stack: &StackDefinition,
+        root: &Module,
+    ) -> Option<Arc<BackendConfig>> {
+        let backend = root.backend()?;
+        if !backend.config.has_unknown_arguments() {
+            return Some(backend.config.clone());
+        }
+        let mut variables = self.variables(stack, root, Some(&backend.config));
+        if stack.origin.suffix().is_some() || variables.has_overridable_values() {
+            variables = variables.without_defaults(root);
+        }
+        let input = |name: &str| variables.input(name);
+        Some(backend.evaluate(&StaticScope::new(root, &input)).into())
     }
 
     /// The values of the root variables of a stack.

@@ -75,7 +75,7 @@ impl Manifest {
 
 impl InstalledModule {
     /// Whether a call with this source and version certainly does not match the installed module.
-    /// Terraform then refuses to plan before the next `init`. `None` stands for a missing or computed
+    /// Terraform then refuses to plan before the next `init`. `None` stands for a missing or unknown
     /// argument.
     pub(crate) fn is_outdated_for(&self, source: Option<&str>, version: Option<&str>) -> bool {
         // The bucket's name moves from the host into the path.

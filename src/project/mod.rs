@@ -3,6 +3,7 @@
 //! A [`Workspace`] holds everything that was read, and reads changed files again.
 
 mod completeness;
+mod computed_calls;
 pub(crate) mod discover;
 mod disk;
 mod external;
@@ -11,6 +12,7 @@ mod input_sources;
 mod layout;
 mod load;
 mod manifest;
+mod module_sources;
 mod paths;
 mod pending_changes;
 mod progress;
@@ -53,6 +55,7 @@ use crate::text::Source;
 pub(crate) use completeness::Completeness;
 pub(crate) use given_plans::GivenPlan;
 pub(crate) use input_sources::InputSources;
+pub(crate) use module_sources::{SourcePattern, is_local, local_directories, source_patterns};
 pub(crate) use paths::is_module_file;
 pub use paths::{is_editable, normalize, relative};
 pub(crate) use pending_changes::PendingChanges;
@@ -70,13 +73,13 @@ pub use stack_input::StackInput;
 pub(crate) use stack_origin::{DEFAULT_WORKSPACE, StackOrigin};
 pub(crate) use stack_trees::StackTrees;
 pub(crate) use stamp::FileStamp;
+pub(crate) use state_address::AddressGap;
 pub use state_address::StateAddress;
 pub(crate) use state_files::{local_state_path, workspace_dir};
 pub(crate) use state_selection::{WrittenStates, locating_arguments};
 pub use tool::StackTool;
 pub(crate) use tool::{lock_file_tool, version_file_tool};
 pub use tree::{ModuleNode, ModuleTree, ProviderLookup, ResourceId};
-pub(crate) use tree::{is_local, local_directories};
 pub(crate) use unread::UnreadPath;
 pub(crate) use variable_files::{is_variables_file, may_set_variables};
 pub(crate) use variables::InputVariables;
@@ -226,6 +229,12 @@ impl Workspace {
     /// Stack names are relative to this directory.
     pub fn root(&self) -> &Arc<Path> {
         &self.root
+    }
+
+    /// The modules that `init` installed for the stack in a directory.
+    fn manifest(&self, directory: &Path) -> Option<&Manifest> {
+        let path = directory.join(".terraform/modules/modules.json");
+        self.manifests.get(&path).map(|(_, manifest)| &**manifest)
     }
 
     /// The directories to watch: those of the workspace, and those of files that it reads elsewhere.

@@ -7,7 +7,7 @@ use std::time::{Instant, SystemTime};
 
 use rayon::prelude::*;
 
-use crate::config::{Backend, BlockRef, ConfigFile};
+use crate::config::{Backend, BlockRef, ConfigFile, Module};
 use crate::files;
 use crate::github::cache::GithubCache;
 use crate::state::State;
@@ -16,7 +16,7 @@ use super::disk::Listing;
 use super::layout::WorkspaceLayout;
 use super::load::{load_config_file, load_state};
 use super::manifest::Manifest;
-use super::paths::normalize;
+use super::paths::{is_module_file, normalize};
 use super::pending_changes::PendingChanges;
 use super::progress::Phase;
 use super::stamp::FileStamp;
@@ -330,16 +330,30 @@ impl Workspace {
         });
         settings
             .filter_map(|block| {
-                local_state_path(block.file.path.parent()?, &Backend::from_settings(&block)?)
+                let directory = block.file.path.parent()?;
+                let backend =
+                    Backend::from_settings(&block).filter(|it| it.config.has_local_path())?;
+                // The path can use a local of another file.
+                local_state_path(directory, &backend)
+                    .or_else(|| local_state_path(directory, self.read_module(directory).backend()?))
             })
             .collect()
     }
+
+    fn read_module(&self, directory: &Path) -> Module {
+        let below = self.config_files.range(Arc::<Path>::from(directory)..);
+        let files = below
+            .take_while(|(path, _)| path.starts_with(directory))
+            .filter(|(path, _)| path.parent() == Some(directory) && is_module_file(path))
+            .filter_map(|(_, tracked)| tracked.file().cloned());
+        Module::new(directory.into(), files.collect(), None)
+    }
 }
 
-/// Whether a file may name a state: in a backend, or in the `states` block of the workspace file.
+/// Whether a file may name a state: in a backend or its locals, or in the `states` block of the workspace file.
 fn may_name_state(file: &Arc<ConfigFile>) -> bool {
     let mut blocks = file.blocks();
-    blocks.any(|block| matches!(block.keyword, "terraform" | "states"))
+    blocks.any(|block| matches!(block.keyword, "terraform" | "locals" | "states"))
 }
 
 /// Reads a configuration file again if its stamp changed.

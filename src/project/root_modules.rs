@@ -8,6 +8,7 @@ use crate::config::Module;
 
 use super::Workspace;
 use super::discover::called_directories;
+use super::module_sources::local_directories;
 use super::paths::{is_editable, relative};
 
 /// The facts about one module that decide whether it is a root module.
@@ -15,6 +16,7 @@ use super::paths::{is_editable, relative};
 pub(crate) struct RootEvidence {
     has_backend: bool,
     has_provider: bool,
+    configures_provider: bool,
     /// Whether it has a `resource`, `data` or `module` block, or one such as `import`. A folder of
     /// shared files has none.
     pub(crate) has_resources: bool,
@@ -27,6 +29,7 @@ impl RootEvidence {
         Self {
             has_backend: module.backend().is_some(),
             has_provider: !module.providers().is_empty(),
+            configures_provider: module.configures_provider(),
             has_resources: !module.resources().is_empty()
                 || !module.calls.is_empty()
                 || !module.refactorings.is_empty(),
@@ -41,15 +44,24 @@ pub(super) struct RootModules<'a> {
     called: HashSet<PathBuf>,
     /// In a repository with backends, a directory without one is usually an unused module.
     uses_backends: bool,
+    /// The directories with a file to which another directory links.
+    linked: HashSet<&'a Path>,
+    /// The directories that collect called modules.
+    libraries: HashSet<PathBuf>,
 }
 
 impl<'a> RootModules<'a> {
     pub(super) fn new(workspace: &'a Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>) -> Self {
         let has_backend =
             |module: &Arc<Module>| module.backend().is_some() && is_editable(&module.directory);
+        let called = called_directories(modules);
+        let links = workspace.listing.symlinks.iter();
+        let links = links.filter(|(link, target)| link.parent() != target.parent());
         Self {
             workspace,
-            called: called_directories(modules),
+            linked: links.filter_map(|(_, target)| target.parent()).collect(),
+            libraries: find_libraries(&workspace.root, modules, &called),
+            called,
             uses_backends: modules.values().any(has_backend),
         }
     }
@@ -73,12 +85,50 @@ impl<'a> RootModules<'a> {
         }
         let name = relative(root, &module.directory);
         let block = layout.stack_blocks.find(&[&name]);
-        let may_be_applied = !self.uses_backends
-            || evidence.has_provider
+        let may_be_applied = (!self.uses_backends || evidence.has_provider)
+            && !self.is_shared(&module.directory)
             || evidence.has_missing_files
             || is_locked
             || block.is_some();
         block.is_some_and(|block| *block.label == *name)
             || may_be_applied && evidence.has_resources && !self.is_called(module)
     }
+
+    /// Whether a directory has files for other stacks, or lies among called modules.
+    fn is_shared(&self, directory: &Path) -> bool {
+        self.linked.contains(directory)
+            || directory
+                .parent()
+                .is_some_and(|it| self.libraries.contains(it))
+    }
+}
+
+/// Finds the directories such as `modules`. At least half of their modules are called. The others
+/// call none of these, and no module has a backend.
+fn find_libraries(
+    root: &Path,
+    modules: &HashMap<Arc<Path>, Arc<Module>>,
+    called: &HashSet<PathBuf>,
+) -> HashSet<PathBuf> {
+    let mut by_parent: HashMap<&Path, Vec<&Module>> = HashMap::new();
+    for module in modules.values() {
+        if let Some(parent) = module.directory.parent().filter(|it| *it != root) {
+            by_parent.entry(parent).or_default().push(module);
+        }
+    }
+    let is_library = |parent: &Path, members: &[&Module]| {
+        let (used, unused): (Vec<&Module>, Vec<_>) = members
+            .iter()
+            .partition(|it| called.contains(&*it.directory));
+        let mut calls = unused
+            .iter()
+            .flat_map(|it| local_directories(it).into_values());
+        used.len() >= unused.len()
+            && members.iter().all(|it| it.backend().is_none())
+            && !calls.any(|directory| directory.parent() == Some(parent))
+    };
+    let libraries = by_parent
+        .into_iter()
+        .filter(|(parent, members)| is_library(parent, members));
+    libraries.map(|(parent, _)| parent.to_owned()).collect()
 }

@@ -21,6 +21,8 @@ pub(crate) struct StateIdentity {
     directory: Arc<Path>,
     workspace: Box<str>,
     pub(crate) address: Option<StateAddress>,
+    /// Matches the addresses of its other Terraform workspaces.
+    pub(crate) workspace_pattern: Option<StateAddress>,
     backend: Option<BackendDigest>,
     /// The file with the state, or with its inventory. `None` without a state.
     file: Option<Arc<Path>>,
@@ -84,6 +86,7 @@ impl StateIdentity {
             directory: stack.directory.clone(),
             workspace: stack.workspace.clone(),
             address,
+            workspace_pattern: stack.workspace_pattern(),
             backend: stack.backend.as_deref().map(BackendDigest::new),
             file: state.map(|state| state.path.clone()),
             lineage: state.and_then(|state| state.file.lineage.clone()),

@@ -54,14 +54,9 @@ impl<'a> StackTrees<'a> {
 
     fn build(&self, stack: &StackDefinition, tool: Tool) -> Option<Arc<ModuleTree>> {
         let root = self.modules.get(stack.root_module.as_ref()?)?;
-        let manifest = stack.directory.join(".terraform/modules/modules.json");
-        let manifest = self.workspace.manifests.get(&manifest).map(|(_, it)| &**it);
-        Some(Arc::new(ModuleTree::new(
-            root,
-            manifest,
-            self.modules,
-            tool,
-        )))
+        let manifest = self.workspace.manifest(&stack.directory);
+        let tree = ModuleTree::new(root, manifest, self.modules, tool, None);
+        Some(Arc::new(tree))
     }
 }
 

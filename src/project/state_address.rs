@@ -3,6 +3,7 @@
 //!
 //! The arguments are those of <https://developer.hashicorp.com/terraform/language/backend>.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -11,7 +12,7 @@ use serde_json::{Value as Json, json};
 
 use crate::config::BackendConfig;
 
-use super::{StackInput, normalize};
+use super::{DEFAULT_WORKSPACE, StackInput, normalize, relative};
 
 /// Identifies a state by the arguments that locate it. Credentials, locks and encryption are left
 /// out.
@@ -23,97 +24,319 @@ pub enum StateAddress {
     Remote(Box<[Box<str>]>),
 }
 
+/// The usual name of a state's file or object.
+const DEFAULT_KEY: &str = "terraform.tfstate";
+
+/// Stands for the name of any Terraform workspace in an address. No real name has this character.
+const ANY_WORKSPACE: &str = "\0";
+
+/// Why the address of a state is unknown.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum AddressGap {
+    /// The type of the backend is not supported.
+    Unsupported,
+    /// These arguments would locate the state. At least one list has an entry.
+    Arguments {
+        missing: Vec<&'static str>,
+        unknown: Vec<&'static str>,
+    },
+}
+
 impl StateAddress {
     /// `None` if a locating argument or the type of the backend is unknown. `directory` is where
     /// Terraform runs.
     pub fn new(backend: &BackendConfig, workspace: &str, directory: &Path) -> Option<Self> {
-        // an empty text is a placeholder for `-backend-config`
-        let required = |name| backend.text(name).filter(|text| !text.is_empty());
-        let optional = |name, default| match backend.arguments.get(name) {
-            None => backend.is_complete.then_some(default),
-            Some(Some(Json::Null)) => Some(default),
-            Some(_) => backend.text(name),
+        Self::locate(backend, workspace, directory).ok()
+    }
+
+    /// The same as [`Self::new`], with the reason for an unknown address.
+    pub(crate) fn locate(
+        backend: &BackendConfig,
+        workspace: &str,
+        directory: &Path,
+    ) -> Result<Self, AddressGap> {
+        let mut reader = AddressReader {
+            backend,
+            workspace,
+            directory,
+            missing: Vec::new(),
+            unknown: Vec::new(),
         };
-        let kind = if backend.is_cloud() {
+        let address = reader.read_address().ok_or(AddressGap::Unsupported)?;
+        let AddressReader {
+            missing, unknown, ..
+        } = reader;
+        if missing.is_empty() && unknown.is_empty() {
+            Ok(address)
+        } else {
+            Err(AddressGap::Arguments { missing, unknown })
+        }
+    }
+
+    /// The address with a placeholder for each part that may name a Terraform workspace. Compare
+    /// these with [`StackInput::workspace_pattern`].
+    pub(crate) fn workspace_patterns(&self) -> Vec<Self> {
+        let Self::Remote(values) = self else {
+            return Vec::new();
+        };
+        let Some((name, others)) = values.split_last() else {
+            return Vec::new();
+        };
+        let separators = name.match_indices(['/', ':']).map(|(at, _)| at + 1);
+        let patterns = [0].into_iter().chain(separators).map(|start| {
+            let end = name[start..].find('/').map_or(name.len(), |it| start + it);
+            let name = [&name[..start], ANY_WORKSPACE, &name[end..]].concat();
+            Self::Remote(others.iter().cloned().chain([name.into()]).collect())
+        });
+        patterns.collect()
+    }
+
+    /// The address for users: a path, or the type of the backend and the names in it.
+    pub(crate) fn describe(&self, root: &Path) -> String {
+        match self {
+            Self::File(path) => relative(root, path).into(),
+            Self::Remote(values) => {
+                let names = values.iter().skip(2).filter(|it| !it.is_empty());
+                // The query of a URL can have a token.
+                let names: Vec<_> = names.filter_map(|it| it.split('?').next()).collect();
+                format!("{}:{}", values[0], names.join("/"))
+            }
+        }
+    }
+}
+
+/// Reads the arguments that locate a state. It notes each gap and goes on, to find all gaps.
+struct AddressReader<'a> {
+    backend: &'a BackendConfig,
+    workspace: &'a str,
+    /// Where Terraform runs.
+    directory: &'a Path,
+    missing: Vec<&'static str>,
+    unknown: Vec<&'static str>,
+}
+
+impl<'a> AddressReader<'a> {
+    /// `None` for an unsupported backend. Readers often write the whole name of a stored object in
+    /// place of a Terraform workspace, so an address has that name.
+    fn read_address(&mut self) -> Option<StateAddress> {
+        let workspace = self.workspace;
+        let kind = if self.backend.is_cloud() {
             "remote"
         } else {
-            &backend.kind
+            &self.backend.kind
         };
-        let server = identify_server(backend, directory)?;
-        let remote = |values: &[&str]| {
-            let values = [&[kind, &server], values].concat();
-            Self::Remote(values.into_iter().map(Box::from).collect())
-        };
-        let file = |path: &str| Self::File(follow_link(normalize(&directory.join(path))));
-        let is_default = workspace == "default";
-        Some(match kind {
-            "local" if is_default => file(optional("path", "terraform.tfstate")?),
-            "local" => {
-                let workspaces = optional("workspace_dir", "terraform.tfstate.d")?;
-                file(&format!("{workspaces}/{workspace}/terraform.tfstate"))
-            }
-            "s3" if is_default => remote(&[required("bucket")?, required("key")?]),
-            // readers often write this whole key instead of the workspace
+        let names: Vec<Cow<str>> = match kind {
+            "local" => return Some(self.read_file()),
             "s3" => {
-                let prefix = optional("workspace_key_prefix", "env:")?;
-                let key = format!("{prefix}/{workspace}/{}", required("key")?);
-                remote(&[required("bucket")?, key.trim_start_matches('/')])
+                let (bucket, key) = (self.required("bucket"), self.required("key"));
+                vec![bucket.into(), self.key_in_workspace(key, "env:")]
+            }
+            "oci" => {
+                let (bucket, key) = (self.required("bucket"), self.optional("key", DEFAULT_KEY));
+                vec![bucket.into(), self.key_in_workspace(key, "tf-state-env")]
             }
             "gcs" => {
-                let prefix = optional("prefix", "")?.trim_matches('/');
-                remote(&[required("bucket")?, prefix, workspace])
+                let bucket = self.required("bucket");
+                let prefix = self.optional("prefix", "").trim_matches('/');
+                vec![bucket.into(), prefix.into(), workspace.into()]
             }
             "azurerm" => {
-                let account = required("storage_account_name")?;
-                remote(&[
-                    account,
-                    required("container_name")?,
-                    required("key")?,
-                    workspace,
-                ])
+                let account = self.required("storage_account_name");
+                let (container, key) = (self.required("container_name"), self.required("key"));
+                vec![
+                    account.into(),
+                    container.into(),
+                    self.with_suffix(key, "env:"),
+                ]
             }
-            "cos" | "oci" | "oss" => {
-                let prefix = match kind {
-                    "cos" => optional("prefix", "")?,
-                    "oss" => optional("prefix", "env:")?,
-                    _ if is_default => "",
-                    _ => optional("workspace_key_prefix", "tf-state-env")?,
-                };
-                let key = optional("key", "terraform.tfstate")?;
-                remote(&[
-                    required("bucket")?,
-                    prefix.trim_matches('/'),
-                    key,
-                    workspace,
-                ])
+            "cos" | "oss" => {
+                let bucket = self.required("bucket");
+                let prefix = self.optional("prefix", if kind == "oss" { "env:" } else { "" });
+                let key = self.optional("key", DEFAULT_KEY);
+                let workspace = if self.is_default() { "" } else { workspace };
+                vec![bucket.into(), join_path([prefix, workspace, key]).into()]
             }
-            "consul" => remote(&[required("path")?, workspace]),
-            "http" => remote(&[without_credentials(required("address")?)?]),
+            "consul" => {
+                let path = self.required("path");
+                vec![self.with_suffix(path, "-env:")]
+            }
+            "http" => vec![self.parsed("address", without_credentials).into()],
             "kubernetes" => {
-                let namespace = optional("namespace", "default")?;
-                remote(&[namespace, required("secret_suffix")?, workspace])
+                let namespace = self.optional("namespace", "default");
+                vec![
+                    namespace.into(),
+                    self.required("secret_suffix").into(),
+                    workspace.into(),
+                ]
             }
             "pg" => {
-                let database = identify_database(required("conn_str")?)?;
-                let schema = optional("schema_name", "terraform_remote_state")?;
-                remote(&[
-                    &database,
-                    schema,
-                    optional("table_name", "states")?,
-                    workspace,
-                ])
+                let database = self.parsed("conn_str", identify_database);
+                let schema = self.optional("schema_name", "terraform_remote_state");
+                let table = self.optional("table_name", "states");
+                vec![
+                    database.into(),
+                    schema.into(),
+                    table.into(),
+                    workspace.into(),
+                ]
             }
             "remote" => {
-                let host = optional("hostname", "app.terraform.io")?;
-                remote(&[
-                    host,
-                    required("organization")?,
-                    &cloud_workspace(backend, workspace)?,
-                ])
+                let host = self.optional("hostname", "app.terraform.io");
+                let organization = self.required("organization");
+                vec![
+                    host.into(),
+                    organization.into(),
+                    self.cloud_workspace().into(),
+                ]
             }
             _ => return None,
-        })
+        };
+        let values = [kind.into(), self.identify_server().into()]
+            .into_iter()
+            .chain(names);
+        Some(StateAddress::Remote(values.map(Box::from).collect()))
     }
+
+    fn read_file(&mut self) -> StateAddress {
+        let path = if self.is_default() {
+            PathBuf::from(self.optional("path", DEFAULT_KEY))
+        } else {
+            let workspaces = self.optional("workspace_dir", "terraform.tfstate.d");
+            [workspaces, self.workspace, DEFAULT_KEY].iter().collect()
+        };
+        StateAddress::File(follow_link(normalize(&self.directory.join(path))))
+    }
+
+    fn is_default(&self) -> bool {
+        self.workspace == DEFAULT_WORKSPACE
+    }
+
+    /// The value of an argument. Null if it is unset or unknown.
+    fn value(&mut self, name: &'static str) -> &'a Json {
+        match self.backend.arguments.get(name) {
+            Some(Some(value)) => return value,
+            None if self.backend.is_complete => {}
+            _ => self.unknown.push(name),
+        }
+        &Json::Null
+    }
+
+    fn optional(&mut self, name: &'static str, default: &'a str) -> &'a str {
+        match self.value(name) {
+            Json::String(text) => return text,
+            Json::Null => {}
+            _ => self.unknown.push(name),
+        }
+        default
+    }
+
+    fn required(&mut self, name: &'static str) -> &'a str {
+        let text = self.optional(name, "");
+        // An empty text is a placeholder for `-backend-config`.
+        if text.is_empty() {
+            self.note_missing(name);
+        }
+        text
+    }
+
+    fn note_missing(&mut self, name: &'static str) {
+        if !self.unknown.contains(&name) {
+            self.missing.push(name);
+        }
+    }
+
+    /// A required argument that counts as unknown if it cannot be parsed.
+    fn parsed<T: Default>(&mut self, name: &'static str, parse: fn(&'a str) -> Option<T>) -> T {
+        let text = self.required(name);
+        let parsed = parse(text);
+        if parsed.is_none() && !text.is_empty() {
+            self.unknown.push(name);
+        }
+        parsed.unwrap_or_default()
+    }
+
+    fn key_in_workspace(&mut self, key: &'a str, default_prefix: &'a str) -> Cow<'a, str> {
+        if self.is_default() {
+            return key.into();
+        }
+        let prefix = self.optional("workspace_key_prefix", default_prefix);
+        join_path([prefix, self.workspace, key]).into()
+    }
+
+    fn with_suffix(&self, name: &'a str, separator: &str) -> Cow<'a, str> {
+        if self.is_default() {
+            return name.into();
+        }
+        [name, separator, self.workspace].concat().into()
+    }
+
+    /// The name of a workspace in a service such as HCP Terraform.
+    fn cloud_workspace(&mut self) -> String {
+        let workspaces = self.value("workspaces");
+        if let Some(name) = workspaces["name"].as_str() {
+            return name.to_owned();
+        }
+        if workspaces.is_null() || self.is_default() {
+            self.note_missing("workspaces");
+        }
+        let prefix = workspaces["prefix"].as_str().unwrap_or_default();
+        [prefix, self.workspace].concat()
+    }
+
+    /// Identifies the server, cluster or cloud of a backend. Two of them can have states with equal
+    /// names.
+    fn identify_server(&mut self) -> String {
+        let server = match &*self.backend.kind {
+            "s3" => {
+                let (endpoints, deprecated) = (self.value("endpoints"), self.value("endpoint"));
+                let endpoint = endpoints["s3"].as_str().or(deprecated.as_str());
+                // The name of a bucket is unique in one partition.
+                let region = self.backend.text("region").unwrap_or_default();
+                let mut partitions = ["cn-", "us-gov-", "eusc-"].into_iter();
+                let partition = partitions.find(|prefix| region.starts_with(prefix));
+                json!([endpoint.map(|it| it.trim_end_matches('/')), partition])
+            }
+            "azurerm" => json!([
+                self.optional("environment", "public"),
+                self.value("metadata_host")
+            ]),
+            "gcs" => json!(
+                self.optional("storage_custom_endpoint", "")
+                    .trim_end_matches('/')
+            ),
+            "cos" => json!(["region", "endpoint", "domain"].map(|it| self.value(it))),
+            "oci" => json!(["region", "namespace"].map(|it| self.value(it))),
+            "consul" => json!(["address", "datacenter"].map(|it| self.value(it))),
+            "kubernetes" => self.identify_cluster(),
+            _ => Json::Null,
+        };
+        server.to_string()
+    }
+
+    fn identify_cluster(&mut self) -> Json {
+        let (path, paths) = (self.value("config_path"), self.value("config_paths"));
+        let paths = paths.as_array().into_iter().flatten().chain([path]);
+        let files = paths.filter_map(Json::as_str).map(|path| {
+            if path.starts_with('~') {
+                return path.to_owned();
+            }
+            normalize(&self.directory.join(path)).display().to_string()
+        });
+        let files: Vec<_> = files.collect();
+        let cluster = [
+            "host",
+            "config_context",
+            "config_context_cluster",
+            "in_cluster_config",
+        ];
+        json!([files, cluster.map(|it| self.value(it))])
+    }
+}
+
+/// Joins the parts of an object's name, as Go's `path.Join` does.
+fn join_path(parts: [&str; 3]) -> String {
+    let steps = parts.into_iter().flat_map(|part| part.split('/'));
+    Vec::from_iter(steps.filter(|step| !step.is_empty())).join("/")
 }
 
 impl StackInput {
@@ -124,6 +347,21 @@ impl StackInput {
             let state = self.stored_state().filter(|_| is_local)?;
             Some(StateAddress::File(state.path.to_path_buf()))
         })
+    }
+
+    /// Why the backend of the stack does not tell where its state is.
+    pub(crate) fn address_gap(&self) -> Option<AddressGap> {
+        StateAddress::locate(self.backend.as_ref()?, &self.workspace, &self.directory).err()
+    }
+
+    /// Matches the states of the other Terraform workspaces of a `default` workspace. A service such
+    /// as HCP Terraform has the workspaces of all stacks side by side, so it has no such pattern.
+    pub(crate) fn workspace_pattern(&self) -> Option<StateAddress> {
+        let backend = self.backend.as_ref()?;
+        if *self.workspace != *DEFAULT_WORKSPACE || backend.is_local() || backend.is_cloud() {
+            return None;
+        }
+        self.address_in(ANY_WORKSPACE)
     }
 
     /// Where the backend of the stack stores the state of a Terraform workspace.
@@ -147,70 +385,28 @@ fn follow_link(path: PathBuf) -> PathBuf {
     }
 }
 
-/// Identifies the server, cluster or cloud of a backend. Two of them can have states with equal
-/// names. `None` if an argument that selects it is unknown.
-fn identify_server(backend: &BackendConfig, directory: &Path) -> Option<String> {
-    let argument = |name: &str| match backend.arguments.get(name) {
-        None => backend.is_complete.then_some(Json::Null),
-        Some(value) => value.clone(),
-    };
-    let arguments =
-        |names: &[&str]| -> Option<Json> { names.iter().map(|name| argument(name)).collect() };
-    let server = match &*backend.kind {
-        "s3" => {
-            let (endpoints, deprecated) = (argument("endpoints")?, argument("endpoint")?);
-            let endpoint = endpoints["s3"].as_str().or(deprecated.as_str());
-            // The name of a bucket is unique in one partition.
-            let region = backend.text("region").unwrap_or_default();
-            let partitions = ["cn-", "us-gov-", "eusc-"];
-            json!([
-                endpoint,
-                partitions
-                    .iter()
-                    .find(|prefix| region.starts_with(**prefix))
-            ])
-        }
-        "azurerm" => json!([
-            argument("environment")?.as_str().unwrap_or("public"),
-            argument("metadata_host")?
-        ]),
-        "gcs" => argument("storage_custom_endpoint")?,
-        "cos" => arguments(&["region", "endpoint", "domain"])?,
-        "oci" => arguments(&["region", "namespace"])?,
-        "consul" => arguments(&["address", "datacenter"])?,
-        "kubernetes" => {
-            let (path, paths) = (argument("config_path")?, argument("config_paths")?);
-            let paths = paths.as_array().into_iter().flatten().chain([&path]);
-            let files = paths.filter_map(Json::as_str).map(|path| {
-                if path.starts_with('~') {
-                    return path.to_owned();
-                }
-                normalize(&directory.join(path)).display().to_string()
-            });
-            let cluster = arguments(&[
-                "host",
-                "config_context",
-                "config_context_cluster",
-                "in_cluster_config",
-            ])?;
-            json!([Vec::from_iter(files), cluster])
-        }
-        _ => Json::Null,
-    };
-    Some(server.to_string())
-}
-
-/// The parts of a PostgreSQL URL that select the database. Parameters can replace its host and path.
-fn identify_database(url: &str) -> Option<String> {
-    let mut parts = without_credentials(url)?.split(['?', '&']);
-    let mut locating = vec![parts.next()?];
-    locating.extend(parts.filter(|parameter| {
+/// The parts of a PostgreSQL connection string that select the database. It is a URL, whose
+/// parameters can replace its host and path, or a list of such parameters.
+fn identify_database(connection: &str) -> Option<String> {
+    let is_locating = |parameter: &&str| {
         matches!(
             parameter.split_once('='),
             Some(("host" | "port" | "dbname", _))
         )
-    }));
-    Some(locating.join("&"))
+    };
+    if let Some(url) = without_credentials(connection) {
+        let mut parts = url.split(['?', '&']);
+        let path = parts.next();
+        return Some(Vec::from_iter(path.into_iter().chain(parts.filter(is_locating))).join("&"));
+    }
+    // A quoted value, such as a password, can contain anything.
+    if connection.contains(['\'', '\\']) {
+        return None;
+    }
+    let mut parameters: Vec<_> = connection.split_whitespace().filter(is_locating).collect();
+    parameters.sort_unstable();
+    let has = |name| parameters.iter().any(|it| it.starts_with(name));
+    (has("host=") && has("dbname=")).then(|| parameters.join("&"))
 }
 
 /// A URL from its host on. `None` for other text.
@@ -218,14 +414,4 @@ fn without_credentials(url: &str) -> Option<&str> {
     let (_, rest) = url.split_once("://")?;
     let authority = rest.split('/').next()?;
     Some(&rest[authority.rfind('@').map_or(0, |at| at + 1)..])
-}
-
-/// The name of a workspace in a service such as HCP Terraform.
-fn cloud_workspace(backend: &BackendConfig, workspace: &str) -> Option<String> {
-    let workspaces = backend.arguments.get("workspaces")?.as_ref()?;
-    if let Some(name) = workspaces["name"].as_str() {
-        return Some(name.to_owned());
-    }
-    let prefix = workspaces["prefix"].as_str().unwrap_or_default();
-    (workspace != "default").then(|| format!("{prefix}{workspace}"))
 }

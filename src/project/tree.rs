@@ -1,6 +1,6 @@
 //! The module tree of a stack: its root module and all module calls below it.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,9 +13,10 @@ use crate::identity::{Address, ModulePath};
 use crate::limits::Limit;
 use crate::settings::Tool;
 
+use super::computed_calls::{CallEvaluator, ModuleRequest};
 use super::is_editable;
-use super::manifest::Manifest;
-use super::paths::normalize;
+use super::manifest::{InstalledModule, Manifest};
+use super::module_sources::{PossibleModules, is_local, source_directory};
 
 /// A resource block, by its module in the stack's tree.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -35,6 +36,10 @@ pub struct ModuleTree {
     pub(crate) tool: Tool,
     /// The first node whose calls were left out, and the reason.
     pub(crate) cut_node: Option<(usize, Limit)>,
+    /// Whether a source or a version is no literal, so that each stack needs its own tree.
+    pub(super) has_computed_calls: bool,
+    /// The modules that computed sources may name.
+    pub(crate) possible_modules: PossibleModules,
 }
 
 /// A tree equals only itself. The analysis reuses it until one of its modules changes.
@@ -54,19 +59,21 @@ pub struct ModuleNode {
     pub name: Box<str>,
     /// The positions of the nodes that it calls, sorted by name.
     pub children: Range<usize>,
-    /// The source of the call, if it is a literal.
+    /// The source of the call, if it is known.
     pub source: Option<Box<str>>,
-    /// Whether the installed module differs from the called one, here or in a caller. The module that
-    /// the next `init` installs is unknown.
+    /// Whether this may not be the called module, here or in a caller. The module that the next `init`
+    /// installs is unknown.
     pub is_outdated: bool,
 }
 
 impl ModuleTree {
-    pub(crate) fn new(
+    /// Without an `evaluator`, calls with a computed source or version are left out.
+    pub(super) fn new(
         root: &Arc<Module>,
         manifest: Option<&Manifest>,
         modules: &HashMap<Arc<Path>, Arc<Module>>,
         tool: Tool,
+        evaluator: Option<&CallEvaluator>,
     ) -> Self {
         let as_read = |module: &Arc<Module>| match &module.without_tofu_files {
             Some(module) if tool == Tool::Terraform => module.clone(),
@@ -84,6 +91,8 @@ impl ModuleTree {
             has_tofu_files: root.without_tofu_files.is_some(),
             tool,
             cut_node: None,
+            has_computed_calls: false,
+            possible_modules: PossibleModules::default(),
         };
         let mut pending = vec![(0, 0)];
         while let Some((at, depth)) = pending.pop() {
@@ -103,18 +112,22 @@ impl ModuleTree {
                 continue;
             }
             let first_child = tree.nodes.len();
-            let local = local_directories(&module);
             for (name, call) in module.calls.iter() {
-                let source = module.call_source(name);
-                let mut is_outdated = tree.nodes[at].is_outdated;
-                let directory = source.and_then(|it| local.get(it)).or_else(|| {
+                let Some(mut request) = tree.read_call(at, name, evaluator) else {
+                    continue;
+                };
+                if let Some(pattern) = request.alternatives.take() {
+                    tree.possible_modules.add(pattern, modules);
+                }
+                let installed = || {
                     let mut path = tree.call_path(at);
                     path.push(name.clone());
-                    let installed = manifest?.find(&path.join("."))?;
-                    is_outdated |= installed.is_outdated_for(source, module.call_version(name));
-                    Some(&installed.directory)
-                });
-                let Some(called) = directory.and_then(|it| modules.get(&**it)) else {
+                    manifest?.find(&path.join("."))
+                };
+                let Some((directory, is_outdated)) = locate(&module, &request, installed) else {
+                    continue;
+                };
+                let Some(called) = modules.get(&*directory) else {
                     continue;
                 };
                 tree.has_tofu_files |= called.without_tofu_files.is_some();
@@ -127,8 +140,8 @@ impl ModuleTree {
                     caller: Some((at, call.clone())),
                     name: name.clone(),
                     children: 0..0,
-                    source: source.map(Into::into),
-                    is_outdated,
+                    source: request.source,
+                    is_outdated: is_outdated || tree.nodes[at].is_outdated,
                 });
                 pending.push((tree.nodes.len() - 1, depth + 1));
             }
@@ -136,6 +149,23 @@ impl ModuleTree {
         }
         tree.nodes.shrink_to_fit();
         tree
+    }
+
+    /// The request of the call `name` in the module of `node`.
+    fn read_call(
+        &mut self,
+        node: usize,
+        name: &str,
+        evaluator: Option<&CallEvaluator>,
+    ) -> Option<ModuleRequest> {
+        let module = &self.nodes[node].module;
+        if !module.computed_sources().contains_key(name) {
+            return Some(ModuleRequest::literal(module, name));
+        }
+        self.has_computed_calls = true;
+        let mut path: Vec<_> = self.with_callers(node).collect();
+        path.reverse();
+        evaluator?.evaluate(&path, name)
     }
 
     /// The same tree with a new version of one module, which has the same calls.
@@ -155,7 +185,11 @@ impl ModuleTree {
                 *call = new_call.clone();
             }
         }
-        Self { nodes, ..*self }
+        Self {
+            nodes,
+            possible_modules: self.possible_modules.clone(),
+            ..*self
+        }
     }
 
     /// Whether the tree was built from these modules.
@@ -333,6 +367,24 @@ impl ModuleTree {
     }
 }
 
+/// The directory of a called module, and whether `init` may install another one.
+fn locate<'a>(
+    caller: &Module,
+    request: &ModuleRequest,
+    find_installed: impl FnOnce() -> Option<&'a InstalledModule>,
+) -> Option<(PathBuf, bool)> {
+    let (source, version) = (request.source.as_deref(), request.version.as_deref());
+    if let Some(directory) = source.and_then(|it| source_directory(caller, it)) {
+        // The last `init` shows which module the stack really calls.
+        let is_outdated =
+            request.is_guess && find_installed().is_none_or(|it| it.directory != directory);
+        return Some((directory, is_outdated));
+    }
+    let installed = find_installed()?;
+    let is_outdated = request.is_unknown || installed.is_outdated_for(source, version);
+    Some((installed.directory.clone(), is_outdated))
+}
+
 /// The configuration that the caller passes to the module. `None` if it is unknown. A `providers`
 /// map without the default configuration does not end its inheritance:
 /// <https://github.com/hashicorp/terraform/issues/35781>.
@@ -381,23 +433,4 @@ fn is_proxy(provider: &MergedBlock) -> bool {
     provider.is_complete()
         && body.blocks.is_empty()
         && !provider.attribute_names().iter().any(|it| is_setting(it))
-}
-
-/// The directories that a module calls, by their local source. Many calls usually share one.
-pub(crate) fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
-    let mut directories = BTreeMap::new();
-    let sources = caller.calls.keys().filter_map(|it| caller.call_source(it));
-    for source in sources.filter(|it| is_local(it)) {
-        let directory = || normalize(&caller.directory.join(source));
-        directories.entry(source).or_insert_with(directory);
-    }
-    directories
-}
-
-/// Whether a source is a path relative to the caller's directory.
-pub(crate) fn is_local(source: &str) -> bool {
-    ["./", "../", ".\\", "..\\"]
-        .iter()
-        .any(|it| source.starts_with(it))
-        || matches!(source, "." | "..")
 }

@@ -91,6 +91,12 @@ impl InputVariables {
         }
     }
 
+    /// The input of a variable. `None` if its default counts.
+    pub(crate) fn input(&self, name: &str) -> Option<Value> {
+        let value = self.values.get(name).cloned();
+        value.or_else(|| (!self.is_complete).then(Value::unknown))
+    }
+
     pub(super) fn has_overridable_values(&self) -> bool {
         !self.overridable.is_empty()
     }

@@ -1,10 +1,12 @@
 //! Everything known about one resource. For this, its configuration is evaluated again.
 
+use std::collections::BTreeSet;
+
 use arcstr::ArcStr;
 
 use super::{
-    IdentityStatus, OtherRealmRow, ReadStates, RelatedRow, Relation, ResourceMatch, ResourceReport,
-    RowRelation, related_rows,
+    IdentityStatus, MissingOwner, OtherRealmRow, ReadStates, RelatedRow, Relation, ResourceMatch,
+    ResourceReport, RowRelation, related_rows,
 };
 use crate::analysis::Snapshot;
 use crate::checks::{Finding, UnreachedTag, unreached_tag};
@@ -53,6 +55,8 @@ pub struct Explanation<'a> {
     pub related: Vec<RelatedRow>,
     /// For `terraform_remote_state`: the stacks whose state it reads.
     pub read_states: Option<ReadStates>,
+    /// For `terraform_remote_state`: why it, or one of its instances, reads no known stack.
+    pub(crate) missing_owners: BTreeSet<MissingOwner>,
     /// Rows with the same id in another realm.
     pub other_realms: Vec<OtherRealmRow<'a>>,
     /// The findings about it.
@@ -126,6 +130,10 @@ impl<'a> Explanation<'a> {
         let shown_at = resource_id.and_then(|it| snapshot.resource_location(stack, it));
         let header = block.as_ref().map(BlockRef::header_location);
         let report = target.row.map(|it| ResourceReport::new(snapshot, it));
+        let read_states = ReadStates::new(snapshot, target.row.as_slice());
+        let missing_owners = resource_id.filter(|_| read_states.is_none());
+        let missing_owners =
+            missing_owners.map(|it| MissingOwner::explain(snapshot, stack, it, Some(address)));
         let mut explanation = Self {
             stack: target.stack,
             address: address.clone(),
@@ -142,7 +150,8 @@ impl<'a> Explanation<'a> {
             tag_support,
             provider_source,
             unreached_tag: target.row.and_then(|it| unreached_tag(snapshot, it)),
-            read_states: ReadStates::new(snapshot, target.row.as_slice()),
+            read_states,
+            missing_owners: missing_owners.unwrap_or_default(),
             related: related_rows(snapshot, &rows_at_same_address(snapshot, target.row)),
             other_realms: report
                 .as_ref()

@@ -11,7 +11,7 @@ use crate::project::TagSupport;
 use crate::state::{identity_json, merge_objects, no_identity_json};
 
 use super::json::{location_json, row_name_json, timed_state_json};
-use super::{ConfiguredTag, Explanation, RowRelation};
+use super::{ConfiguredTag, Explanation, MissingOwner, RowRelation};
 
 /// Everything known about a resource.
 pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value {
@@ -96,6 +96,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         "read_after_apply_by": related(RowRelation::Reader, Timing::is_planned),
         "owned_by": related(RowRelation::Owner, Timing::is_recorded),
         "owned_after_apply_by": related(RowRelation::Owner, Timing::is_planned),
+        "no_owner": Vec::from_iter(explanation.missing_owners.iter().map(MissingOwner::to_json)),
         "near": other_realms.collect::<Vec<_>>(),
         "findings": findings.collect::<Vec<_>>(),
         "limits": limits.collect::<Vec<_>>(),

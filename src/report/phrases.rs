@@ -7,6 +7,7 @@ use crate::checks::format_age;
 use crate::claims::{RowOrStack, Timing};
 use crate::identity::{Identity, NoIdentity};
 use crate::plan::Stack;
+use crate::project::AddressGap;
 use crate::settings::StateSettings;
 
 use super::markdown::{code, prose};
@@ -116,6 +117,31 @@ pub fn describe_state(stack: &Stack, settings: Option<&StateSettings>) -> String
     let max_days = settings.and_then(|it| it.is_old(stack, now));
     let old = max_days.map(|days| format!(", older than {}", count_noun(days as usize, "day")));
     [serial, cached, old].into_iter().flatten().collect()
+}
+
+/// Says which arguments keep a backend or a block from locating a state.
+pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
+    let AddressGap::Arguments { missing, unknown } = gap else {
+        return format!("{subject} has a backend type whose addresses gantrycd-ls does not know");
+    };
+    let parts = [("lacks", missing), ("has an unknown", unknown)].into_iter();
+    let parts = parts
+        .filter(|(_, names)| !names.is_empty())
+        .map(|(verb, names)| {
+            format!(
+                "{verb} {}",
+                join_with_and(names.iter().map(|it| format!("`{it}`")))
+            )
+        });
+    format!("{subject} {}", Vec::from_iter(parts).join(", and "))
+}
+
+/// `a, b and c`.
+pub(crate) fn join_with_and(names: impl IntoIterator<Item = String>) -> String {
+    match &Vec::from_iter(names)[..] {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        names => names.concat(),
+    }
 }
 
 /// The first ten names, and how many more there are.

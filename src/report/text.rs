@@ -176,6 +176,9 @@ impl ReportPrinter<'_> {
     }
 
     fn write_identity(&mut self, explanation: &Explanation) {
+        if explanation.read_states.is_some() || !explanation.missing_owners.is_empty() {
+            return self.write_field("identity", "none: it reads a state, not an object");
+        }
         let (label, identity) = match explanation.recorded() {
             IdentityStatus::Claims(identity) => ("identity", identity),
             IdentityStatus::Reads(identity) => ("reads", identity),
@@ -232,6 +235,13 @@ impl ReportPrinter<'_> {
             let text = states.describe(|owner| self.snapshot.stacks[owner.stack].name.to_string());
             self.write_heading("  Others");
             return self.write_wrapped("    ", &text);
+        }
+        if !explanation.missing_owners.is_empty() {
+            self.write_heading("  Others");
+            for reason in explanation.missing_owners.iter().take(MAX_NAMES) {
+                self.write_wrapped("    no owner: ", &reason.message);
+            }
+            return;
         }
         let reads = matches!(explanation.recorded(), IdentityStatus::Reads(_));
         let mut owners = explanation.related(RowRelation::Owner, |it| it.is_recorded());

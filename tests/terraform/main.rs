@@ -2,6 +2,7 @@
 //!
 //! Without Terraform, the answers are those that `recorded/` contains.
 
+mod computed;
 mod expressions;
 mod ignore_changes;
 mod imports;

@@ -1,8 +1,11 @@
 //! Stacks depend on each other in a cycle.
 //!
-//! gantrycd applies a stack after the stacks whose objects it reads. For the stacks of a cycle
-//! there is no such order. Remove one of the data sources, or move the object that it reads to
-//! another stack.
+//! A stack must be applied after the stacks whose objects it reads. For the stacks of a cycle there
+//! is no such order: you cannot create them in a new account, and gantrycd cannot sort them. Remove
+//! one of the data sources, or move the object that it reads to another stack.
+//!
+//! Each data source on a cycle has a finding. The text output of `check` has one report for all
+//! stacks that depend on each other, and counts it once.
 //!
 //! A `terraform_remote_state` data source is a dependency on the stack whose state it reads.
 //!
@@ -56,6 +59,7 @@
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use petgraph::algo::{astar, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
@@ -91,8 +95,8 @@ struct Cycles<'a> {
     /// One dependency for each pair on a cycle. Prefers one that is both recorded and planned.
     pairs: BTreeMap<StackPair, &'a StackDependency>,
     graph: DiGraphMap<StackId, usize>,
-    /// For each stack on a cycle, the number of stacks in that cycle.
-    sizes: BTreeMap<StackId, usize>,
+    /// For each stack on a cycle, all stacks of that cycle.
+    members: BTreeMap<StackId, Arc<[StackId]>>,
 }
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
@@ -103,6 +107,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut dependencies: Vec<_> = readers
         .into_iter()
         .flat_map(|reader| snapshot.dependencies_of(reader))
+        .filter(|dependency| !dependency.is_other_workspace)
         .collect();
     // Of several dependencies at one location, report one that the next apply does not remove.
     dependencies.sort_by_key(|dependency| !dependency.timing.is_planned());
@@ -131,19 +136,23 @@ impl<'a> Cycles<'a> {
     /// Finds the cycles among the dependencies whose timing passes `is_included`.
     fn new(snapshot: &'a Snapshot, is_included: fn(Timing) -> bool) -> Self {
         let mut pairs = BTreeMap::new();
-        for dependency in snapshot.dependencies().filter(|it| is_included(it.timing)) {
+        let dependencies = snapshot.dependencies().filter(|it| !it.is_other_workspace);
+        for dependency in dependencies.filter(|it| is_included(it.timing)) {
             let known = pairs.entry(stack_pair(dependency)).or_insert(dependency);
             if known.timing != Timing::Always && dependency.timing == Timing::Always {
                 *known = dependency;
             }
         }
-        let cycles = find_cycles(&Vec::from_iter(pairs.keys().copied()));
-        let cycle_of: BTreeMap<StackId, usize> = (cycles.iter().enumerate())
-            .flat_map(|(index, stacks)| stacks.iter().map(move |stack| (*stack, index)))
-            .collect();
+        let mut members = BTreeMap::new();
+        for cycle in find_cycles(&Vec::from_iter(pairs.keys().copied())) {
+            let cycle: Arc<[StackId]> = cycle.into();
+            members.extend(cycle.iter().map(|stack| (*stack, cycle.clone())));
+        }
         pairs.retain(|(reader, owner), _| {
-            let cycle = cycle_of.get(reader);
-            reader != owner && cycle.is_some() && cycle == cycle_of.get(owner)
+            reader != owner
+                && members
+                    .get(reader)
+                    .is_some_and(|it| it.binary_search(owner).is_ok())
         });
         // Prefer a path whose dependencies are all both recorded and planned, even if it is longer.
         let max_weight = pairs.len() + 1;
@@ -151,10 +160,9 @@ impl<'a> Cycles<'a> {
             let is_always = dependency.timing == Timing::Always;
             (*reader, *owner, if is_always { 1 } else { max_weight })
         });
-        let sizes = cycle_of.into_iter();
         Self {
             graph: edges.collect(),
-            sizes: sizes.map(|(stack, at)| (stack, cycles[at].len())).collect(),
+            members,
             pairs,
         }
     }
@@ -162,7 +170,7 @@ impl<'a> Cycles<'a> {
     /// The path from the owner back to the reader. `None` if the search takes too long.
     fn return_path(&self, (reader, owner): StackPair) -> Option<Vec<StackId>> {
         let direct = self.graph.edge_weight(owner, reader);
-        if direct == Some(&1) || direct.is_some() && self.sizes[&owner] > MAX_SEARCHED {
+        if direct == Some(&1) || direct.is_some() && self.members[&owner].len() > MAX_SEARCHED {
             return Some(vec![owner, reader]);
         }
         let mut searched = 0;
@@ -229,7 +237,7 @@ fn finding(
         };
         CHECK
             .finding(location, title)
-            .with_note("gantrycd finds no order to apply them in")
+            .with_note("no order of applies can create these stacks from nothing")
             .with_help("remove one of these dependencies")
     } else {
         CHECK
@@ -241,7 +249,10 @@ fn finding(
     };
     let cycle = match &return_path {
         Some(path) => describe_path(snapshot, reader, path),
-        None => format!("{} stacks depend on each other", cycles.sizes[&reader]),
+        None => format!(
+            "{} stacks depend on each other",
+            cycles.members[&reader].len()
+        ),
     };
     finding.label = Some(format!(
         "{} reads {}, which depends on {}: {cycle}",
@@ -259,6 +270,7 @@ fn finding(
         let location = snapshot.target_location(step.reader)?;
         Some(RelatedLocation { message, location })
     });
+    finding.cycle = Some(cycles.members[&reader].clone());
     finding.related = related.collect();
     let omitted = steps.len().saturating_sub(MAX_RELATED);
     append_omitted_count(&mut finding.related, omitted);
@@ -302,7 +314,7 @@ mod tests {
             stack(
                 "a",
                 &["b"],
-                "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: gantrycd finds no order to apply them in. Help: remove one of these dependencies.",
+                "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: no order of applies can create these stacks from nothing. Help: remove one of these dependencies.",
             ),
             stack("b", &["a"], "dependency-cycle: b → a → b"),
         ]
@@ -419,7 +431,7 @@ data.aws_sqs_queue.q {a}
                 )
             })
         };
-        let advice = " Note: gantrycd finds no order to apply them in. Help: remove one of these dependencies.";
+        let advice = " Note: no order of applies can create these stacks from nothing. Help: remove one of these dependencies.";
         let stays = cycle("This stack and OWNER depend on each other", advice);
         let closes = cycle("The next apply causes a cycle with OWNER", advice);
         let opens = cycle("The next apply resolves the cycle with OWNER", "");

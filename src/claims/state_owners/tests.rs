@@ -127,6 +127,30 @@ fn equal_names_are_one_state_only_on_the_same_server() {
             "net Always",
         ),
         ("s3", r#"endpoint = "e""#, "", ""),
+        (
+            "s3",
+            r#"endpoint = "https://e/""#,
+            r#"endpoint = "https://e""#,
+            "net Always",
+        ),
+        (
+            "pg",
+            r#"conn_str = "host=h dbname=d user=a""#,
+            r#"conn_str = "dbname=d host=h""#,
+            "net Always",
+        ),
+        (
+            "pg",
+            r#"conn_str = "host=h dbname=d""#,
+            r#"conn_str = "host=h dbname=e""#,
+            "",
+        ),
+        (
+            "pg",
+            r#"conn_str = "dbname=d""#,
+            r#"conn_str = "dbname=d""#,
+            "",
+        ),
         ("oss", "", r#"prefix = "env:""#, "net Always"),
         ("oss", "", r#"prefix = """#, ""),
         ("kubernetes", kubeconfig, kubeconfig, ""),
@@ -197,11 +221,111 @@ fn the_workspace_selects_the_stack() {
 }
 
 #[test]
+fn a_reader_can_name_the_stored_object_of_a_workspace() {
+    let blue = "#- net/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.v\n";
+    let azure = r#"storage_account_name = "a", container_name = "c""#;
+    for (kind, common, owner, reader) in [
+        (
+            "s3",
+            r#"bucket = "b""#,
+            r#"key = "k", workspace_key_prefix = "envs""#,
+            r#"key = "envs/blue/k""#,
+        ),
+        ("azurerm", azure, r#"key = "k""#, r#"key = "kenv:blue""#),
+        (
+            "consul",
+            r#"address = "a""#,
+            r#"path = "p""#,
+            r#"path = "p-env:blue""#,
+        ),
+        (
+            "oss",
+            r#"bucket = "b""#,
+            r#"key = "k""#,
+            r#"key = "blue/k""#,
+        ),
+        (
+            "cos",
+            r#"bucket = "b""#,
+            r#"prefix = "p""#,
+            r#"prefix = "p/blue""#,
+        ),
+        (
+            "oci",
+            r#"bucket = "b""#,
+            r#"key = "k""#,
+            r#"key = "tf-state-env/blue/k""#,
+        ),
+    ] {
+        let net = backend(kind, &format!("{common}, {owner}"));
+        let web = data(kind, &format!("{common}, {reader}"), "");
+        assert_eq!(
+            owners(&(net.clone() + blue), &web),
+            "net@blue Always",
+            "{kind}"
+        );
+        assert_eq!(owners(&net, &web), "net Always", "{kind}");
+        assert_eq!(owners(&net, &web.replace("blue", "blue/x")), "", "{kind}");
+    }
+}
+
+#[test]
+fn another_workspace_proves_no_cycle_and_needs_one_owner() {
+    let (other, in_prod) = (r#"bucket = "b", key = "web""#, "workspace = \"prod\"");
+    let net = backend("s3", S3) + &data("s3", other, "");
+    let web = backend("s3", other) + &data("s3", S3, in_prod);
+    check(&format!("#- net/main.tf\n{net}#- web/main.tf\n{web}"));
+    assert_eq!(owners(&net, &web), "web Always, net Always");
+
+    let twin = format!("{}#- twin/main.tf\n{0}", backend("s3", S3));
+    assert_eq!(owners(&twin, &data("s3", S3, in_prod)), "");
+    let tagged = backend(
+        "remote",
+        r#"organization = "o", workspaces = { tags = ["t"] }"#,
+    );
+    let named = data(
+        "remote",
+        r#"organization = "o", workspaces = { name = "n" }"#,
+        "",
+    );
+    assert_eq!(owners(&tagged, &named), "");
+}
+
+#[test]
+fn a_backend_can_use_locals_and_variables() {
+    let computed = backend("s3", r#"bucket = "b", key = local.key"#);
+    for (rest, expected) in [
+        ("locals { key = \"k\" }\n", "net Always"),
+        (
+            "locals { key = var.key }\nvariable \"key\" { default = \"k\" }\n",
+            "net Always",
+        ),
+        (
+            "locals { key = var.key }\nvariable \"key\" {}\n#- net/terraform.tfvars\nkey = \"k\"\n",
+            "net Always",
+        ),
+        (
+            "locals { key = var.key }\nvariable \"key\" { default = \"k\" }\n#- x.tfvars\nkey = \"x\"\n",
+            "",
+        ),
+        ("locals { key = local.key }\n", ""),
+    ] {
+        assert_eq!(
+            owners(&(computed.clone() + rest), &data("s3", S3, "")),
+            expected,
+            "{rest}"
+        );
+    }
+}
+
+#[test]
 fn a_backend_file_completes_the_backend_block() {
     let files = "#- net/dev.tfbackend\nbucket = \"other\"\n#- net/prod.tfbackend\nbucket = \"b\"\n";
     let net = backend("s3", r#"key = "k""#) + files;
     assert_eq!(owners(&net, &data("s3", S3, "")), "net@prod Always");
-    assert_eq!(owners(&net, &data("s3", S3, "workspace = \"prod\"")), "");
+    // The name of a backend file is no Terraform workspace.
+    let in_dev = data("s3", S3, "workspace = \"dev\"");
+    assert_eq!(owners(&net, &in_dev), "net@prod Always");
 }
 
 #[test]
@@ -238,6 +362,12 @@ fn edits_of_reader_and_owner_update_it() {
         (
             "n/main.tf",
             "# another module\n".to_owned(),
+            "net Always",
+            1,
+        ),
+        (
+            "m/main.tf",
+            data("s3", S3, "workspace = \"blue\""),
             "net Always",
             1,
         ),

@@ -7,7 +7,7 @@ use crate::checks::{Finding, Severity};
 use crate::cli::LoadedWorkspace;
 use crate::cli::coverage::count_rows_not_compared;
 
-use super::finding_group::{FindingGroup, group_findings};
+use super::finding_group::{FindingGroup, count_problems, group_findings};
 
 /// The result of a check.
 pub(in crate::cli) struct CheckReport<'a> {
@@ -36,7 +36,7 @@ impl<'a> CheckReport<'a> {
     }
 }
 
-/// The numbers in the last line of the output.
+/// The numbers of a check. Each finding of a cycle counts here, unlike in the text.
 #[derive(Serialize)]
 pub(super) struct CheckSummary {
     pub(super) stacks: usize,
@@ -51,12 +51,6 @@ pub(super) struct CheckSummary {
 
 impl CheckSummary {
     fn new(read: &LoadedWorkspace, problems: &[FindingGroup]) -> Self {
-        let count = |severity| {
-            problems
-                .iter()
-                .filter(|problem| problem.main.severity == severity)
-                .count()
-        };
         let stacks = &read.snapshot.stacks;
         Self {
             stacks: stacks.len(),
@@ -69,8 +63,8 @@ impl CheckSummary {
                 .filter(|state| state.file.is_from_older_release())
                 .count(),
             rows_not_compared: count_rows_not_compared(&read.snapshot),
-            errors: count(Severity::Error),
-            warnings: count(Severity::Warning),
+            errors: count_problems(problems, Severity::Error),
+            warnings: count_problems(problems, Severity::Warning),
         }
     }
 }

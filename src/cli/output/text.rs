@@ -11,7 +11,7 @@ use crate::report::{count_noun, join_names};
 use crate::text::{Encoding, escape_control_characters};
 
 use super::excerpt::Excerpt;
-use super::finding_group::FindingGroup;
+use super::finding_group::{FindingGroup, count_problems, group_findings_and_cycles};
 use super::report::CheckReport;
 
 /// The output shows at most this many locations of one object, and counts the rest.
@@ -27,11 +27,12 @@ pub(super) fn render(checked: &CheckReport, coloured: bool) -> String {
         Renderer::plain()
     };
     let mut out = String::new();
-    for problem in &checked.problems {
+    let problems = group_findings_and_cycles(checked.findings);
+    for problem in &problems {
         out += &renderer.render(&snippet_groups(checked.snapshot, problem));
         out += "\n\n";
     }
-    out + &summary_line(checked)
+    out + &summary_line(checked, &problems)
 }
 
 /// Renders only the last line; without findings, the text is empty.
@@ -39,12 +40,14 @@ pub(super) fn render_summary(checked: &CheckReport) -> String {
     if checked.findings.is_empty() {
         return String::new();
     }
-    summary_line(checked)
+    summary_line(checked, &group_findings_and_cycles(checked.findings))
 }
 
-fn summary_line(checked: &CheckReport) -> String {
+fn summary_line(checked: &CheckReport, problems: &[FindingGroup]) -> String {
     let summary = &checked.summary;
-    let others = checked.problems.len() - summary.errors - summary.warnings;
+    let [errors, warnings] =
+        [Severity::Error, Severity::Warning].map(|it| count_problems(problems, it));
+    let others = problems.len() - errors - warnings;
     // a stack without a state has no duplicates, so it would look clean without this note
     let stateless = match summary.stacks_without_state {
         0 => String::new(),
@@ -56,8 +59,8 @@ fn summary_line(checked: &CheckReport) -> String {
     };
     format!(
         "{}, {}, {} in {} ({}, {}{stateless}){not_compared}\n",
-        count_noun(summary.errors, "error"),
-        count_noun(summary.warnings, "warning"),
+        count_noun(errors, "error"),
+        count_noun(warnings, "warning"),
         count_noun(others, "note"),
         count_noun(summary.stacks, "stack"),
         count_noun(summary.files, "file"),
@@ -98,7 +101,11 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec
     }
     let notes = finding.notes.iter().map(|note| footer(Level::NOTE, note));
     let help = finding.help.iter().map(|help| footer(Level::HELP, help));
-    groups.push(last.elements(notes).elements(help));
+    groups.push(
+        last.elements(cycle_note(problem))
+            .elements(notes)
+            .elements(help),
+    );
     groups
 }
 
@@ -112,6 +119,21 @@ fn stacks_note<'a>(stacks: Option<&BTreeSet<&str>>) -> Option<Element<'a>> {
     let stacks = stacks.filter(|stacks| stacks.len() > 1)?;
     let names = join_names(stacks.iter().map(ToString::to_string), ", ");
     Some(footer(Level::NOTE, &format!("in the stacks {names}")))
+}
+
+/// Names all stacks that depend on each other. The report shows only one path between them.
+fn cycle_note<'a>(problem: &FindingGroup) -> Option<Element<'a>> {
+    let stacks = problem
+        .main
+        .cycle
+        .as_ref()
+        .filter(|_| !problem.others.is_empty())?;
+    let note = format!(
+        "{} are on cycles between {}",
+        count_noun(problem.others.len() + 1, "data source"),
+        join_names(stacks.iter().map(ToString::to_string), ", ")
+    );
+    Some(footer(Level::NOTE, &note))
 }
 
 /// The locations after the main one, with their labels: other blocks of the object, then the rest.
@@ -137,7 +159,8 @@ fn secondary_labels<'a>(
 
 /// All locations of a problem. Those of claims have the names of their stacks.
 fn problem_locations<'a>(snapshot: &'a Snapshot, problem: &FindingGroup) -> StacksByLocation<'a> {
-    let findings = problem.others.iter().chain([&problem.main]);
+    let others = problem.others.iter().filter(|it| it.cycle.is_none());
+    let findings = others.chain([&problem.main]);
     let findings = findings.map(|finding| (finding.location.clone(), BTreeSet::new()));
     let mut locations: BTreeMap<_, _> = findings.collect();
     // a claim has no finding if it has no block, or is outside of the reported paths

@@ -33,16 +33,8 @@ impl Planner<'_> {
         reusable: Option<&ReusableResults>,
         plan: &mut StackPlan,
     ) {
-        let blocks = self.tree.current_nodes().flat_map(|(module_node, node)| {
-            let resources = node
-                .module
-                .data_sources()
-                .filter(|(_, block)| OutputSource::from_block(block).is_some());
-            resources.map(move |(resource, _)| ResourceId {
-                module_node,
-                resource,
-            })
-        });
+        let blocks = self.stack.state_readers();
+        let blocks = blocks.filter(|id| !self.tree.nodes()[id.module_node].is_outdated);
         let mut recorded = None;
         for resource_id in blocks {
             let recorded = recorded.get_or_insert_with(|| self.recorded_data_sources(plan));
