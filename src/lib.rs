@@ -27,6 +27,8 @@ pub mod settings;
 
 pub mod github;
 
+mod terragrunt;
+
 pub mod project;
 
 pub mod plan;

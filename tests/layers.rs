@@ -14,6 +14,7 @@ const LAYERS: &[&str] = &[
     "config",
     "settings",
     "github",
+    "terragrunt",
     "project",
     "plan",
     "claims",

@@ -209,7 +209,7 @@ fn schema(keys: SettingsKeys, key: &SettingsKey, about: &str) -> Value {
         SettingsValue::Word(words, []) => word(words),
         SettingsValue::Word(words, _) => json!({ "anyOf": [word(words), object()] }),
         SettingsValue::Globs => json!({ "type": "array", "items": { "type": "string" } }),
-        SettingsValue::Variables => json!({ "type": "object" }),
+        SettingsValue::Variables | SettingsValue::Environment => json!({ "type": "object" }),
         SettingsValue::Bool(default) => json!({ "type": "boolean", "default": default }),
         SettingsValue::Number(range) => json!({ "type": "integer", "minimum": range.start() }),
         _ => panic!("an editor cannot set {}", key.name),

@@ -19,6 +19,8 @@ pub(super) struct ConfigurationDigest {
     modules: BTreeMap<Vec<Box<str>>, Vec<u64>>,
     /// The known inputs. `None` stands for the default.
     inputs: BTreeMap<Box<str>, Option<Json>>,
+    /// For a unit whose module is not downloaded: its source without the version.
+    remote_source: Option<Box<str>>,
 }
 
 impl ConfigurationDigest {
@@ -41,16 +43,32 @@ impl ConfigurationDigest {
             Some(value) => Some((name.clone(), Some(value_to_json(value)?))),
             None => variables.is_complete.then(|| (name.clone(), None)),
         });
-        Self {
+        let mut digest = Self {
             modules,
             inputs: inputs.collect(),
+            remote_source: None,
+        };
+        if let Some(unit) = stack.unit.as_ref().filter(|unit| unit.gap.is_some()) {
+            let source = unit.source.as_ref().and_then(|it| it.split('?').next());
+            let inputs = unit.inputs.entries().iter();
+            let known =
+                inputs.filter_map(|it| Some(((*it.key).into(), Some(value_to_json(&it.value)?))));
+            digest.modules.clear();
+            digest.inputs = known.collect();
+            digest.remote_source = source.map(Into::into);
         }
+        digest
     }
 
     /// Compares only what both know: one copy may lack the installed modules.
     pub(super) fn differs_from(&self, other: &Self) -> bool {
         has_other_value(&self.modules, &other.modules)
             || has_other_value(&self.inputs, &other.inputs)
+            || (self
+                .remote_source
+                .as_ref()
+                .zip(other.remote_source.as_ref()))
+            .is_some_and(|(own, other)| own != other)
     }
 }
 

@@ -10,6 +10,7 @@ mod skipped_files;
 mod snapshot;
 mod state_conflicts;
 mod tag_destination;
+mod units;
 mod unread_paths;
 mod update;
 

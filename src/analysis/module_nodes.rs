@@ -16,7 +16,18 @@ fn nodes_by_directory(stack: &Stack) -> Vec<(Arc<Path>, usize)> {
     let nodes = stack.tree.iter().flat_map(|it| it.nodes());
     let nodes = nodes.enumerate();
     let directories = nodes.map(|(node, module_node)| (module_node.module.directory.clone(), node));
-    directories.collect()
+    let mut directories: Vec<_> = directories.collect();
+    // The root module of a unit also has generated files, and files beside `terragrunt.hcl`.
+    for file in stack.unit.iter().flat_map(|unit| &unit.module.files) {
+        if let Some(directory) = file.path.parent()
+            && !directories
+                .iter()
+                .any(|(known, node)| *node == 0 && **known == *directory)
+        {
+            directories.insert(0, (directory.into(), 0));
+        }
+    }
+    directories
 }
 
 /// Builds the index from all stacks. The nodes of a module are sorted by stack.

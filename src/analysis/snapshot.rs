@@ -19,9 +19,11 @@ use crate::project::{
 };
 use crate::settings::Settings;
 use crate::syntax::BlockId;
+use crate::terragrunt::DeclaredDependency;
 use crate::text::{Source, Span};
 
 use super::deleted_blocks::DeletedBlocks;
+use super::units::UnitIndex;
 
 /// A module node of a stack.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -52,6 +54,7 @@ pub struct Snapshot {
     pub(super) sources: Arc<InputSources>,
     /// The module files and directories that could not be read.
     pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
+    pub(super) units: Arc<UnitIndex>,
     /// See [`Self::is_skipped`].
     pub(super) skipped_files: Arc<BTreeSet<Arc<Path>>>,
 }
@@ -107,7 +110,7 @@ impl Snapshot {
     ) -> impl Iterator<Item = &StackDependency> {
         readers.iter().flat_map(|reader| {
             let dependencies = self.dependencies_of(reader.stack).iter();
-            dependencies.filter(move |dependency| dependency.reader == *reader)
+            dependencies.filter(move |dependency| dependency.reader.row() == Some(*reader))
         })
     }
 
@@ -118,6 +121,33 @@ impl Snapshot {
     ) -> impl Iterator<Item = &StackDependency> {
         self.dependencies()
             .filter(move |dependency| dependency.owner.stack == stack)
+    }
+
+    /// The data source of a dependency, or the text in a unit that declares it.
+    pub(crate) fn reader_location(&self, dependency: &StackDependency) -> Option<Location> {
+        match self.find_declaration(dependency) {
+            Some(declaration) => Some(declaration.location.clone()),
+            None => self.target_location(dependency.reader),
+        }
+    }
+
+    /// The address of the data source of a dependency, or the name of its Terragrunt block.
+    pub(crate) fn reader_name(&self, dependency: &StackDependency) -> String {
+        let label = self
+            .find_declaration(dependency)
+            .and_then(|it| it.name.as_ref());
+        match (dependency.reader.row(), label) {
+            (Some(row), _) => self.address(row).to_string(),
+            (None, Some(label)) => format!("dependency.{label}"),
+            (None, None) => "dependencies".to_owned(),
+        }
+    }
+
+    fn find_declaration(&self, dependency: &StackDependency) -> Option<&DeclaredDependency> {
+        let unit = self.stacks[dependency.reader.stack].unit.as_ref();
+        let unit = unit.filter(|_| dependency.reader.row().is_none())?;
+        let owner = &self.stacks[dependency.owner.stack].directory;
+        unit.dependencies.iter().find(|it| it.directory == *owner)
     }
 
     /// The stacks that store their state at this address.
@@ -143,7 +173,8 @@ impl Snapshot {
 
     /// The configuration file with an absolute path.
     pub fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
-        self.files.get(path)
+        let file = self.files.get(path);
+        file.or_else(|| self.units.generated_file(path))
     }
 
     /// The path of an unreadable workspace file, and the reason.
@@ -244,7 +275,8 @@ impl Snapshot {
         let names = links.map(|(path, _)| &**path).chain([real, &*file.path]);
         let directories = names.filter_map(Path::parent);
         let nodes = directories.flat_map(|it| self.nodes_of_directory(it));
-        nodes.map(|it| it.stack).collect()
+        let units = self.units_reading(&file.path).map(|(stack, _)| stack);
+        nodes.map(|it| it.stack).chain(units).collect()
     }
 
     /// The stacks that a change of a file may affect: those that contain it or take values of
@@ -427,15 +459,22 @@ impl Snapshot {
 
     /// The location to show for a row: the header of its block. For an installed module, which the
     /// user cannot edit, it is the nearest editable `module` call. Without a block, it is the
-    /// `removed` or `import` block of the row.
+    /// `removed` or `import` block of the row, or the source of a unit whose blocks are unknown.
     pub fn location(&self, row: RowRef) -> Option<Location> {
         let stack = self.stack(row);
         let (address, row) = (self.address(row), self.row(row));
         match (row.resource_id, &row.refactoring_block) {
             (Some(resource_id), _) => self.resource_location(stack, resource_id),
+            (None, Some(block)) if stack.unit.is_some() => {
+                self.shown_location(stack, 0, block.header_location())
+            }
             (None, Some(block)) => Some(block.header_location()),
-            (None, None) if stack.plan.is_some() => stack.module_call_location(address),
-            (None, None) => None,
+            (None, None) => {
+                let call = stack.plan.as_ref().and(stack.module_call_location(address));
+                let unit = stack.unit.as_ref().filter(|unit| unit.gap.is_some());
+                call.map(|it| self.written_location(it))
+                    .or(unit.map(|it| it.location.clone()))
+            }
         }
     }
 
@@ -446,8 +485,15 @@ impl Snapshot {
         resource_id: ResourceId,
     ) -> Option<Location> {
         let location = stack.resource(resource_id).base().header_location();
-        let tree = stack.tree.as_ref()?;
-        tree.editable_location(resource_id.module_node, location)
+        self.shown_location(stack, resource_id.module_node, location)
+    }
+
+    /// The nearest text that the user can edit, for a location in the module of `node`.
+    fn shown_location(&self, stack: &Stack, node: usize, location: Location) -> Option<Location> {
+        match stack.tree.as_ref()?.editable_location(node, location) {
+            Some(location) => Some(self.written_location(location)),
+            None => Some(stack.unit.as_ref()?.location.clone()),
+        }
     }
 
     /// The location to open for a row or a stack: its block, or else its state file.

@@ -10,6 +10,7 @@ use crate::claims::{Harm, Usage, harm};
 use crate::identity::{Address, Mode};
 use crate::plan::{Stack, plan_stack};
 use crate::project::{CheckoutPosition, RootEvidence, StackId, StateAddress, WrittenStates};
+use crate::terragrunt::UnitGap;
 
 use super::Snapshot;
 use super::configuration_digest::ConfigurationDigest;
@@ -38,7 +39,7 @@ impl Snapshot {
     /// The conflicts between the owners of a state, sorted by stack.
     pub(crate) fn state_conflicts(&self, address: &StateAddress) -> Vec<StateConflict> {
         let owners = self.claims.states.owners(address);
-        if owners.len() < 2 {
+        if owners.len() < 2 || matches!(address, StateAddress::Unit(_)) {
             return Vec::new();
         }
         let stacks = owners.iter().map(|id| &self.stacks[*id]);
@@ -71,6 +72,14 @@ impl Snapshot {
 
     /// Whether a stack is more than a template, a folder of shared files or a called module.
     fn is_applied_as_written(&self, stack: &Stack) -> bool {
+        if let Some(unit) = &stack.unit {
+            // The address of a remote module stands for its blocks.
+            let is_known = matches!(
+                unit.gap,
+                None | Some(UnitGap::NotDownloaded | UnitGap::OutdatedDownload)
+            );
+            return is_known && !unit.is_excluded && !stack.is_template();
+        }
         stack.module().is_some_and(|module| {
             let mut nodes = self.nodes_of_directory(&module.directory).iter();
             RootEvidence::new(module).has_resources

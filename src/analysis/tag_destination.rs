@@ -8,11 +8,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::config::{Argument, BlockHeader, ConfigFile, MergedBlock, Module, provider_name};
-use crate::eval::{Value, ValueEntry};
+use crate::eval::{Location, Value, ValueEntry};
 use crate::identity::{DefaultTagsSyntax, Mode, TagScheme};
 use crate::plan::{BlockInstances, Evaluation, Repetition, Stack, takes_tags};
-use crate::project::{InputVariables, ModuleTree, is_module_file};
+use crate::project::{InputVariables, ModuleTree, StackId, is_module_file};
 use crate::syntax::ExpressionKind;
+use crate::terragrunt::GeneratedFile;
 use crate::text::Span;
 
 use super::snapshot::{ModuleNodeRef, Snapshot};
@@ -52,21 +53,56 @@ impl TagDestination {
     }
 }
 
+/// A stack with its modules and variables as after an edit.
+struct EditedStack<'a> {
+    stack: &'a Stack,
+    tree: Arc<ModuleTree>,
+    inputs: InputVariables,
+    generated: Vec<Arc<GeneratedFile>>,
+}
+
+impl<'a> EditedStack<'a> {
+    fn new(stack: &'a Stack, tree: Arc<ModuleTree>, inputs: InputVariables) -> Self {
+        Self {
+            stack,
+            tree,
+            inputs,
+            generated: Vec::new(),
+        }
+    }
+}
+
 impl Snapshot {
     /// Finds the destination of the map entry whose key is at `key` in `file`. `file` is an edited
     /// version of a file in this snapshot.
     pub(crate) fn tag_destination(&self, file: &Arc<ConfigFile>, key: Span) -> TagDestination {
-        let is_edited_entry = |entry: &ValueEntry| {
-            let written = entry.key_location.as_ref();
-            written.is_some_and(|location| location.span == key && location.path == file.path)
+        let edited_key = Location::new(&file.path, key);
+        let sources = |path: &Path| {
+            let edited = Some(file.source()).filter(|_| *path == *file.path);
+            edited.or_else(|| self.source(path))
         };
         let mut destination = TagDestination::default();
-        for (stack, tree, inputs) in self
+        for edited in self
             .with_speculative_edit(file)
             .into_iter()
             .take(MAX_STACKS)
         {
-            self.find_destination(stack, &tree, &inputs, &is_edited_entry, &mut destination);
+            let is_edited_entry = |entry: &ValueEntry| {
+                entry.key_location.as_ref().is_some_and(|location| {
+                    let mut generated = edited.generated.iter();
+                    let generated = generated.find(|it| it.file.path == location.path);
+                    let written = generated.and_then(|it| it.locate(location.span, &sources));
+                    *written.as_ref().unwrap_or(location) == edited_key
+                })
+            };
+            let (tree, inputs) = (&edited.tree, &edited.inputs);
+            self.find_destination(
+                edited.stack,
+                tree,
+                inputs,
+                &is_edited_entry,
+                &mut destination,
+            );
             if destination.own_tags && destination.default_tags {
                 break;
             }
@@ -89,11 +125,12 @@ impl Snapshot {
     }
 
     /// The stacks that use a file, with their module trees and variables as after the edit.
-    fn with_speculative_edit(
-        &self,
-        file: &Arc<ConfigFile>,
-    ) -> Vec<(&Stack, Arc<ModuleTree>, InputVariables)> {
+    fn with_speculative_edit(&self, file: &Arc<ConfigFile>) -> Vec<EditedStack<'_>> {
         let directory = file.path.parent().unwrap_or(Path::new(""));
+        if self.is_terragrunt_file(&file.path) {
+            let units = self.units_reading(&file.path).take(MAX_STACKS);
+            return Vec::from_iter(units.filter_map(|(stack, _)| self.edit_unit(stack, file)));
+        }
         if !is_module_file(&file.path) {
             let sources = self.sources.with_file(file);
             let beside = self.nodes_of_directory(directory).iter().map(|it| it.stack);
@@ -104,7 +141,7 @@ impl Snapshot {
             let stacks = stacks.filter_map(|at| {
                 let stack = &*self.stacks[at];
                 let variables = sources.variables(stack, stack.module()?, stack.backend.as_deref());
-                Some((stack, stack.tree.clone()?, variables))
+                Some(EditedStack::new(stack, stack.tree.clone()?, variables))
             });
             return stacks.collect();
         }
@@ -115,11 +152,31 @@ impl Snapshot {
             let at = nodes[0];
             let stack = &*self.stacks[at.stack];
             let tree = stack.tree.as_ref()?;
+            // Each unit has its own root module.
+            module.take_if(|_| stack.unit.is_some());
             let module = module.get_or_insert_with(|| Arc::new(self.module_with_file(at, file)));
             let tree = Arc::new(tree.with_module(module));
-            Some((stack, tree, InputVariables::clone(&stack.input_variables)))
+            Some(EditedStack::new(
+                stack,
+                tree,
+                InputVariables::clone(&stack.input_variables),
+            ))
         });
         stacks.collect()
+    }
+
+    fn edit_unit(&self, stack: StackId, file: &Arc<ConfigFile>) -> Option<EditedStack<'_>> {
+        let stack = &*self.stacks[stack];
+        let unit = self.unit_with_file(stack.unit.as_ref()?, file)?;
+        let definition = stack.with_unit(&unit);
+        Some(EditedStack {
+            stack,
+            tree: Arc::new(stack.tree.as_ref()?.with_module(&unit.module)),
+            inputs: self
+                .sources
+                .variables(&definition, &unit.module, unit.backend.as_deref()),
+            generated: unit.generated.clone(),
+        })
     }
 
     /// The module with one file replaced.

@@ -24,6 +24,7 @@ use crate::project::{
 
 use super::diff::SnapshotDiff;
 use super::snapshot::Snapshot;
+use super::units::UnitIndex;
 
 /// If an update touches more stacks than this, it is a branch switch, not an edit: the parsed bodies
 /// of their blocks are dropped.
@@ -50,6 +51,7 @@ impl Analyzer {
         {
             return (cache.visible_snapshot(workspace), SnapshotDiff::default());
         }
+        workspace.update_units();
         let mut changes = std::mem::take(&mut workspace.pending_changes);
         // If this update panics, the next one starts without a cache.
         let mut cache = self.cache.take().unwrap_or_else(|| {
@@ -75,6 +77,9 @@ impl Analyzer {
         let module_changes = cache.update_modules(workspace, &changes);
         let stacks = cache.discover_stacks(workspace, &changes, &module_changes);
         cache.plan_stacks(workspace, stacks);
+        if changes.units || !previous.ids().eq(cache.snapshot.stacks.ids()) || cache.is_new {
+            cache.snapshot.units = Arc::new(UnitIndex::new(workspace, &cache.snapshot.stacks));
+        }
         cache.is_new = false;
         let mut diff = cache.snapshot.update_indexes(&previous);
         diff.files = changes.files;
@@ -135,8 +140,8 @@ impl DiscoveryKey {
         Self {
             root_evidence: RootEvidence::new(module),
             backend_kind: backend.map(|it| it.config.kind.clone()),
-            local_path: local.map(|it| local_state_path(&module.directory, it)),
-            workspace_dir: backend.and_then(|it| workspace_dir(&module.directory, it)),
+            local_path: local.map(|it| local_state_path(&module.directory, &it.config)),
+            workspace_dir: backend.and_then(|it| workspace_dir(&module.directory, &it.config)),
             calls: local_directories(module).into_values().collect(),
             possible_calls: source_patterns(module).collect(),
         }
@@ -166,6 +171,7 @@ impl AnalysisCache {
                 sources: Arc::default(),
                 unread_paths: Arc::default(),
                 skipped_files: Arc::default(),
+                units: Arc::default(),
             },
             modules: HashMap::new(),
             files_by_module: HashMap::new(),
@@ -183,7 +189,9 @@ impl AnalysisCache {
         if self.is_partial {
             let called = discover::called_directories(&self.modules);
             let roots = workspace.priority_directories.iter();
-            let roots = roots.filter(|directory| !called.contains(*directory));
+            let roots = roots.filter(|directory| {
+                !called.contains(*directory) && !self.terragrunt_modules.contains(&***directory)
+            });
             let paths = roots
                 .filter_map(|it| self.files_by_module.get(&**it))
                 .flatten();
@@ -325,6 +333,13 @@ impl AnalysisCache {
         let affects_variables = changes_variables(workspace, changes);
         let mut trees = StackTrees::new(workspace, &self.modules);
         let stacks = self.snapshot.stacks.iter().map(|stack| {
+            if let Some(old) = stack.unit.as_ref().filter(|_| changes.units)
+                && let Some(unit) = workspace.unit(&stack.directory).filter(|it| *it != old)
+            {
+                let definition = Arc::new(stack.with_unit(unit));
+                let tree = trees.get(&definition);
+                return StackUpdate::Recompute(definition, tree);
+            }
             if !with_changed_module.contains(&stack.id) {
                 let may_have_other_inputs = affects_variables
                     && (may_change_variables(changes, stack)
@@ -343,8 +358,8 @@ impl AnalysisCache {
     /// Finds the modules to which Terragrunt may add files. Rebuilds each module that joins or leaves
     /// this set.
     fn update_terragrunt_modules(&mut self, workspace: &Workspace) {
-        let found = discover::find_terragrunt_modules(workspace, &self.modules);
-        let previous = std::mem::replace(&mut self.terragrunt_modules, found.into_iter().collect());
+        let found = workspace.find_terragrunt_modules(&self.modules);
+        let previous = std::mem::replace(&mut self.terragrunt_modules, found);
         let changed = previous.symmetric_difference(&self.terragrunt_modules);
         for directory in changed.cloned().collect::<Vec<_>>() {
             if let Some(module) = self.build_module(workspace, &directory) {
@@ -356,13 +371,7 @@ impl AnalysisCache {
     fn rediscover_stacks(&self, workspace: &Workspace, reuse_trees: bool) -> Vec<StackUpdate> {
         let mut trees = StackTrees::new(workspace, &self.modules);
         for stack in self.snapshot.stacks.iter().filter(|_| reuse_trees) {
-            if stack
-                .tree
-                .as_ref()
-                .is_some_and(|it| it.is_current(&self.modules))
-            {
-                trees.reuse(stack);
-            }
+            trees.reuse_if_current(stack);
         }
         let mut stacks = discover::discover(workspace, &self.modules);
         if self.is_partial {

@@ -166,6 +166,7 @@ impl Finding {
             _ => None,
         };
         let fixes = prepared.into_iter().chain(fixes);
+        let fixes = fixes.filter_map(|it| it.into_written(snapshot));
         let fixes = fixes.filter(|it| it.is_lasting(snapshot));
         fixes.map(|it| it.with_stack_count(snapshot)).collect()
     }

@@ -119,7 +119,9 @@ impl Findings {
         self.check_files_alone(snapshot, &paths);
         let check_file = |path: Arc<Path>| {
             let findings = self.run_checks(snapshot, |scope| match scope {
-                CheckScope::File(check) if !snapshot.is_skipped(&path) => check(snapshot, &path),
+                CheckScope::File(check) if is_checked_alone(snapshot, &path) => {
+                    check(snapshot, &path)
+                }
                 _ => Vec::new(),
             });
             (FindingSource::File(path), findings)
@@ -136,7 +138,7 @@ impl Findings {
             for check in enabled_checks(&self.settings) {
                 if let CheckScope::StackOrFile(_, run) = check.scope
                     && let Some(file) = snapshot.file(path)
-                    && !snapshot.is_skipped(path)
+                    && is_checked_alone(snapshot, path)
                 {
                     findings.code = check.code;
                     run(snapshot, file)
@@ -162,6 +164,9 @@ impl Findings {
                     findings.code = check.code;
                     run(snapshot, stack, &mut findings);
                 }
+            }
+            if snapshot.stacks[stack].unit.is_some() {
+                findings = findings.into_written(snapshot, stack);
             }
             if is_bulk_change {
                 // The parsed bodies of that many stacks would need too much memory.
@@ -227,6 +232,9 @@ impl Findings {
     }
 
     fn apply_settings(&self, snapshot: &Snapshot, mut findings: Vec<Finding>) -> Vec<Finding> {
+        for finding in &mut findings {
+            finding.move_to_written_text(snapshot);
+        }
         findings.retain(|it| !self.settings.excludes(snapshot, it));
         for finding in &mut findings {
             self.settings.apply_severity(finding);
@@ -237,6 +245,11 @@ impl Findings {
         }
         findings
     }
+}
+
+/// Text in a Terragrunt file counts only if it reaches a unit.
+fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
+    !snapshot.is_skipped(path) && !snapshot.is_terragrunt_file(path)
 }
 
 fn enabled_checks(settings: &Settings) -> impl Iterator<Item = &'static Check> {

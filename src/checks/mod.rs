@@ -8,6 +8,7 @@ mod finding;
 mod finding_store;
 mod findings;
 mod fixes;
+mod generated_code;
 mod rules;
 mod settings;
 mod shared_files;

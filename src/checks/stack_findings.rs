@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::analysis::Snapshot;
 use crate::eval::Location;
 use crate::project::StackId;
 
@@ -35,6 +36,19 @@ enum Verdict {
     Harmless,
     /// The code is correct for this stack, so it has no finding at all.
     Suppressed,
+}
+
+impl Verdict {
+    /// Of two verdicts for one location, the one with the higher rank counts.
+    fn rank(&self) -> u8 {
+        match self {
+            Self::Harmless => 0,
+            Self::ProblemIfEffective(..) => 1,
+            Self::Effective => 2,
+            Self::Problem(..) => 3,
+            Self::Suppressed => 4,
+        }
+    }
 }
 
 /// The part of the workspace that gave a verdict.
@@ -118,6 +132,36 @@ impl StackFindings {
             }
             Verdict::Suppressed => {}
             verdict => *verdict = Verdict::Problem(finding.into(), resources),
+        }
+    }
+
+    /// Moves the findings of a unit out of its generated code, so that those of all units merge.
+    pub(super) fn into_written(self, snapshot: &Snapshot, unit: StackId) -> Self {
+        let written = |key: FindingKey| FindingKey {
+            code: key.code,
+            location: snapshot.written_location(key.location),
+            subject: key
+                .subject
+                .map(|it| Box::new(snapshot.written_location(*it))),
+        };
+        let mut verdicts: Vec<_> = self.verdicts.into_iter().collect();
+        // Several keys can have one written location. Then the last verdict stays.
+        verdicts.sort_by(|a, b| (a.1.rank(), &b.0).cmp(&(b.1.rank(), &a.0)));
+        let verdicts = verdicts.into_iter().map(|(key, mut verdict)| {
+            if let Verdict::Problem(finding, _) | Verdict::ProblemIfEffective(finding, _) =
+                &mut verdict
+            {
+                finding.move_to_written_text(snapshot);
+                finding.add_related_unit(snapshot, unit);
+            }
+            if let Verdict::ProblemIfEffective(_, cause) = &mut verdict {
+                *cause = written(cause.clone());
+            }
+            (written(key), verdict)
+        });
+        Self {
+            verdicts: verdicts.collect(),
+            ..self
         }
     }
 

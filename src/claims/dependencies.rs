@@ -16,8 +16,8 @@ use super::{ClaimIndex, RowOrStack, RowRef, Timing};
 /// A data source reads an object that another stack manages, or the state of that stack.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct StackDependency {
-    /// The data source.
-    pub reader: RowRef,
+    /// The data source, or the whole stack if Terragrunt's configuration declares the dependency.
+    pub reader: RowOrStack,
     /// The resource, or the whole stack if its state is read.
     pub owner: RowOrStack,
     pub timing: Timing,
@@ -29,9 +29,10 @@ pub struct StackDependency {
 impl StackDependency {
     /// The name of its kind in JSON output.
     pub fn kind(&self) -> &'static str {
-        match self.owner.row() {
-            Some(_) => "inferred",
-            None => "remote-state",
+        match (self.reader.row(), self.owner.row()) {
+            (None, _) => "declared",
+            (Some(_), Some(_)) => "inferred",
+            (Some(_), None) => "remote-state",
         }
     }
 }
@@ -91,9 +92,9 @@ impl ClaimIndex {
             known.timing = known.timing.or(new.timing);
         };
         let dependency = |row: u32, owner: RowOrStack, timing| StackDependency {
-            reader: RowRef {
+            reader: RowOrStack {
                 stack: reader,
-                row: row as usize,
+                row: Some(row as usize),
             },
             owner,
             timing,
@@ -133,7 +134,16 @@ impl ClaimIndex {
                 add((&read.address, None), on_workspace);
             }
         }
-        found.into_values().collect()
+        let declared = stack.declared_dependencies.iter();
+        let owners: BTreeSet<_> = declared.flat_map(|it| self.states.owners(it)).collect();
+        let whole = |stack| RowOrStack { stack, row: None };
+        let declared = owners.into_iter().map(|owner| StackDependency {
+            reader: whole(reader),
+            owner: whole(*owner),
+            timing: Timing::Always,
+            is_other_workspace: false,
+        });
+        found.into_values().chain(declared).collect()
     }
 }
 

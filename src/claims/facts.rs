@@ -20,6 +20,8 @@ pub(crate) struct StackFacts {
     pub(super) objects: Box<[ObjectUse]>,
     pub(super) successors: Box<[Successor]>,
     pub(super) state_reads: Box<[StateRead]>,
+    /// The units that a Terragrunt unit declares as dependencies.
+    pub(super) declared_dependencies: Box<[StateAddress]>,
     pub(crate) outputs: StackOutputs,
     pub(super) output_uses: Box<[OutputUse]>,
 }
@@ -94,6 +96,7 @@ impl StackFacts {
             objects: objects.into(),
             successors: stack.successors.clone(),
             state_reads: state_reads(stack).collect(),
+            declared_dependencies: declared_dependencies(stack).collect(),
             outputs: stack.outputs.clone(),
             output_uses: output_uses(stack),
         }
@@ -109,7 +112,10 @@ impl StackFacts {
         // A data source without a certain instance has no row, but its outputs can be referenced.
         let by_state = self.output_uses.chunk_by(|a, b| a.state == b.state);
         let with_rows = self.state_reads.iter().map(|read| &read.state);
-        with_rows.chain(by_state.map(|uses| &*uses[0].state))
+        let with_outputs = by_state.map(|uses| &*uses[0].state);
+        with_rows
+            .chain(with_outputs)
+            .chain(&self.declared_dependencies)
     }
 }
 
@@ -212,6 +218,12 @@ impl ObjectReader {
             }),
         }
     }
+}
+
+fn declared_dependencies(stack: &Stack) -> impl Iterator<Item = StateAddress> {
+    let declared = stack.unit.iter().flat_map(|unit| &unit.dependencies);
+    let foreign = declared.filter(|it| it.directory != stack.directory);
+    foreign.map(|it| StateAddress::Unit(it.directory.to_path_buf()))
 }
 
 fn state_reads(stack: &Stack) -> impl Iterator<Item = StateRead> {

@@ -78,7 +78,7 @@ impl ClaimIndex {
             let watched = self.watched_objects.get(&stack).into_iter().flatten();
             diff.shared.extend(watched.cloned().map(SharedKey::Object));
             for facts in old.iter().chain(&new) {
-                let states = facts.state.address.iter().chain(facts.read_states());
+                let states = facts.state.addresses().chain(facts.read_states());
                 diff.shared.extend(states.cloned().map(SharedKey::State));
             }
             if old != new {

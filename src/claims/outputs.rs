@@ -18,6 +18,7 @@ pub(super) struct OutputUse {
     name: ArcStr,
     /// Whether the stack's plan certainly fails without the output.
     is_required: bool,
+    is_mocked_without_outputs: bool,
 }
 
 /// An output that other stacks need, and that its state lacks after the owner's next apply.
@@ -39,6 +40,7 @@ pub(super) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
         state: read.state.clone(),
         name: read.name.clone(),
         is_required: read.is_required,
+        is_mocked_without_outputs: read.is_mocked_without_outputs,
     });
     BTreeSet::from_iter(uses).into_iter().collect()
 }
@@ -51,7 +53,10 @@ impl ClaimIndex {
             let outputs = &self.facts(owner).outputs;
             let mut readers: BTreeMap<&str, Vec<StackId>> = BTreeMap::new();
             for (reader, used) in self.uses_of_outputs(state) {
-                if used.is_required && outputs.will_lack(&used.name) && *used.state == *state {
+                let is_mocked =
+                    used.is_mocked_without_outputs && outputs.planned().next().is_none();
+                let is_required = used.is_required && !is_mocked;
+                if is_required && outputs.will_lack(&used.name) && *used.state == *state {
                     readers.entry(&used.name).or_default().push(reader);
                 }
             }

@@ -67,6 +67,8 @@ impl StateUsers {
         let addresses = states.map(|state| state?.address.as_ref());
         let patterns = states.map(|state| state?.workspace_pattern.as_ref());
         let mut readers = move_owner(&mut self.owners, &self.readers, addresses, stack);
+        let units = states.map(|state| state?.unit_address.as_ref());
+        readers.extend(move_owner(&mut self.owners, &self.readers, units, stack));
         readers.extend(move_owner(
             &mut self.pattern_owners,
             &self.pattern_readers,

@@ -110,7 +110,7 @@ fn render_text(snapshot: &Snapshot) -> String {
     }
     for dependency in exported_dependencies(snapshot) {
         let [reader, owner] =
-            [dependency.reader.into(), dependency.owner].map(|it| row_name(snapshot, it));
+            [dependency.reader, dependency.owner].map(|it| row_name(snapshot, it));
         write_line(format!("{reader} reads {owner}"));
     }
     out

@@ -28,6 +28,7 @@ pub(crate) use computed_source::{ComputedSource, SourceEnds};
 pub use file::{ConfigFile, IgnoreComment, mentions_gantrycd_tag};
 pub use generator::Generator;
 pub use merged_block::{Argument, IgnoredPart, MergedBlock};
+pub(crate) use module::is_variables_file;
 pub use module::{MissingFiles, Module, is_configuration, is_ignored, is_override, provider_name};
 pub use provider::{
     Alias, PassedProviders, ProviderInstance, ProviderRef, normalize_provider_source,

@@ -76,6 +76,11 @@ pub fn is_configuration(name: &str) -> bool {
     extensions.any(|extension| name.ends_with(extension)) && !is_ignored(name)
 }
 
+/// Whether a file with this name contains values of variables.
+pub(crate) fn is_variables_file(name: &str) -> bool {
+    name.ends_with(".tfvars") || name.ends_with(".tfvars.json")
+}
+
 /// Whether Terraform ignores a file with this name, such as a backup of an editor
 /// (`configs.IsIgnoredFile`).
 pub fn is_ignored(name: &str) -> bool {
@@ -464,7 +469,10 @@ fn sort_files(mut files: Vec<Arc<ConfigFile>>) -> Vec<Arc<ConfigFile>> {
         .map(|file| file_name(file).replace(".tofu", ".tf"))
         .collect();
     files.retain(|file| !replaced.contains(&*file_name(file)));
-    files.sort_by_cached_key(|file| (is_override(&file_name(file)), file.path.clone()));
+    files.sort_by_cached_key(|file| {
+        let name = file_name(file).into_owned();
+        (is_override(&name), name)
+    });
     files
 }
 

@@ -26,6 +26,16 @@ impl Evaluator<'_> {
             "templatestring" if !self.accepts_template(call) => return Ok(self.unsupported()),
             _ => {}
         }
+        if self.scope.has_function(name) {
+            let value = match self.eval_arguments(call, frame)? {
+                Some(arguments) => self.scope.call(name, &arguments)?,
+                None => self.unsupported(),
+            };
+            return Ok(match self.budget.measure(&value) {
+                Some(_) => self.fill_origins(value, span),
+                None => self.unsupported(),
+            });
+        }
         let Some(function) = functions::find(name) else {
             return Ok(self.unsupported());
         };

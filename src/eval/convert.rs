@@ -7,11 +7,11 @@ use super::unify::unify;
 use super::value::{PartialObject, Value, ValueData, ValueEntry};
 
 /// The result of a step of an evaluation.
-pub(super) type EvalResult = Result<Value, EvalError>;
+pub type EvalResult = Result<Value, EvalError>;
 
 /// Terraform reports an error for this expression.
 #[derive(Debug)]
-pub(super) struct EvalError;
+pub struct EvalError;
 
 /// Converts a value to type `to`.
 ///

@@ -178,10 +178,7 @@ impl Evaluator<'_> {
             if value.origin.is_some() {
                 return value;
             }
-            value.with_origin(ValueOrigin {
-                is_computed: true,
-                ..ValueOrigin::literal(self.location(span))
-            })
+            value.with_origin(ValueOrigin::computed(self.location(span)))
         })
     }
 

@@ -6,6 +6,7 @@
 
 mod budget;
 mod call;
+mod composition;
 mod conditional;
 mod constraint;
 mod convert;
@@ -24,9 +25,11 @@ mod unify;
 pub mod value;
 
 pub use budget::Budget;
+pub use composition::{Composition, PieceText, TextPiece};
 pub use constraint::{TypeConstraint, parse_type_constraint};
+pub use convert::{EvalError, EvalResult};
 pub use evaluate::{constant, evaluate};
-pub use functions::json::{json_to_value, value_to_json};
+pub use functions::json::{encode as encode_json, json_to_value, value_to_json};
 pub use number::Number;
 pub use scope::{ResolvedReference, Scope};
 pub(crate) use text_pattern::TextPattern;

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::budget::Budget;
+use super::convert::EvalResult;
 use super::value::{Marks, Value};
 use crate::limits::Limit;
 use crate::text::{Source, Span};
@@ -59,6 +60,24 @@ pub trait Scope {
     fn files_below(&self, directory: &str, depth: usize) -> Option<Vec<String>> {
         let _ = (directory, depth);
         None
+    }
+
+    /// Whether the scope has a function with this name. It replaces that of Terraform.
+    fn has_function(&self, name: &str) -> bool {
+        let _ = name;
+        false
+    }
+
+    /// Calls a function of the scope. Arguments can be unknown.
+    fn call(&self, name: &str, arguments: &[Value]) -> EvalResult {
+        let _ = (name, arguments);
+        Ok(Value::unknown())
+    }
+
+    /// Whether texts can become code, so that their origins need a
+    /// [`Composition`](super::Composition).
+    fn generates_code(&self) -> bool {
+        false
     }
 
     /// Whether OpenTofu certainly evaluates the expression.

@@ -6,11 +6,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::budget::BYTES_PER_STEP;
+use super::composition::{Composition, PieceText, TextPiece, may_be_code};
 use super::convert::{EvalError, EvalResult, convert, to_bool};
 use super::evaluate::{Evaluator, ForVariables, Frame};
 use super::scope::{ResolvedReference, Scope};
 use super::types::Type;
-use super::value::{KeyLookup, Location, Marks, Value, ValueData};
+use super::value::{KeyLookup, Location, Marks, Value, ValueData, ValueOrigin};
 use crate::syntax::{Expression, ExpressionKind, TemplatePart, parse_template};
 use crate::text::{Source, Span};
 
@@ -20,6 +21,8 @@ struct TemplateText {
     text: String,
     marks: Marks,
     is_unknown: bool,
+    /// `None` unless the text may become code.
+    pieces: Option<Vec<TextPiece>>,
 }
 
 impl Evaluator<'_> {
@@ -31,20 +34,37 @@ impl Evaluator<'_> {
         if let [TemplatePart::Interpolation(inner)] = &template.parts[..] {
             return self.eval(inner, frame);
         }
-        let value = self.eval_parts(&template.parts, frame)?;
+        let keeps_pieces = self.scope.generates_code() && may_be_code(template);
+        let pieces_span = keeps_pieces.then_some(expression.span);
+        let value = self.eval_parts(&template.parts, pieces_span, frame)?;
         Ok(self.fill_origins(value, expression.span))
     }
 
-    fn eval_parts(&self, parts: &[TemplatePart], frame: Frame<'_>) -> EvalResult {
-        let mut text = TemplateText::default();
+    /// With the span of the whole template, the origin of the result has a [`Composition`].
+    fn eval_parts(
+        &self,
+        parts: &[TemplatePart],
+        pieces_span: Option<Span>,
+        frame: Frame<'_>,
+    ) -> EvalResult {
+        let mut text = TemplateText {
+            pieces: pieces_span.map(|_| Vec::new()),
+            ..TemplateText::default()
+        };
         for part in parts {
             self.append_part(part, frame, &mut text)?;
         }
-        let value = if text.is_unknown {
+        let mut value = if text.is_unknown {
             Value::unknown_of(Type::Text)
         } else {
             Value::text(&text.text)
         };
+        if let Some((pieces, span)) = text.pieces.zip(pieces_span) {
+            value.origin = Some(ValueOrigin {
+                composition: Some(Arc::new(Composition { pieces })),
+                ..ValueOrigin::computed(self.location(span))
+            });
+        }
         Ok(value.with_marks(text.marks))
     }
 
@@ -54,16 +74,23 @@ impl Evaluator<'_> {
         frame: Frame<'_>,
         text: &mut TemplateText,
     ) -> Result<(), EvalError> {
+        let keeps_pieces = text.pieces.is_some();
         match part {
-            TemplatePart::Literal(literal, _) => self.append_text(literal, text),
+            TemplatePart::Literal(literal, span) => {
+                self.append_text(literal, text);
+                self.add_piece(|| PieceText::Literal((**literal).into()), *span, text);
+            }
             TemplatePart::Interpolation(inner) => {
-                self.append_value(&self.eval(inner, frame)?, text)?;
+                self.append_value(&self.eval(inner, frame)?, inner.span, text)?;
             }
             TemplatePart::If(condition, then, otherwise) => {
+                let span = condition.span;
+                let pieces_span = keeps_pieces.then_some(span);
                 let condition = self.eval(condition, frame)?;
                 let is_true = to_bool(&condition)?;
-                let eval_branch =
-                    |parts| self.count_possible_errors(|| self.eval_parts(parts, frame));
+                let eval_branch = |parts| {
+                    self.count_possible_errors(|| self.eval_parts(parts, pieces_span, frame))
+                };
                 let (then, otherwise) = (eval_branch(then), eval_branch(otherwise));
                 // a sensitive branch makes the text sensitive even if it is not taken
                 let sensitive_mark = |result: &EvalResult| {
@@ -78,42 +105,74 @@ impl Evaluator<'_> {
                     Some(true) => (then, otherwise),
                     Some(false) => (otherwise, then),
                     None => {
-                        self.set_unknown(text);
+                        self.skip_directive(span, text);
                         return Ok(());
                     }
                 };
                 self.discard_possible_errors(other.1);
-                self.append_value(&taken.0?, text)?;
+                self.append_value(&taken.0?, span, text)?;
             }
             TemplatePart::For(node) => {
+                let span = node.collection.span;
                 let collection = self.eval(&node.collection, frame)?;
                 text.marks |= collection.marks;
                 let Some(elements) = self.iterate(&collection)? else {
-                    self.set_unknown(text);
+                    self.skip_directive(span, text);
                     return Ok(());
                 };
                 for element in elements {
                     if !self.spend_steps(1) {
-                        self.set_unknown(text);
+                        self.skip_directive(span, text);
                         return Ok(());
                     }
                     let variables = ForVariables::new((&node.key, &node.value), element, frame);
-                    let body = self.eval_parts(&node.body, frame.with_variables(&variables))?;
-                    self.append_value(&body, text)?;
+                    let frame = frame.with_variables(&variables);
+                    let body = self.eval_parts(&node.body, keeps_pieces.then_some(span), frame)?;
+                    self.append_value(&body, span, text)?;
                 }
             }
         }
         Ok(())
     }
 
-    fn append_value(&self, value: &Value, text: &mut TemplateText) -> Result<(), EvalError> {
+    /// Appends the value of the expression at `span`.
+    fn append_value(
+        &self,
+        value: &Value,
+        span: Span,
+        text: &mut TemplateText,
+    ) -> Result<(), EvalError> {
         text.marks |= value.marks;
-        match convert(value, &Type::Text)?.data {
-            ValueData::Text(part) => self.append_text(&part, text),
+        let converted = convert(value, &Type::Text)?;
+        match &converted.data {
+            ValueData::Text(part) => self.append_text(part, text),
             ValueData::Null(_) => return Err(EvalError),
             _ => self.set_unknown(text),
         }
+        if let Some(pieces) = &mut text.pieces {
+            let added = TextPiece::split(&converted, &self.location(span));
+            if self.reserve_values(added.len()) {
+                pieces.extend(added);
+            } else {
+                self.skip_directive(span, text);
+            }
+        }
         Ok(())
+    }
+
+    fn add_piece(&self, piece: impl FnOnce() -> PieceText, span: Span, text: &mut TemplateText) {
+        if let Some(pieces) = &mut text.pieces {
+            pieces.push(TextPiece {
+                text: piece(),
+                location: self.location(span),
+            });
+        }
+    }
+
+    /// Leaves out an `if` or a `for` whose result is unknown.
+    fn skip_directive(&self, span: Span, text: &mut TemplateText) {
+        self.set_unknown(text);
+        self.add_piece(|| PieceText::UnknownDirective, span, text);
     }
 
     fn append_text(&self, part: &str, text: &mut TemplateText) {
@@ -134,6 +193,18 @@ impl Evaluator<'_> {
         text.is_unknown = true;
     }
 
+    /// The result of `file`. Code keeps its location in that file.
+    pub(super) fn file_content(&self, path: &str, content: &str) -> Value {
+        let mut value = Value::text(content);
+        if self.scope.generates_code() {
+            let source = Source::new(content);
+            let span = Span::new(0, source.text().len());
+            let path = self.scope.add_data_file(path, &source);
+            value.origin = path.map(|path| ValueOrigin::literal(Location::new(&path, span)));
+        }
+        value
+    }
+
     /// Renders the content of the template file at `path`, for `templatefile`.
     pub(super) fn render(&self, text: &str, path: &str, variables: &Value) -> EvalResult {
         match &variables.data {
@@ -146,14 +217,23 @@ impl Evaluator<'_> {
             return Ok(self.unsupported());
         }
         let template = parse_template(&source, Span::new(0, text.len()));
-        let path: Arc<Path> = Path::new(path).into();
+        let is_code = self.scope.generates_code() && !path.is_empty();
+        let data_file = is_code
+            .then(|| self.scope.add_data_file(path, &source))
+            .flatten();
+        let keeps_locations = data_file.is_some();
+        let path = data_file.unwrap_or_else(|| Path::new(path).into());
         let scope = TemplateScope {
             variables,
             files: self.scope,
+            keeps_locations,
         };
         let value = self.eval_template_file(&template, &scope, &path)?;
         if value.is_null() {
             return Err(EvalError);
+        }
+        if keeps_locations {
+            return Ok(value);
         }
         Ok(value.map_all(&mut |value| strip_template_origin(value, &path)))
     }
@@ -163,6 +243,8 @@ impl Evaluator<'_> {
 struct TemplateScope<'a> {
     variables: &'a Value,
     files: &'a dyn Scope,
+    /// Whether the template is a data file of `files`.
+    keeps_locations: bool,
 }
 
 impl Scope for TemplateScope<'_> {
@@ -179,6 +261,18 @@ impl Scope for TemplateScope<'_> {
 
     fn has_file(&self, path: &str) -> bool {
         self.files.has_file(path)
+    }
+
+    fn has_function(&self, name: &str) -> bool {
+        self.files.has_function(name)
+    }
+
+    fn call(&self, name: &str, arguments: &[Value]) -> EvalResult {
+        self.files.call(name, arguments)
+    }
+
+    fn generates_code(&self) -> bool {
+        self.keeps_locations
     }
 
     fn working_directory(&self) -> Option<&str> {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
+use super::composition::Composition;
 use super::convert::convert;
 use super::number::Number;
 use super::types::Type;
@@ -176,6 +177,8 @@ pub struct ValueOrigin {
     pub last_reference: Option<Arc<ReferenceStep>>,
     /// Whether an expression computed the value, so that it is written nowhere.
     pub is_computed: bool,
+    /// The pieces of a text that may be code, if the [`Scope`](super::Scope) asks for them.
+    pub composition: Option<Arc<Composition>>,
 }
 
 /// A reference that a value passed through.
@@ -212,11 +215,20 @@ pub enum KeyLookup<'a> {
 
 impl ValueOrigin {
     /// The origin of a literal.
-    pub(super) fn literal(location: Location) -> Self {
+    pub fn literal(location: Location) -> Self {
         Self {
             location,
             last_reference: None,
             is_computed: false,
+            composition: None,
+        }
+    }
+
+    /// The origin of a value that the text at `location` only leads to.
+    pub fn computed(location: Location) -> Self {
+        Self {
+            is_computed: true,
+            ..Self::literal(location)
         }
     }
 
@@ -532,7 +544,7 @@ impl ValueEntry {
     }
 
     /// The same key with another value.
-    pub(super) fn with_value(&self, value: Value) -> Self {
+    pub fn with_value(&self, value: Value) -> Self {
         Self {
             key: self.key.clone(),
             key_location: self.key_location.clone(),

@@ -4,6 +4,8 @@
 //! Writing replaces a file completely or not at all.
 
 mod json_document;
+mod paths;
+mod stamp;
 mod write;
 
 use std::fs::{self, File};
@@ -15,6 +17,8 @@ use serde::de::DeserializeOwned;
 use crate::text::{FileEncoding, to_utf8};
 
 pub(crate) use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
+pub use paths::{normalize, relative};
+pub(crate) use stamp::FileStamp;
 pub(crate) use write::{create, create_replacement, write, write_privately};
 
 /// Opens a file that the program found by itself.

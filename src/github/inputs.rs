@@ -202,6 +202,7 @@ impl GithubRepository {
                     previous: None,
                 })),
                 is_computed: false,
+                composition: None,
             },
             _ => ValueOrigin {
                 location: Location::new(workflow, input.text.span),
@@ -211,6 +212,7 @@ impl GithubRepository {
                     .source()
                     .slice(input.text.span)
                     != text,
+                composition: None,
             },
         };
         Some((text, origin))

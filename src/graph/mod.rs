@@ -175,7 +175,7 @@ impl<'a> Graph<'a> {
         for ((reader, owner), mut reads) in reads {
             if let (Some(reader), Some(owner)) = (self.position(reader), self.position(owner)) {
                 reads.sort_by_cached_key(|read| {
-                    let addresses = [read.reader.into(), read.owner]
+                    let addresses = [read.reader, read.owner]
                         .map(|it| report::name_in_stack(self.snapshot, it));
                     (addresses, read.reader, read.owner)
                 });

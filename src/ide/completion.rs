@@ -1,6 +1,7 @@
 //! Completion: settings in `gantrycd.hcl`, gantrycd tags, comments and outputs elsewhere.
 
 mod allow_comment;
+mod heredoc;
 mod ignore_comment;
 mod outputs;
 mod tags;

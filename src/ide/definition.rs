@@ -46,6 +46,7 @@ pub fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Defin
     });
     from_data_source
         .or_else(|| output_definition(snapshot, file, offset))
+        .or_else(|| declared_owners(snapshot, file, offset))
         .or_else(|| {
             let link = link_at(snapshot, file, offset)?;
             Some(Definition {
@@ -53,6 +54,19 @@ pub fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Defin
                 targets: vec![link.target],
             })
         })
+}
+
+/// The units that the `dependency` block or the entry of `dependencies` at the cursor names.
+fn declared_owners(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<Definition> {
+    let readers = snapshot.units_reading(&file.path);
+    let dependencies = readers.flat_map(|(reader, _)| snapshot.dependencies_of(reader));
+    let located = dependencies.filter_map(|it| Some((snapshot.reader_location(it)?, it.owner)));
+    let at_cursor = located.filter(|(it, _)| it.span.touches(offset) && it.path == file.path);
+    let (locations, owners): (Vec<_>, Vec<_>) = at_cursor.unzip();
+    Some(Definition {
+        span: locations.first()?.span,
+        targets: targets(snapshot, owners),
+    })
 }
 
 /// The resources of other stacks that own what the data sources of a block read.
@@ -98,7 +112,7 @@ fn find_naming_argument(
         let is_arn = **name == *"arn" && identity.origin == IdOrigin::Discovered;
         Some(
             is_arn || {
-                let address = snapshot.address(dependency.reader);
+                let address = snapshot.address(dependency.reader.row()?);
                 let value = snapshot.argument_value(dependency.reader.stack, address, name)?;
                 identity_has_name(identity, value.as_text()?)
             },

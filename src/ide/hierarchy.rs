@@ -1,15 +1,15 @@
 //! The dependencies between stacks as a call hierarchy: a stack is a function, a data source a call.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use crate::analysis::Snapshot;
-use crate::claims::{RowOrStack, RowRef};
+use crate::claims::{RowOrStack, StackDependency};
 use crate::eval::Location;
 use crate::project::StackId;
 use crate::text::Span;
 
-use super::target::{NavigationTarget, block_at_header, targets};
+use super::target::{NavigationTarget, block_at_header, reader_targets, targets};
 
 /// A stack that reads from another, or is read by it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -29,10 +29,15 @@ pub fn stacks_at(
     offset: u32,
 ) -> Option<(Vec<StackId>, NavigationTarget)> {
     let file = snapshot.file(path)?;
-    let block = block_at_header(file, offset)?;
-    let nodes = snapshot.nodes_of_file(file).iter();
-    let mut stacks: Vec<StackId> = nodes.map(|it| it.stack).collect();
-    stacks.dedup();
+    let block = if snapshot.is_terragrunt_file(path) {
+        file.block_at(offset)
+            .filter(|it| it.header.touches(offset))?
+    } else {
+        block_at_header(file, offset)?
+    };
+    let nodes = snapshot.nodes_of_file(file).iter().map(|it| it.stack);
+    let units = snapshot.units_reading(path).map(|(stack, _)| stack);
+    let stacks = Vec::from_iter(nodes.chain(units).collect::<BTreeSet<_>>());
     let location = Location::new(&file.path, block.header);
     Some((stacks, NavigationTarget::new(snapshot, location)))
 }
@@ -40,9 +45,9 @@ pub fn stacks_at(
 /// The stacks that read from a stack, sorted. A stack appears once for each file with such data
 /// sources, because the protocol allows only calls in the file of the caller.
 pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
-    let mut readers: BTreeMap<(StackId, Location), Vec<RowRef>> = BTreeMap::new();
+    let mut readers: BTreeMap<(StackId, Location), Vec<&StackDependency>> = BTreeMap::new();
     for dependency in snapshot.dependencies_on_stack(stack) {
-        let Some(target) = targets(snapshot, [dependency.reader]).pop() else {
+        let Some(target) = reader_targets(snapshot, [dependency]).pop() else {
             continue;
         };
         let file = Location {
@@ -50,17 +55,19 @@ pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
             ..target.location
         };
         let of_file = readers.entry((dependency.reader.stack, file)).or_default();
-        of_file.push(dependency.reader);
+        of_file.push(dependency);
     }
-    let related = readers.into_iter().filter_map(|((stack, _), rows)| {
-        let targets = targets(snapshot, rows);
-        let target = targets.first()?.clone();
-        Some(RelatedStack {
-            stack,
-            target,
-            data_sources: targets.iter().map(|it| it.location.span).collect(),
-        })
-    });
+    let related = readers
+        .into_iter()
+        .filter_map(|((stack, _), dependencies)| {
+            let targets = reader_targets(snapshot, dependencies);
+            let target = targets.first()?.clone();
+            Some(RelatedStack {
+                stack,
+                target,
+                data_sources: targets.iter().map(|it| it.location.span).collect(),
+            })
+        });
     related.collect()
 }
 
@@ -73,15 +80,15 @@ pub fn owner_stacks(
     path: &Path,
     fallback_span: Span,
 ) -> Vec<RelatedStack> {
-    let mut owners: BTreeMap<StackId, (Vec<RowOrStack>, Vec<RowRef>)> = BTreeMap::new();
+    let mut owners: BTreeMap<StackId, (Vec<RowOrStack>, Vec<&StackDependency>)> = BTreeMap::new();
     for dependency in snapshot.dependencies_of(stack) {
         let (owned, readers) = owners.entry(dependency.owner.stack).or_default();
         owned.push(dependency.owner);
-        readers.push(dependency.reader);
+        readers.push(dependency);
     }
     let related = owners.into_iter().filter_map(|(stack, (owned, readers))| {
         let target = targets(snapshot, owned).into_iter().next()?;
-        let readers = targets(snapshot, readers).into_iter();
+        let readers = reader_targets(snapshot, readers).into_iter();
         let in_file = readers.filter(|target| *target.location.path == *path);
         let mut spans: Vec<_> = in_file.map(|it| it.location.span).collect();
         if spans.is_empty() {

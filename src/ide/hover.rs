@@ -2,6 +2,7 @@
 
 mod rows;
 mod state_reader;
+mod units;
 mod untaggable;
 
 use std::collections::BTreeSet;
@@ -88,16 +89,23 @@ fn find_hover(
     {
         return Some(hover);
     }
+    let is_terragrunt_file = snapshot.is_terragrunt_file(path);
+    if is_terragrunt_file && let Some(hover) = printer.units(file, offset) {
+        return Some(hover);
+    }
     // compares the span first: it differs more often than the path
-    let is_at_cursor =
-        |location: &Location| location.span.touches(offset) && *location.path == *path;
+    let touches = |location: &Location| location.span.touches(offset) && *location.path == *path;
+    let is_at_cursor = |location: &Location| {
+        touches(location)
+            || is_terragrunt_file && touches(&snapshot.written_location(location.clone()))
+    };
     let stacks: Vec<_> = snapshot.stacks_affected_by(path).into_iter().collect();
     if let Some(hover) = untaggable::hover(snapshot, &stacks, &is_at_cursor) {
         return Some(hover);
     }
     let tag = tag_locations(snapshot, &stacks)
         .find(|it| is_at_cursor(it))
-        .map(|it| it.span);
+        .map(|it| snapshot.written_location(it.clone()).span);
     let block = file.block_at(offset);
     if let Some(block) = block.as_ref().filter(|block| block.resource().is_some()) {
         let header = Some(block.header).filter(|it| it.touches(offset));
@@ -238,7 +246,8 @@ impl HoverPrinter<'_> {
     }
 
     fn markdown_link(&self, text: &str, location: &Location) -> String {
-        markdown::link(text, &(self.link)(location))
+        let location = self.snapshot.written_location(location.clone());
+        markdown::link(text, &(self.link)(&location))
     }
 
     /// A gantrycd tag outside of resource and provider blocks, for example in `locals`.

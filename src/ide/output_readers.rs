@@ -49,8 +49,9 @@ pub(super) fn references(
     offset: u32,
     with_declaration: bool,
 ) -> Option<Vec<NavigationTarget>> {
-    let block = file.block_at(offset)?;
-    let declarations = if block.keyword == "output" && block.header.touches(offset) {
+    let block = file.block_at(offset);
+    let output = block.filter(|block| block.keyword == "output" && block.header.touches(offset));
+    let declarations = if let Some(block) = output {
         vec![NavigationTarget::new(
             snapshot,
             Location::new(&file.path, block.header),
@@ -100,5 +101,5 @@ fn written_states<'a>(
         .nodes_of_file(file)
         .iter()
         .filter(|node| node.node == 0);
-    roots.filter_map(|root| snapshot.stacks[root.stack].state_address.as_ref())
+    roots.flat_map(|root| snapshot.claims.facts(root.stack).state.addresses())
 }

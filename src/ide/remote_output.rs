@@ -30,11 +30,7 @@ pub(super) fn output_definition(
 
 /// The reads of the innermost reference at byte `offset`, in all stacks that use the file.
 fn reads_at<'a>(snapshot: &'a Snapshot, file: &ConfigFile, offset: u32) -> Vec<&'a OutputRead> {
-    let stacks: BTreeSet<_> = snapshot
-        .nodes_of_file(file)
-        .iter()
-        .map(|node| node.stack)
-        .collect();
+    let stacks = snapshot.stacks_of(file);
     let mut reads: Vec<_> = stacks
         .into_iter()
         .flat_map(|stack| &snapshot.stacks[stack].output_reads)

@@ -237,6 +237,7 @@ mod tests {
         "states",
         "identity",
         "variables",
+        "environment",
         "stack",
     ];
     const SEVERITIES: [&str; 5] = ["off", "hint", "information", "warning", "error"];
@@ -293,11 +294,17 @@ mod tests {
         );
         assert_eq!(
             names("stack \"live/a\" {\n  $0\n}\n"),
-            ["tool", "backend_files", "var_files", "variables"]
+            [
+                "tool",
+                "backend_files",
+                "var_files",
+                "variables",
+                "environment"
+            ]
         );
         assert_eq!(
             names("stack \"live/a\" {\n  tool = \"tofu\"\n  $0\n}\n"),
-            ["backend_files", "var_files", "variables"]
+            ["backend_files", "var_files", "variables", "environment"]
         );
         assert_eq!(
             chosen("checks {\n  syn$0 = \"off\"\n}\n", "syntax"),

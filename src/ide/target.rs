@@ -1,7 +1,7 @@
 //! The locations that navigation leads to.
 
 use crate::analysis::Snapshot;
-use crate::claims::RowOrStack;
+use crate::claims::{RowOrStack, StackDependency};
 use crate::config::{BlockHeader, ConfigFile};
 use crate::eval::Location;
 use crate::text::Span;
@@ -17,6 +17,7 @@ pub struct NavigationTarget {
 
 impl NavigationTarget {
     pub(super) fn new(snapshot: &Snapshot, location: Location) -> Self {
+        let location = snapshot.written_location(location);
         let block = snapshot.block_at(&location);
         let block_span = block.map_or(location.span, |block| block.block().span);
         Self {
@@ -31,12 +32,27 @@ pub(super) fn targets(
     snapshot: &Snapshot,
     rows: impl IntoIterator<Item = impl Into<RowOrStack>>,
 ) -> Vec<NavigationTarget> {
-    let locations = rows
-        .into_iter()
-        .filter_map(|it| snapshot.target_location(it));
-    let mut targets: Vec<_> = locations
-        .map(|it| NavigationTarget::new(snapshot, it))
-        .collect();
+    let rows = rows.into_iter();
+    sorted_targets(snapshot, rows.filter_map(|it| snapshot.target_location(it)))
+}
+
+/// The locations of the readers of some dependencies, sorted, each once.
+pub(super) fn reader_targets<'a>(
+    snapshot: &Snapshot,
+    dependencies: impl IntoIterator<Item = &'a StackDependency>,
+) -> Vec<NavigationTarget> {
+    let dependencies = dependencies.into_iter();
+    sorted_targets(
+        snapshot,
+        dependencies.filter_map(|it| snapshot.reader_location(it)),
+    )
+}
+
+fn sorted_targets(
+    snapshot: &Snapshot,
+    locations: impl Iterator<Item = Location>,
+) -> Vec<NavigationTarget> {
+    let mut targets = Vec::from_iter(locations.map(|it| NavigationTarget::new(snapshot, it)));
     targets.sort();
     targets.dedup();
     targets

@@ -103,7 +103,7 @@ mod tests {
             .map(|found| {
                 format!(
                     "{} > {} {:?}",
-                    name(found.reader),
+                    name(found.reader.row().unwrap()),
                     name(found.owner.row().unwrap()),
                     found.timing
                 )
@@ -490,11 +490,15 @@ data "aws_lb" "web" {
             [*dependency]
         );
         assert_eq!(snapshot.dependencies_of(snapshot.stacks[0].id), []);
-        let row = snapshot.row(dependency.reader);
+        let row = snapshot.row(dependency.reader.row().unwrap());
         assert!(
             row.recorded_claim().is_none() && row.lookup.is_none() && row.planned_claim().is_none()
         );
         assert_eq!(&*row.planned_lookup().unwrap().id, LB);
-        assert!(snapshot.location(dependency.reader).is_some());
+        assert!(
+            snapshot
+                .location(dependency.reader.row().unwrap())
+                .is_some()
+        );
     }
 }

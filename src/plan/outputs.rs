@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::eval::Location;
 use crate::project::StateAddress;
+use crate::terragrunt::{OutputFallback, Unit};
 use crate::text::Span;
 
 use super::{Action, Stack};
@@ -50,7 +51,29 @@ pub(crate) struct OutputRead {
     pub is_literal: bool,
     /// Whether the reader's plan certainly fails without the output.
     pub is_required: bool,
-    module_node: usize,
+    /// Whether a mock of Terragrunt replaces it if the state has no outputs at all.
+    pub is_mocked_without_outputs: bool,
+    /// `None` for a reference in a Terragrunt file.
+    module_node: Option<usize>,
+}
+
+impl OutputRead {
+    /// The references of a unit to the outputs of its dependencies.
+    pub(super) fn find_in_unit(unit: &Unit) -> impl Iterator<Item = Self> {
+        unit.dependencies.iter().flat_map(|dependency| {
+            let state = Arc::new(StateAddress::Unit(dependency.directory.to_path_buf()));
+            dependency.reads.iter().map(move |(read, fallback)| Self {
+                state: state.clone(),
+                name: ArcStr::from(&*read.output),
+                location: read.location.clone(),
+                reference: read.reference,
+                is_literal: true,
+                is_required: *fallback != OutputFallback::Possible,
+                is_mocked_without_outputs: *fallback == OutputFallback::WithoutOutputs,
+                module_node: None,
+            })
+        })
+    }
 }
 
 impl StackOutputs {

@@ -11,6 +11,7 @@ use crate::state::RecordedRow;
 use super::change::{Action, Change, IdentityAfter};
 use super::evaluation::{BlockInstances, Evaluation};
 use super::outcome::{PlanReason, PlannedOutcome};
+use super::outputs::OutputRead;
 use super::outputs::StackOutputs;
 use super::planner::Planner;
 use super::real_plan;
@@ -107,6 +108,13 @@ pub(crate) fn plan_stack(
         None => StackOutputs::predict(&stack),
     };
     plan_rows(&mut stack, registry, before);
+    if let Some(unit) = stack.unit.clone() {
+        stack.output_reads.extend(OutputRead::find_in_unit(&unit));
+        stack
+            .output_reads
+            .sort_by(|a, b| a.location.cmp(&b.location));
+        stack.data_files.extend(unit.data_files.clone());
+    }
     let claims = stack.rows.iter().filter_map(ResolvedRow::planned_claim);
     stack.realms = claims.filter_map(|it| it.realm.clone()).collect();
     stack

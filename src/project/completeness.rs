@@ -26,13 +26,14 @@ pub(crate) enum Coverage<Reason> {
 /// Why variables may get values that are not known here. The first reason that applies counts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum InputsGap {
-    /// It has no state, backend or provider, so other repositories may call it as a module.
+    /// It has no state, backend or provider, so other repositories may call it as a module. Or it
+    /// is a unit without a state that Terragrunt skips.
     MayBeModule,
     /// The pipeline passes other values for each backend file, and `var_files` does not name them.
     MissingVarFiles,
     /// It is one of several environments of a directory, `DIRECTORY@NAME`.
     Environment,
-    /// A pipeline or Terragrunt completes the backend, or a service runs the stack. They usually
+    /// A pipeline completes the backend, or a service runs the stack. They usually
     /// set variables too.
     ConfiguredElsewhere,
     /// The command may get a `.tfvars` file from another directory, or unknown options of a workflow.
@@ -107,7 +108,11 @@ fn find_missing_inputs(
     module: &Module,
     backend: Option<&BackendConfig>,
 ) -> Option<InputsGap> {
-    if stack.state.is_none() && backend.is_none() && !module.configures_provider() {
+    let may_be_module = match &stack.unit {
+        Some(unit) => unit.is_excluded,
+        None => backend.is_none() && !module.configures_provider(),
+    };
+    if stack.state.is_none() && may_be_module {
         return Some(InputsGap::MayBeModule);
     }
     let needs_var_files = stack.origin.is_backend_file() && !module.variables.is_empty();
@@ -143,7 +148,8 @@ fn find_overriding_inputs(
 fn is_configured_elsewhere(stack: &StackDefinition, backend: &BackendConfig) -> bool {
     backend.is_cloud()
         || !stack.backend_files.is_empty() && stack.var_files.is_none()
-        || StateAddress::new(backend, DEFAULT_WORKSPACE, &stack.directory).is_none()
+        || stack.unit.is_none()
+            && StateAddress::new(backend, DEFAULT_WORKSPACE, &stack.directory).is_none()
 }
 
 fn find_state_gap(
@@ -183,7 +189,7 @@ mod tests {
             (partial, "", "Complete Partial(ConfiguredElsewhere) Partial(NotFetched)"),
             (partial, "#- a/x.tfbackend\n", "Complete Partial(MissingVarFiles) Partial(NotFetched)"),
             (state, "#- a/errored.tfstate\n{\n", "Complete Complete Partial(Unreadable)"),
-            (state, "#- a/terragrunt.hcl\n", "Partial(Terragrunt) Complete Partial(UnknownBackend)"),
+            (state, "#- a/terragrunt.hcl\nterraform { source = \"x\" }\n", "Partial(Terragrunt) Complete Partial(UnknownBackend)"),
             (state, "#- a/x.tf.json\n{\n", "Partial(Unreadable) Complete Partial(UnknownBackend)"),
         ];
         for (first, second, expected) in cases {

@@ -8,7 +8,8 @@ use crate::config::{Module, StaticScope};
 use crate::settings::Tool;
 
 use super::module_sources::SourcePattern;
-use super::{InputVariables, ModuleNode, ModuleTree, StackInput, Workspace};
+use super::stack_trees::build_tree;
+use super::{InputVariables, ModuleNode, StackInput, Workspace};
 
 /// The module that a call asks for.
 #[derive(Default)]
@@ -89,7 +90,7 @@ impl StackInput {
         modules: &HashMap<Arc<Path>, Arc<Module>>,
     ) -> Self {
         let tree = self.tree.as_ref().filter(|it| it.has_computed_calls);
-        let Some(root) = tree.and_then(|it| modules.get(&it.nodes()[0].module.directory)) else {
+        let Some(root) = tree.map(|it| &it.nodes()[0].module) else {
             return self;
         };
         let evaluator = CallEvaluator {
@@ -97,9 +98,7 @@ impl StackInput {
             without_defaults: self.input_variables.without_defaults(root),
         };
         let tool = self.read_tool().map_or(Tool::Tofu, |it| it.tool);
-        let manifest = workspace.manifest(&self.directory);
-        let tree = ModuleTree::new(root, manifest, modules, tool, Some(&evaluator));
-        self.tree = Some(Arc::new(tree));
+        self.tree = build_tree(workspace, modules, &self, tool, Some(&evaluator));
         self
     }
 }

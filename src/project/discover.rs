@@ -64,6 +64,7 @@ impl<'a> FoundStack<'a> {
             name: self.name,
             workspace: origin.workspace().into(),
             root_module: self.module.map(|module| module.directory.clone()),
+            unit: self.module.and(workspace.unit(&self.directory)).cloned(),
             backend_files: in_directory
                 .map(|it| it.backend_files.for_stack(&origin))
                 .unwrap_or_default(),
@@ -109,13 +110,15 @@ pub(crate) fn discover(
     let root_modules = RootModules::new(workspace, modules);
     let mut directories: BTreeSet<Arc<Path>> = states.keys().cloned().collect();
     directories.extend(modules.keys().filter(|it| is_editable(it)).cloned());
+    directories.extend(workspace.all_units().map(|unit| unit.directory.clone()));
 
     let mut stacks = Vec::new();
     let mut errored = Vec::new();
     for directory in directories {
         let mut states = states.remove(&directory).unwrap_or_default();
-        let module = modules.get(&directory).map(Arc::as_ref);
-        let is_root = module.is_some_and(|it| root_modules.contains(it));
+        let module = find_root_module(workspace, modules, &directory);
+        let is_root = workspace.unit(&directory).is_some()
+            || module.is_some_and(|it| root_modules.contains(it));
         let is_module = !is_root && module.is_none_or(|it| root_modules.is_called(it));
         // `show -json` beside a called module belongs to one of its callers.
         if is_module && states.main.is_none() {
@@ -153,7 +156,7 @@ fn find_in_directory<'a>(
     states: &DirectoryStates,
 ) -> Vec<FoundStack<'a>> {
     let base = relative(&workspace.root, directory);
-    let backend_files = module.map(|it| BackendFiles::new(workspace, it).by_name);
+    let backend_files = module.map(|it| BackendFiles::new(workspace, directory, it).by_name);
     let backend_files = backend_files.unwrap_or_default();
     let origin = StackOrigin::Directory(base.clone());
     let mut stacks = vec![FoundStack::new(
@@ -208,7 +211,7 @@ fn define_stacks(workspace: &Workspace, mut stacks: Vec<FoundStack>) -> Vec<Stac
         let Some(module) = stack.module else { continue };
         let entry = by_directory.entry(stack.directory.clone());
         let in_directory = entry.or_insert_with(|| DirectoryStacks {
-            backend_files: BackendFiles::new(workspace, module),
+            backend_files: BackendFiles::new(workspace, &stack.directory, module),
             workspaces: Vec::new(),
         });
         in_directory
@@ -246,32 +249,14 @@ pub(crate) fn called_directories(modules: &HashMap<Arc<Path>, Arc<Module>>) -> H
         .collect()
 }
 
-/// Root modules to which Terragrunt may add files and variables before they run. These are the
-/// modules beside a Terragrunt configuration, and those without a backend, lock file, state or
-/// caller. Empty if the workspace does not use Terragrunt.
-pub(crate) fn find_terragrunt_modules(
-    workspace: &Workspace,
-    modules: &HashMap<Arc<Path>, Arc<Module>>,
-) -> Vec<Arc<Path>> {
-    let listing = &workspace.listing;
-    if listing.terragrunt_directories.is_empty() {
-        return Vec::new();
-    }
-    let called = called_directories(modules);
-    let links = listing.state_links.iter().map(|(link, _)| link);
-    let states = listing.states.iter().map(|path| &**path).chain(links);
-    let with_states: HashSet<&Path> = states.filter_map(Path::parent).collect();
-    let may_use_terragrunt = |directory: &Path, module: &Module| {
-        let alone = module.backend().is_none()
-            && !listing.locked_directories.contains(directory)
-            && !with_states.contains(directory)
-            && !called.contains(directory);
-        alone || listing.terragrunt_directories.contains(directory)
-    };
-    let roots = modules
-        .iter()
-        .filter(|(path, it)| may_use_terragrunt(path, it));
-    roots.map(|(directory, _)| directory.clone()).collect()
+/// The root module of the stacks in a directory. That of a Terragrunt unit can have other files.
+fn find_root_module<'a>(
+    workspace: &'a Workspace,
+    modules: &'a HashMap<Arc<Path>, Arc<Module>>,
+    directory: &Path,
+) -> Option<&'a Module> {
+    let of_unit = workspace.unit(directory).map(|unit| &unit.module);
+    of_unit.or_else(|| modules.get(directory)).map(Arc::as_ref)
 }
 
 /// Attaches an `errored.tfstate`. Terraform writes it beside the configuration, for every workspace
@@ -310,10 +295,20 @@ fn attach_errored_state<'a>(default: FoundStack<'a>, stacks: &mut Vec<FoundStack
 
 /// Attaches each cached inventory to the stack that it names, or creates that stack.
 fn attach_inventories<'a>(
-    workspace: &Workspace,
+    workspace: &'a Workspace,
     modules: &'a HashMap<Arc<Path>, Arc<Module>>,
     stacks: &mut Vec<FoundStack<'a>>,
 ) {
+    if workspace.listing.inventories.is_empty() {
+        return;
+    }
+    // Of several stacks with one name, the first gets the inventory.
+    let names = stacks
+        .iter()
+        .map(|stack| stack.name.clone())
+        .enumerate()
+        .rev();
+    let mut positions: HashMap<_, _> = names.map(|(position, name)| (name, position)).collect();
     for path in &workspace.listing.inventories {
         let Some((path, file)) = workspace.states.get_key_value(&**path) else {
             continue;
@@ -333,11 +328,13 @@ fn attach_inventories<'a>(
             let cache = workspace.root.join(super::INVENTORY_DIRECTORY);
             relative(&cache, &path.with_extension(""))
         });
-        if let Some(stack) = stacks.iter_mut().find(|stack| stack.name == name) {
+        if let Some(stack) = positions.get(&name).map(|position| &mut stacks[*position]) {
             stack.unreadable.extend(unreadable);
-            let backend = stack.module.and_then(|it| it.backend());
-            let is_local =
-                backend.is_none_or(|backend| backend.config.is_local()) && stack.module.is_some();
+            let backend = match workspace.unit(&stack.directory) {
+                Some(unit) => unit.backend.as_ref(),
+                None => stack.module.and_then(|it| Some(&it.backend()?.config)),
+            };
+            let is_local = backend.is_none_or(|it| it.is_local()) && stack.module.is_some();
             // A new local state replaces whatever was cached before.
             let is_current = |cached: &StackState| {
                 let Some(own) = &stack.state else {
@@ -356,11 +353,13 @@ fn attach_inventories<'a>(
             continue;
         }
         let root = &workspace.root;
-        let origin = StackOrigin::parse(&name, |it| modules.contains_key(&*root.join(it)));
+        let root_module = |directory: &Path| find_root_module(workspace, modules, directory);
+        let origin = StackOrigin::parse(&name, |it| root_module(&root.join(it)).is_some());
         let directory: Arc<Path> =
             normalize(&root.join(origin.directory().unwrap_or(&name))).into();
         if !workspace.layout.is_excluded(root, &directory) {
-            let module = modules.get(&directory).map(Arc::as_ref);
+            let module = root_module(&directory);
+            positions.insert(name, stacks.len());
             stacks.push(FoundStack::new(
                 origin,
                 &directory,

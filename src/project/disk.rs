@@ -10,6 +10,7 @@ use ignore::{DirEntry, WalkBuilder};
 use crate::config::is_configuration;
 use crate::files;
 use crate::state::may_be_show_output;
+use crate::terragrunt::{CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, may_be_terragrunt_file};
 
 use super::layout::{PassedFiles, WorkspaceLayout};
 use super::state_links::{StateLinks, is_workspace_directory};
@@ -19,7 +20,8 @@ const SKIPPED_DIRECTORIES: &[&str] = &[
     ".git",
     "node_modules",
     ".terraform",
-    ".terragrunt-cache",
+    CACHE_DIRECTORY,
+    STACK_DIRECTORY,
     ".gantrycd",
 ];
 
@@ -46,8 +48,8 @@ pub(crate) struct Listing {
     pub(super) selected_workspaces: BTreeMap<PathBuf, Box<str>>,
     /// Directories with a dependency lock file.
     pub(crate) locked_directories: BTreeSet<PathBuf>,
-    /// Directories with a Terragrunt configuration.
-    pub(super) terragrunt_directories: BTreeSet<PathBuf>,
+    /// Whether there is a unit or a stack file. Then `config_files` has all files for Terragrunt.
+    pub(super) uses_terragrunt: bool,
     pub(super) directories: BTreeSet<PathBuf>,
     /// Directories that could not be listed, and why.
     pub(super) unreadable_directories: BTreeMap<PathBuf, String>,
@@ -58,7 +60,7 @@ impl Listing {
     /// at its real path.
     pub(super) fn walk(root: &Path, layout: &WorkspaceLayout) -> Self {
         let mut listing = Self::default();
-        let (mut config_files, mut json) = (Vec::new(), Vec::new());
+        let (mut config_files, mut json, mut hcl) = (Vec::new(), Vec::new(), Vec::new());
         let mut with_backend_files = BTreeSet::new();
         let (walk_root, walk_layout) = (root.to_path_buf(), layout.clone());
         let walk = WalkBuilder::new(root)
@@ -99,18 +101,14 @@ impl Listing {
                 continue;
             };
             if super::is_config_path(root, entry.path()) {
-                if is_link && let Some(real) = real_path(root, entry.path()) {
-                    listing.symlinks.insert(entry.path().to_path_buf(), real);
-                }
-                config_files.push(entry.into_path());
+                config_files.push(listing.add_config_file(root, entry));
             } else if name == ".terraform.lock.hcl" {
                 listing
                     .locked_directories
                     .extend(entry.path().parent().map(Into::into));
-            } else if name == "terragrunt.hcl" {
-                listing
-                    .terragrunt_directories
-                    .extend(entry.path().parent().map(Into::into));
+            } else if may_be_terragrunt_file(name) {
+                listing.uses_terragrunt |= is_entry_file(name);
+                hcl.push(entry);
             } else if name.ends_with(".tfbackend") {
                 with_backend_files.extend(entry.path().parent().map(Path::to_path_buf));
             } else if name.ends_with(".tfstate") {
@@ -118,6 +116,9 @@ impl Listing {
             } else if name.ends_with(".json") {
                 json.push(entry);
             }
+        }
+        if listing.uses_terragrunt {
+            config_files.extend(hcl.into_iter().map(|it| listing.add_config_file(root, it)));
         }
         listing.config_files = config_files.into_iter().collect();
         let configured = listing.config_directories();
@@ -143,6 +144,16 @@ impl Listing {
         listing.inventories = listing.list_cache(&root.join(super::INVENTORY_DIRECTORY));
         listing.schemas = listing.list_cache(&root.join(".gantrycd/schemas"));
         listing
+    }
+
+    /// Records the target if the file is a link. Returns its path.
+    fn add_config_file(&mut self, root: &Path, entry: DirEntry) -> PathBuf {
+        if entry.path_is_symlink()
+            && let Some(real) = real_path(root, entry.path())
+        {
+            self.symlinks.insert(entry.path().to_path_buf(), real);
+        }
+        entry.into_path()
     }
 
     fn add_state(&mut self, root: &Path, entry: DirEntry) {
@@ -223,7 +234,7 @@ impl Listing {
             .collect()
     }
 
-    /// Whether the links, inventories, lock files or Terragrunt directories differ.
+    /// Whether the links, inventories or lock files differ.
     pub(super) fn other_files_differ(&self, other: &Self) -> bool {
         self.symlinks != other.symlinks
             || self.state_links != other.state_links
@@ -231,7 +242,6 @@ impl Listing {
             || self.selected_workspaces != other.selected_workspaces
             || self.inventories != other.inventories
             || self.locked_directories != other.locked_directories
-            || self.terragrunt_directories != other.terragrunt_directories
     }
 
     /// Directories with configuration.

@@ -10,15 +10,18 @@ use crate::github::inputs::WorkflowInputs;
 use crate::github::repository::GithubRepositories;
 
 use super::state_selection::StateSelection;
+use super::unit_variables::UnitLayers;
 use super::variable_files::VariableFiles;
 use super::variables::{InputVariables, VariableLayer};
 use super::workflow_inputs::entry_values;
 use super::workspace_file::WorkspaceFile;
-use super::{Completeness, ModuleTree, StackDefinition, StackInput, Workspace};
+use super::{Completeness, ModuleTree, StackDefinition, StackInput, Workspace, is_same_arc};
 
 /// The files outside of modules from which stacks get their inputs.
 #[derive(Clone, Default)]
 pub(crate) struct InputSources {
+    /// The root of the workspace.
+    root: Option<Arc<Path>>,
     pub(crate) workspace_file: WorkspaceFile,
     pub(crate) github: Arc<GithubRepositories>,
     variable_files: VariableFiles,
@@ -32,12 +35,18 @@ impl InputSources {
         let passed = workspace.listing.passed_files.paths.iter();
         let passed = passed.filter_map(|path| workspace.config_files.get(&**path)?.file());
         Self {
+            root: Some(workspace.root.clone()),
             workspace_file: workspace.workspace_file.clone(),
             github,
             variable_files: VariableFiles::new(workspace),
             passed_files: passed.map(|it| (it.path.clone(), it.clone())).collect(),
             editor_values: workspace.editor_variables.clone(),
         }
+    }
+
+    /// Whether a file is a backend file, or one of the `var_files`.
+    pub(crate) fn is_passed(&self, path: &Path) -> bool {
+        self.passed_files.contains_key(path)
     }
 
     /// The same with another text of one `.tfvars` file.
@@ -79,7 +88,7 @@ impl InputSources {
                 .for_directory(&workspace.root, &stack.directory),
             input_variables: Arc::new(variables),
             root: workspace.root.clone(),
-            tool_setting: settings.states.tool(stack.settings_name()),
+            tool_setting: stack.tool_setting(settings),
             definition: stack,
             backend,
             tree,
@@ -88,6 +97,11 @@ impl InputSources {
 
     /// The backend of a stack, with the arguments of its backend files.
     fn backend(&self, stack: &StackDefinition, root: &Module) -> Option<Arc<BackendConfig>> {
+        if let Some(unit) = &stack.unit
+            && !is_same_arc(unit.backend.as_ref(), root.backend().map(|it| &it.config))
+        {
+            return unit.backend.clone();
+        }
         let mut config = self.evaluate_backend(stack, root)?;
         for path in &stack.backend_files {
             Arc::make_mut(&mut config).add_file(self.passed_files.get(path).map(|it| &**it));
@@ -121,9 +135,24 @@ impl InputSources {
         backend: Option<&BackendConfig>,
     ) -> InputVariables {
         let workflows = self.workflow_inputs(stack).unwrap_or_default();
+        let (inputs, files) = match &stack.unit {
+            Some(unit) => {
+                let layers = UnitLayers {
+                    unit,
+                    module: root,
+                    root: self.root.as_deref().unwrap_or(&stack.directory),
+                };
+                (layers.inputs(), layers.overrides())
+            }
+            None => (
+                Vec::new(),
+                self.variable_files.automatic_layers(&stack.directory),
+            ),
+        };
         let layers = [
+            inputs,
             environment_layers(root, &workflows),
-            self.variable_files.automatic_layers(&stack.directory),
+            files,
             self.service_layers(stack, backend),
             self.command_line_layers(stack, root, workflows),
             self.settings_layers(stack, root),
@@ -165,8 +194,12 @@ impl InputSources {
         layers.push(VariableLayer::Unknown(Vec::from_iter(
             workflows.set_by_files,
         )));
-        if stack.var_files.is_none() {
-            layers.extend(self.variable_files.manual_layers(&stack.directory, root));
+        match (&stack.var_files, &stack.unit) {
+            (None, None) => {
+                layers.extend(self.variable_files.manual_layers(&stack.directory, root))
+            }
+            (None, Some(unit)) => layers.push(self.variable_files.manual_layer_of_unit(unit)),
+            (Some(_), _) => {}
         }
         for path in stack.var_files.iter().flatten() {
             match self.passed_files.get(path) {
@@ -206,11 +239,7 @@ impl InputSources {
         let values = self.editor_values.iter().filter_map(|entry| {
             let (name, variable) = root.variables.get_key_value(&*entry.key)?;
             // The value is in no file, so findings point to the variable.
-            let origin = ValueOrigin {
-                location: variable.base().header_location(),
-                last_reference: None,
-                is_computed: true,
-            };
+            let origin = ValueOrigin::computed(variable.base().header_location());
             let value = entry
                 .value
                 .map_all(&mut |it| it.with_origin(origin.clone()));
@@ -220,7 +249,7 @@ impl InputSources {
     }
 }
 
-/// The environment variables `TF_VAR_NAME`. Terragrunt passes its inputs this way too.
+/// The environment variables `TF_VAR_NAME`.
 fn environment_layers(root: &Module, workflows: &WorkflowInputs) -> Vec<VariableLayer> {
     let mut layers = Vec::new();
     if root.missing_files.is_some() || workflows.may_override_defaults() {

@@ -173,10 +173,11 @@ pub(super) struct BackendFiles {
 }
 
 impl BackendFiles {
-    pub(super) fn new(workspace: &Workspace, module: &Module) -> Self {
+    pub(super) fn new(workspace: &Workspace, directory: &Path, module: &Module) -> Self {
         let passed = &workspace.listing.passed_files;
-        let directory = &*module.directory;
-        let backend = module.backend().map(|it| &it.config);
+        // Terragrunt passes the backend of a unit itself.
+        let is_plain = workspace.unit(directory).is_none();
+        let backend = module.backend().filter(|_| is_plain).map(|it| &it.config);
         // Terraform refuses `-backend-config` for a `cloud` block.
         let backend = backend.filter(|config| !config.is_local() && *config.kind != *"cloud");
         let Some((backend, names)) = backend.zip(passed.backend_names.get(directory)) else {

@@ -6,6 +6,7 @@ mod completeness;
 mod computed_calls;
 pub(crate) mod discover;
 mod disk;
+mod downloaded_modules;
 mod external;
 mod given_plans;
 mod input_sources;
@@ -25,7 +26,6 @@ mod stack_id;
 mod stack_input;
 mod stack_origin;
 mod stack_trees;
-mod stamp;
 mod state_address;
 mod state_cache;
 mod state_files;
@@ -33,6 +33,8 @@ mod state_links;
 mod state_selection;
 mod tool;
 mod tree;
+mod unit_variables;
+mod units;
 mod unread;
 mod variable_files;
 mod variables;
@@ -50,8 +52,10 @@ use crate::github::cache::GithubCache;
 use crate::github::paths::{find_repository_root, is_github_file, is_workflow};
 use crate::identity::IdentityRegistry;
 use crate::state::{Problem, State};
+use crate::terragrunt::{Units, may_be_terragrunt_file};
 use crate::text::Source;
 
+pub(crate) use crate::files::FileStamp;
 pub(crate) use completeness::Completeness;
 pub(crate) use given_plans::GivenPlan;
 pub(crate) use input_sources::InputSources;
@@ -72,7 +76,6 @@ pub use stack_id::StackId;
 pub use stack_input::StackInput;
 pub(crate) use stack_origin::{DEFAULT_WORKSPACE, StackOrigin};
 pub(crate) use stack_trees::StackTrees;
-pub(crate) use stamp::FileStamp;
 pub(crate) use state_address::AddressGap;
 pub use state_address::StateAddress;
 pub(crate) use state_files::{local_state_path, workspace_dir};
@@ -127,6 +130,8 @@ pub struct Workspace {
     pub(crate) manifests: BTreeMap<PathBuf, (Option<FileStamp>, Arc<Manifest>)>,
     pub(crate) schemas: SchemaCache,
     pub(crate) github_cache: Option<Arc<GithubCache>>,
+    /// `None` until the workspace has a file of Terragrunt.
+    pub(crate) units: Option<Units>,
     external_files: ExternalFiles,
     plans: Vec<Arc<GivenPlan>>,
     /// Values of root variables from the editor's settings.
@@ -206,6 +211,7 @@ impl Workspace {
             manifests: BTreeMap::new(),
             schemas: SchemaCache::default(),
             github_cache: None,
+            units: None,
             external_files: ExternalFiles::default(),
             plans: Vec::new(),
             editor_variables: Arc::default(),
@@ -216,6 +222,7 @@ impl Workspace {
         };
         workspace.reload_listing();
         workspace.reload_config_files();
+        workspace.evaluate_units();
         workspace.list_states();
         workspace
     }
@@ -280,7 +287,16 @@ impl Workspace {
             directory.starts_with(&self.root) && !self.layout.is_excluded(&self.root, directory)
         };
         self.listing.passed_files.paths.contains(path)
-            || is_config_path(&self.root, path) && path.parent().is_some_and(is_included)
+            || (is_config_path(&self.root, path) || self.may_be_terragrunt_file(path))
+                && path.parent().is_some_and(is_included)
+    }
+
+    /// Whether a unit may include or read a file, by its path.
+    fn may_be_terragrunt_file(&self, path: &Path) -> bool {
+        let name = path.file_name().and_then(|name| name.to_str());
+        self.listing.uses_terragrunt
+            && name.is_some_and(may_be_terragrunt_file)
+            && path.strip_prefix(&self.root).is_ok_and(disk::is_walked)
     }
 
     /// Chooses the text of a file, in this order: its open document, the open document of its link

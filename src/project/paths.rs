@@ -1,43 +1,16 @@
-//! Path rules that do not access the disk.
+//! The role of a file, by its path.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::Path;
 
-/// Removes `.` and `..` from a path.
-pub fn normalize(path: &Path) -> PathBuf {
-    let mut out = PathBuf::new();
-    for component in path.components() {
-        match component {
-            Component::CurDir => {}
-            Component::ParentDir => {
-                if !out.pop() {
-                    out.push(component);
-                }
-            }
-            other => out.push(other),
-        }
-    }
-    out
-}
+pub use crate::files::{normalize, relative};
+use crate::terragrunt::CACHE_DIRECTORY;
 
-/// A path relative to `root`, with `/`. `.` for the root itself; unchanged for paths elsewhere.
-pub fn relative(root: &Path, path: &Path) -> Box<str> {
-    let relative = path.strip_prefix(root).unwrap_or(path);
-    let parts: Vec<_> = relative
-        .components()
-        .map(|part| part.as_os_str().to_string_lossy())
-        .collect();
-    match (parts.is_empty(), relative.has_root()) {
-        (true, _) => ".".into(),
-        (false, true) => relative.to_string_lossy().replace('\\', "/").into(),
-        (false, false) => parts.join("/").into(),
-    }
-}
-
-/// Whether the user may edit a file. Files below `.terraform` belong to installed modules.
+/// Whether the user may edit a file. Terraform and Terragrunt download modules into directories of
+/// their own.
 pub fn is_editable(path: &Path) -> bool {
     !path
-        .components()
-        .any(|part| part.as_os_str() == ".terraform")
+        .iter()
+        .any(|name| name == ".terraform" || name == CACHE_DIRECTORY)
 }
 
 /// Whether a file belongs to a module, by its name.

@@ -19,6 +19,8 @@ pub(crate) struct PendingChanges {
     pub(crate) layout: bool,
     /// The list of installed modules changed.
     pub(crate) manifests: bool,
+    /// Terragrunt units were evaluated again.
+    pub(crate) units: bool,
     /// Files that expressions read, for example with `file()`, may have changed.
     pub(crate) file_dependencies: bool,
     /// The editor's settings give variables other values.

@@ -8,9 +8,10 @@ use std::time::{Instant, SystemTime};
 use rayon::prelude::*;
 
 use crate::config::{Backend, BlockRef, ConfigFile, Module};
-use crate::files;
+use crate::files::{self, FileStamp};
 use crate::github::cache::GithubCache;
 use crate::state::State;
+use crate::terragrunt::is_entry_file;
 
 use super::disk::Listing;
 use super::layout::WorkspaceLayout;
@@ -19,7 +20,6 @@ use super::manifest::Manifest;
 use super::paths::{is_module_file, normalize};
 use super::pending_changes::PendingChanges;
 use super::progress::Phase;
-use super::stamp::FileStamp;
 use super::state_cache::StateCache;
 use super::state_links::is_workspace_directory;
 use super::{
@@ -108,7 +108,9 @@ impl Workspace {
             || name.ends_with(".json")
             || is_workspace_directory(path)
             || path.ends_with(".terraform/environment")
-            || matches!(&*name, ".terraform.lock.hcl" | "terragrunt.hcl");
+            || name == ".terraform.lock.hcl"
+            || is_entry_file(&name)
+            || self.may_be_terragrunt_file(path);
         let is_excluded = path
             .parent()
             .is_some_and(|it| self.layout.is_excluded(&self.root, it));
@@ -322,22 +324,23 @@ impl Workspace {
         self.progress.add_time(Phase::States, start);
     }
 
-    fn local_backend_paths(&self) -> BTreeSet<PathBuf> {
+    pub(super) fn local_backend_paths(&self) -> BTreeSet<PathBuf> {
         let files = self.config_files.values().filter_map(|it| it.file());
         let settings = files.flat_map(|file| {
             let settings = file.blocks().filter(|block| block.keyword == "terraform");
             settings.map(|it| BlockRef::new(file, it.id))
         });
-        settings
-            .filter_map(|block| {
-                let directory = block.file.path.parent()?;
-                let backend =
-                    Backend::from_settings(&block).filter(|it| it.config.has_local_path())?;
-                // The path can use a local of another file.
-                local_state_path(directory, &backend)
-                    .or_else(|| local_state_path(directory, self.read_module(directory).backend()?))
+        let of_modules = settings.filter_map(|block| {
+            let directory = block.file.path.parent()?;
+            let backend = Backend::from_settings(&block).filter(|it| it.config.has_local_path())?;
+            // The path can use a local of another file.
+            local_state_path(directory, &backend.config).or_else(|| {
+                local_state_path(directory, &self.read_module(directory).backend()?.config)
             })
-            .collect()
+        });
+        let units = self.all_units();
+        let of_units = units.filter_map(|it| local_state_path(&it.directory, it.backend.as_ref()?));
+        of_modules.chain(of_units).collect()
     }
 
     fn read_module(&self, directory: &Path) -> Module {

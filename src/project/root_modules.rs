@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::config::Module;
+use crate::config::{MissingFiles, Module};
 
 use super::Workspace;
 use super::discover::called_directories;
@@ -20,7 +20,7 @@ pub(crate) struct RootEvidence {
     /// Whether it has a `resource`, `data` or `module` block, or one such as `import`. A folder of
     /// shared files has none.
     pub(crate) has_resources: bool,
-    /// An encrypted file, or one that Terragrunt adds, may have the backend.
+    /// An encrypted file may have the backend.
     has_missing_files: bool,
 }
 
@@ -33,7 +33,7 @@ impl RootEvidence {
             has_resources: !module.resources().is_empty()
                 || !module.calls.is_empty()
                 || !module.refactorings.is_empty(),
-            has_missing_files: module.missing_files.is_some(),
+            has_missing_files: module.missing_files == Some(MissingFiles::Unreadable),
         }
     }
 }
@@ -42,7 +42,7 @@ impl RootEvidence {
 pub(super) struct RootModules<'a> {
     workspace: &'a Workspace,
     called: HashSet<PathBuf>,
-    /// In a repository with backends, a directory without one is usually an unused module.
+    /// In a repository with backends or units, a directory without one is usually an unused module.
     uses_backends: bool,
     /// The directories with a file to which another directory links.
     linked: HashSet<&'a Path>,
@@ -62,7 +62,8 @@ impl<'a> RootModules<'a> {
             linked: links.filter_map(|(_, target)| target.parent()).collect(),
             libraries: find_libraries(&workspace.root, modules, &called),
             called,
-            uses_backends: modules.values().any(has_backend),
+            uses_backends: modules.values().any(has_backend)
+                || workspace.all_units().next().is_some(),
         }
     }
 
@@ -77,6 +78,9 @@ impl<'a> RootModules<'a> {
             layout,
             ..
         } = self.workspace;
+        if self.workspace.is_copied_by_terragrunt(&module.directory) {
+            return false;
+        }
         let evidence = RootEvidence::new(module);
         // A lock file alone proves nothing, because users also run `init` in modules.
         let is_locked = listing.locked_directories.contains(&*module.directory);

@@ -23,6 +23,8 @@ pub(crate) struct StateIdentity {
     pub(crate) address: Option<StateAddress>,
     /// Matches the addresses of its other Terraform workspaces.
     pub(crate) workspace_pattern: Option<StateAddress>,
+    /// The address by which Terragrunt units read it.
+    pub(crate) unit_address: Option<StateAddress>,
     backend: Option<BackendDigest>,
     /// The file with the state, or with its inventory. `None` without a state.
     file: Option<Arc<Path>>,
@@ -87,6 +89,7 @@ impl StateIdentity {
             workspace: stack.workspace.clone(),
             address,
             workspace_pattern: stack.workspace_pattern(),
+            unit_address: stack.unit_address(),
             backend: stack.backend.as_deref().map(BackendDigest::new),
             file: state.map(|state| state.path.clone()),
             lineage: state.and_then(|state| state.file.lineage.clone()),
@@ -94,6 +97,11 @@ impl StateIdentity {
             modules: nodes.map(|node| node.module.directory.clone()).collect(),
             origin: stack.origin.clone(),
         }
+    }
+
+    /// The addresses by which other stacks can read the state.
+    pub(crate) fn addresses(&self) -> impl Iterator<Item = &StateAddress> + Clone {
+        self.address.iter().chain(&self.unit_address)
     }
 
     pub(crate) fn key(&self) -> StateKey<'_> {
@@ -154,7 +162,7 @@ impl StateIdentity {
                     && claim.is_recorded;
         }
         // Terraform ignores the backend of a called module.
-        let is_called = other.modules.contains(&self.directory);
+        let is_called = other.modules.contains(&self.directory) && self.unit_address.is_none();
         // In a git worktree below the root, a partial backend does not show that the state is the same.
         let is_checkout = self.file.is_none()
             && self.address.is_none()

@@ -8,11 +8,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::config::ConfigFile;
-use crate::files;
+use crate::files::{self, FileStamp};
 use crate::text::Source;
 
 use super::disk::Listing;
-use super::stamp::FileStamp;
 
 /// How a resource type takes tags.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use crate::github::inputs::{AppliedStack, SiblingStacks};
-use crate::settings::StackName;
+use crate::settings::{Settings, StackName, Tool};
 use crate::state::State;
+use crate::terragrunt::Unit;
 
 use super::given_plans::AttachedPlan;
 use super::{StackId, StackOrigin};
@@ -24,6 +25,8 @@ pub struct StackDefinition {
     pub directory: Arc<Path>,
     /// The absolute directory of the root module. `None` for a stack without configuration.
     pub(crate) root_module: Option<Arc<Path>>,
+    /// Terragrunt's configuration of the directory. It has the root module and the backend.
+    pub(crate) unit: Option<Arc<Unit>>,
     /// The files that complete the backend block. Later files win.
     pub(crate) backend_files: Box<[Arc<Path>]>,
     /// The files that the user passes with `-var-file`. `None` without the setting `var_files`.
@@ -39,6 +42,15 @@ pub struct StackDefinition {
 }
 
 impl StackDefinition {
+    /// The same stack with the current version of its unit.
+    pub(crate) fn with_unit(&self, unit: &Arc<Unit>) -> Self {
+        Self {
+            root_module: Some(unit.module.directory.clone()),
+            unit: Some(unit.clone()),
+            ..self.clone()
+        }
+    }
+
     /// The name without `@NAME`.
     pub(crate) fn base_name(&self) -> &str {
         self.origin.directory().unwrap_or(&self.name)
@@ -50,6 +62,12 @@ impl StackDefinition {
             full: &self.name,
             directory: self.base_name(),
         }
+    }
+
+    /// The tool that the settings choose. Terragrunt makes its own choice.
+    pub(super) fn tool_setting(&self, settings: &Settings) -> Option<Tool> {
+        let tool = settings.states.tool(self.settings_name());
+        tool.filter(|_| self.unit.is_none())
     }
 
     /// The stack as a workflow can name it.

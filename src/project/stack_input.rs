@@ -131,9 +131,16 @@ impl StackInput {
     }
 
     /// The location for problems with the stack's state: its backend block, or the first line of
-    /// its first file.
+    /// its first file. A unit shares these with others, so it has its own location.
     pub(crate) fn backend_location(&self) -> Option<Location> {
         let module = self.module()?;
+        if let Some(unit) = &self.unit
+            && module
+                .backend()
+                .is_none_or(|it| it.file.path.parent() != Some(&self.directory))
+        {
+            return Some(unit.location.clone());
+        }
         if let Some(backend) = module.backend() {
             return Some(Location::new(&backend.file.path, backend.block.header));
         }

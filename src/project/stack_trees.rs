@@ -7,7 +7,11 @@ use std::sync::Arc;
 use crate::config::Module;
 use crate::settings::Tool;
 
-use super::{ModuleTree, StackDefinition, StackInput, StackTool, Workspace};
+use super::computed_calls::CallEvaluator;
+use super::downloaded_modules::read_called_modules;
+use super::{
+    ModuleNode, ModuleTree, StackDefinition, StackInput, StackTool, Workspace, is_editable,
+};
 
 /// The module trees for one update. The stacks of one directory share their tree.
 pub(crate) struct StackTrees<'a> {
@@ -34,6 +38,22 @@ impl<'a> StackTrees<'a> {
         self.trees.extend(tree_key(stack).zip(stack.tree.clone()));
     }
 
+    /// Reuses the tree of an earlier stack if it was built from the current modules.
+    pub(crate) fn reuse_if_current(&mut self, stack: &StackInput) {
+        let unit = self.workspace.unit(&stack.directory);
+        let is_current = |(position, node): (usize, &ModuleNode)| {
+            let current = match unit {
+                Some(unit) if position == 0 => Some(&unit.module),
+                _ => self.modules.get(&node.module.directory),
+            };
+            current.is_some_and(|current| Arc::ptr_eq(current, &node.module))
+        };
+        let mut nodes = stack.tree.iter().flat_map(|it| it.nodes()).enumerate();
+        if nodes.all(is_current) {
+            self.reuse(stack);
+        }
+    }
+
     /// The tree of a stack, without `.tofu` files if Terraform applies it. `None` for a stack
     /// without configuration.
     pub(crate) fn get(&mut self, stack: &StackDefinition) -> Option<Arc<ModuleTree>> {
@@ -41,7 +61,7 @@ impl<'a> StackTrees<'a> {
         let known = self.trees.get(&key).cloned();
         let mut tree = known.or_else(|| self.build(stack, Tool::Tofu))?;
         if tree.has_tofu_files {
-            let setting = self.workspace.settings().states.tool(stack.settings_name());
+            let setting = stack.tool_setting(self.workspace.settings());
             let tool = StackTool::find(setting, &self.workspace.root, &stack.directory);
             let tool = tool.map_or(Tool::Tofu, |it| it.tool);
             if tool != tree.tool {
@@ -53,11 +73,30 @@ impl<'a> StackTrees<'a> {
     }
 
     fn build(&self, stack: &StackDefinition, tool: Tool) -> Option<Arc<ModuleTree>> {
-        let root = self.modules.get(stack.root_module.as_ref()?)?;
-        let manifest = self.workspace.manifest(&stack.directory);
-        let tree = ModuleTree::new(root, manifest, self.modules, tool, None);
-        Some(Arc::new(tree))
+        build_tree(self.workspace, self.modules, stack, tool, None)
     }
+}
+
+/// `None` for a stack without configuration.
+pub(super) fn build_tree(
+    workspace: &Workspace,
+    modules: &HashMap<Arc<Path>, Arc<Module>>,
+    stack: &StackDefinition,
+    tool: Tool,
+    evaluator: Option<&CallEvaluator>,
+) -> Option<Arc<ModuleTree>> {
+    let root = match &stack.unit {
+        Some(unit) => &unit.module,
+        None => modules.get(stack.root_module.as_ref()?)?,
+    };
+    let is_download =
+        stack.unit.is_some() && !root.calls.is_empty() && !is_editable(&root.directory);
+    let downloaded = is_download.then(|| read_called_modules(root));
+    let (modules, manifest) = match &downloaded {
+        Some((modules, manifest)) => (modules, Some(manifest)),
+        None => (modules, workspace.manifest(&stack.directory)),
+    };
+    Some(ModuleTree::new(root, manifest, modules, tool, evaluator).into())
 }
 
 fn tree_key(stack: &StackDefinition) -> Option<[Arc<Path>; 2]> {

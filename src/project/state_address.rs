@@ -22,6 +22,8 @@ pub enum StateAddress {
     File(PathBuf),
     /// The type of the backend, its server, then the values that locate the state in it.
     Remote(Box<[Box<str>]>),
+    /// The state of the Terragrunt unit in this directory, wherever it is stored.
+    Unit(PathBuf),
 }
 
 /// The usual name of a state's file or object.
@@ -94,7 +96,7 @@ impl StateAddress {
     /// The address for users: a path, or the type of the backend and the names in it.
     pub(crate) fn describe(&self, root: &Path) -> String {
         match self {
-            Self::File(path) => relative(root, path).into(),
+            Self::File(path) | Self::Unit(path) => relative(root, path).into(),
             Self::Remote(values) => {
                 let names = values.iter().skip(2).filter(|it| !it.is_empty());
                 // The query of a URL can have a token.
@@ -362,6 +364,12 @@ impl StackInput {
             return None;
         }
         self.address_in(ANY_WORKSPACE)
+    }
+
+    /// The address by which `dependency` blocks of Terragrunt read the state of the stack.
+    pub(crate) fn unit_address(&self) -> Option<StateAddress> {
+        let is_read = self.unit.is_some() && self.origin.suffix().is_none();
+        is_read.then(|| StateAddress::Unit(self.directory.to_path_buf()))
     }
 
     /// Where the backend of the stack stores the state of a Terraform workspace.

@@ -18,11 +18,9 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::files;
+use crate::files::{self, FileStamp};
 use crate::state::binary::{decode, encode};
 use crate::state::{State, binary};
-
-use super::stamp::FileStamp;
 
 /// If this environment variable is set and not empty, there is no cache.
 const DISABLE_VARIABLE: &str = "GANTRYCD_LS_NO_CACHE";

@@ -4,28 +4,25 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::config::{Backend, Module};
+use crate::config::{BackendConfig, Module};
 use crate::state::{Problem, StateFormat};
 
 use super::{StackState, StateFile, UnreadableState, Workspace, normalize};
 
 /// The state file that a `local` backend names. `None` for another backend or the default file.
-pub(crate) fn local_state_path(directory: &Path, backend: &Backend) -> Option<PathBuf> {
+pub(crate) fn local_state_path(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {
     local_path(directory, backend, "path")
 }
 
 /// The directory in which a `local` backend keeps the states of other workspaces. `None` for
 /// another backend or the default directory:
 /// <https://developer.hashicorp.com/terraform/language/backend/local>.
-pub(crate) fn workspace_dir(directory: &Path, backend: &Backend) -> Option<PathBuf> {
+pub(crate) fn workspace_dir(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {
     local_path(directory, backend, "workspace_dir")
 }
 
-fn local_path(directory: &Path, backend: &Backend, argument: &str) -> Option<PathBuf> {
-    let path = backend
-        .config
-        .text(argument)
-        .filter(|_| backend.config.is_local())?;
+fn local_path(directory: &Path, backend: &BackendConfig, argument: &str) -> Option<PathBuf> {
+    let path = backend.text(argument).filter(|_| backend.is_local())?;
     Some(normalize(&directory.join(path)))
 }
 
@@ -55,17 +52,22 @@ pub(super) fn states_by_directory<'a>(
     // A workspace directory that several backends name belongs to none of them.
     let mut workspace_dirs: HashMap<PathBuf, Option<&Path>> = HashMap::new();
     // A state file belongs to the stack whose backend names it, wherever the file lies.
-    for (directory, module) in modules {
-        let backend = module.backend();
-        if let Some(named) = backend.and_then(|it| workspace_dir(directory, it)) {
+    let plain = modules
+        .iter()
+        .filter(|(it, _)| workspace.unit(it).is_none());
+    let plain = plain.filter_map(|(it, module)| Some((it, &module.backend()?.config)));
+    let units = workspace.all_units();
+    let units = units.filter_map(|unit| Some((&unit.directory, unit.backend.as_ref()?)));
+    for (directory, backend) in plain.chain(units) {
+        if let Some(named) = workspace_dir(directory, backend) {
             let named = workspace_dirs.entry(named);
             named
                 .and_modify(|owner| *owner = None)
                 .or_insert(Some(directory));
         }
-        let Some(backend) = backend.filter(|it| it.config.has_local_path()) else {
+        if !backend.has_local_path() {
             continue;
-        };
+        }
         taken.insert(directory.join("terraform.tfstate"));
         let Some(path) = local_state_path(directory, backend) else {
             continue;

@@ -35,6 +35,10 @@ impl StateSelection {
         let on_disk = workspace.listing.selected_workspaces.get(&*stack.directory);
         let mut selection = Self {
             workspaces: on_disk.into_iter().cloned().collect(),
+            has_unknown_workspace: stack
+                .unit
+                .as_ref()
+                .is_some_and(|it| it.may_select_workspace),
             ..Self::default()
         };
         let Some(github) = github else {

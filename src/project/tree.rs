@@ -192,14 +192,6 @@ impl ModuleTree {
         }
     }
 
-    /// Whether the tree was built from these modules.
-    pub(crate) fn is_current(&self, modules: &HashMap<Arc<Path>, Arc<Module>>) -> bool {
-        self.nodes.iter().all(|node| {
-            let current = modules.get(&node.module.directory);
-            current.is_some_and(|current| Arc::ptr_eq(current, &node.module))
-        })
-    }
-
     /// Whether the node is inside of the module, at any depth. Calling the module there would never
     /// end.
     fn is_within(&self, node: usize, module: &Arc<Module>) -> bool {

@@ -4,7 +4,9 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
+pub(crate) use crate::config::is_variables_file;
 use crate::config::{ConfigFile, Module};
+use crate::terragrunt::Unit;
 
 use super::variables::VariableLayer;
 use super::{StackDefinition, Workspace};
@@ -82,6 +84,13 @@ impl VariableFiles {
         files.flat_map(|it| variable_names(it)).collect()
     }
 
+    /// The user may pass the files beside a unit that Terragrunt does not read by itself.
+    pub(super) fn manual_layer_of_unit(&self, unit: &Unit) -> VariableLayer {
+        let manual = self.manual.iter();
+        let beside = manual.filter(|it| it.path.starts_with(&unit.directory) && !unit.uses(it));
+        VariableLayer::Unknown(beside.flat_map(|it| variable_names(it)).collect())
+    }
+
     /// The layers for a stack without `var_files`. The user probably passes files below its
     /// directory, and may pass any other.
     pub(super) fn manual_layers(&self, directory: &Path, root: &Module) -> Vec<VariableLayer> {
@@ -110,11 +119,6 @@ fn variable_names(file: &ConfigFile) -> Vec<Box<str>> {
         .collect()
 }
 
-/// Whether a file with this name contains values of variables.
-pub(crate) fn is_variables_file(name: &str) -> bool {
-    name.ends_with(".tfvars") || name.ends_with(".tfvars.json")
-}
-
 /// Whether a `.tfvars` file may set variables of a stack. Terraform loads some files automatically.
 /// Without `var_files`, the user may pass any file below the stack.
 pub(crate) fn may_set_variables(stack: &StackDefinition, path: &Path) -> bool {
@@ -128,7 +132,7 @@ pub(crate) fn may_set_variables(stack: &StackDefinition, path: &Path) -> bool {
 
 /// The load order of the files that Terraform reads without `-var-file`: `terraform.tfvars`,
 /// `terraform.tfvars.json`, then the others by name. `None` for other files.
-fn load_order(name: &str) -> Option<u8> {
+pub(super) fn load_order(name: &str) -> Option<u8> {
     match name {
         "terraform.tfvars" => Some(0),
         "terraform.tfvars.json" => Some(1),

@@ -19,6 +19,7 @@ pub const FORMAT_VERSION: u32 = 1;
 
 /// A path and a range. The range of a state is its start.
 pub fn location_json(snapshot: &Snapshot, location: &Location) -> Value {
+    let location = &snapshot.written_location(location.clone());
     json!({
         "path": snapshot.relative(&location.path),
         "range": range_json(snapshot.source(&location.path), location.span),

@@ -51,8 +51,9 @@ impl MissingOwner {
             return BTreeSet::new();
         }
         let mut reasons = Self::find(snapshot, stack, block, address);
-        let mut dependencies = snapshot.dependencies_of(stack.id).iter();
-        let has_owner = dependencies.any(|it| snapshot.row(it.reader).resource_id == Some(block));
+        let dependencies = snapshot.dependencies_of(stack.id).iter();
+        let mut readers = dependencies.filter_map(|it| it.reader.row());
+        let has_owner = readers.any(|row| snapshot.row(row).resource_id == Some(block));
         if reasons.is_empty() && !has_owner {
             let (code, message) = if header.is_opted_out {
                 ("ignored", "an ignore comment ends the dependency")

@@ -87,7 +87,9 @@ pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
             }
         }
         for dependency in snapshot.dependencies_on(*at) {
-            add(dependency.reader, RowRelation::Reader, dependency.timing);
+            if let Some(reader) = dependency.reader.row() {
+                add(reader, RowRelation::Reader, dependency.timing);
+            }
         }
         if snapshot.address(*at).mode == Mode::Data {
             for dependency in snapshot.dependencies_of_rows(&[*at]) {

@@ -290,6 +290,7 @@ impl ReportPrinter<'_> {
 
     /// `path:line:column`, both from 1. Only the path if the file is not configuration.
     fn describe_location(&self, location: &Location) -> String {
+        let location = &self.snapshot.written_location(location.clone());
         let path = escape_control_characters(&self.snapshot.relative(&location.path));
         match self.snapshot.source(&location.path) {
             Some(source) => {

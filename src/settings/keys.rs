@@ -7,7 +7,8 @@ use crate::identity::PROVIDERS;
 
 use SettingsSource::{Editor, File};
 use SettingsValue::{
-    Block, Bool, Globs, Number, Objects, Path, Section, StackFiles, Text, Texts, Variables, Word,
+    Block, Bool, Environment, Globs, Number, Objects, Path, Section, StackFiles, Text, Texts,
+    Variables, Word,
 };
 
 /// One setting, or a block of settings.
@@ -50,6 +51,8 @@ pub enum SettingsValue {
     Number(RangeInclusive<u64>),
     /// An object of input variables.
     Variables,
+    /// An object of environment variables.
+    Environment,
     /// `true` or `false`, with the default.
     Bool(bool),
     /// Text. Numbers and booleans count as written.
@@ -172,6 +175,8 @@ static TABLE: &[SettingsKey] = &[
         Block(None, &PROVIDER_KEYS)).only_in(File),
     key("variables", "Values of input variables that come from outside the repository. They must \
         be constant. They count like a `.tfvars` file that is read last.", Variables),
+    key("environment", "The values that `get_env` returns in Terragrunt files. `refresh` also sets \
+        them for `terragrunt`. Other environment variables are unknown.", Environment).only_in(File),
     key("stack", "Settings of one stack. The label is the name of the stack: its directory \
         relative to the workspace root, with `@NAME` for a backend file or a Terraform workspace \
         other than `default`. A glob selects many stacks. Only one block counts for a stack: that \
@@ -186,6 +191,8 @@ static TABLE: &[SettingsKey] = &[
                 StackFiles),
             key("variables", "Values of input variables of this stack. They win over those of the \
                 whole workspace, key by key.", Variables),
+            key("environment", "The values that `get_env` returns in this Terragrunt unit. They win \
+                over those of the whole workspace, key by key.", Environment),
         ])).only_in(File),
     key("codeLens", "The lines above a block.", Block(None, &[
         key("enable", "Whether lines above a block show which stacks read its resources, which \
@@ -343,6 +350,7 @@ impl std::fmt::Display for SettingsValue {
                 range.end()
             ),
             Variables => f.write_str("an object of names and constant values"),
+            Environment => f.write_str("an object of names and texts"),
             Bool(_) => f.write_str("true or false"),
             Text => f.write_str("text"),
             Texts => f.write_str("a list of texts"),

@@ -36,6 +36,7 @@ pub struct Settings {
     pub exclude: Globs,
     /// The `stack` blocks.
     pub stack: StackBlocks,
+    environment: BTreeMap<String, String>,
     /// Which providers are turned off.
     pub identity: IdentitySettings,
     #[serde(rename = "codeLens")]
@@ -65,6 +66,23 @@ impl Settings {
     /// What is set for a check.
     pub fn check(&self, code: &str) -> Option<&CheckSettings> {
         self.checks.get(code)
+    }
+
+    /// The environment variables of the Terragrunt unit with this name.
+    pub(crate) fn environment(&self, unit: &str) -> BTreeMap<&str, &str> {
+        let own = self.stack.find(&[unit]).into_iter();
+        let variables = self
+            .environment
+            .iter()
+            .chain(own.flat_map(|it| &it.environment));
+        variables.map(|(name, value)| (&**name, &**value)).collect()
+    }
+
+    /// Whether both settings give each Terragrunt unit the same environment.
+    pub(crate) fn has_same_environment(&self, other: &Settings) -> bool {
+        let has_none = |it: &Settings| it.stack.iter().all(|block| block.environment.is_empty());
+        self.environment == other.environment
+            && (has_none(self) && has_none(other) || self.stack == other.stack)
     }
 
     /// Whether both settings lead to the same findings.

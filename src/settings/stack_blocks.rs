@@ -1,5 +1,7 @@
 //! The `stack` blocks of `gantrycd.hcl`, and which of them applies to a stack.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
 
 use super::{Globs, Tool};
@@ -31,6 +33,7 @@ pub struct StackSettings {
     #[serde(skip)]
     directories: Globs,
     pub(super) tool: Option<Tool>,
+    pub(super) environment: BTreeMap<String, String>,
     /// The files for `-backend-config`, relative to the stack's directory.
     pub backend_files: Option<Vec<String>>,
     /// The files for `-var-file`, relative to the stack's directory.

@@ -14,7 +14,7 @@ use crate::text::{Span, capitalize, end_sentence};
 
 use super::globs::{compile_glob, is_below_root, parse_glob};
 use super::keys::SettingsValue::{
-    self, Block as BlockOf, Bool, Globs, Number, Path, StackFiles, Variables, Word,
+    self, Block as BlockOf, Bool, Environment, Globs, Number, Path, StackFiles, Variables, Word,
 };
 use super::keys::{SettingsKey, SettingsKeys, SettingsLabel};
 use super::{StackName, label_directory};
@@ -332,6 +332,15 @@ impl SettingsValidator<'_> {
                 number.map(Value::from)
             }
             (Bool(_), Expression::Bool(flag)) => Some(Value::from(**flag)),
+            (Environment, Expression::Object(object)) => {
+                let entries = self.object_items(object).into_iter().map(|item| {
+                    let ItemContent::Value(value) = item.content else {
+                        return None;
+                    };
+                    Some((item.name.to_owned(), value.as_str()?))
+                });
+                entries.collect()
+            }
             (Variables, Expression::Object(object)) => {
                 self.check_variables(object);
                 return None;
@@ -436,7 +445,7 @@ impl SettingsValidator<'_> {
     fn report_block(&mut self, key: &SettingsKey, block: &Block, items: &[SettingsItem]) {
         let name = block.ident.as_str();
         let end = self.span(&block.ident).end;
-        let takes_object = matches!(key.value, Variables | Word(_, [_, ..]));
+        let takes_object = matches!(key.value, Environment | Variables | Word(_, [_, ..]));
         let is_object = block.labels.is_empty() && block.body.blocks().next().is_none();
         let is_only = items.iter().filter(|item| item.name == name).count() == 1;
         let what = format!("`{name}` must be set with `=`");

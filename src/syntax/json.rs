@@ -70,7 +70,7 @@ impl StringSyntax {
 /// # Errors
 /// If the text is not a JSON object.
 pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
-    let reader = JsonConfigReader { source, level: 0 };
+    let reader = JsonConfigReader::for_terraform(source);
     let root = reader.parse_root()?;
     let properties = root.properties.iter();
     let blocks = properties.flat_map(|property| {
@@ -85,17 +85,49 @@ pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError>
 /// # Errors
 /// If the text is not a JSON object.
 pub fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxError> {
-    let reader = JsonConfigReader { source, level: 0 };
+    let reader = JsonConfigReader::for_terraform(source);
     let root = reader.parse_root()?;
     let attributes =
         arguments(&root).map(|property| reader.read_attribute(property, StringSyntax::Literal));
     Ok(attributes.collect())
 }
 
+/// Reads the JSON form of another HCL language. `label_count` tells for the name of a property how
+/// many labels its blocks have; `None` is an argument. Nested blocks have one label.
+///
+/// # Errors
+/// If the text is not a JSON object.
+pub fn parse_json_body(
+    source: &Source,
+    label_count: fn(&str) -> Option<usize>,
+) -> Result<Body, SyntaxError> {
+    let reader = JsonConfigReader {
+        source,
+        level: 0,
+        is_labeled: |_| true,
+    };
+    let mut body = Body::default();
+    for property in arguments(&reader.parse_root()?) {
+        match label_count(property.name.as_str()) {
+            Some(count) => {
+                let blocks = reader.read_blocks(property, count).into_iter();
+                body.blocks.extend(blocks.map(|it| it.block.into()));
+            }
+            None => {
+                let attribute = reader.read_attribute(property, StringSyntax::Template);
+                body.attributes.push(attribute);
+            }
+        }
+    }
+    Ok(body)
+}
+
 struct JsonConfigReader<'a> {
     source: &'a Source,
     /// The number of blocks around the values that it reads.
     level: usize,
+    /// Whether nested blocks with this keyword have a label.
+    is_labeled: fn(&str) -> bool,
 }
 
 impl Span {
@@ -105,6 +137,14 @@ impl Span {
 }
 
 impl<'a> JsonConfigReader<'a> {
+    fn for_terraform(source: &'a Source) -> Self {
+        Self {
+            source,
+            level: 0,
+            is_labeled: |keyword| LABELED_BLOCKS.contains(&keyword),
+        }
+    }
+
     fn parse_root(&self) -> Result<Object<'a>, SyntaxError> {
         let strict = ParseOptions {
             allow_comments: false,
@@ -227,7 +267,7 @@ impl<'a> JsonConfigReader<'a> {
         };
         for property in arguments(object) {
             let name = property.name.as_str();
-            let label_count = usize::from(LABELED_BLOCKS.contains(&name));
+            let label_count = usize::from((self.is_labeled)(name));
             if inner.level < BLOCK_LEVELS {
                 let blocks = inner.read_blocks(property, label_count).into_iter();
                 body.blocks.extend(blocks.map(|it| it.block.into()));

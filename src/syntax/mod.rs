@@ -34,7 +34,7 @@ pub use expression::{
     ForExpression, KeyExpression, Name, NestedBlock, Splat, Template, TemplateFor, TemplatePart,
     UnaryOperator,
 };
-pub use json::{JsonBlock, parse_json_attributes, parse_json_blocks};
+pub use json::{JsonBlock, parse_json_attributes, parse_json_blocks, parse_json_body};
 pub(crate) use json_size::JsonSize;
 pub use parser::{parse_expression, parse_template, parsed_block_count};
 pub use string_literal::{string_literal, yaml_string};

@@ -27,7 +27,8 @@ const LANGUAGES = ['terraform', 'terraform-vars', 'opentofu', 'opentofu-vars', '
 const PATTERNS = [
   '**/*.{tf,tofu,tfvars,tfbackend}',
   '**/*.{tf,tofu,tfvars}.json',
-  '**/gantrycd.hcl',
+  '**/*.hcl',
+  '**/terragrunt.hcl.json',
   '**/.github/settings.{hcl,yml}',
   '**/.github/workflows/*.{yml,yaml}',
 ];

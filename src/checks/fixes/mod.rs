@@ -41,7 +41,11 @@ impl Fix {
     /// Whether the fix edits only files that no tool overwrites.
     pub(crate) fn is_lasting(&self, snapshot: &Snapshot) -> bool {
         let mut paths = self.edits.iter().map(|edit| &edit.location.path);
-        paths.all(|path| is_editable(path) && snapshot.generator(path).is_none())
+        paths.all(|path| {
+            is_editable(path)
+                && snapshot.generator(path).is_none()
+                && !snapshot.is_generated_in_memory(path)
+        })
     }
 
     pub(super) fn in_settings(path: &Arc<Path>, fix: SettingsFix) -> Self {

@@ -118,7 +118,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         let is_recorded = dependency.timing.is_recorded() && recorded.pairs.contains_key(&pair);
         let is_planned = dependency.timing.is_planned() && planned.pairs.contains_key(&pair);
         if (is_recorded || is_planned)
-            && let Some(location) = snapshot.target_location(dependency.reader)
+            && let Some(location) = snapshot.reader_location(dependency)
             && reported.insert((location.clone(), dependency.owner.stack))
         {
             let (cycles, timing) = match (is_recorded, is_planned) {
@@ -256,18 +256,18 @@ fn finding(
     };
     finding.label = Some(format!(
         "{} reads {}, which depends on {}: {cycle}",
-        snapshot.address(dependency.reader),
+        snapshot.reader_name(dependency),
         describe_owner(snapshot, dependency),
         name(reader),
     ));
     let related = steps.iter().take(MAX_RELATED).filter_map(|step| {
         let message = format!(
             "{} of {} reads {}",
-            snapshot.address(step.reader),
+            snapshot.reader_name(step),
             name(step.reader.stack),
             describe_owner(snapshot, step)
         );
-        let location = snapshot.target_location(step.reader)?;
+        let location = snapshot.reader_location(step)?;
         Some(RelatedLocation { message, location })
     });
     finding.cycle = Some(cycles.members[&reader].clone());
@@ -275,7 +275,9 @@ fn finding(
     let omitted = steps.len().saturating_sub(MAX_RELATED);
     append_omitted_count(&mut finding.related, omitted);
     finding.source_stacks = return_path.unwrap_or_else(|| vec![dependency.owner.stack, reader]);
-    finding.with_row(snapshot, dependency.reader)
+    finding.stack = Some(name(reader).into());
+    finding.address = Some(snapshot.reader_name(dependency));
+    finding
 }
 
 #[cfg(test)]

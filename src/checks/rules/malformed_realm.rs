@@ -794,12 +794,12 @@ provider "aws" {
 
     /// Terragrunt writes files and gives variables their values before it runs Terraform.
     #[test]
-    fn terragrunt_inputs_are_unknown() {
+    fn the_defaults_of_a_possible_source_of_terragrunt_are_unknown() {
         check(
             r#"
 #- live/dns/terragrunt.hcl
 terraform {
-  source = "../../modules/dns"
+  source = get_env("SOURCE")
 }
 #- modules/dns/main.tf
 variable "realm" {
@@ -810,7 +810,7 @@ resource "aws_route53_zone" "z" {
 }
 #- whole/main.tf
 terraform {
-  backend "s3" {}
+  backend "gcs" { bucket = "states" }
 }
 variable "realm" {
   default = "a/b"
@@ -962,7 +962,8 @@ resource "aws_sqs_queue" "opted_out" {
     fn a_literal_does_not_depend_on_terragrunt() {
         check(
             r#"
-#- live/dns/terragrunt.hcl
+#- modules/dns/terragrunt.hcl
+terraform { source = get_env("SOURCE") }
 #- modules/dns/main.tf
 locals {
   own     = "a/b"

@@ -38,7 +38,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
     fixed("file", &[PATH], ConstType::Text, |evaluator, args| {
         let content = match read_file(evaluator, &args[0]) {
-            Some(bytes) => Value::text(std::str::from_utf8(&bytes).map_err(|_| EvalError)?),
+            Some(bytes) => {
+                let content = std::str::from_utf8(&bytes).map_err(|_| EvalError)?;
+                evaluator.file_content(text(&args[0])?, content)
+            }
             None => Value::unknown_of(Type::Text),
         };
         Ok(content.with_marks(args[0].marks))

@@ -64,7 +64,7 @@ pub fn value_to_json(value: &Value) -> Option<Json> {
 }
 
 /// The value as JSON text, `None` if it is not wholly known.
-pub(super) fn encode(value: &Value) -> Option<String> {
+pub fn encode(value: &Value) -> Option<String> {
     Some(match &value.data {
         ValueData::Null(_) => "null".into(),
         ValueData::Bool(value) => value.to_string(),

@@ -1,7 +1,7 @@
 //! `yamldecode`.
 //!
 //! Terraform has its own rules for scalars without quotes:
-//! <https://github.com/zclconf/go-cty-yaml/blob/v1.1.0/resolve.go>. Dates, rare forms of numbers
+//! <https://github.com/zclconf/go-cty-yaml/blob/v1.1.0/resolve.go>. Times, rare forms of numbers
 //! and texts with YAML tags are unknown here.
 
 use std::path::Path;
@@ -43,6 +43,13 @@ const STEPS_PER_VALUE: usize = 3;
 static NUMBER_OR_DATE: LazyLock<Regex> = LazyLock::new(|| {
     let number = r"[-+]?([0-9_]*\.?[0-9_]*(e[-+]?[0-9]+)?|0[box][0-9a-f_]+|\.inf|\.nan)$";
     Regex::new(&format!("(?i)^({number}|[0-9]{{4}}-[0-9])")).expect("the pattern is valid")
+});
+
+/// A day that every year has. Terraform turns it into a timestamp.
+static DATE: LazyLock<Regex> = LazyLock::new(|| {
+    let days =
+        "(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31";
+    Regex::new(&format!("^[1-9][0-9]{{3}}-({days})$")).expect("the pattern is valid")
 });
 
 fn decode(evaluator: &Evaluator<'_>, source: &Source, path: Option<Arc<Path>>) -> Value {
@@ -156,6 +163,7 @@ fn unquoted_scalar(text: &str) -> Option<Value> {
             Value::bool(false)
         }
         "~" | "null" | "Null" | "NULL" => Value::null(Type::Any),
+        _ if DATE.is_match(text) => Value::text(&format!("{text}T00:00:00Z")),
         _ if NUMBER_OR_DATE.is_match(text) => Number::parse(text).ok()??.into(),
         _ => Value::text(text),
     })

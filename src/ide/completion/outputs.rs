@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::analysis::Snapshot;
 use crate::config::{BlockRef, ConfigFile, MergedBlock};
 use crate::plan::find_output_reads_in_block;
-use crate::project::StackId;
+use crate::project::{StackId, StateAddress};
 use crate::report::markdown::prose;
 use crate::text::{Source, Span};
 
@@ -55,6 +55,9 @@ fn is_name_character(character: char) -> bool {
 
 /// The stacks whose output a name at `span` would read.
 fn find_owners(snapshot: &Snapshot, file: &ConfigFile, span: Span) -> Option<BTreeSet<StackId>> {
+    if snapshot.is_terragrunt_file(&file.path) {
+        return find_dependency_owners(snapshot, file, span);
+    }
     let nodes = snapshot.nodes_of_file(file).iter();
     let mut nodes = nodes
         .filter(|node| !snapshot.stacks[node.stack].remote_states.is_empty())
@@ -69,6 +72,30 @@ fn find_owners(snapshot: &Snapshot, file: &ConfigFile, span: Span) -> Option<BTr
         .filter(|read| read.location.span.start == span.start)
         .flat_map(|read| snapshot.claims.states.owners(&read.state));
     Some(owners.copied().collect())
+}
+
+/// The same for `dependency.NAME.outputs.` in a Terragrunt file.
+fn find_dependency_owners(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    span: Span,
+) -> Option<BTreeSet<StackId>> {
+    let before = file.source().slice(0..span.start);
+    let block = before
+        .strip_suffix(".outputs.")
+        .or(before.strip_suffix(".outputs[\""))?;
+    let (_, name) = block.rsplit_once("dependency.")?;
+    let declared = snapshot
+        .units_reading(&file.path)
+        .flat_map(|(_, unit)| &unit.dependencies);
+    let named = declared.filter(|it| it.name.as_deref() == Some(name));
+    let states = named.map(|it| StateAddress::Unit(it.directory.to_path_buf()));
+    Some(
+        states
+            .flat_map(|it| snapshot.state_owners(&it))
+            .copied()
+            .collect(),
+    )
 }
 
 /// The block with a name at `span`, because a reference without one is a syntax error. If that is not

@@ -13,6 +13,7 @@ use crate::report::count_noun;
 use crate::syntax::{CursorContext, CursorWord, WordKind};
 use crate::text::{Source, Span};
 
+use super::heredoc::isolate_heredoc;
 use super::{Completion, CompletionKind};
 
 /// A quoted key that does not occur in real files. It shows where an entry at the cursor ends up.
@@ -20,11 +21,17 @@ const PROBE: &str = "\"gantrycd:(on trial)\"";
 
 /// The tags or values at byte `offset` of a configuration file, unless the file is JSON.
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
-    let Some(cursor) = file.syntax().and_then(|it| it.cursor_context(offset)) else {
+    let heredoc = snapshot
+        .is_terragrunt_file(&file.path)
+        .then(|| isolate_heredoc(file, offset));
+    let heredoc = heredoc.flatten();
+    let code = heredoc.as_ref().unwrap_or(file);
+    let Some(cursor) = code.syntax().and_then(|it| it.cursor_context(offset)) else {
         return Vec::new();
     };
     let completer = TagCompleter {
-        source: file.source(),
+        source: code.source(),
+        around_heredoc: heredoc.as_ref().map(|_| file.source()),
         path: &file.path,
         offset,
         cursor: &cursor,
@@ -41,6 +48,8 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
 /// The text around the cursor.
 struct TagCompleter<'a> {
     source: &'a Source,
+    /// The whole file, if `source` has only the code in one of its heredocs.
+    around_heredoc: Option<&'a Source>,
     path: &'a Arc<Path>,
     offset: u32,
     cursor: &'a CursorContext,
@@ -252,7 +261,6 @@ impl TagCompleter<'_> {
     /// The file with `entry` in place of `span`. Closes as many of the open brackets as the block needs
     /// to have no syntax errors.
     fn with_probe(&self, span: Span, entry: &str) -> Option<ProbedFile> {
-        let text = self.source.text();
         let key = Span::new(span.range().start, span.range().start + PROBE.len());
         let mut closers = String::new();
         let mut first = None;
@@ -266,9 +274,12 @@ impl TagCompleter<'_> {
                 Some(b'(') => closers.push(')'),
                 Some(_) => closers.push(']'),
             }
-            let (before, behind) = (&text[..span.range().start], &text[span.range().end..]);
-            let changed = [before, entry, &closers, behind].concat();
-            let file = ConfigFile::parse(self.path.clone(), Source::new(&changed));
+            let edited = |source: &Source| {
+                let (text, range) = (source.text(), span.range());
+                let changed = [&text[..range.start], entry, &closers, &text[range.end..]].concat();
+                ConfigFile::parse(self.path.clone(), Source::new(&changed))
+            };
+            let file = edited(self.source);
             let Some(probe_entry) = file.entry_at(key) else {
                 continue;
             };
@@ -283,7 +294,7 @@ impl TagCompleter<'_> {
             };
             let probed = ProbedFile {
                 other_keys: beside.collect(),
-                file: file.into(),
+                file: self.around_heredoc.map_or(file, edited).into(),
                 probe_key: key,
             };
             if is_valid {

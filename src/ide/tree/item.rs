@@ -185,13 +185,27 @@ pub(super) fn line_of_dependency(
     dependency: &StackDependency,
     from_reader: bool,
 ) -> TreeLine {
-    let (reader, owner) = (dependency.reader.into(), dependency.owner);
-    let (kind, own, description) = if from_reader {
-        let description = format!("reads {}", name_in_stack(snapshot, owner));
-        (TreeLineKind::DataSource, reader, description)
+    let (reader, owner) = (dependency.reader, dependency.owner);
+    let [reader_name, owner_name] = [
+        snapshot.reader_name(dependency),
+        name_in_stack(snapshot, owner),
+    ];
+    let (kind, label, location, description) = if from_reader {
+        let location = snapshot.reader_location(dependency);
+        (
+            TreeLineKind::DataSource,
+            &reader_name,
+            location,
+            format!("reads {owner_name}"),
+        )
     } else {
-        let description = format!("is read by {}", name_in_stack(snapshot, reader));
-        (TreeLineKind::Resource, owner, description)
+        let location = snapshot.target_location(owner);
+        (
+            TreeLineKind::Resource,
+            &owner_name,
+            location,
+            format!("is read by {reader_name}"),
+        )
     };
     let [reader, owner] = [reader, owner].map(|it| row_name(snapshot, it));
     let mut tooltip = format!("{reader} reads {owner}");
@@ -201,8 +215,8 @@ pub(super) fn line_of_dependency(
     TreeLine {
         description,
         tooltip,
-        location: snapshot.target_location(own),
-        ..TreeLine::new(kind, &name_in_stack(snapshot, own), None)
+        location,
+        ..TreeLine::new(kind, label, None)
     }
 }
 

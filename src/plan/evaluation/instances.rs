@@ -320,11 +320,7 @@ impl BlockInstances {
         match &each.data {
             ValueData::Map(_, entries) | ValueData::Object(entries) => {
                 let entry = |entry: &ValueEntry| {
-                    let written = entry.key_location.clone().map(|location| ValueOrigin {
-                        location,
-                        last_reference: None,
-                        is_computed: false,
-                    });
+                    let written = entry.key_location.clone().map(ValueOrigin::literal);
                     keyed(&entry.key, &entry.value, written)
                 };
                 entries.iter().map(entry).collect()

@@ -115,7 +115,7 @@ impl Scope for EvaluationScope<'_> {
     }
 
     fn add_data_file(&self, path: &str, source: &Source) -> Option<Arc<Path>> {
-        let path: Arc<Path> = normalize(&self.evaluation.working_directory().join(path)).into();
+        let path: Arc<Path> = normalize(&self.evaluation.locate_file(path)).into();
         let mut files = self.evaluation.data_files.borrow_mut();
         files.insert(path.clone(), source.clone());
         Some(path)
@@ -124,6 +124,14 @@ impl Scope for EvaluationScope<'_> {
     fn files_below(&self, directory: &str, depth: usize) -> Option<Vec<String>> {
         let root = self.evaluation.working_directory();
         let start = Some(root.join(directory)).filter(|it| it.starts_with(root))?;
+        if let Some(unit) = &self.evaluation.stack.unit
+            && *unit.directory != *root
+        {
+            // Terragrunt mixes the files of two directories.
+            let beside = unit.directory.join(directory);
+            self.evaluation.depend_on(&beside);
+            (!beside.exists()).then_some(())?;
+        }
         self.evaluation.depend_on(&start);
         let mut walk = ignore::WalkBuilder::new(&start);
         walk.standard_filters(false)
@@ -156,7 +164,12 @@ impl Scope for EvaluationScope<'_> {
     }
 
     fn working_directory(&self) -> Option<&str> {
-        self.evaluation.working_directory().to_str()
+        // Terragrunt runs Terraform in a copy.
+        let is_known = self.evaluation.stack.unit.is_none();
+        self.evaluation
+            .working_directory()
+            .to_str()
+            .filter(|_| is_known)
     }
 }
 
@@ -164,14 +177,26 @@ impl Evaluation<'_> {
     /// The path and the size of a regular file of the configuration.
     fn find_file(&self, path: &str) -> Option<(PathBuf, usize)> {
         let root = self.working_directory();
-        let path = root.join(path);
+        let path = self.locate_file(path);
         // The home directory and absolute paths elsewhere do not belong to the configuration.
-        if path.is_absolute() && !path.starts_with(root) {
+        if !path.starts_with(root) && !path.starts_with(&self.stack.directory) {
             return None;
         }
         self.depend_on(&path);
         let metadata = std::fs::metadata(&path).ok().filter(|it| it.is_file())?;
         Some((path, usize::try_from(metadata.len()).unwrap_or(usize::MAX)))
+    }
+
+    /// The absolute form of a path. A file beside `terragrunt.hcl` replaces that of the source.
+    fn locate_file(&self, path: &str) -> PathBuf {
+        let in_module = self.working_directory().join(path);
+        let unit = self.stack.unit.as_ref();
+        let Some(unit) = unit.filter(|_| !path.contains("..")) else {
+            return in_module;
+        };
+        let beside = unit.directory.join(path);
+        self.depend_on(&beside);
+        if beside.is_file() { beside } else { in_module }
     }
 
     /// Records that results depend on a file or a directory.

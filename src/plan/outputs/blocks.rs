@@ -87,7 +87,10 @@ impl OutputTracer<'_> {
             .flat_map(|reusable| &reusable.previous().output_reads);
         reads.extend(
             previous
-                .filter(|read| reused_nodes.contains(&read.module_node))
+                .filter(|read| {
+                    read.module_node
+                        .is_some_and(|it| reused_nodes.contains(&it))
+                })
                 .cloned(),
         );
         reads

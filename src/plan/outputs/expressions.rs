@@ -172,7 +172,8 @@ impl OutputTracer<'_> {
                     reference,
                     is_literal: key.is_literal,
                     is_required: is_certain && !outputs.may_have_default(key.text),
-                    module_node: self.evaluation.module_node(scope.instance),
+                    is_mocked_without_outputs: false,
+                    module_node: Some(self.evaluation.module_node(scope.instance)),
                 });
             }
         }

@@ -403,7 +403,10 @@ fn the_arn_of_a_dashboard_counts_without_a_terraform_identity() {
 #[test]
 fn terragrunt_is_not_described_as_an_unreadable_file() {
     for (file, expected) in [
-        ("terragrunt.hcl", "Terragrunt may add files"),
+        (
+            "terragrunt.hcl;terraform { source = get_env(\"S\") }",
+            "Terragrunt may add files",
+        ),
         ("broken.tf;resource {", "could not be read"),
     ] {
         let reason = changes(&format!("{PROVIDER}#- {file}"), LOGS)[0]

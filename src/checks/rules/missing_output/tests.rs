@@ -58,7 +58,7 @@ fn an_owner_with_unknown_blocks_proves_nothing() {
         "#- net/x.tf.json\n{\n",
         "#- net/x.tf\noutput \"ol\n",
         "#- net/x.tf\noutpu \"old\" {}\n",
-        "#- net/terragrunt.hcl\n",
+        "#- net/terragrunt.hcl\nterraform { source = get_env(\"S\") }\n",
     ] {
         assert!(
             titles(&workspace(READ, &[file, STATE].concat())).is_empty(),

@@ -321,7 +321,13 @@ fn modules_and_folders_of_shared_files_are_quiet() {
         &[&stack("a", S3, AUDIT), &stack("shared", S3, ""), STATE],
         "",
     );
-    check(&[&pair(S3), "#- b/terragrunt.hcl\n"], "");
+    check(
+        &[
+            &pair(S3),
+            "#- b/terragrunt.hcl\nterraform { source = get_env(\"S\") }\n",
+        ],
+        "",
+    );
 }
 
 #[test]

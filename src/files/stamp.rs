@@ -12,10 +12,10 @@ const TIME_RESOLUTION: Duration = Duration::from_secs(2);
 /// The metadata that changes with the content of a file. Take it before you read the file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct FileStamp {
-    pub(super) modified: Option<SystemTime>,
-    pub(super) length: u64,
+    pub(crate) modified: Option<SystemTime>,
+    pub(crate) length: u64,
     /// The inode's number and `ctime`, on Unix. `cp -p` restores `modified`, but not this.
-    pub(super) inode: Option<(u64, SystemTime)>,
+    pub(crate) inode: Option<(u64, SystemTime)>,
 }
 
 impl FileStamp {
@@ -30,7 +30,7 @@ impl FileStamp {
         fs::metadata(path).ok().map(Self::from_metadata)
     }
 
-    fn from_metadata(metadata: Metadata) -> Self {
+    pub(crate) fn from_metadata(metadata: Metadata) -> Self {
         Self {
             modified: metadata.modified().ok().filter(|time| *time >= UNIX_EPOCH),
             length: metadata.len(),
@@ -39,7 +39,7 @@ impl FileStamp {
     }
 
     /// Whether the file is so new at `now` that it could change again without a new stamp.
-    pub(super) fn is_too_new(&self, now: SystemTime) -> bool {
+    pub(crate) fn is_too_new(&self, now: SystemTime) -> bool {
         let latest = self.modified.max(self.inode.map(|(_, changed)| changed));
         let age = latest.and_then(|time| now.duration_since(time).ok());
         age.is_none_or(|age| age < TIME_RESOLUTION)

@@ -1,0 +1,34 @@
+//! Path rules that do not access the disk.
+
+use std::path::{Component, Path, PathBuf};
+
+/// Removes `.` and `..` from a path.
+pub fn normalize(path: &Path) -> PathBuf {
+    let mut out = PathBuf::new();
+    for component in path.components() {
+        match component {
+            Component::CurDir => {}
+            Component::ParentDir => {
+                if !out.pop() {
+                    out.push(component);
+                }
+            }
+            other => out.push(other),
+        }
+    }
+    out
+}
+
+/// A path relative to `root`, with `/`. `.` for the root itself; unchanged for paths elsewhere.
+pub fn relative(root: &Path, path: &Path) -> Box<str> {
+    let relative = path.strip_prefix(root).unwrap_or(path);
+    let parts: Vec<_> = relative
+        .components()
+        .map(|part| part.as_os_str().to_string_lossy())
+        .collect();
+    match (parts.is_empty(), relative.has_root()) {
+        (true, _) => ".".into(),
+        (false, true) => relative.to_string_lossy().replace('\\', "/").into(),
+        (false, false) => parts.join("/").into(),
+    }
+}

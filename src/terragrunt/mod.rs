@@ -1,0 +1,35 @@
+//! Turns Terragrunt's files into units: a root module, its variables, its backend and its
+//! dependencies.
+//!
+//! Runs no program. Values from the environment, from commands and from other units are unknown.
+//! See <https://docs.terragrunt.com/reference/hcl/>.
+
+mod arguments;
+mod backend;
+mod context;
+mod dependencies;
+mod download;
+mod file;
+mod file_cache;
+mod functions;
+mod gap;
+mod generated;
+mod merge;
+mod root_module;
+mod scope;
+mod sections;
+mod source;
+mod stack_file;
+#[cfg(test)]
+mod tests;
+mod unit;
+mod units;
+
+pub(crate) use arguments::VariableArgument;
+pub(crate) use dependencies::{DeclaredDependency, OutputFallback};
+pub(crate) use file::{CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, may_be_terragrunt_file};
+pub(crate) use file_cache::TrackedFile;
+pub(crate) use gap::UnitGap;
+pub(crate) use generated::GeneratedFile;
+pub(crate) use unit::Unit;
+pub(crate) use units::{UnitFiles, Units};

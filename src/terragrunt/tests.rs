@@ -1,0 +1,5 @@
+mod dependencies;
+mod editing;
+mod findings;
+mod recorded;
+mod stacks;
