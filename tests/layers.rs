@@ -126,7 +126,14 @@ fn only_the_command_line_sends_requests_to_github() {
     let client = regex::Regex::new(r"\bapi::|::api\b|\bureq\b").unwrap();
     files.retain(|path| client.is_match(&fs::read_to_string(path).unwrap()));
     assert!(!files.is_empty());
-    let allowed = ["github_sync/api", "cli/github"].map(|folder| root.join(folder));
+    // `fetch` has a client of its own, for states
+    let allowed = [
+        "github_sync/api",
+        "cli/github",
+        "fetch/direct",
+        "fetch/https.rs",
+    ];
+    let allowed = allowed.map(|folder| root.join(folder));
     files.retain(|path| !allowed.iter().any(|folder| path.starts_with(folder)));
     assert!(files.is_empty(), "{files:#?}");
 }

@@ -44,7 +44,7 @@ pub(super) struct RefreshArgs {
     /// has no state
     #[arg(long)]
     force: bool,
-    /// Also fetch uninitialised stacks whose backend is neither `s3` nor `http`. Other
+    /// Also run `init` for uninitialised stacks that cannot be read without a write. Their
     /// backends create an empty state if there is none
     #[arg(long)]
     init: bool,

@@ -1,5 +1,5 @@
-//! Runs one command of `tofu` or `terraform`, with a time limit, and ends all processes that it
-//! started.
+//! Runs one command of `tofu`, `terraform` or `az`, with a time limit, and ends all processes that
+//! it started.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -27,6 +27,8 @@ pub(super) enum ToolCommand {
     Workspaces,
     /// Prints the schemas of the installed providers.
     Schemas,
+    /// Makes the Azure CLI print a token, with these options.
+    AzureToken(Vec<String>),
 }
 
 impl ToolCommand {
@@ -37,10 +39,15 @@ impl ToolCommand {
             ToolCommand::State => &["state", "pull", "-no-color"],
             ToolCommand::Workspaces => &["workspace", "list", "-no-color"],
             ToolCommand::Schemas => &["providers", "schema", "-json", "-no-color"],
+            ToolCommand::AzureToken(_) => &["account", "get-access-token", "--output=json"],
         };
         command.args(arguments);
-        if let ToolCommand::Init(files) = self {
-            command.args(files.iter().map(|file| format!("-backend-config={file}")));
+        match self {
+            ToolCommand::Init(files) => {
+                command.args(files.iter().map(|file| format!("-backend-config={file}")));
+            }
+            ToolCommand::AzureToken(options) => _ = command.args(options),
+            _ => {}
         }
     }
 }

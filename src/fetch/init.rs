@@ -9,6 +9,7 @@ use tempfile::TempDir;
 use tokio::time::Instant;
 
 use crate::config::BackendConfig;
+use crate::plan::Stack;
 use crate::settings::Tool;
 
 use super::backend_copy::{CopiedFile, copy_backend};
@@ -56,12 +57,11 @@ pub(super) async fn initialise(
         );
         return Err(FetchFailure::new(FailureKind::Unreadable, message).into());
     }
-    let may_init = context.always_init || READ_ONLY_BACKENDS.contains(&&*backend.kind);
+    // `init` finds the state, so it does not create one.
+    let has_state = target.has_state && target.scheme == WorkspaceScheme::CreatesDefault;
+    let may_init = context.always_init || has_state || READ_ONLY_BACKENDS.contains(&&*backend.kind);
     let Some(files) = copy_if_complete(context, target).filter(|_| may_init) else {
-        // The directory may be initialised with the backend file of another stack.
-        if stack.origin.is_backend_file()
-            && is_initialised_with(&stack.directory, backend) != Some(true)
-        {
+        if !owns_directory(stack) {
             let message = not_initialised_message(context, target, select_tool(context, target)?.0);
             return Err(FetchFailure::new(FailureKind::NotInitialised, message).into());
         }
@@ -92,6 +92,13 @@ pub(super) async fn initialise(
         Err(FetchOutcome::Failed(_)) if record.exists() => Ok(ready),
         Err(outcome) => Err(outcome),
     }
+}
+
+/// Whether the tool may run in a stack's directory, which can be initialised with the backend file
+/// of another stack.
+pub(super) fn owns_directory(stack: &Stack) -> bool {
+    let is_own = |backend| is_initialised_with(&stack.directory, backend) == Some(true);
+    !stack.origin.is_backend_file() || stack.backend.as_deref().is_some_and(is_own)
 }
 
 /// A copy of the backend, if the files of the repository say where the state is.
@@ -127,7 +134,11 @@ fn lacks_location(backend: &BackendConfig) -> bool {
 
 /// The `type` and the `config` of the backend that `init` recorded in a directory.
 pub(super) fn recorded_backend(directory: &Path) -> Option<Json> {
-    let mut record: Json = crate::files::read_json(&directory.join(BACKEND_RECORD))?;
+    let path = match std::env::var_os("TF_DATA_DIR").filter(|it| !it.is_empty()) {
+        Some(data) => directory.join(data).join("terraform.tfstate"),
+        None => directory.join(BACKEND_RECORD),
+    };
+    let mut record: Json = crate::files::read_json(&path)?;
     Some(record.get_mut("backend")?.take())
 }
 
@@ -143,7 +154,7 @@ fn is_initialised_with(directory: &Path, backend: &BackendConfig) -> Option<bool
 }
 
 /// Compares an argument with its record, which has the schema's types and nulls for unset keys.
-fn is_same_value(recorded: &Json, written: &Json) -> bool {
+pub(super) fn is_same_value(recorded: &Json, written: &Json) -> bool {
     let text = |value: &Json| {
         value
             .as_str()

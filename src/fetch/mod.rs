@@ -1,10 +1,13 @@
-//! Downloads states with the user's own `tofu` or `terraform`, and caches them below `.gantrycd`.
+//! Downloads states and caches them below `.gantrycd`. [`direct`] reads the backends in which the
+//! tool could write. The user's own `tofu` or `terraform` reads all others.
 //!
 //! [`command`] has all commands that are ever run; none of them changes an existing state. Only
 //! the attributes that identity needs are written to disk.
 
 mod backend_copy;
 mod command;
+mod direct;
+pub(crate) mod https;
 mod import;
 mod init;
 mod pull;

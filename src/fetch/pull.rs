@@ -14,13 +14,14 @@ use crate::state::{self, ReadError, RowVerdict, State};
 
 use super::CancelToken;
 use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
-use super::init::{initialise, not_initialised_message};
+use super::direct::{self, DirectError, ServiceClient};
+use super::init::{initialise, not_initialised_message, owns_directory};
 use super::schemas::RequestedSchemas;
 use super::store::{self, InventoryWrite};
 use super::targets::{FetchTarget, relative_directory};
 use super::tool::InstalledTools;
 use super::tool_errors;
-use super::workspaces::workspace_variable;
+use super::workspaces::{WorkspaceScheme, workspace_variable};
 
 /// The longest list of workspaces that is read, in bytes.
 const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;
@@ -32,6 +33,7 @@ const MAX_NAMED_WORKSPACES: usize = 10;
 pub(super) struct FetchContext {
     pub(super) snapshot: Snapshot,
     pub(super) tools: InstalledTools,
+    pub(super) client: ServiceClient,
     pub(super) schemas: RequestedSchemas,
     /// The time limit for one stack.
     pub(super) timeout: Duration,
@@ -80,7 +82,7 @@ pub enum FetchOutcome {
 }
 
 /// Why a state could not be fetched.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct FetchFailure {
     /// The kind of failure.
     pub kind: FailureKind,
@@ -143,6 +145,19 @@ impl StackResult {
             note: target.note.clone(),
         }
     }
+
+    pub(super) fn add_note(&mut self, note: Option<String>) {
+        self.note = match (self.note.take(), note) {
+            (Some(first), Some(second)) => Some(format!("{first}; {second}")),
+            (first, second) => first.or(second),
+        };
+    }
+
+    /// Says why the state was not read directly.
+    pub(super) fn explain(&mut self, obstacle: &DirectError) {
+        let note = obstacle.explain(&mut self.outcome);
+        self.add_note(note);
+    }
 }
 
 impl FetchFailure {
@@ -164,22 +179,31 @@ impl From<FetchFailure> for FetchOutcome {
 /// Fetches and caches the state of a stack, and the schemas of its providers.
 pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget) -> StackResult {
     let deadline = Instant::now() + context.timeout;
-    let outcome = fetch_state(&context, &target, deadline).await;
-    let mut result = StackResult::new(&target, outcome.unwrap_or_else(|outcome| outcome));
-    if let FetchOutcome::NoState = result.outcome {
-        result.note = discard_cached_state(&context, &target, context.force).err();
-    } else if let FetchOutcome::Fetched { .. } = result.outcome {
-        // the providers are installed in the stack's own directory
-        let target = FetchTarget {
-            temporary: None,
-            ..target
-        };
-        match context.schemas.cache_schemas(&context, &target).await {
-            Ok(paths) => result.cached_schemas = paths,
-            Err(note) => result.note = Some(note),
+    let mut result = fetch_state(&context, &target, deadline).await;
+    match result.outcome {
+        FetchOutcome::NoState => {
+            result.add_note(discard_cached_state(&context, &target, context.force).err());
         }
+        FetchOutcome::Fetched { .. } if may_read_schemas(&target) => {
+            // the providers are installed in the stack's own directory
+            let target = FetchTarget {
+                temporary: None,
+                ..target
+            };
+            match context.schemas.cache_schemas(&context, &target).await {
+                Ok(paths) => result.cached_schemas = paths,
+                Err(note) => result.add_note(Some(note)),
+            }
+        }
+        _ => {}
     }
     result
+}
+
+/// `providers schema` reads the state for which the directory is initialised. If that is the state
+/// of another stack, it may be missing, and some backends would create it.
+fn may_read_schemas(target: &FetchTarget) -> bool {
+    target.scheme == WorkspaceScheme::Plain || owns_directory(&target.stack)
 }
 
 /// Deletes the inventory of a stack whose backend has no state, but only with `force`. The error
@@ -203,42 +227,95 @@ pub(super) fn discard_cached_state(
     }
 }
 
+/// Reads a state directly if that is possible, and else with the tool.
 async fn fetch_state(
     context: &Arc<FetchContext>,
     target: &FetchTarget,
     deadline: Instant,
-) -> Result<FetchOutcome, FetchOutcome> {
+) -> StackResult {
+    let obstacle = match direct::read_state(context, target, deadline).await {
+        Ok(state) => return StackResult::new(target, cache_state(context, target, state).await),
+        Err(obstacle) => obstacle,
+    };
+    if let Some(outcome) = obstacle.final_outcome() {
+        // A note about its workspaces would repeat the failure.
+        let note = None;
+        return StackResult {
+            note,
+            ..StackResult::new(target, outcome)
+        };
+    }
+    let target = &FetchTarget {
+        has_state: matches!(obstacle, DirectError::Encrypted),
+        ..target.clone()
+    };
+    let outcome = match pull_state(context, target, deadline).await {
+        Ok(state) => cache_state(context, target, state).await,
+        Err(outcome) => outcome,
+    };
+    let mut result = StackResult::new(target, outcome);
+    result.explain(&obstacle);
+    result
+}
+
+/// Runs `state pull`. `None` if the stack has no state yet.
+async fn pull_state(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Result<Option<State>, FetchOutcome> {
     let target = &initialise(context, target, deadline).await?;
     // `state pull` would create a workspace that does not exist
     if !target.is_default_workspace() && !target.workspace_exists {
         let names = list_workspaces(context, target, deadline).await?;
-        if !names.iter().any(|name| **name == *target.workspace) {
-            let message = format!(
-                "there is no workspace {} in {}: {}",
-                target.workspace,
-                relative_directory(&context.snapshot, target),
-                describe_workspaces(&names)
-            );
-            return Err(FetchFailure::new(FailureKind::NoWorkspace, message).into());
+        if let Some(failure) = missing_workspace(context, target, &names) {
+            return Err(failure.into());
         }
     }
     let read = |stdout: &mut StdoutReader| state::read_stream(skip_warnings(stdout)?);
     let (tool, read) = run_stack_tool(context, target, ToolCommand::State, deadline, read).await?;
-    let state = match read {
-        Ok(state) if is_empty_state(&state) => return Ok(FetchOutcome::NoState),
-        Ok(state) => state,
-        Err(ReadError::Empty) => return Ok(FetchOutcome::NoState),
+    match read {
+        Ok(state) => Ok(Some(state)),
+        Err(ReadError::Empty) => Ok(None),
         Err(ReadError::Problem(problem)) => {
             let message = format!("`{} state pull` printed no state: {problem}", tool.as_str());
-            return Err(FetchFailure::new(FailureKind::Unreadable, message).into());
+            Err(FetchFailure::new(FailureKind::Unreadable, message).into())
         }
+    }
+}
+
+/// The failure for a stack whose workspace is not among the listed ones.
+pub(super) fn missing_workspace(
+    context: &FetchContext,
+    target: &FetchTarget,
+    names: &[String],
+) -> Option<FetchFailure> {
+    if names.iter().any(|name| **name == *target.workspace) {
+        return None;
+    }
+    let message = format!(
+        "there is no workspace {} in {}: {}",
+        target.workspace,
+        relative_directory(&context.snapshot, target),
+        describe_workspaces(names)
+    );
+    Some(FetchFailure::new(FailureKind::NoWorkspace, message))
+}
+
+async fn cache_state(
+    context: &Arc<FetchContext>,
+    target: &FetchTarget,
+    state: Option<State>,
+) -> FetchOutcome {
+    let Some(state) = state.filter(|state| !is_empty_state(state)) else {
+        return FetchOutcome::NoState;
     };
     let (context, target) = (context.clone(), target.clone());
     let write = move || write_inventory(&context.snapshot, &target, &state, context.force);
-    let written = tokio::task::spawn_blocking(write).await;
-    let written =
-        written.map_err(|error| FetchFailure::new(FailureKind::NotWritten, error.to_string()))?;
-    Ok(written?)
+    match tokio::task::spawn_blocking(write).await {
+        Ok(written) => written.unwrap_or_else(FetchOutcome::Failed),
+        Err(error) => FetchFailure::new(FailureKind::NotWritten, error.to_string()).into(),
+    }
 }
 
 /// Whether a state is the empty one that some backends return for a stack without a state.
@@ -313,7 +390,7 @@ fn parse_workspaces(list: &str) -> Vec<String> {
 
 /// Whether the tools accept a name. Other text could be a secret, so it must not appear in
 /// messages.
-fn is_workspace_name(text: &str) -> bool {
+pub(super) fn is_workspace_name(text: &str) -> bool {
     let is_allowed = |c: char| c.is_alphanumeric() || "-_.~$&+=:@".contains(c);
     !text.is_empty() && text.chars().all(is_allowed)
 }

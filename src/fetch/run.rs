@@ -9,6 +9,7 @@ use crate::analysis::Snapshot;
 use crate::settings::StateSettings;
 
 use super::CancelToken;
+use super::direct::ServiceClient;
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, fetch_stack,
 };
@@ -30,7 +31,7 @@ pub struct FetchRun {
     pub settings: StateSettings,
     /// Whether a state can replace a cached state that is newer or has another lineage.
     pub force: bool,
-    /// Whether `init` also runs for backends that create a missing state.
+    /// Whether `init` also runs for backends that create a missing state, if they need the tool.
     pub always_init: bool,
     /// Cancels the run.
     pub cancel: CancelToken,
@@ -59,6 +60,7 @@ impl FetchRun {
         let context = Arc::new(FetchContext {
             snapshot: self.snapshot,
             tools: InstalledTools::from_environment(),
+            client: ServiceClient::new(self.settings.timeout()),
             schemas: RequestedSchemas::default(),
             timeout: self.settings.timeout(),
             force: self.force,

@@ -65,8 +65,10 @@ pub struct FetchTarget {
     pub(super) is_requested: bool,
     /// Whether this stands for all workspaces of the directory, which must be listed first.
     pub(super) has_all_workspaces: bool,
-    /// Whether the tool has listed the workspace.
+    /// Whether the backend has listed the workspace.
     pub(super) workspace_exists: bool,
+    /// Whether the backend has sent the state, which only the tool can decrypt.
+    pub(super) has_state: bool,
     /// The stack, or that of another Terraform workspace with the same backend.
     pub(super) stack: Arc<Stack>,
     /// An initialised copy of the backend. Without it, the tool works in the stack's directory.
@@ -249,6 +251,7 @@ fn target(stack: &Arc<Stack>) -> FetchTarget {
         is_requested: false,
         has_all_workspaces: false,
         workspace_exists: false,
+        has_state: false,
         stack: stack.clone(),
         temporary: None,
         tool: None,

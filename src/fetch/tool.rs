@@ -3,6 +3,7 @@
 //! The choice comes from the settings, then from the stack's files, then from `PATH`. Only programs
 //! in absolute directories of `PATH` are run, never files of a workspace.
 
+use std::env::consts::EXE_SUFFIX;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
@@ -97,7 +98,10 @@ fn find_tool_in(directory: &Path, tool: Tool) -> Option<PathBuf> {
 }
 
 fn find_program_in(directory: &Path, name: &str) -> Option<PathBuf> {
-    let program = directory.join(format!("{name}{}", std::env::consts::EXE_SUFFIX));
+    // The Azure CLI is a batch file on Windows.
+    let is_batch_file = cfg!(windows) && name == "az";
+    let suffix = if is_batch_file { ".cmd" } else { EXE_SUFFIX };
+    let program = directory.join(format!("{name}{suffix}"));
     is_program(&program).then_some(program)
 }
 

@@ -1,9 +1,9 @@
 //! Decides which Terraform workspaces of a stack are fetched, and how the tool selects them.
 //!
 //! `state pull` creates a workspace that does not exist. Most backends never create `default`, but
-//! some do. HCP Terraform has no `default` workspace.
+//! some do, so their own list is read if possible. HCP Terraform has no `default` workspace.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -16,6 +16,7 @@ use crate::project::DEFAULT_WORKSPACE;
 use crate::state::StateFormat;
 
 use super::command::ToolCommand;
+use super::direct::{self, DirectError};
 use super::init::{initialise, recorded_backend};
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, describe_workspaces,
@@ -25,6 +26,8 @@ use super::targets::FetchTarget;
 
 /// Backends with [`WorkspaceScheme::CreatesDefault`].
 const CREATING_BACKENDS: &[&str] = &["azurerm", "gcs", "kubernetes"];
+
+const NONE_LISTED: &str = "its backend lists no workspace";
 
 /// The way in which a backend names its Terraform workspaces.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -113,9 +116,14 @@ pub(super) async fn resolve_workspaces(
     let (defaults, named): (Vec<_>, Vec<_>) = targets
         .into_iter()
         .partition(FetchTarget::is_default_workspace);
+    let mut named_workspaces: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for target in &named {
+        let names = named_workspaces.entry(target.directory.clone());
+        names.or_default().push(target.workspace.to_string());
+    }
     let resolver = &WorkspaceResolver {
         context,
-        with_named_workspace: named.iter().map(|it| it.directory.clone()).collect(),
+        named_workspaces,
         variable: read_variable(defaults.iter().chain(&named)),
     };
     let mut all = ResolvedTargets {
@@ -154,7 +162,7 @@ pub(super) fn discard_missing_default(
     };
     let is_copy = is_same_state(first) || own.any(|result| is_same_state(result));
     if let Err(note) = discard_cached_state(context, default, is_copy || context.force) {
-        first.note = Some(note);
+        first.add_note(Some(note));
     }
 }
 
@@ -168,27 +176,86 @@ fn read_variable<'a>(targets: impl Iterator<Item = &'a FetchTarget>) -> Option<S
 
 struct WorkspaceResolver<'a> {
     context: &'a FetchContext,
-    /// The directories for which this run also fetches a workspace other than `default`.
-    with_named_workspace: BTreeSet<Arc<Path>>,
+    /// The workspaces other than `default` that this run fetches, by directory.
+    named_workspaces: BTreeMap<Arc<Path>, Vec<String>>,
     /// The name for [`WorkspaceScheme::FromVariable`].
     variable: Option<String>,
 }
 
 impl WorkspaceResolver<'_> {
     async fn resolve(&self, target: &FetchTarget) -> ResolvedTargets {
+        let obstacle = match self.resolve_directly(target).await {
+            Ok(resolved) => return resolved,
+            Err(obstacle) => obstacle,
+        };
+        if let Some(outcome) = obstacle.final_outcome() {
+            return StackResult::new(target, outcome).into();
+        }
+        let mut resolved = self.resolve_with_tool(target).await;
+        for result in &mut resolved.results {
+            result.explain(&obstacle);
+        }
+        resolved
+    }
+
+    async fn resolve_directly(&self, target: &FetchTarget) -> Result<ResolvedTargets, DirectError> {
+        let deadline = Instant::now() + self.context.timeout;
+        let list = direct::list_workspaces(self.context, target, deadline);
+        match target.scheme {
+            WorkspaceScheme::Matched => Ok(match &*list.await? {
+                [] => StackResult::new(target, no_workspace(NONE_LISTED)).into(),
+                names => listed_targets(target, names).into(),
+            }),
+            WorkspaceScheme::CreatesDefault if !target.is_requested => match list.await {
+                Ok(names) => Ok(self.resolve_listed(target, names)),
+                // A login can have the permission to read a state, but not to list.
+                Err(DirectError::Failed(failure))
+                    if failure.kind == FailureKind::NoCredentials && !target.has_all_workspaces =>
+                {
+                    let mut target = target.clone();
+                    target.note = Some(format!("its workspaces could not be listed: {failure}"));
+                    Ok(vec![target].into())
+                }
+                Err(error) => Err(error),
+            },
+            _ => Err(DirectError::OtherBackend),
+        }
+    }
+
+    /// Selects among the workspaces that have a state, and names the rest.
+    fn resolve_listed(&self, target: &FetchTarget, mut others: Vec<String>) -> ResolvedTargets {
+        let has_default = others.iter().any(|name| name == DEFAULT_WORKSPACE);
+        others.retain(|name| name != DEFAULT_WORKSPACE);
+        let mut default = target.clone();
+        if target.has_all_workspaces {
+            return [vec![default], listed_targets(target, &others)]
+                .concat()
+                .into();
+        }
+        let fetched = self.named_workspaces.get(&target.directory);
+        others.retain(|name| fetched.is_none_or(|it| !it.contains(name)));
+        if !others.is_empty() {
+            let hint = describe_unfetched(target, &others);
+            if !has_default && fetched.is_none() {
+                let message = format!("the workspace `default` has no state, but {hint}");
+                return StackResult::new(target, no_workspace(message)).into();
+            }
+            default.note = Some(format!("besides the fetched workspaces, {hint}"));
+        }
+        vec![default].into()
+    }
+
+    async fn resolve_with_tool(&self, target: &FetchTarget) -> ResolvedTargets {
         let resolved = match target.scheme {
-            WorkspaceScheme::Plain if target.has_all_workspaces => self.resolve_plain(target).await,
+            WorkspaceScheme::Plain if target.has_all_workspaces => self.resolve_all(target).await,
             WorkspaceScheme::CreatesDefault if needs_list(target) => {
                 self.resolve_creating(target).await
             }
-            WorkspaceScheme::Matched => self.resolve_matched(target).await,
+            WorkspaceScheme::Matched => self.resolve_all(target).await,
             WorkspaceScheme::FromVariable => self.resolve_variable(target),
             _ => Ok(vec![target.clone()].into()),
         };
-        resolved.unwrap_or_else(|outcome| ResolvedTargets {
-            targets: Vec::new(),
-            results: vec![StackResult::new(target, outcome)],
-        })
+        resolved.unwrap_or_else(|outcome| StackResult::new(target, outcome).into())
     }
 
     /// The initialised target, and the names of its workspaces.
@@ -205,12 +272,12 @@ impl WorkspaceResolver<'_> {
             listed => listed?,
         };
         if names.is_empty() {
-            return Err(no_workspace("its backend lists no workspace"));
+            return Err(no_workspace(NONE_LISTED));
         }
         Ok((ready, names))
     }
 
-    async fn resolve_plain(&self, target: &FetchTarget) -> Result<ResolvedTargets, FetchOutcome> {
+    async fn resolve_all(&self, target: &FetchTarget) -> Result<ResolvedTargets, FetchOutcome> {
         let (ready, names) = self.list(target).await?;
         Ok(listed_targets(&ready, &names).into())
     }
@@ -229,11 +296,8 @@ impl WorkspaceResolver<'_> {
         }
         let misses_others = !others.is_empty()
             && !target.has_all_workspaces
-            && !self.with_named_workspace.contains(&target.directory);
-        let hint = format!(
-            "{}: fetch them with `--workspace NAME` or `--all-workspaces`",
-            describe_workspaces(&others)
-        );
+            && !self.named_workspaces.contains_key(&target.directory);
+        let hint = describe_unfetched(target, &others);
         // `--init` has just created it
         if others.is_empty() || may_read_default(target) || ready.temporary.is_some() {
             ready.note = misses_others.then(|| format!("besides the workspace `default`, {hint}"));
@@ -252,15 +316,10 @@ impl WorkspaceResolver<'_> {
         Ok(resolved)
     }
 
-    async fn resolve_matched(&self, target: &FetchTarget) -> Result<ResolvedTargets, FetchOutcome> {
-        let (ready, names) = self.list(target).await?;
-        Ok(listed_targets(&ready, &names).into())
-    }
-
     fn resolve_variable(&self, target: &FetchTarget) -> Result<ResolvedTargets, FetchOutcome> {
         let named = self.variable.iter().map(|name| target.with_workspace(name));
         let named: Vec<_> = named.collect();
-        if named.is_empty() && !self.with_named_workspace.contains(&target.directory) {
+        if named.is_empty() && !self.named_workspaces.contains_key(&target.directory) {
             return Err(no_workspace(format!(
                 "its `cloud` block names no workspace: run `gantrycd-ls refresh {}@NAME`",
                 target.name
@@ -275,6 +334,24 @@ impl From<Vec<FetchTarget>> for ResolvedTargets {
         let results = Vec::new();
         Self { targets, results }
     }
+}
+
+impl From<StackResult> for ResolvedTargets {
+    fn from(result: StackResult) -> Self {
+        let (targets, results) = (Vec::new(), vec![result]);
+        Self { targets, results }
+    }
+}
+
+/// Names the workspaces that a run does not fetch, and the way to get them.
+fn describe_unfetched(target: &FetchTarget, names: &[String]) -> String {
+    // the stack of a backend file has only the default workspace
+    let advice = if target.stack.origin.is_backend_file() {
+        "store them with `gantrycd-ls import-state`"
+    } else {
+        "fetch them with `--workspace NAME` or `--all-workspaces`"
+    };
+    format!("{}: {advice}", describe_workspaces(names))
 }
 
 /// Whether the workspaces of [`WorkspaceScheme::CreatesDefault`] must be listed first. An empty state

@@ -1,23 +1,18 @@
 //! An empty AWS account on the loopback interface, and a tool that uses it with the real provider.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::process::Command;
 
-use regex::Regex;
 use serde_json::Value as Json;
 
 use crate::support::example::Example;
 use crate::support::programs::{self, Tool};
+use crate::support::server::Server;
 use crate::support::tools;
 
 const PROVIDER: &str = "terraform-provider-aws";
 const PROVIDER_SOURCE: &str = "registry.terraform.io/hashicorp/aws";
-
-/// Longer than the start of a server takes, on the slowest machine.
-const START_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The provider sleeps after many requests, so all resources must sleep at the same time.
 const PARALLELISM: &str = "-parallelism=128";
@@ -136,59 +131,4 @@ fn provider_binary() -> PathBuf {
         programs::directory(PROVIDER).join(format!("plugins/{PROVIDER_SOURCE}/{version}"));
     let platform = fs::read_dir(platforms).unwrap().next().unwrap().unwrap();
     platform.path().join(format!("{PROVIDER}_v{version}"))
-}
-
-/// A process that chooses its own address. It stops when this is dropped.
-struct Server {
-    process: Child,
-    address: String,
-    home: Example,
-}
-
-impl Server {
-    /// Waits until the process prints its address, which is the first group of the pattern.
-    fn start(command: &mut Command, pattern: &str) -> Self {
-        let home = Example::empty();
-        let log = File::create(home.path("log")).unwrap();
-        command
-            .envs([("HOME", home.root()), ("TMPDIR", home.root())])
-            .envs([
-                ("AWS_ACCESS_KEY_ID", "test"),
-                ("AWS_SECRET_ACCESS_KEY", "test"),
-            ])
-            .env("AWS_EC2_METADATA_DISABLED", "true")
-            .stdin(Stdio::null())
-            .stdout(log.try_clone().unwrap())
-            .stderr(log);
-        let mut server = Self {
-            process: command.spawn().unwrap(),
-            address: String::new(),
-            home,
-        };
-        let pattern = Regex::new(pattern).unwrap();
-        let deadline = Instant::now() + START_TIMEOUT;
-        loop {
-            let log = server.home.read("log");
-            if let Some(found) = pattern.captures(&log) {
-                server.address = found[1].to_owned();
-                return server;
-            }
-            let is_running = server.process.try_wait().unwrap().is_none();
-            assert!(
-                is_running && Instant::now() < deadline,
-                "{command:?}:\n{log}"
-            );
-            thread::sleep(Duration::from_millis(100));
-        }
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        if let Ok(Some(status)) = self.process.try_wait() {
-            println!("a server ended with {status}:\n{}", self.home.read("log"));
-        }
-        _ = self.process.kill();
-        _ = self.process.wait();
-    }
 }

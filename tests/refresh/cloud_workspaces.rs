@@ -69,6 +69,12 @@ impl Service {
         }
     }
 
+    /// Adds a setting in a syntax that only the tools read, so no state is read directly any more.
+    fn require_tool(&self) {
+        let settings = self.world.read("tool.tfrc") + "\"disable_checkpoint\" = true\n";
+        self.world.write("tool.tfrc", settings);
+    }
+
     fn add_stack(&self, stack: &str, block: &str, workspaces: &str, selected: &str) {
         let text = format!(
             "terraform {{\n  {block} {{\n    hostname = \"{}\"\n    organization = \"acme\"\n    \
@@ -104,7 +110,14 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
         };
         assert_eq!(check().code, Some(2));
         // the later runs find cached states
-        for arguments in ["--all", "--all", "--all --all-workspaces"] {
+        for (arguments, needs_tool) in [
+            ("--all", false),
+            ("--all", true),
+            ("--all --all-workspaces", true),
+        ] {
+            if needs_tool {
+                service.require_tool();
+            }
             assert_eq!(
                 service.refresh(arguments, None).stack_messages(),
                 [
@@ -141,6 +154,7 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
 fn a_name_stands_for_the_stack_itself() {
     with_each_tool("refresh with real backends", |tool| {
         let service = Service::start(tool);
+        service.require_tool();
         let named = "workspaces { name = \"solo\" }";
         service.add_stack("cloud", "cloud", named, "solo");
         service.add_stack("remote", "backend \"remote\"", named, "default");
@@ -169,6 +183,7 @@ fn a_name_stands_for_the_stack_itself() {
 fn without_a_workspaces_block_the_user_names_the_workspace() {
     with_each_tool("refresh with real backends", |tool| {
         let service = Service::start(tool);
+        service.require_tool();
         service.add_stack("a", "cloud", "", "solo");
         let unnamed = |name: &str| {
             format!(

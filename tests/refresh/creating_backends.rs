@@ -1,4 +1,5 @@
-//! Backends that create a missing state when the tool reads it.
+//! Backends that create a missing state when the tool reads it. The tool runs here, because the
+//! endpoint is in the repository and the token is the user's.
 
 use serde_json::{Value, json};
 
@@ -35,7 +36,6 @@ fn start_bucket() -> ReadOnlyServer {
 fn write_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: &str) {
     let backend = format!(
         "terraform {{\n  backend \"gcs\" {{\n    bucket = \"bk\"\n    {prefix}\n    \
-         access_token = \"dummy\"\n    \
          storage_custom_endpoint = \"http://{}/storage/v1/\"\n  }}\n}}\n",
         bucket.host
     );

@@ -4,6 +4,8 @@
 
 mod cloud_workspaces;
 mod creating_backends;
+#[cfg(target_os = "linux")] // other systems ignore `SSL_CERT_FILE`
+mod direct;
 mod editor;
 mod failing;
 mod fresh_clone;

@@ -11,6 +11,9 @@ use parking_lot::Mutex;
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 
+/// Without a token, the tools would ask the metadata server.
+const GOOGLE_TOKEN: (&str, &str) = ("GOOGLE_OAUTH_ACCESS_TOKEN", "dummy");
+
 /// Serves reads. It records and refuses all other requests.
 pub struct ReadOnlyServer {
     /// `127.0.0.1:PORT`
@@ -89,6 +92,7 @@ pub fn isolated_command(tool: Tool, world: &Example, arguments: &str) -> Command
         .env("HOME", env!("CARGO_TARGET_TMPDIR"))
         .env("PATH", tool.search_path())
         .env("TF_CLI_CONFIG_FILE", world.path("tool.tfrc"))
+        .envs([GOOGLE_TOKEN])
         .env("GANTRYCD_LS_NO_CACHE", "1");
     command
 }
@@ -99,6 +103,7 @@ pub fn init(tool: Tool, world: &Example, stack: &str, workspace: &str) {
     let environment = [
         ("TF_CLI_CONFIG_FILE", settings.to_str().unwrap()),
         ("TF_WORKSPACE", workspace),
+        GOOGLE_TOKEN,
     ];
     tool.run(&world.path(stack), &["init", "-input=false"], &environment);
 }

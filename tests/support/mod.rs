@@ -9,6 +9,7 @@ pub mod names;
 pub mod process;
 pub mod programs;
 pub mod random;
+pub mod server;
 pub mod simulated_aws;
 pub mod states;
 pub mod terminal;

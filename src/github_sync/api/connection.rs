@@ -1,12 +1,12 @@
 //! Finds the repository, the address of the API, and the token for that address.
 
-use std::net::IpAddr;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 use ureq::http::Uri;
 
 use crate::fetch::find_program;
+use crate::fetch::https::is_confidential;
 
 /// The target and the credentials of all requests. It has no `Debug`, so that no code prints the
 /// token by accident.
@@ -194,16 +194,12 @@ fn parse_api_address(address: &str) -> Result<Uri, String> {
         .ok()
         .filter(|_| !address.contains('@'));
     let api = api.ok_or("the address of GitHub's API is not valid. Correct GITHUB_API_URL.")?;
-    match api.scheme_str() {
-        Some("https") => Ok(api),
-        Some("http") if is_loopback(&api) => Ok(api),
-        _ => Err("GITHUB_API_URL would send the token without encryption. Use `https://`.".into()),
+    if !is_confidential(&api) {
+        return Err(
+            "GITHUB_API_URL would send the token without encryption. Use `https://`.".into(),
+        );
     }
-}
-
-pub(super) fn is_loopback(address: &Uri) -> bool {
-    let host = address.host().unwrap_or_default().trim_matches(['[', ']']);
-    host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+    Ok(api)
 }
 
 #[cfg(test)]

@@ -8,13 +8,13 @@ use std::time::{Duration, SystemTime};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use ureq::Agent;
 use ureq::http::{Method, Request, StatusCode, Uri};
-use ureq::tls::{RootCerts, TlsConfig};
-use ureq::{Agent, Proxy};
 
+use crate::fetch::https::{client_config, is_loopback};
 use crate::github_sync::service::{ApiError, ApiResult, HIDDEN_TOKEN};
 
-use super::connection::{GithubConnection, is_loopback};
+use super::connection::GithubConnection;
 use super::response::{ApiResponse, parse};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -57,20 +57,7 @@ enum SendError {
 
 impl HttpClient {
     pub(super) fn new(connection: GithubConnection, on_rate_limit: fn(Duration)) -> Self {
-        // ring lacks post-quantum algorithms, but its alternative aws-lc takes minutes to compile
-        #[allow(deprecated)]
-        let crypto = rustls::crypto::ring::default_provider();
-        let tls = TlsConfig::builder()
-            .root_certs(RootCerts::PlatformVerifier)
-            .unversioned_rustls_crypto_provider(crypto.into());
-        let config = Agent::config_builder()
-            .tls_config(tls.build())
-            // a proxy could read the token of a request without encryption
-            .proxy(Proxy::try_from_env().filter(|_| !is_loopback(&connection.api)))
-            .http_status_as_error(false)
-            .max_redirects(0)
-            .timeout_global(Some(TIMEOUT))
-            .user_agent(concat!("gantrycd-ls/", env!("CARGO_PKG_VERSION")))
+        let config = client_config(TIMEOUT, is_loopback(&connection.api))
             .accept("application/vnd.github+json");
         Self {
             connection,
