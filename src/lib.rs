@@ -41,6 +41,8 @@ pub mod checks;
 
 mod report;
 
+mod setup;
+
 mod fetch;
 
 mod github_sync;

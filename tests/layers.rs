@@ -21,6 +21,7 @@ const LAYERS: &[&str] = &[
     "analysis",
     "checks",
     "report",
+    "setup",
     "fetch",
     "github_sync",
     "ide",

@@ -225,7 +225,7 @@ impl Snapshot {
         directory.map_or(&[], |it| self.nodes_of_directory(it))
     }
 
-    pub(super) fn nodes_of_directory(&self, directory: &Path) -> &[ModuleNodeRef] {
+    pub(crate) fn nodes_of_directory(&self, directory: &Path) -> &[ModuleNodeRef] {
         self.module_nodes.get(directory).map_or(&[], |it| it)
     }
 

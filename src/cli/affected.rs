@@ -1,5 +1,6 @@
 //! `affected`: prints the stacks that a change of some files can affect.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,6 +13,7 @@ use crate::plan::{Stack, find_read_files};
 use crate::project::{
     WORKSPACE_FILE, is_module_file, local_directories, may_set_variables, normalize,
 };
+use crate::setup::{OutsideFile, Proposal};
 use crate::text::escape_control_characters;
 
 use super::refresh::DirectoryArgs;
@@ -34,41 +36,73 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .iter()
         .map(|file| resolve_directories(&current.join(file)));
     let files: BTreeSet<_> = files.collect();
-    let stacks = snapshot
+    let uses = snapshot
         .stacks
         .par_iter()
-        .filter(|it| is_affected(&snapshot, it, &files));
-    let lines: String = stacks
-        .map(|it| escape_control_characters(&it.name) + "\n")
-        .collect();
-    super::print(&lines)?;
+        .map(|it| (it, used_files(&snapshot, it, &files)));
+    let uses: Vec<_> = uses.filter(|(_, used)| !used.is_empty()).collect();
+    let lines = uses
+        .iter()
+        .map(|(stack, _)| escape_control_characters(&stack.name) + "\n");
+    super::print(&String::from_iter(lines))?;
+    let used = uses.into_iter().flat_map(|(_, used)| used).collect();
+    warn_about_unused(&snapshot, &files, &used);
     Ok(ExitCode::SUCCESS)
 }
 
-fn is_affected(snapshot: &Snapshot, stack: &Stack, changed: &BTreeSet<PathBuf>) -> bool {
+/// Names the files that may change a stack which is not listed.
+fn warn_about_unused(snapshot: &Snapshot, changed: &BTreeSet<PathBuf>, used: &BTreeSet<&PathBuf>) {
+    let mut has_passed_file = false;
+    for path in changed {
+        let Some(kind) = OutsideFile::recognise(snapshot, path) else {
+            continue;
+        };
+        has_passed_file |= kind.is_passed();
+        if !used.contains(path) {
+            let path = snapshot.relative(path);
+            super::print_message(format!(
+                "warning: no stack is known to use {path}. {}",
+                kind.advice()
+            ));
+        }
+    }
+    if has_passed_file && let Some(proposal) = Proposal::if_helpful(snapshot) {
+        super::print_message(format!("note: {}", proposal.recommendation()));
+    }
+}
+
+/// The changed files that a stack uses, also through links.
+fn used_files<'a>(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    changed: &'a BTreeSet<PathBuf>,
+) -> Vec<&'a PathBuf> {
+    let Some(tree) = &stack.tree else {
+        return Vec::new();
+    };
     let directories = module_directories(stack);
-    let links = links_to(&directories, changed);
-    let paths = || changed.iter().chain(&links);
+    let is_module = |directory: &Path| {
+        directories.contains(directory) || tree.possible_modules.contains(directory)
+    };
     let mut settings_files = stack.tool_files();
     settings_files.push(snapshot.root.join(WORKSPACE_FILE));
-    let is_module = |directory: &Path| {
-        directories.contains(directory)
-            || stack
-                .tree
-                .iter()
-                .any(|it| it.possible_modules.contains(directory))
-    };
-    let is_configuration = |path: &PathBuf| {
+    let read_files = LazyCell::new(|| find_read_files(stack));
+    let is_used = |path: &PathBuf| {
         is_module_file(path) && path.parent().is_some_and(is_module)
             || stack.is_passed(path)
             || may_set_variables(stack, path)
             || settings_files.contains(path)
+            || read_files.iter().any(|files| files.contains(path))
     };
-    stack.tree.is_some()
-        && (paths().any(is_configuration)
-            || find_read_files(stack)
-                .iter()
-                .any(|files| paths().any(|it| files.contains(it))))
+    let links = links_to(&directories, changed)
+        .into_iter()
+        .filter(|(link, _)| is_used(link));
+    let targets = links.map(|(_, target)| target);
+    changed
+        .iter()
+        .filter(|it| is_used(it))
+        .chain(targets)
+        .collect()
 }
 
 /// The directories of a stack's modules, also of called modules that were deleted.
@@ -83,24 +117,28 @@ fn module_directories(stack: &Stack) -> BTreeSet<PathBuf> {
     directories
 }
 
-/// The symbolic links in some directories that point to changed files, also to deleted ones.
-fn links_to(directories: &BTreeSet<PathBuf>, changed: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
+/// The symbolic links in some directories, each with the changed or deleted file to which it points.
+fn links_to<'a>(
+    directories: &BTreeSet<PathBuf>,
+    changed: &'a BTreeSet<PathBuf>,
+) -> Vec<(PathBuf, &'a PathBuf)> {
     let entries = directories
         .iter()
         .flat_map(fs::read_dir)
         .flatten()
         .flatten();
     let links = entries.filter(|entry| entry.file_type().is_ok_and(|it| it.is_symlink()));
-    let is_changed = |link: &PathBuf| {
+    let with_target = |link: PathBuf| {
         let next = link
             .read_link()
             .map(|target| resolve_directories(&link.with_file_name(target)));
-        [next, link.canonicalize()]
+        let target = [next, link.canonicalize()]
             .iter()
             .flatten()
-            .any(|it| changed.contains(it))
+            .find_map(|it| changed.get(it))?;
+        Some((link, target))
     };
-    links.map(|it| it.path()).filter(is_changed).collect()
+    links.map(|it| it.path()).filter_map(with_target).collect()
 }
 
 /// Resolves links in those directories of an absolute path that still exist.

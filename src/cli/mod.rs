@@ -9,6 +9,7 @@ mod explain;
 mod export;
 mod github;
 mod graph;
+mod init;
 mod messages;
 mod output;
 mod plans;
@@ -16,6 +17,7 @@ mod progress;
 mod refresh;
 mod stack_argument;
 mod stats;
+mod status;
 
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -59,6 +61,8 @@ struct CliArgs {
 
 #[derive(Subcommand)]
 enum Command {
+    /// Find the backend files and variable files of all stacks, and add them to gantrycd.hcl
+    Init(init::InitArgs),
     /// Check all stacks. Exit code: 0 no problems, 1 problems found, 2 the check could not run
     Check(check::CheckArgs),
     /// Print the identities of all resources, the duplicates and the dependencies
@@ -74,7 +78,7 @@ enum Command {
     Refresh(refresh::RefreshArgs),
     /// Import a state file for a stack
     ImportState(refresh::ImportStateArgs),
-    /// Print the state of each stack, its serial and its age
+    /// Print the state of each stack, its serial and its age, or what is missing and the next command
     Status(WorkspaceArgs),
     /// Manage the environments and Actions variables of a GitHub repository from
     /// .github/settings.hcl
@@ -148,6 +152,7 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
         Err(error) => error.exit(),
     };
     let result = match arguments.command {
+        Some(Command::Init(arguments)) => init::run(&arguments),
         Some(Command::Check(arguments)) => check::run(&arguments),
         Some(Command::Export(args)) => export::run(&args),
         Some(Command::Explain(arguments)) => explain::run(&arguments),
@@ -155,7 +160,7 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
         Some(Command::Refresh(arguments)) => refresh::run(&arguments),
         Some(Command::ImportState(arguments)) => refresh::import_state(&arguments),
         Some(Command::Affected(arguments)) => affected::run(&arguments),
-        Some(Command::Status(args)) => refresh::print_status(&args),
+        Some(Command::Status(args)) => status::run(&args),
         Some(Command::Github(arguments)) => github::run(&arguments),
         Some(Command::Replay(ReplayArgs {
             file,

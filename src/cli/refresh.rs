@@ -1,25 +1,23 @@
-//! `refresh`, `import-state` and `status`: downloads, imports and lists cached states.
+//! `refresh` and `import-state`: download and import states.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::SystemTime;
 
 use clap::ArgGroup;
 use indicatif::ProgressBar;
-use serde_json::json;
 
 use crate::analysis::Snapshot;
 use crate::fetch::{
     self, FetchOutcome, FetchProgress, FetchRun, FetchSummary, StackFilter, TargetSelection,
     WorkspaceFilter,
 };
-use crate::report::json::FORMAT_VERSION;
-use crate::report::{count_noun, describe_state};
+use crate::report::count_noun;
 use crate::settings::Settings;
+use crate::setup::Advisor;
 use crate::text::escape_control_characters;
 
+use super::progress;
 use super::stack_argument::possible_names;
-use super::{OutputFormat, WorkspaceArgs, progress};
 
 /// Arguments of `refresh`.
 #[derive(clap::Args)]
@@ -110,6 +108,10 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
         } else {
             "nothing to refresh: no stack has a remote backend or a `cloud` block\n"
         })?;
+        Advisor::new(&snapshot)
+            .summarise()
+            .iter()
+            .for_each(|it| super::print_message(format!("note: {it}")));
         return Ok(ExitCode::SUCCESS);
     }
     let refresh = FetchRun {
@@ -224,38 +226,5 @@ pub(super) fn import_state(arguments: &ImportStateArgs) -> Result<ExitCode, Stri
     if let Some(line) = result_line(&name, &outcome) {
         super::print(&format!("{}\n", escape_control_characters(&line)))?;
     }
-    Ok(ExitCode::SUCCESS)
-}
-
-/// Prints the state of each stack, its serial and its age.
-pub(super) fn print_status(args: &WorkspaceArgs) -> Result<ExitCode, String> {
-    let snapshot = super::load_workspace(&args.path)?.snapshot;
-    super::warn_unreadable_states(&snapshot);
-    let settings = Settings::merged(&snapshot, &Settings::default());
-    if args.format == OutputFormat::Json {
-        let now = SystemTime::now();
-        let stacks = fetch::stack_states_json(&snapshot, &settings.states, now);
-        super::print_json(&json!({ "version": FORMAT_VERSION, "stacks": stacks }))?;
-        return Ok(ExitCode::SUCCESS);
-    }
-    let mut out = String::new();
-    for stack in &snapshot.stacks {
-        let status = match (&stack.state, stack.unreadable.first()) {
-            (Some(state), _) => {
-                let details = describe_state(stack, Some(&settings.states));
-                let advice = if state.file.is_from_older_release() {
-                    ", stored by an older gantrycd-ls: refresh or import it again"
-                } else {
-                    ""
-                };
-                format!("{}{details}{advice}", snapshot.relative(&state.path))
-            }
-            (None, Some(unread)) => format!("{} cannot be read", snapshot.relative(&unread.path)),
-            (None, None) => "no state".to_owned(),
-        };
-        out += &escape_control_characters(&format!("{}: {status}", stack.name));
-        out.push('\n');
-    }
-    super::print(&out)?;
     Ok(ExitCode::SUCCESS)
 }

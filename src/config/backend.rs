@@ -84,6 +84,11 @@ impl BackendConfig {
         self.arguments.values().any(Option::is_none)
     }
 
+    /// Whether backend files can complete it. Terraform refuses them for a `cloud` block.
+    pub(crate) fn takes_files(&self) -> bool {
+        !self.is_local() && *self.kind != *"cloud"
+    }
+
     /// Whether the state is a file on this disk.
     pub fn is_local(&self) -> bool {
         *self.kind == *"local"

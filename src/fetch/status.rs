@@ -5,6 +5,8 @@ use std::time::SystemTime;
 use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
+use crate::plan::Stack;
+use crate::project::AddressGap;
 use crate::report::json::timed_state_json;
 use crate::settings::StateSettings;
 use crate::state::merge_objects;
@@ -27,7 +29,21 @@ pub fn stack_states_json(
             let state = timed_state_json(snapshot, state, "cached_at");
             merge_objects([state, json!({ "is_old": is_old, "missing_facts": missing })])
         });
-        json!({ "name": stack.name, "state": state })
+        json!({ "name": stack.name, "state": state, "backend": backend_json(stack) })
     });
     stacks.collect()
+}
+
+/// The type of the backend, and the address of the state or the arguments that it lacks.
+fn backend_json(stack: &Stack) -> Option<Value> {
+    let kind = &stack.backend.as_ref()?.kind;
+    let (missing, unknown) = match stack.address_gap() {
+        Some(AddressGap::Arguments { missing, unknown }) => (missing, unknown),
+        Some(AddressGap::Unsupported) | None => Default::default(),
+    };
+    let address = stack
+        .state_address
+        .as_ref()
+        .map(|it| it.describe(&stack.root));
+    Some(json!({ "type": kind, "address": address, "missing": missing, "unknown": unknown }))
 }

@@ -48,6 +48,10 @@ pub struct DeclaredVariable {
 }
 
 impl GithubRepositories {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &GithubRepository> {
+        self.by_root.values()
+    }
+
     /// Reads the settings files and workflows among `files`, which are sorted by path. Reuses the
     /// unchanged workflows of `self`.
     pub fn updated<'a>(

@@ -11,6 +11,7 @@ use tokio::time::{Instant, timeout};
 use tower_lsp::ls_types::MessageType;
 
 use super::file_watcher::DirectoryWatcher;
+use super::init_notice::InitNotice;
 use super::open_workspaces::{AnalysisResult, OpenWorkspaces};
 use super::publish::Publisher;
 use super::session::{Session, SessionChanges};
@@ -36,6 +37,7 @@ pub(super) async fn run(session: Arc<Session>) {
     let workspaces = Arc::new(Mutex::new(OpenWorkspaces::default()));
     let mut watcher = DirectoryWatcher::new(&session);
     let mut publisher = Publisher::new(&session);
+    let mut init_notice = InitNotice::default();
     let mut result = AnalysisResult::default();
     loop {
         let event = next_event(&session, &result).await;
@@ -55,6 +57,7 @@ pub(super) async fn run(session: Arc<Session>) {
         }
         publisher.publish(&session, &result).await;
         session.loading.set_active(result.view.is_partial);
+        init_notice.show_if_helpful(&session, &result.view);
     }
 }
 

@@ -24,6 +24,7 @@ mod explain;
 mod file_watcher;
 mod graph;
 mod help_pages;
+mod init_notice;
 mod loading;
 mod navigation;
 mod notice;

@@ -168,8 +168,8 @@ impl PlanReason {
                 "its block was not found, but some files could not be read"
             }
             PlanReason::OutdatedModule => {
-                "the installed module differs from the called one, so the recorded identity counts \
-                 until the next init"
+                "the installed module differs from the called one, or its source is unknown, so the \
+                 recorded identity counts until the next init"
             }
             PlanReason::NoConfiguration => "its stack has no configuration in this workspace",
             PlanReason::Declared => &format!("its own {noun} declares an id"),

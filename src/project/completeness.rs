@@ -67,7 +67,7 @@ impl Completeness {
         let inputs = module.and_then(|module| {
             find_missing_inputs(stack, module, backend)
                 .filter(|_| !is_confirmed_by_settings(stack, settings))
-                .or_else(|| find_overriding_inputs(stack, backend, variables))
+                .or_else(|| find_overriding_inputs(stack, module, backend, variables))
         });
         Self {
             files,
@@ -128,6 +128,7 @@ fn is_confirmed_by_settings(stack: &StackDefinition, settings: &Settings) -> boo
 
 fn find_overriding_inputs(
     stack: &StackDefinition,
+    module: &Module,
     backend: Option<&BackendConfig>,
     variables: &InputVariables,
 ) -> Option<InputsGap> {
@@ -136,7 +137,10 @@ fn find_overriding_inputs(
     } else if stack.state.is_some() {
         // The recorded rows are better evidence. The planner compares them with the defaults.
         None
-    } else if backend.is_some_and(|it| is_configured_elsewhere(stack, it)) {
+    } else if backend.is_some_and(|it| is_configured_elsewhere(stack, it))
+        // `var_files` can lack a file that git ignores.
+        || !stack.backend_files.is_empty() && variables.unset_names(module).next().is_some()
+    {
         Some(InputsGap::ConfiguredElsewhere)
     } else {
         variables

@@ -62,22 +62,7 @@ impl Listing {
         let mut listing = Self::default();
         let (mut config_files, mut json, mut hcl) = (Vec::new(), Vec::new(), Vec::new());
         let mut with_backend_files = BTreeSet::new();
-        let (walk_root, walk_layout) = (root.to_path_buf(), layout.clone());
-        let walk = WalkBuilder::new(root)
-            .standard_filters(false)
-            .follow_links(false)
-            // A set is built much faster from sorted paths.
-            .sort_by_file_path(|a, b| a.as_os_str().cmp(b.as_os_str()))
-            .filter_entry(move |entry| {
-                let is_excluded = entry.file_type().is_some_and(|it| it.is_dir())
-                    && walk_layout.is_excluded(&walk_root, entry.path());
-                let name = entry.file_name().to_string_lossy();
-                let is_skipped =
-                    SKIPPED_DIRECTORIES.contains(&&*name) || files::is_companion(entry.path());
-                entry.depth() == 0 || !is_excluded && !is_skipped
-            })
-            .build();
-        for entry in walk {
+        for entry in walk_builder(root, layout).build() {
             let Some(entry) = check_entry(entry, &mut listing.unreadable_directories) else {
                 continue;
             };
@@ -253,6 +238,26 @@ impl Listing {
         let parents = modules.filter_map(|it| it.parent());
         parents.map(Into::into).collect()
     }
+}
+
+/// A walk through the directories that are neither skipped nor excluded.
+pub(super) fn walk_builder(root: &Path, layout: &WorkspaceLayout) -> WalkBuilder {
+    let (walk_root, walk_layout) = (root.to_path_buf(), layout.clone());
+    let mut builder = WalkBuilder::new(root);
+    builder
+        .standard_filters(false)
+        .follow_links(false)
+        // A set is built much faster from sorted paths.
+        .sort_by_file_path(|a, b| a.as_os_str().cmp(b.as_os_str()))
+        .filter_entry(move |entry| {
+            let is_excluded = entry.file_type().is_some_and(|it| it.is_dir())
+                && walk_layout.is_excluded(&walk_root, entry.path());
+            let name = entry.file_name().to_string_lossy();
+            let is_skipped =
+                SKIPPED_DIRECTORIES.contains(&&*name) || files::is_companion(entry.path());
+            entry.depth() == 0 || !is_excluded && !is_skipped
+        });
+    builder
 }
 
 /// Whether a path, relative to the root, is in a directory that the listing covers.

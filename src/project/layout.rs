@@ -123,35 +123,13 @@ impl PassedFiles {
 
     /// Adds the files of the workspace that match a pattern. Returns the texts that `*` matches.
     fn add_matches(&mut self, root: &Path, directory: &Path, pattern: &str) -> Vec<String> {
-        let has_match = self.has_match.entry(pattern.to_owned()).or_default();
-        let mut add = |name: &str| {
-            let path = resolve_pattern(directory, pattern, name);
-            let exists = path.starts_with(root) && path.is_file();
-            *has_match |= exists;
-            self.paths.extend(exists.then_some(path));
-            exists
-        };
-        let Some((before, after)) = pattern.split_once('*') else {
-            add("");
-            return Vec::new();
-        };
-        let (parent, prefix) = before.rsplit_once('/').unwrap_or(("", before));
-        let (suffix, _) = after.split_once('/').unwrap_or((after, ""));
-        let entries = fs::read_dir(directory.join(parent))
-            .into_iter()
-            .flatten()
-            .flatten();
-        let entries = entries.filter(|entry| !crate::files::is_companion(&entry.path()));
-        let names = entries.filter_map(|entry| {
-            let file_name = entry.file_name().into_string().ok()?;
-            Some(
-                file_name
-                    .strip_prefix(prefix)?
-                    .strip_suffix(suffix)?
-                    .to_owned(),
-            )
-        });
-        names.filter(|name| !name.is_empty() && add(name)).collect()
+        let matches = find_pattern_matches(root, directory, pattern);
+        *self.has_match.entry(pattern.to_owned()).or_default() |= !matches.is_empty();
+        self.paths.extend(matches.values().cloned());
+        matches
+            .into_keys()
+            .filter(|name| !name.is_empty())
+            .collect()
     }
 
     /// The patterns in the settings that match no file.
@@ -178,8 +156,7 @@ impl BackendFiles {
         // Terragrunt passes the backend of a unit itself.
         let is_plain = workspace.unit(directory).is_none();
         let backend = module.backend().filter(|_| is_plain).map(|it| &it.config);
-        // Terraform refuses `-backend-config` for a `cloud` block.
-        let backend = backend.filter(|config| !config.is_local() && *config.kind != *"cloud");
+        let backend = backend.filter(|config| config.takes_files());
         let Some((backend, names)) = backend.zip(passed.backend_names.get(directory)) else {
             return Self::default();
         };
@@ -210,6 +187,45 @@ impl BackendFiles {
         let own = origin.suffix().and_then(|name| self.by_name.get(name));
         own.unwrap_or(&self.common).clone()
     }
+}
+
+/// The files of the workspace that match a pattern, by the text that `*` matches. Without `*`, that
+/// text is empty.
+pub(crate) fn find_pattern_matches(
+    root: &Path,
+    directory: &Path,
+    pattern: &str,
+) -> BTreeMap<String, PathBuf> {
+    let names = match pattern.split_once('*') {
+        Some((before, after)) => find_names(directory, before, after),
+        None => vec![String::new()],
+    };
+    let paths = names.into_iter().filter_map(|name| {
+        let path = resolve_pattern(directory, pattern, &name);
+        (path.starts_with(root) && path.is_file()).then_some((name, path))
+    });
+    paths.collect()
+}
+
+/// The texts that can stand between two parts of a path, by the entries of one directory.
+fn find_names(directory: &Path, before: &str, after: &str) -> Vec<String> {
+    let (parent, prefix) = before.rsplit_once('/').unwrap_or(("", before));
+    let (suffix, _) = after.split_once('/').unwrap_or((after, ""));
+    let entries = fs::read_dir(directory.join(parent))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let entries = entries.filter(|entry| !crate::files::is_companion(&entry.path()));
+    let names = entries.filter_map(|entry| {
+        let file_name = entry.file_name().into_string().ok()?;
+        Some(
+            file_name
+                .strip_prefix(prefix)?
+                .strip_suffix(suffix)?
+                .to_owned(),
+        )
+    });
+    names.filter(|name| !name.is_empty()).collect()
 }
 
 /// The absolute path of a pattern, with a name in place of `*`.

@@ -2,6 +2,7 @@
 //!
 //! A [`Workspace`] holds everything that was read, and reads changed files again.
 
+mod all_files;
 mod completeness;
 mod computed_calls;
 pub(crate) mod discover;
@@ -56,9 +57,11 @@ use crate::terragrunt::{Units, may_be_terragrunt_file};
 use crate::text::Source;
 
 pub(crate) use crate::files::FileStamp;
+pub(crate) use all_files::list_all_files;
 pub(crate) use completeness::Completeness;
 pub(crate) use given_plans::GivenPlan;
 pub(crate) use input_sources::InputSources;
+pub(crate) use layout::find_pattern_matches;
 pub(crate) use module_sources::{SourcePattern, is_local, local_directories, source_patterns};
 pub(crate) use paths::is_module_file;
 pub use paths::{is_editable, normalize, relative};
@@ -84,7 +87,7 @@ pub use tool::StackTool;
 pub(crate) use tool::{lock_file_tool, version_file_tool};
 pub use tree::{ModuleNode, ModuleTree, ProviderLookup, ResourceId};
 pub(crate) use unread::UnreadPath;
-pub(crate) use variable_files::{is_variables_file, may_set_variables};
+pub(crate) use variable_files::{is_loaded_automatically, is_variables_file, may_set_variables};
 pub(crate) use variables::InputVariables;
 
 use disk::Listing;

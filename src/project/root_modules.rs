@@ -89,6 +89,8 @@ impl<'a> RootModules<'a> {
         }
         let name = relative(root, &module.directory);
         let block = layout.stack_blocks.find(&[&name]);
+        // A glob for backend files says nothing about a directory without a backend.
+        let block = block.filter(|it| *it.label == *name || it.backend_files.is_none());
         let may_be_applied = (!self.uses_backends || evidence.has_provider)
             && !self.is_shared(&module.directory)
             || evidence.has_missing_files

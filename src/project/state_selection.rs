@@ -44,7 +44,9 @@ impl StateSelection {
         let Some(github) = github else {
             return selection;
         };
-        let mut arguments = backend.into_iter().flat_map(locating_arguments);
+        let mut arguments = backend
+            .into_iter()
+            .flat_map(|it| locating_arguments(&it.kind));
         selection.is_overridden = arguments.any(|name| github.may_pass_to_backend(name));
         for selected in github.selected_workspaces(&stack.directory) {
             match selected {
@@ -101,7 +103,7 @@ impl StackInput {
         let Some(backend) = self.backend.as_ref().filter(|it| !it.is_local()) else {
             return false;
         };
-        let mut names = locating_arguments(backend).iter();
+        let mut names = locating_arguments(&backend.kind).iter();
         self.state_selection.is_overridden
             || names.any(|name| !backend.arguments.contains_key(*name))
     }
@@ -109,7 +111,7 @@ impl StackInput {
     /// Whether the backend has a placeholder, or a name that it cannot accept.
     pub(crate) fn is_template(&self) -> bool {
         self.backend.as_ref().is_some_and(|backend| {
-            let mut names = locating_arguments(backend)
+            let mut names = locating_arguments(&backend.kind)
                 .iter()
                 .chain(&["workspace_key_prefix"]);
             names.any(|name| {
@@ -121,8 +123,8 @@ impl StackInput {
 }
 
 /// The arguments that usually tell the states of a backend apart. The last one is the most specific.
-pub(crate) fn locating_arguments(backend: &BackendConfig) -> &'static [&'static str] {
-    match &*backend.kind {
+pub(crate) fn locating_arguments(kind: &str) -> &'static [&'static str] {
+    match kind {
         "s3" | "oci" => &["bucket", "key"],
         "gcs" | "cos" | "oss" => &["bucket", "prefix"],
         "azurerm" => &["storage_account_name", "container_name", "key"],

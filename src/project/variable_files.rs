@@ -123,11 +123,16 @@ fn variable_names(file: &ConfigFile) -> Vec<Box<str>> {
 /// Without `var_files`, the user may pass any file below the stack.
 pub(crate) fn may_set_variables(stack: &StackDefinition, path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let is_automatic = load_order(&name).is_some() && path.parent() == Some(&stack.directory);
+    let is_automatic = is_loaded_automatically(path) && path.parent() == Some(&stack.directory);
     is_automatic
         || is_variables_file(&name)
             && stack.var_files.is_none()
             && path.starts_with(&stack.directory)
+}
+
+/// Whether Terraform reads a file with this name by itself, if it is in the stack's directory.
+pub(crate) fn is_loaded_automatically(path: &Path) -> bool {
+    load_order(&path.file_name().unwrap_or_default().to_string_lossy()).is_some()
 }
 
 /// The load order of the files that Terraform reads without `-var-file`: `terraform.tfvars`,

@@ -97,6 +97,14 @@ impl InputVariables {
         value.or_else(|| (!self.is_complete).then(Value::unknown))
     }
 
+    /// The variables that have neither a value nor a default.
+    pub(crate) fn unset_names<'a>(&self, root: &'a Module) -> impl Iterator<Item = &'a str> {
+        let unset = root.variables.iter().filter(|(name, variable)| {
+            !self.values.contains_key(*name) && variable.attribute("default").is_none()
+        });
+        unset.map(|(name, _)| &**name)
+    }
+
     pub(super) fn has_overridable_values(&self) -> bool {
         !self.overridable.is_empty()
     }

@@ -108,9 +108,14 @@ impl MissingOwner {
                 ("unknown-instances", with_causes(message, references))
             }
             ReadTarget::Unreadable => {
-                let message = "the block cannot be read, or `init` may install another module";
+                let message =
+                    "the block has a syntax error, or the `config` block of Terraform 0.11";
                 ("unreadable", message.to_owned())
             }
+            ReadTarget::OutdatedModule => (
+                "outdated-module",
+                "the next `init` may install another module".to_owned(),
+            ),
         };
         Some(Self { code, message })
     }

@@ -137,7 +137,7 @@ pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
 }
 
 /// `a, b and c`.
-pub(crate) fn join_with_and(names: impl IntoIterator<Item = String>) -> String {
+fn join_with_and(names: impl IntoIterator<Item = String>) -> String {
     match &Vec::from_iter(names)[..] {
         [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
         names => names.concat(),

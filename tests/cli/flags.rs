@@ -106,16 +106,14 @@ fn stacks_without_a_state_are_counted() {
         "0 errors, 0 warnings, 0 notes in 2 stacks (3 files, 0 resources, 1 without a state)"
     );
     let status = run(example.root(), &["status"]);
+    assert!(status.out.starts_with("a: no state; "));
+    assert!(status.out.contains("\nb: b/terraform.tfstate, "));
+    example.write("b/terraform.tfstate", r#"{"version": 3}"#);
+    let status = run(example.root(), &["status"]);
     assert!(
         status
             .out
-            .starts_with("a: no state\nb: b/terraform.tfstate, ")
-    );
-    example.write("b/terraform.tfstate", r#"{"version": 3}"#);
-    let status = run(example.root(), &["status"]);
-    assert_eq!(
-        status.out,
-        "a: no state\nb: b/terraform.tfstate cannot be read\n"
+            .contains("\nb: b/terraform.tfstate cannot be read; ")
     );
     example.write("a/main.tf", "terraform {}\n");
     for (which, why) in [

@@ -12,12 +12,14 @@ mod graph;
 mod growth;
 mod harm;
 mod incidents;
+mod init;
 mod inputs;
 #[cfg(target_os = "linux")]
 mod interrupted_writes;
 mod limits;
 mod many_findings;
 mod names;
+mod next_steps;
 mod plans;
 mod providers;
 mod released;

@@ -17,7 +17,10 @@ fn the_root_has_a_workspace_file_or_else_a_git_directory() {
     ] {
         workspace.write(marker, "");
         let status = run(&workspace.path("shop/live/a"), &["status"]);
-        assert_eq!(status.out, format!("{name}: no state\n"));
+        assert!(
+            status.out.starts_with(&format!("{name}: no state;")),
+            "{status:?}"
+        );
     }
 }
 
@@ -26,7 +29,7 @@ fn without_states_check_says_that_it_compared_planned_identities() {
     let workspace = Example::empty();
     workspace.write(
         "backend.tf",
-        "terraform {\n  backend \"s3\" { key = \"a\" }\n}\n",
+        "terraform {\n  backend \"s3\" {\n    bucket = \"b\"\n    key = \"a\"\n  }\n}\n",
     );
     workspace.write(
         "main.tf",
@@ -35,8 +38,8 @@ fn without_states_check_says_that_it_compared_planned_identities() {
     assert_eq!(
         run(workspace.root(), &["check"]).out,
         "0 errors, 0 warnings, 0 notes in 1 stack (2 files, 0 resources, 1 without a state)\n\
-         No states are known, so only planned identities were compared. Fetch them with \
-         `gantrycd-ls refresh --all`.\n"
+         No states are known, so only planned identities were compared.\n\
+         Fetch the states with `gantrycd-ls refresh --all`.\n"
     );
 }
 
@@ -51,8 +54,9 @@ fn check_ends_with_missing_states_and_encrypted_files() {
     assert_eq!(
         checked.out,
         "0 errors, 0 warnings, 0 notes in 1 stack (3 files, 0 resources, 1 without a state)\n\
-         No states are known, so nothing was compared. Fetch them with \
-         `gantrycd-ls refresh --all`.\n\
+         No states are known, so nothing was compared.\n\
+         Some states cannot be found; `gantrycd-ls status` says why. Import each state with \
+         `gantrycd-ls import-state`, or check a plan with `--plan`.\n\
          2 files are encrypted by git-crypt, so nothing in them was checked. Decrypt them with \
          `git-crypt unlock`.\n"
     );

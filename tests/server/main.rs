@@ -2,6 +2,7 @@
 
 mod completion;
 mod editing;
+mod init_notice;
 mod navigation;
 mod outputs;
 mod overview;

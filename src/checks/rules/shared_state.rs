@@ -182,7 +182,7 @@ fn describe_remedy(stack: &Stack) -> String {
     let argument = stack
         .backend
         .as_deref()
-        .and_then(|it| locating_arguments(it).last());
+        .and_then(|it| locating_arguments(&it.kind).last());
     let change = format!(
         "change `{}` in the newer directory",
         argument.unwrap_or(&"path")

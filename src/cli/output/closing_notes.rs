@@ -1,11 +1,13 @@
 //! The lines after the summary of `check`, which say what it could not check.
 
 use crate::report::count_noun;
+use crate::setup::Advisor;
 
 use super::report::CheckReport;
 
 pub(super) fn render(report: &CheckReport) -> String {
     let mut notes = String::new();
+    let advisor = Advisor::new(report.snapshot);
     let stacks = &report.snapshot.stacks;
     if !stacks.is_empty() && stacks.iter().all(|stack| stack.state.is_none()) {
         let mut rows = stacks.iter().flat_map(|stack| &stack.rows);
@@ -14,10 +16,11 @@ pub(super) fn render(report: &CheckReport) -> String {
         } else {
             "nothing was"
         };
-        notes = format!(
-            "No states are known, so {compared} compared. Fetch them with \
-             `gantrycd-ls refresh --all`.\n"
-        );
+        let sentences = [format!("No states are known, so {compared} compared.")];
+        let sentences = sentences.into_iter().chain(advisor.summarise());
+        notes = Vec::from_iter(sentences).join("\n") + "\n";
+    } else if let Some(proposal) = &advisor.proposal {
+        notes = proposal.recommendation() + "\n";
     }
     if let count @ 1.. = report.summary.stacks_with_older_inventory {
         notes += &format!(

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use regex::Regex;
@@ -43,6 +43,8 @@ struct JobCalls {
     applies: Vec<StackCall>,
     /// The calls of `workspace select`, in order.
     workspaces: Vec<(CommandDirectory, SelectedWorkspace)>,
+    /// The backend files of the last `init` in each directory.
+    backend_files: BTreeMap<PathBuf, Vec<PathBuf>>,
     /// The `.tfvars` files that the job or its scripts may have created.
     generated_files: BTreeSet<UnknownSource>,
 }
@@ -225,7 +227,7 @@ impl<'a> JobRun<'a> {
             .any(|condition| EXCLUDING_CONDITION.is_match(self.source.slice(condition.text_span())))
     }
 
-    /// Adds a call of `plan` or `apply`, or notes the workspace that it selects.
+    /// Adds a call of `plan` or `apply`, or notes the state that it selects.
     fn add_call(
         &self,
         call: &TerraformCall,
@@ -246,6 +248,14 @@ impl<'a> JobRun<'a> {
                 calls.workspaces.push((directory, workspace));
                 return;
             }
+            TerraformCommand::Init(files) => {
+                let files = files
+                    .iter()
+                    .filter_map(|it| join(&directory.path, it))
+                    .collect();
+                calls.backend_files.insert(directory.path, files);
+                return;
+            }
             TerraformCommand::Plan(options, file) => (options, Some(file), &mut calls.plans),
             TerraformCommand::Apply(options, file) => (options, file, &mut calls.applies),
         };
@@ -260,6 +270,11 @@ impl<'a> JobRun<'a> {
             (None, None) => SelectedWorkspace::Unselected,
         };
         let mut stack = StackApply {
+            backend_files: calls
+                .backend_files
+                .get(&directory.path)
+                .cloned()
+                .unwrap_or_default(),
             directory: directory.path,
             may_be_below: directory.may_be_below,
             is_directory_known,

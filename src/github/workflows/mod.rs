@@ -27,6 +27,7 @@ use super::scope::SettingScope;
 pub(crate) use mentions::MentionedInputs;
 pub use references::JobReferences;
 pub use shell::split_commands;
+pub(crate) use terraform_call::passed_files;
 pub use text::{TextPart, WorkflowText};
 
 use scripts::{ScriptFiles, ScriptReader};
@@ -65,6 +66,8 @@ pub struct StackApply {
     pub overridden: BTreeSet<String>,
     /// Files of `-var-file`, relative to the root of the repository. They override the inputs.
     pub variable_files: Vec<PathBuf>,
+    /// The backend files of the last `init` in the directory, relative to the same root.
+    pub(crate) backend_files: Vec<PathBuf>,
     /// Whether the values of `inputs` may differ when the workflow runs.
     pub may_have_other_inputs: bool,
     pub unknown_sources: BTreeSet<UnknownSource>,

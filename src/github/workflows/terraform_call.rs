@@ -39,7 +39,7 @@ static WRITTEN_NAME: LazyLock<Regex> =
 static COMPUTED_NAME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(&format!(r#"TF_VAR_["']?[$%{{{UNKNOWN}]"#)).unwrap());
 
-/// A call that plans or applies a stack, or selects its Terraform workspace.
+/// A call that plans or applies a stack, or selects its state.
 #[derive(PartialEq, Debug)]
 pub(super) struct TerraformCall {
     /// The target of each earlier `cd` in the script.
@@ -55,6 +55,8 @@ pub(super) enum TerraformCommand {
     Apply(InputOptions, Option<String>),
     /// `plan -out=FILE`
     Plan(InputOptions, String),
+    /// `init`, with its backend files. It has at least one.
+    Init(Vec<String>),
     /// `workspace select NAME` or `workspace new NAME`.
     SelectWorkspace(String),
 }
@@ -135,6 +137,11 @@ fn read_call(
     let (command, arguments) = arguments.split_first()?;
     let command = match &**command {
         "apply" | "plan" => read_plan_or_apply(command, arguments, options.clone())?,
+        "init" => {
+            let files =
+                Vec::from_iter(passed_files(arguments, "backend-config").map(str::to_owned));
+            (!files.is_empty()).then_some(TerraformCommand::Init(files))?
+        }
         "workspace" => {
             let (action, arguments) = arguments.split_first()?;
             let mut names = arguments.iter().filter(|word| !word.starts_with('-'));
@@ -150,6 +157,25 @@ fn read_call(
         directory: directory.unwrap_or_default().to_owned(),
         command,
     })
+}
+
+/// The files that the words of a command pass with an option, such as `var-file`. The option
+/// `backend-config` also takes `NAME=value`, which is no file.
+pub(crate) fn passed_files<'a>(
+    words: &'a [String],
+    option: &'a str,
+) -> impl Iterator<Item = &'a str> {
+    let values = words.iter().enumerate().filter_map(move |(at, word)| {
+        match word
+            .strip_prefix('-')?
+            .trim_start_matches('-')
+            .strip_prefix(option)?
+        {
+            "" => Some(words.get(at + 1)?.as_str()),
+            rest => rest.strip_prefix('='),
+        }
+    });
+    values.filter(|value| !value.contains('='))
 }
 
 /// `None` if the call destroys the stack, or plans without a plan file.
@@ -213,6 +239,7 @@ mod tests {
                 TerraformCommand::Plan(options, file) => {
                     format!("plan {file:?} {}", describe(&options))
                 }
+                TerraformCommand::Init(files) => format!("init {}", files.join(" ")),
                 TerraformCommand::SelectWorkspace(name) => format!("workspace {name}"),
             };
             let text = format!("{}: {text}", call.directory);

@@ -20,8 +20,9 @@ pub(crate) enum ReadTarget {
     Gap(AddressGap, Vec<UnknownReference>),
     /// The state is known, but not whether the block has an instance.
     UnknownInstances(Vec<UnknownReference>),
-    /// The block has a syntax error or the syntax of Terraform 0.11, or its module is outdated.
+    /// The block has a syntax error, or the syntax of Terraform 0.11.
     Unreadable,
+    OutdatedModule,
 }
 
 impl Stack {
@@ -50,7 +51,7 @@ impl Planner<'_> {
             return Vec::new();
         };
         if self.tree.nodes()[id.module_node].is_outdated {
-            return vec![(None, ReadTarget::Unreadable)];
+            return vec![(None, ReadTarget::OutdatedModule)];
         }
         evaluation.collect_unknown_references();
         let modules = evaluation.module_instances(id.module_node);

@@ -1,0 +1,132 @@
+//! `init`: writes the `gantrycd.hcl` that fits the repository.
+
+use std::fmt::Write as _;
+use std::io;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use crate::analysis::{Snapshot, analyze};
+use crate::project::WORKSPACE_FILE;
+use crate::report::{count_noun, join_names};
+use crate::setup::{Advisor, Proposal, SettingsEdit};
+use crate::text::{Source, escape_control_characters};
+
+/// Arguments of `init`.
+#[derive(clap::Args)]
+pub(super) struct InitArgs {
+    /// The workspace. If a directory above has a gantrycd.hcl or a .git, that directory is the workspace
+    #[arg(default_value = ".")]
+    path: PathBuf,
+    /// Print the same, but write nothing
+    #[arg(long)]
+    dry_run: bool,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum InitError {
+    #[error(
+        "{WORKSPACE_FILE} cannot be read completely, so it was not changed. `gantrycd-ls check` says why"
+    )]
+    Unreadable,
+    #[error(
+        "the settings do not fit into {WORKSPACE_FILE}, so it was not changed. Add them yourself:\n{0}"
+    )]
+    Misfit(String),
+    #[error("cannot write {WORKSPACE_FILE}: {0}")]
+    Write(#[from] io::Error),
+}
+
+pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
+    let before = super::load_workspace(&arguments.path)?.snapshot;
+    require_readable_settings(&before).map_err(|it| it.to_string())?;
+    let mut proposal = Proposal::new(&before);
+    let edit = proposal.edit(&before);
+    let (after, result) = if edit.blocks.is_empty() {
+        (before, format!("Nothing to add to {WORKSPACE_FILE}.\n"))
+    } else {
+        let blocks = count_noun(edit.blocks.len(), "block");
+        let after = apply(&before, &edit, arguments.dry_run).map_err(|it| it.to_string())?;
+        let verb = if arguments.dry_run {
+            "Would write"
+        } else {
+            "Wrote"
+        };
+        (
+            after,
+            format!("{verb} {blocks} to {WORKSPACE_FILE}. Please compare it with your commands.\n"),
+        )
+    };
+    proposal.ask_for_values(&after);
+    let out = describe_proposal(&proposal, &edit) + &result + &describe_stacks(&after);
+    super::print(&String::from_iter(
+        out.lines().map(|it| escape_control_characters(it) + "\n"),
+    ))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// An edit of a file with a syntax error, or with bytes that are no text, could lose a part of it.
+fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
+    let is_readable = match snapshot.workspace_file() {
+        Some(file) => file.is_complete() && file.source().invalid_offsets().is_empty(),
+        None => snapshot
+            .root
+            .join(WORKSPACE_FILE)
+            .symlink_metadata()
+            .is_err(),
+    };
+    is_readable.then_some(()).ok_or(InitError::Unreadable)
+}
+
+/// Analyses the workspace with the new settings, and then writes them.
+fn apply(before: &Snapshot, edit: &SettingsEdit, is_dry_run: bool) -> Result<Snapshot, InitError> {
+    let path = before.root.join(WORKSPACE_FILE);
+    let mut workspace = super::open_workspace(&before.root, &[]);
+    workspace.open_document(&path, Source::new(&edit.text));
+    let after = analyze(&mut workspace);
+    require_readable_settings(&after).map_err(|_| InitError::Misfit(edit.blocks.concat()))?;
+    let bytes = match before.workspace_file() {
+        Some(old) => old.source().file_encoding().encode(edit.text.as_bytes()),
+        None => Some(edit.text.clone().into_bytes()),
+    };
+    if !is_dry_run {
+        crate::files::write(&path, &bytes.ok_or(InitError::Unreadable)?)?;
+    }
+    Ok(after)
+}
+
+fn describe_proposal(proposal: &Proposal, edit: &SettingsEdit) -> String {
+    let mut out = String::new();
+    if !proposal.pipeline_files.is_empty() {
+        _ = writeln!(
+            out,
+            "Read {}.\n",
+            join_names(proposal.pipeline_files.iter().cloned(), ", ")
+        );
+    }
+    for block in &edit.blocks {
+        _ = writeln!(out, "{block}");
+    }
+    for (question, subjects) in &proposal.questions {
+        let subjects = join_names(subjects.iter().cloned(), ", ");
+        _ = writeln!(out, "Not decided: {subjects}\n  {question}.\n");
+    }
+    out
+}
+
+fn describe_stacks(snapshot: &Snapshot) -> String {
+    let remote = snapshot
+        .stacks
+        .iter()
+        .filter(|it| it.backend.as_ref().is_some_and(|it| !it.is_local()));
+    let (known, unknown): (Vec<_>, Vec<_>) = remote.partition(|it| it.state_address.is_some());
+    let mut out = format!(
+        "{}: {} with the address of a remote state, {} with an incomplete backend.\n",
+        count_noun(snapshot.stacks.len(), "stack"),
+        known.len(),
+        unknown.len()
+    );
+    for sentence in Advisor::new(snapshot).summarise() {
+        _ = writeln!(out, "{sentence}");
+    }
+    out
+}

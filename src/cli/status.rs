@@ -1,0 +1,83 @@
+//! `status`: prints the state of each stack, or what is missing and the next command.
+
+use std::process::ExitCode;
+use std::time::SystemTime;
+
+use serde_json::{Value, json};
+
+use crate::analysis::Snapshot;
+use crate::fetch::stack_states_json;
+use crate::plan::Stack;
+use crate::project::WORKSPACE_FILE;
+use crate::report::describe_state;
+use crate::report::json::FORMAT_VERSION;
+use crate::settings::{Settings, StateSettings};
+use crate::setup::Advisor;
+use crate::state::merge_objects;
+use crate::text::escape_control_characters;
+
+use super::{OutputFormat, WorkspaceArgs};
+
+pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
+    let snapshot = super::load_workspace(&arguments.path)?.snapshot;
+    super::warn_unreadable_states(&snapshot);
+    let settings = Settings::merged(&snapshot, &Settings::default()).states;
+    let advisor = Advisor::new(&snapshot);
+    if arguments.format == OutputFormat::Json {
+        let states = stack_states_json(&snapshot, &settings, SystemTime::now());
+        let stacks = states.into_iter().zip(&snapshot.stacks);
+        let stacks =
+            stacks.map(|(state, stack)| merge_objects([state, next_step_json(&advisor, stack)]));
+        super::print_json(&json!({ "version": FORMAT_VERSION, "stacks": Vec::from_iter(stacks) }))?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let lines = snapshot.stacks.iter().map(|stack| {
+        let mut line = format!("{}: {}", stack.name, describe(&snapshot, stack, &settings));
+        if let Some(step) = advisor.next_step(stack) {
+            line += &format!(
+                "; {}: run `{}`",
+                step.describe_cause(stack),
+                step.command(stack)
+            );
+        }
+        escape_control_characters(&line) + "\n"
+    });
+    super::print(&String::from_iter(lines))?;
+    if let Some(advice) = advisor.generator_advice() {
+        super::print_message(format!("note: {advice}"));
+    }
+    if let Some(proposal) = &advisor.proposal {
+        super::print_message(format!(
+            "note: `gantrycd-ls init` writes this into {WORKSPACE_FILE}:"
+        ));
+        let blocks = proposal.edit(&snapshot).blocks;
+        blocks
+            .iter()
+            .flat_map(|it| it.lines())
+            .for_each(super::print_message);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn describe(snapshot: &Snapshot, stack: &Stack, settings: &StateSettings) -> String {
+    match (&stack.state, stack.unreadable.first()) {
+        (Some(state), _) => {
+            let details = describe_state(stack, Some(settings));
+            let origin = if state.file.is_from_older_release() {
+                ", stored by an older gantrycd-ls"
+            } else {
+                ""
+            };
+            format!("{}{details}{origin}", snapshot.relative(&state.path))
+        }
+        (None, Some(unread)) => format!("{} cannot be read", snapshot.relative(&unread.path)),
+        (None, None) => "no state".to_owned(),
+    }
+}
+
+fn next_step_json(advisor: &Advisor, stack: &Stack) -> Value {
+    let step = advisor.next_step(stack);
+    let step =
+        step.map(|it| json!({ "cause": it.describe_cause(stack), "command": it.command(stack) }));
+    json!({ "next_step": step })
+}
