@@ -231,7 +231,7 @@ mod tests {
         line.clone()
     }
 
-    const SECTIONS: [&str; 6] = [
+    const SECTIONS: [&str; 7] = [
         "checks",
         "exclude",
         "states",

@@ -64,6 +64,14 @@ impl<'a> Advisor<'a> {
             Some(_) if is_completed => NextStep::Init,
             Some(backend) if has_other_workspaces(stack, backend) => NextStep::RefreshWorkspaces,
             Some(_) if stack.state_address.is_some() || is_initialised(stack) => NextStep::Refresh,
+            // Terragrunt knows the parts of a unit that are unknown here.
+            _ if stack
+                .unit
+                .as_ref()
+                .is_some_and(|it| backend.is_some() || it.gap.is_some()) =>
+            {
+                NextStep::Refresh
+            }
             _ => match StackGenerator::find(&self.snapshot.root, &stack.directory) {
                 Some(generator) => NextStep::ImportGenerated(generator.name),
                 None => NextStep::Import,
