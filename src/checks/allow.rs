@@ -9,19 +9,25 @@ use crate::eval::Location;
 use crate::text::Span;
 
 use super::fixes::indent_before;
+use super::rules::same_slot;
 use super::{Edit, Finding, Fix, MAX_RELATED};
 
 impl Finding {
     /// Whether a comment hides the finding.
     pub(super) fn is_allowed(&self, snapshot: &Snapshot) -> bool {
         // An allowed duplicate is still reported if an apply destroys or renames its object.
-        if self.object.is_some() && self.harm.is_some_and(Harm::is_loss) {
+        if self.is_loss_of_shared_object() {
             return false;
         }
         self.is_allowed_at(snapshot, &self.location)
             || self.readers().is_some_and(|mut readers| {
                 readers.all(|reader| self.is_allowed_at(snapshot, reader))
             })
+    }
+
+    fn is_loss_of_shared_object(&self) -> bool {
+        let is_shared = self.object.is_some() || self.code == same_slot::CHECK.code;
+        is_shared && self.harm.is_some_and(Harm::is_loss)
     }
 
     /// Whether comments in other files can hide the finding.
@@ -34,10 +40,10 @@ impl Finding {
         file.is_some_and(|file| file.allows(self.code, location.span.start))
     }
 
-    /// The readers that an apply breaks, if the finding lists all of them.
+    /// The readers or resources that an apply harms, if the finding lists all of them.
     fn readers(&self) -> Option<impl Iterator<Item = &Location>> {
         let has_all = (1..MAX_RELATED).contains(&self.related.len());
-        (self.harm == Some(Harm::Breaks) && self.is_cause && has_all)
+        ((self.harm == Some(Harm::Breaks) || self.lists_victims) && self.is_cause && has_all)
             .then(|| self.related.iter().map(|related| &related.location))
     }
 
@@ -56,11 +62,15 @@ impl Finding {
 /// later deletion.
 pub(super) fn allow_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let code = finding.code;
-    let (locations, title) = if finding.harm == Some(Harm::Breaks) && finding.lacks_block(snapshot)
-    {
+    let user = match finding.harm {
+        _ if finding.is_loss_of_shared_object() => return None,
+        Some(Harm::Breaks) => Some("reader"),
+        _ => finding.lists_victims.then_some("resource"),
+    };
+    let (locations, title) = if let Some(user) = user.filter(|_| finding.lacks_block(snapshot)) {
         (
             finding.readers()?.collect(),
-            format!("Allow {code} with a comment at each reader"),
+            format!("Allow {code} with a comment at each {user}"),
         )
     } else {
         (

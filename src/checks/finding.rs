@@ -48,6 +48,8 @@ pub struct Finding {
     pub(crate) harm: Option<Harm>,
     /// Whether `stack` does the harm. Among the findings of one object, this one is shown first.
     pub(crate) is_cause: bool,
+    /// Whether the related locations are the resources that the apply harms.
+    pub(crate) lists_victims: bool,
     /// The problem, with the harm and the other stack first. At most 60 characters without names.
     pub title: String,
     /// Describes the underlined text.
@@ -113,6 +115,7 @@ impl Check {
             severity: self.severity,
             harm: None,
             is_cause: false,
+            lists_victims: false,
             title: title.into(),
             label: None,
             notes: Vec::new(),

@@ -1,10 +1,12 @@
 //! The uses and changes of one stack, as other stacks see them.
 
+use std::sync::Arc;
+
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::{Address, IdOrigin, Identity, Realm};
-use crate::plan::{Action, IdentityAfter, OnConflict, Stack, StackOutputs, Successor};
+use crate::plan::{Action, IdentityAfter, OnConflict, OverlapUse, Stack, StackOutputs, Successor};
 use crate::project::{StackId, StateAddress, StateIdentity};
 
 use super::outputs::{OutputUse, output_uses};
@@ -18,6 +20,8 @@ pub(crate) struct StackFacts {
     pub(crate) state: StateIdentity,
     /// Sorted by row. A row has two uses if the next apply changes its identity.
     pub(super) objects: Box<[ObjectUse]>,
+    /// Sorted by row.
+    pub(super) overlap_uses: Arc<[OverlapUse]>,
     pub(super) successors: Box<[Successor]>,
     pub(super) state_reads: Box<[StateRead]>,
     /// The units that a Terragrunt unit declares as dependencies.
@@ -94,6 +98,7 @@ impl StackFacts {
             id: stack.id,
             state: StateIdentity::new(stack, stack.state_address.clone()),
             objects: objects.into(),
+            overlap_uses: stack.overlap_uses.clone(),
             successors: stack.successors.clone(),
             state_reads: state_reads(stack).collect(),
             declared_dependencies: declared_dependencies(stack).collect(),

@@ -10,19 +10,23 @@ use imbl::{OrdMap, OrdSet};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
+use crate::identity::overlap::OverlapKey;
 use crate::project::StackId;
 
 use super::facts::{ObjectUse, UseRole};
 use super::families::Families;
 use super::state_owners::StateUsers;
 use super::table::{ClaimEntry, ClaimTable, id_hash};
-use super::{DuplicateGroup, ObjectKey, SharedKey, StackDependency, StackFacts};
+use super::{DuplicateGroup, ObjectKey, Overlap, SharedKey, StackDependency, StackFacts};
 
 /// The facts of all stacks, and the duplicates and dependencies between them.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct ClaimIndex {
     stacks: Arc<FxHashMap<StackId, Arc<StackFacts>>>,
     pub(super) entries: ClaimTable,
+    /// Like `entries`, for the keys of slots, lists and parents.
+    pub(super) key_entries: ClaimTable,
+    pub(crate) overlaps: OrdMap<OverlapKey, Arc<[Overlap]>>,
     pub(crate) states: StateUsers,
     pub(crate) duplicates: OrdMap<ObjectKey, Arc<DuplicateGroup>>,
     pub(super) families: Families,
@@ -62,7 +66,12 @@ impl ClaimIndex {
     pub(crate) fn shared_keys(&self) -> impl Iterator<Item = SharedKey> {
         let objects = self.duplicates.keys().chain(&self.removed_objects);
         let states = self.states.addresses().cloned().map(SharedKey::State);
-        objects.cloned().map(SharedKey::Object).chain(states)
+        let overlaps = self.overlaps.keys().copied().map(SharedKey::Overlap);
+        objects
+            .cloned()
+            .map(SharedKey::Object)
+            .chain(overlaps)
+            .chain(states)
     }
 
     /// Sets the facts of some stacks. `None` removes a stack.
@@ -80,6 +89,8 @@ impl ClaimIndex {
             for facts in old.iter().chain(&new) {
                 let states = facts.state.addresses().chain(facts.read_states());
                 diff.shared.extend(states.cloned().map(SharedKey::State));
+                diff.shared
+                    .extend(self.overlapping_keys(facts).map(SharedKey::Overlap));
             }
             if old != new {
                 changes.push(FactsChange { stack, old, new });
@@ -123,6 +134,8 @@ impl ClaimIndex {
         let relatives = self.update_families(&objects);
         diff.shared
             .extend(objects.into_iter().chain(relatives).map(SharedKey::Object));
+        let keys = self.update_overlaps(changes);
+        diff.shared.extend(keys.into_iter().map(SharedKey::Overlap));
         diff.dependencies_changed = self.update_dependencies(&readers);
     }
 

@@ -3,6 +3,7 @@
 use arcstr::ArcStr;
 
 use crate::identity::Realm;
+use crate::identity::overlap::OverlapKey;
 use crate::project::{StackId, StateAddress};
 
 /// A row of a snapshot.
@@ -47,6 +48,8 @@ pub struct ObjectKey {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum SharedKey {
     Object(ObjectKey),
+    /// A slot, a list or a parent.
+    Overlap(OverlapKey),
     State(StateAddress),
 }
 
@@ -54,7 +57,7 @@ impl SharedKey {
     pub(crate) fn object(&self) -> Option<&ObjectKey> {
         match self {
             SharedKey::Object(key) => Some(key),
-            SharedKey::State(_) => None,
+            SharedKey::Overlap(_) | SharedKey::State(_) => None,
         }
     }
 }

@@ -1,7 +1,7 @@
-//! Compares stacks: finds duplicates, dependencies, and the harm of each next apply.
+//! Compares stacks: finds duplicates, overlaps, dependencies, and the harm of each next apply.
 //!
 //! [`StackFacts`] has everything that this comparison knows about one stack. [`ClaimIndex`] joins
-//! the facts of all stacks by object and by state. [`harm()`] decides the result of one stack's
+//! the facts of all stacks by object, by key and by state. [`harm()`] decides the result of one stack's
 //! change for another stack's use.
 
 mod dependencies;
@@ -13,6 +13,8 @@ mod index;
 mod keys;
 mod object_uses;
 mod outputs;
+mod overlap_queries;
+mod overlaps;
 mod readers;
 mod state_owners;
 mod table;
@@ -27,5 +29,6 @@ pub(crate) use index::ClaimIndex;
 pub use keys::{ObjectKey, RowOrStack, RowRef, SharedKey};
 pub use object_uses::IdentityMatches;
 pub(crate) use outputs::MissingOutput;
+pub use overlaps::Overlap;
 pub(crate) use readers::ObjectRemoval;
 pub use timing::Timing;

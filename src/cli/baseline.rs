@@ -126,11 +126,11 @@ fn fingerprint(
     let source = snapshot.source(&finding.location.path);
     let path = snapshot.relative(&finding.location.path);
     let mut hash = Sha256::new();
-    // A further reader has no finding of its own, but it is new harm.
+    // A further reader or victim has no finding of its own, but it is new harm.
     let readers = finding
         .related
         .iter()
-        .filter(|_| finding.harm == Some(Harm::Breaks));
+        .filter(|_| finding.harm == Some(Harm::Breaks) || finding.lists_victims);
     let readers: Vec<_> = readers
         .map(|reader| snapshot.relative(&reader.location.path))
         .collect();

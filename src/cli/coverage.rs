@@ -11,12 +11,16 @@ use crate::report::{count_noun, join_names};
 use crate::settings::Settings;
 use crate::text::escape_control_characters;
 
-/// Counts the managed resources of supported providers that have no identity and do not opt out.
+/// Counts the managed resources of supported providers that have neither an identity nor a slot, and
+/// do not opt out.
 pub(super) fn count_rows_not_compared(snapshot: &Snapshot) -> usize {
     let rows = snapshot.stacks.iter().flat_map(|stack| {
         let rows = stack.rows.iter().enumerate();
         rows.filter(|(index, row)| {
-            lacks_identity(row) && stack.address(*index).mode == Mode::Managed
+            lacks_identity(row)
+                && !row.has_only_keys()
+                && !stack.has_slot(*index)
+                && stack.address(*index).mode == Mode::Managed
         })
     });
     rows.count()

@@ -120,7 +120,7 @@ impl MergedBlock {
         self.parts().any(|part| {
             let body = part.body();
             let mut blocks = body.blocks.iter();
-            blocks.any(|block| keywords.contains(&effective_keyword(block)))
+            blocks.any(|block| keywords.contains(&block.effective_keyword()))
         })
     }
 
@@ -133,9 +133,9 @@ impl MergedBlock {
     ) -> Vec<(&Arc<ConfigFile>, Arc<NestedBlock>)> {
         for part in self.parts().rev() {
             let mut blocks = part.body().blocks.to_vec();
-            blocks.retain(|block| effective_keyword(block) == keyword);
+            blocks.retain(|block| block.effective_keyword() == keyword);
             if !blocks.is_empty() {
-                blocks.retain(|block| is_dynamic(block) == dynamic);
+                blocks.retain(|block| block.is_dynamic() == dynamic);
                 return blocks
                     .into_iter()
                     .map(|block| (&part.file, block))
@@ -257,17 +257,5 @@ fn unquote(entry: &Expression) -> Cow<'_, Expression> {
             Span::new(0, text.len()),
         )),
         None => Cow::Borrowed(entry),
-    }
-}
-
-fn is_dynamic(block: &NestedBlock) -> bool {
-    *block.keyword.text == *"dynamic" && block.labels.len() == 1
-}
-
-/// The keyword of a nested block, or of the blocks that a `dynamic` block creates.
-fn effective_keyword(block: &NestedBlock) -> &str {
-    match &block.labels[..] {
-        [label] if is_dynamic(block) => &label.text,
-        _ => &block.keyword.text,
     }
 }

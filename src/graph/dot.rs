@@ -48,13 +48,14 @@ pub(super) fn render(graph: &Graph) -> String {
             let (realm, timing) = (realm.unwrap_or_default(), timing_name(group.timing()));
             format!("{}{realm}, {timing}", group.id)
         });
+        let objects = objects.chain(line.overlaps.iter().map(|it| graph.describe_overlap(*it)));
         let [a, b] = line.stacks.map(|stack| quote(graph.name(stack)));
         _ = writeln!(
             out,
             "  {a} -> {b} [label=\"{}\", edgetooltip=\"{}\", dir=none, style=dashed, \
              color=\"#be123c\", fontcolor=\"#be123c\", constraint=false]",
-            count_noun(line.duplicates.len(), "duplicate"),
-            tooltip(objects, line.duplicates.len()),
+            line.label(),
+            tooltip(objects, line.duplicates.len() + line.overlaps.len()),
         );
     }
     out.push_str("}\n");

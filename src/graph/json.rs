@@ -9,8 +9,9 @@ use crate::report::json::{
 };
 use crate::state::merge_objects;
 
+use super::overlaps::overlap_json;
 use super::unowned_readers::UnownedReader;
-use super::{Graph, GraphDependency, GraphNode, timing_name};
+use super::{DuplicateLine, Graph, GraphDependency, GraphNode, timing_name};
 
 /// The graph. `cycle` is an index in `cycles`, and the `duplicates` of a line are indices in
 /// `duplicates`.
@@ -19,16 +20,23 @@ pub(super) fn graph_json(graph: &Graph) -> Value {
     let dependencies = graph.dependencies.iter();
     let dependencies = dependencies.map(|it| dependency_json(graph, it));
     let duplicates = graph.duplicates.iter().map(|it| duplicate_json(graph, it));
-    let lines = graph.duplicate_lines.iter().map(|line| {
+    let overlaps = graph.overlaps.iter().map(|it| overlap_json(graph, it));
+    let (lines, overlap_lines): (Vec<_>, Vec<_>) = graph
+        .duplicate_lines
+        .iter()
+        .partition(|line| !line.duplicates.is_empty());
+    let line_json = |line: &DuplicateLine| {
         let stacks = line.stacks.map(|stack| graph.name(stack));
-        json!({ "stacks": stacks, "duplicates": line.duplicates })
-    });
+        json!({ "stacks": stacks, "duplicates": line.duplicates, "overlaps": line.overlaps })
+    };
     json!({
         "version": FORMAT_VERSION,
         "stacks": stacks.collect::<Vec<_>>(),
         "dependencies": dependencies.collect::<Vec<_>>(),
         "duplicates": duplicates.collect::<Vec<_>>(),
-        "duplicate_lines": lines.collect::<Vec<_>>(),
+        "duplicate_lines": Vec::from_iter(lines.into_iter().map(line_json)),
+        "overlaps": overlaps.collect::<Vec<_>>(),
+        "overlap_lines": Vec::from_iter(overlap_lines.into_iter().map(line_json)),
         "cycles": graph.cycles,
         "left_out": graph.left_out,
     })
@@ -92,7 +100,7 @@ fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
 }
 
 /// A row or a whole stack, located at its block or at its state.
-fn row_json(graph: &Graph, row: impl Into<RowOrStack>) -> Value {
+pub(super) fn row_json(graph: &Graph, row: impl Into<RowOrStack>) -> Value {
     let (snapshot, row) = (graph.snapshot, row.into());
     let location = snapshot.target_location(row);
     json!({

@@ -21,8 +21,8 @@ pub(super) fn render(graph: &Graph) -> String {
         _ = writeln!(out, "  n{reader} -->|{}| n{owner}", dependency.reads.len());
     }
     for line in &graph.duplicate_lines {
-        let ([a, b], count) = (line.stacks, line.duplicates.len());
-        _ = writeln!(out, "  n{a} -.-|{}| n{b}", count_noun(count, "duplicate"));
+        let [a, b] = line.stacks;
+        _ = writeln!(out, "  n{a} -.-|{}| n{b}", line.label());
     }
     if !graph.cycles.is_empty() {
         out.push_str("  classDef cycle stroke:#c2410c,stroke-width:3px\n");

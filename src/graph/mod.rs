@@ -4,6 +4,7 @@ mod dot;
 mod json;
 mod layout;
 mod mermaid;
+mod overlaps;
 mod page;
 mod selection;
 mod svg;
@@ -18,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::analysis::Snapshot;
 use crate::checks;
-use crate::claims::{DuplicateGroup, StackDependency, Timing};
+use crate::claims::{DuplicateGroup, Overlap, StackDependency, Timing};
 use crate::plan::Stack;
 use crate::project::StackId;
 use crate::report;
@@ -66,7 +67,9 @@ pub struct Graph<'a> {
     pub dependencies: Vec<GraphDependency>,
     /// Objects that several of the stacks manage, sorted by id.
     pub duplicates: Vec<&'a DuplicateGroup>,
-    /// The pairs of stacks with duplicates, sorted.
+    /// Sorted by their cause.
+    pub overlaps: Vec<&'a Overlap>,
+    /// The pairs of stacks with duplicates, sorted, and then those with only overlaps, sorted.
     pub duplicate_lines: Vec<DuplicateLine>,
     /// The cycles that contain one of the stacks, each with the names of all its stacks.
     pub cycles: Vec<Vec<&'a str>>,
@@ -97,13 +100,15 @@ pub struct GraphDependency {
     pub reads: Vec<StackDependency>,
 }
 
-/// Two stacks manage the same objects.
+/// Two stacks manage the same objects, or overlap.
 #[derive(Debug)]
 pub struct DuplicateLine {
     /// Indices in [`Graph::stacks`], the smaller one first.
     pub stacks: [usize; 2],
-    /// Indices in [`Graph::duplicates`]. Never empty.
+    /// Indices in [`Graph::duplicates`].
     pub duplicates: Vec<usize>,
+    /// Indices in [`Graph::overlaps`].
+    pub overlaps: Vec<usize>,
 }
 
 impl<'a> Graph<'a> {
@@ -125,9 +130,11 @@ impl<'a> Graph<'a> {
             group.claimants().across_stacks && selection.includes_realm(group.realm.as_ref())
         });
         let groups: Vec<_> = groups.map(|group| (group, member_stacks(group))).collect();
+        let overlaps = overlaps::find_overlaps(snapshot, selection);
         let lines = reads.keys().map(|(reader, owner)| vec![*reader, *owner]);
         let lines: Vec<_> = lines
             .chain(groups.iter().map(|(_, stacks)| stacks.clone()))
+            .chain(overlaps.iter().map(|it| overlaps::overlap_stacks(it)))
             .collect();
         let selected = selection.select_stacks(snapshot, &lines)?;
 
@@ -140,11 +147,13 @@ impl<'a> Graph<'a> {
                 .collect(),
             dependencies: Vec::new(),
             duplicates: Vec::new(),
+            overlaps: Vec::new(),
             duplicate_lines: Vec::new(),
             cycles: Vec::new(),
         };
         graph.add_dependencies(reads);
         graph.add_duplicates(groups);
+        graph.add_overlaps(overlaps);
         for cycle in dependency_cycles(snapshot) {
             graph.mark_cycle(&cycle);
         }
@@ -202,7 +211,11 @@ impl<'a> Graph<'a> {
             self.duplicates.push(group);
         }
         let lines = lines.into_iter();
-        let lines = lines.map(|(stacks, duplicates)| DuplicateLine { stacks, duplicates });
+        let lines = lines.map(|(stacks, duplicates)| DuplicateLine {
+            stacks,
+            duplicates,
+            overlaps: Vec::new(),
+        });
         self.duplicate_lines = lines.collect();
     }
 

@@ -48,8 +48,15 @@ pub(super) fn summary(graph: &Graph) -> String {
         count => format!("{count} dependencies"),
     };
     let stacks = count_noun(graph.stacks.len(), "stack");
-    let pairs = count_noun(graph.duplicate_lines.len(), "pair");
+    let with_duplicates = graph
+        .duplicate_lines
+        .iter()
+        .filter(|it| !it.duplicates.is_empty());
+    let pairs = count_noun(with_duplicates.count(), "pair");
     let mut text = format!("{stacks}, {dependencies}, {pairs} with the same objects");
+    if !graph.overlaps.is_empty() {
+        _ = write!(text, ", {}", count_noun(graph.overlaps.len(), "overlap"));
+    }
     if !graph.cycles.is_empty() {
         _ = write!(text, ", {}", count_noun(graph.cycles.len(), "cycle"));
     }
@@ -118,18 +125,19 @@ fn draw_dependency(
 
 fn draw_duplicate(out: &mut String, graph: &Graph, at: usize, line: &DuplicateLine, route: &Route) {
     let mut groups = line.duplicates.iter().map(|index| graph.duplicates[*index]);
-    let is_ending = groups.all(|group| group.timing() == Timing::UntilApply);
+    let is_ending =
+        line.overlaps.is_empty() && groups.all(|group| group.timing() == Timing::UntilApply);
     let class = if is_ending {
         "duplicate until-applied"
     } else {
         "duplicate"
     };
     let [a, b] = line.stacks.map(|stack| graph.name(stack));
-    let objects = match line.duplicates.len() {
-        1 => "the same object".to_owned(),
-        count => format!("{count} of the same objects"),
-    };
-    let title = escape(&format!("{a} and {b} manage {objects}"));
+    let title = escape(&match (line.duplicates.len(), line.overlaps.len()) {
+        (1, 0) => format!("{a} and {b} manage the same object"),
+        (count, 0) => format!("{a} and {b} manage {count} of the same objects"),
+        _ => format!("{a} and {b} have {}", line.label()),
+    });
     let path = path_data(route);
     _ = writeln!(
         out,

@@ -7,6 +7,7 @@
 //! - `aws`, `google` and `azurerm` have the rules and tables of these providers; `provider` lists them.
 //! - `shared_rules` has the rules for tags, and `tag_scheme` their spelling in each provider.
 //! - `behavior` is the interface through which the planner asks what a provider does in an apply.
+//! - `overlap` reads the tables of slots, lists and parents.
 //! - `declaration` reads gantrycd's tags, `comment` its ignore comments.
 
 pub mod address;
@@ -18,6 +19,7 @@ mod data_source_type;
 mod declaration;
 mod google;
 pub(crate) mod naming;
+pub(crate) mod overlap;
 mod provider;
 mod realm;
 mod recorded_name;
@@ -35,6 +37,7 @@ pub use behavior::OnConflict;
 pub(crate) use behavior::{ArgumentLookup, Placement, PlacementPart, ProviderBehavior};
 pub(crate) use data_source_type::{DataSourceType, IdPart};
 pub use declaration::{Declaration, IDENTITY_TAG, LookalikeKey, REALM_TAG, Section, opts_out};
+pub use overlap::overlap_attributes;
 pub(crate) use provider::object_noun;
 pub use provider::{IdSource, IdentityKeys, PROVIDERS, ProviderRules};
 pub use realm::Realm;

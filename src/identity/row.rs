@@ -67,7 +67,8 @@ impl StateRow {
 pub struct RowAttributes {
     /// `arn`. `None` if absent or null.
     pub arn: Option<ArcStr>,
-    /// The other attributes of the type's [`IdSource`], unless they are absent or null.
+    /// The other attributes of the type's [`IdSource`] and of its keys for overlaps, unless they are
+    /// absent or null.
     pub others: NamedTexts,
     /// The Terraform identity, if it is the type's [`IdSource`]. A null value is empty.
     pub terraform_identity: Option<NamedTexts>,
@@ -91,6 +92,8 @@ pub struct MissingValues {
     pub id: bool,
     /// `is_tainted`, `skip_destroy` and `survives_destroy`.
     pub lifecycle: bool,
+    /// The attributes in the keys of slots, lists and parents.
+    pub overlaps: bool,
 }
 
 impl RowAttributes {
@@ -148,6 +151,15 @@ impl NamedTexts {
     pub fn get(&self, wanted: &str) -> Option<&ArcStr> {
         let (_, text) = self.0.iter().find(|(name, _)| name == wanted)?;
         Some(text)
+    }
+
+    /// Adds a text whose name is new.
+    pub(crate) fn insert(&mut self, name: &str, text: &str) {
+        let mut texts = std::mem::take(&mut self.0).into_vec();
+        let position = texts.partition_point(|(other, _)| other.as_str() < name);
+        texts.reserve_exact(1);
+        texts.insert(position, (name.into(), text.into()));
+        self.0 = texts.into();
     }
 
     /// All names with their texts.

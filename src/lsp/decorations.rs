@@ -55,6 +55,12 @@ impl UnsentChanges {
             lenses: diff.dependencies_changed
                 || groups
                     .any(|group| before.duplicate_group(group) != after.duplicate_group(group))
+                || diff.shared.iter().any(|key| match key {
+                    SharedKey::Overlap(key) => {
+                        before.claims.overlaps_of_key(*key) != after.claims.overlaps_of_key(*key)
+                    }
+                    SharedKey::Object(_) | SharedKey::State(_) => false,
+                })
                 || stacks.clone().any(|(a, b)| !a.has_same_state(b)),
             hints: stacks.any(|(a, b)| !has_same_identities(a, b)),
         }

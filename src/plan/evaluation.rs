@@ -6,6 +6,8 @@
 mod blocks;
 mod computed;
 mod instances;
+mod nested_blocks;
+mod object_references;
 mod patterns;
 mod placement;
 mod read_files;
@@ -39,6 +41,7 @@ use stack_limits::StackLimits;
 pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use instances::is_repeated;
 pub(crate) use instances::{BlockInstances, Repetition};
+pub(super) use object_references::LastingObjects;
 pub(super) use placement::PlacedProvider;
 pub(super) use placement::StatePlacement;
 pub(crate) use read_files::find_read_files;
@@ -62,6 +65,8 @@ pub(crate) struct Evaluation<'a> {
     /// Has the Terraform workspace, the tool and the state.
     stack: &'a Stack,
     placements: PlacementCache,
+    /// `None` unless references to objects are resolved.
+    lasting_objects: Option<LastingObjects<'a>>,
     symbol_patterns: patterns::SymbolPatterns,
     instances: RefCell<Vec<ModuleInstance>>,
     /// The position in `instances`, by parent instance, node and key.
@@ -113,6 +118,7 @@ impl<'a> Evaluation<'a> {
             inputs,
             stack,
             placements: PlacementCache::default(),
+            lasting_objects: None,
             symbol_patterns: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),
             instances: RefCell::new(vec![root]),

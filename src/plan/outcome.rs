@@ -59,6 +59,8 @@ pub enum PlanReason {
     Imported,
     /// It does not exist yet, and its arguments decide its id.
     Named,
+    /// It does not exist yet. Its arguments decide a slot, a list or a parent, but no id.
+    OnlyKeys,
     /// The apply replaces its tainted object.
     Tainted,
     /// The apply replaces its object, because this argument changes.
@@ -99,6 +101,7 @@ impl PlanReason {
             PlanReason::Declared => "declared",
             PlanReason::Imported => "imported",
             PlanReason::Named => "named",
+            PlanReason::OnlyKeys => "only-keys",
             PlanReason::Tainted => "tainted",
             PlanReason::Replaced(_) => "replaced",
             PlanReason::Renamed(_) => "renamed",
@@ -175,6 +178,9 @@ impl PlanReason {
             PlanReason::Declared => &format!("its own {noun} declares an id"),
             PlanReason::Imported => "an import block names its id",
             PlanReason::Named => "its arguments decide its id",
+            PlanReason::OnlyKeys => {
+                "its arguments decide no id, but are compared with other stacks"
+            }
             PlanReason::Tainted => "its object is tainted, so the apply replaces it",
             PlanReason::Replaced(argument) => {
                 &format!("{argument} changes, so the apply replaces its object")

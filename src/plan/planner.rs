@@ -7,6 +7,7 @@ mod ids;
 mod imports;
 mod new_resources;
 mod object_names;
+mod overlap_uses;
 mod read_targets;
 mod remote_states;
 mod removal;
@@ -31,6 +32,7 @@ use super::evaluation::{Evaluation, LimitUse};
 use super::moves::Moves;
 use super::outcome::{PlanReason, PlannedOutcome};
 use super::outputs::OutputRead;
+use super::overlaps::OverlapUse;
 use super::resource_config::{ProviderConfig, ResourceConfig, StackConfigReader};
 use super::reuse::ReusableResults;
 use super::rows::{PlannedRow, ResolvedRow, resolve_row};
@@ -50,6 +52,7 @@ pub(super) struct StackPlan {
     pub(super) rows: Vec<ResolvedRow>,
     pub(super) planned_rows: Vec<PlannedRow>,
     pub(super) successors: Vec<Successor>,
+    pub(super) overlap_uses: Vec<OverlapUse>,
     pub(crate) resource_configs: Vec<ResourceConfig>,
     pub(super) remote_states: Vec<RemoteState>,
     pub(super) output_reads: Vec<OutputRead>,
@@ -182,6 +185,7 @@ impl<'a> Planner<'a> {
         if self.mentions_gantrycd || self.stack.completeness.is_deployed() {
             self.plan_new_resources(&addresses, reusable, plan);
         }
+        self.plan_overlaps(&addresses, reusable, plan);
     }
 
     /// The configuration of every provider block.

@@ -4,11 +4,13 @@
 
 mod evidence;
 mod new_objects;
+mod overlap_uses;
 mod placement;
 mod successors;
 
 use crate::config::BlockRef;
 use crate::eval::{Type, Value, json_to_value};
+use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, IdentityRegistry, ProviderRules};
 use crate::project::ResourceId;
 use crate::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange, SavedPlan};
@@ -30,12 +32,13 @@ pub(super) type DeclaringBlocks = (Option<ResourceId>, Option<Box<BlockRef>>);
 pub(crate) fn is_needed_argument(resource_type: &str, argument: &str) -> bool {
     let behavior = ProviderRules::for_type(resource_type).behavior;
     behavior.used_arguments(resource_type).contains(&argument)
+        || OverlapType::find(resource_type).is_some_and(|it| it.reads_argument(argument))
         || successors::is_successor_name(resource_type, argument)
 }
 
 impl ChangedObject {
     /// An argument as the hooks of providers take it.
-    fn argument(&self, name: &str) -> Value {
+    pub(super) fn argument(&self, name: &str) -> Value {
         match self.arguments.get(name) {
             Some(Some(value)) => json_to_value(value),
             Some(None) => Value::unknown(),
@@ -104,6 +107,7 @@ pub(super) fn resolve_rows(
         .collect();
     resolved.successors = successors::find_successors(stack, &changes);
     resolved.rows = rows;
+    resolved.overlap_uses = resolver.find_overlap_uses(&resolved, &positions, evaluation.as_ref());
     resolved
 }
 
@@ -215,14 +219,8 @@ fn no_change() -> Change {
 
 fn new_row((resource_id, refactoring_block): DeclaringBlocks) -> ResolvedRow {
     ResolvedRow {
-        claim: None,
-        change: no_change(),
-        lookup: None,
-        lookup_name: None,
-        moved_to: None,
-        resource_id,
         refactoring_block,
-        config_index: None,
+        ..ResolvedRow::planned(no_change(), resource_id)
     }
 }
 

@@ -57,14 +57,21 @@ impl<'a> ReusableResults<'a> {
                 .is_some_and(|(caller, _)| recompute[*caller]);
             recompute.push(is_below || !Arc::ptr_eq(&old.module, &new.module));
         }
-        let is_root = recompute[0];
+        // Each provider block takes part in the keys of overlaps in all modules.
+        let mut edited = new
+            .nodes()
+            .iter()
+            .zip(&recompute)
+            .filter(|(_, is_edited)| **is_edited);
+        let affects_all =
+            recompute[0] || edited.any(|(node, _)| !node.module.providers().is_empty());
         let mut used_modules = before
             .modules_with_used_outputs
             .iter()
             .map(|it| *it as usize);
         let is_output_affected = used_modules
             .any(|node| recompute[node] && !is_caller_recomputed(new, &recompute, node));
-        (!is_root && !is_output_affected).then_some(Self {
+        (!affects_all && !is_output_affected).then_some(Self {
             previous: before,
             recompute,
         })
@@ -97,6 +104,15 @@ impl<'a> ReusableResults<'a> {
             let is_here = |id: ResourceId| id.module_node == node;
             self.previous.rows[*at].resource_id.is_some_and(is_here)
                 && self.previous.rows[*at].planned_lookup().is_some()
+        })
+    }
+
+    /// The new resources of a module that have keys for overlaps, but no known identity.
+    pub(super) fn rows_with_only_keys(&self, node: usize) -> impl Iterator<Item = usize> {
+        let rows = self.previous.records().len()..self.previous.rows.len();
+        rows.filter(move |at| {
+            let row = &self.previous.rows[*at];
+            row.has_only_keys() && row.resource_id.is_some_and(|id| id.module_node == node)
         })
     }
 

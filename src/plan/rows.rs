@@ -13,6 +13,7 @@ use super::evaluation::{BlockInstances, Evaluation};
 use super::outcome::{PlanReason, PlannedOutcome};
 use super::outputs::OutputRead;
 use super::outputs::StackOutputs;
+use super::overlaps::find_recorded_uses;
 use super::planner::Planner;
 use super::real_plan;
 use super::resource_config::ResourceConfig;
@@ -47,6 +48,25 @@ pub struct PlannedRow {
 }
 
 impl ResolvedRow {
+    /// A row that is in no state yet.
+    pub(super) fn planned(change: Change, resource_id: Option<ResourceId>) -> Self {
+        Self {
+            claim: None,
+            change,
+            lookup: None,
+            lookup_name: None,
+            moved_to: None,
+            resource_id,
+            refactoring_block: None,
+            config_index: None,
+        }
+    }
+
+    /// Whether the row exists only for the slots, lists or parents of a new resource.
+    pub(crate) fn has_only_keys(&self) -> bool {
+        self.change.reason() == Some(PlanReason::OnlyKeys)
+    }
+
     /// The identity that it claims in the state.
     pub(crate) fn recorded_claim(&self) -> Option<&Identity> {
         self.claim.as_ref()?.as_ref().ok()
@@ -163,8 +183,10 @@ fn plan_rows(stack: &mut Stack, registry: &IdentityRegistry, before: Option<&Sta
             stack.rows = plan.rows;
             stack.planned_rows = plan.planned_rows;
             stack.successors = plan.successors.into();
+            stack.overlap_uses = plan.overlap_uses.into();
         } else {
             stack.rows = stack.records().map(from_state).collect();
+            stack.overlap_uses = find_recorded_uses(stack, registry).into();
         }
         stack.index_rows();
         return;
@@ -178,6 +200,7 @@ fn plan_rows(stack: &mut Stack, registry: &IdentityRegistry, before: Option<&Sta
     stack.rows.shrink_to_fit();
     stack.planned_rows = plan.planned_rows;
     stack.successors = plan.successors.into();
+    stack.overlap_uses = plan.overlap_uses.into();
     stack.remote_states = plan.remote_states;
     stack.output_reads = plan.output_reads;
     stack.data_files = plan.data_files;

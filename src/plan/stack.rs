@@ -16,7 +16,7 @@ use super::rows::{PlannedRow, ResolvedRow};
 use super::search_index::SearchIndex;
 use super::successor::{Successor, SuccessorsByName};
 use super::tag_support::ObservedTypes;
-use super::{DataFiles, OutputRead, RemoteState, StackOutputs};
+use super::{DataFiles, OutputRead, OverlapUse, RemoteState, StackOutputs};
 
 /// A stack with the identity of each resource.
 #[derive(Debug)]
@@ -26,6 +26,8 @@ pub struct Stack {
     pub rows: Vec<ResolvedRow>,
     /// The resources that the next apply will create.
     pub planned_rows: Vec<PlannedRow>,
+    /// The slots, lists and parents of its rows, sorted by row.
+    pub(crate) overlap_uses: Arc<[OverlapUse]>,
     /// New objects that have the same type as a removed object.
     pub(crate) successors: Box<[Successor]>,
     pub(super) unplanned_successors: OnceLock<SuccessorsByName>,
@@ -95,6 +97,7 @@ impl Stack {
             input,
             rows: Vec::new(),
             planned_rows: Vec::new(),
+            overlap_uses: Arc::default(),
             successors: Box::default(),
             unplanned_successors: OnceLock::new(),
             id_arguments: IdArguments::default(),

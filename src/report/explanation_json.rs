@@ -92,6 +92,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         })),
         "claimed_by": related(RowRelation::Claimant, Timing::is_recorded),
         "claimed_after_apply_by": related(RowRelation::Claimant, Timing::is_planned),
+        "overlaps_with": related(RowRelation::Overlapping, |_| true),
         "read_by": related(RowRelation::Reader, Timing::is_recorded),
         "read_after_apply_by": related(RowRelation::Reader, Timing::is_planned),
         "owned_by": related(RowRelation::Owner, Timing::is_recorded),

@@ -34,6 +34,7 @@ fn ends_with_harm(snapshot: &Snapshot, own: &[RowRef], related: &RelatedRow) -> 
             }
             RowRelation::Reader => &[related.row],
             RowRelation::Owner => own,
+            RowRelation::Overlapping => return true,
         };
         let removals = snapshot.claims.removals(&object);
         let mut broken = removals.iter().flat_map(|removal| &removal.broken_readers);

@@ -31,18 +31,21 @@ pub enum RowRelation {
     Reader,
     /// Claims what a data source reads.
     Owner,
+    /// One of the two harms the other through a slot, a list or a parent.
+    Overlapping,
 }
 
 impl RowRelation {
     /// All relations, in the order of lenses.
-    pub const ALL: [Self; 3] = [Self::Reader, Self::Claimant, Self::Owner];
+    pub const ALL: [Self; 4] = [Self::Reader, Self::Claimant, Self::Overlapping, Self::Owner];
 
-    /// `also claimed by`, `read by` or `owned by`.
+    /// `also claimed by`, `read by`, `owned by` or `overlaps with`.
     pub fn phrase(self) -> &'static str {
         match self {
             RowRelation::Claimant => "also claimed by",
             RowRelation::Reader => "read by",
             RowRelation::Owner => "owned by",
+            RowRelation::Overlapping => "overlaps with",
         }
     }
 }
@@ -85,6 +88,9 @@ pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
             if !snapshot.is_same_address(*claimant, *at) {
                 add(*claimant, RowRelation::Claimant, timing);
             }
+        }
+        for other in snapshot.claims.overlapping_rows(*at) {
+            add(other, RowRelation::Overlapping, Timing::Always);
         }
         for dependency in snapshot.dependencies_on(*at) {
             if let Some(reader) = dependency.reader.row() {

@@ -1,4 +1,4 @@
-//! Reads the few attributes that identity needs. States contain secrets, so no other attribute and no
+//! Reads the few attributes that identities and keys need. States contain secrets, so no other attribute and no
 //! other tag is kept.
 
 use std::collections::BTreeMap;
@@ -11,6 +11,8 @@ use serde_json::Number;
 use smallvec::SmallVec;
 
 use super::json::{Field, FromJson, Key};
+use super::key_attributes::KeyAttribute;
+use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, IdSource, Mode, PROVIDERS, RowAttributes, RowTags, TagScheme};
 
 #[derive(Clone, Copy)]
@@ -20,6 +22,8 @@ enum NameKind {
     TagKey,
     /// An argument, with the value that keeps the object of a destroyed resource.
     Keeps(&'static str),
+    /// An attribute that only the key of a slot, a list or a parent has.
+    Key,
 }
 
 const NAME: &str = "name";
@@ -40,6 +44,12 @@ static KNOWN_NAMES: LazyLock<FxHashMap<&str, NameKind>> = LazyLock::new(|| {
     }
     let keeping = PROVIDERS.iter().flat_map(|it| it.keeping_arguments);
     names.extend(keeping.map(|&(name, value)| (name, NameKind::Keeps(value))));
+    for path in OverlapType::all_stored_attributes() {
+        // An inventory has the whole path as a name.
+        for name in path.split('.').take(1).chain([path]) {
+            names.entry(name).or_insert(NameKind::Key);
+        }
+    }
     names
 });
 
@@ -64,6 +74,7 @@ fn find<'a, T>(candidates: &'a Candidates<T>, wanted: &str) -> Option<&'a Field<
 pub(super) struct CandidateAttributes {
     texts: Candidates<ArcStr>,
     tag_maps: Candidates<TagMap>,
+    keys: Candidates<KeyAttribute>,
     /// Whether another attribute is null.
     has_null: bool,
     survives_destroy: bool,
@@ -76,11 +87,9 @@ impl FromJson for CandidateAttributes {
             match KNOWN_NAMES.get_key_value(&*key) {
                 Some((name, NameKind::Text)) => found.texts.push((name, object.next_value()?)),
                 Some((name, NameKind::TagMap)) => found.tag_maps.push((name, object.next_value()?)),
-                Some((_, NameKind::Keeps(keeping))) => match object.next_value()? {
-                    Field::Value(Scalar(value)) => found.survives_destroy |= value == *keeping,
-                    Field::Absent => found.has_null = true,
-                    Field::Malformed => {}
-                },
+                Some((name, kind @ (NameKind::Key | NameKind::Keeps(_)))) => {
+                    found.add_key(name, *kind, object.next_value()?);
+                }
                 _ => found.has_null |= object.next_value::<Option<IgnoredAny>>()?.is_none(),
             }
         }
@@ -89,6 +98,40 @@ impl FromJson for CandidateAttributes {
 }
 
 impl CandidateAttributes {
+    fn add_key(&mut self, name: &'static str, kind: NameKind, value: Field<KeyAttribute>) {
+        match &value {
+            Field::Value(attribute) => {
+                if let NameKind::Keeps(keeping) = kind {
+                    self.survives_destroy |= attribute.texts("").eq([keeping]);
+                }
+                self.keys.push((name, value));
+            }
+            Field::Absent => self.has_null = true,
+            Field::Malformed => {}
+        }
+    }
+
+    /// Adds the attributes in the keys of the type. Names of people become hashes.
+    fn add_key_attributes(&self, address: &Address, attributes: &mut RowAttributes) {
+        let Some(known) = OverlapType::find(&address.resource_type) else {
+            return;
+        };
+        for path in known.stored_attributes(address.mode) {
+            if path == "arn" || attributes.others.get(path).is_some() {
+                continue;
+            }
+            let (block, nested_name) = path.split_once('.').unwrap_or(("", ""));
+            let key = |name| find(&self.keys, name).and_then(Field::value).into_iter();
+            let text = find(&self.texts, path).and_then(Field::value);
+            let values = (text.map(ArcStr::as_str).into_iter())
+                .chain(key(path).flat_map(|it| it.texts("")))
+                .chain(key(block).flat_map(|it| it.texts(nested_name)));
+            if let Some(stored) = known.stored_text(path, values) {
+                attributes.others.insert(path, &stored);
+            }
+        }
+    }
+
     /// Keeps only the values that the rules read for the resource at `address`.
     pub fn select(self, address: &Address, identity: Field<TerraformIdentity>) -> RowAttributes {
         let source = IdSource::for_type(&address.resource_type, address.mode);
@@ -101,8 +144,9 @@ impl CandidateAttributes {
             && attributes.arn.is_some()
             && let Some(name) = text(NAME)
         {
-            attributes.others = attributes.others.iter().chain([(NAME, &*name)]).collect();
+            attributes.others.insert(NAME, &name);
         }
+        self.add_key_attributes(address, &mut attributes);
 
         let scheme = TagScheme::for_type(&address.resource_type);
         let all = find(&self.tag_maps, scheme.all.unwrap_or(scheme.own));

@@ -135,7 +135,9 @@ impl Inventory {
             InventoryFact::Ids | InventoryFact::Lifecycle => !resources
                 .any(|row| row.is_complete.value().is_some() && row.is_tainted.value().is_none()),
             InventoryFact::Outputs => self.outputs.value().is_some(),
-            InventoryFact::DataSources | InventoryFact::FallbackIds => false,
+            InventoryFact::DataSources | InventoryFact::FallbackIds | InventoryFact::Overlaps => {
+                false
+            }
         }
     }
 }

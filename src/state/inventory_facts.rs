@@ -16,15 +16,18 @@ pub enum InventoryFact {
     DataSources,
     /// The attributes that replace a missing Terraform identity.
     FallbackIds,
+    /// The attributes in the keys of slots, lists and parents.
+    Overlaps,
 }
 
 impl InventoryFact {
-    pub(super) const ALL: [Self; 5] = [
+    pub(super) const ALL: [Self; 6] = [
         Self::Ids,
         Self::Lifecycle,
         Self::Outputs,
         Self::DataSources,
         Self::FallbackIds,
+        Self::Overlaps,
     ];
 
     /// The stable name in inventories and JSON output.
@@ -35,6 +38,7 @@ impl InventoryFact {
             Self::Outputs => "outputs",
             Self::DataSources => "data-sources",
             Self::FallbackIds => "fallback-ids",
+            Self::Overlaps => "overlaps",
         }
     }
 }
@@ -53,5 +57,6 @@ pub(super) fn find_missing_values(row: &StateRow, missing: &[InventoryFact]) -> 
     MissingValues {
         id,
         lifecycle: lacks(InventoryFact::Lifecycle),
+        overlaps: lacks(InventoryFact::Overlaps),
     }
 }

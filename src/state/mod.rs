@@ -14,6 +14,7 @@ mod inventory_facts;
 mod inventory_writer;
 mod json;
 mod json_stream;
+mod key_attributes;
 mod output_names;
 mod recognise;
 mod rows;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use serde::de::MapAccess;
+use serde::de::{MapAccess, SeqAccess};
 
 use super::json::{Field, FromJson, Key, json_object};
 use crate::identity::{Address, ProviderRules, RowAttributes, SENSITIVE, TagScheme};
@@ -23,6 +23,7 @@ fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn
     // A key of the Terraform identity is as sensitive as the attribute that it repeats.
     for (name, value) in attributes.named_texts_mut() {
         let attribute = behavior.attribute_of_key(&address.resource_type, name);
+        let attribute = attribute.split('.').next().unwrap_or(attribute);
         if !value.is_empty() && is_sensitive(&[attribute]) {
             *value = SENSITIVE.into();
         }
@@ -128,6 +129,15 @@ impl FromJson for SensitivityMarks {
         Some(Self::Whole(is_sensitive))
     }
 
+    /// A list is as sensitive as its most sensitive element.
+    fn from_list<'de, A: SeqAccess<'de>>(mut list: A) -> Result<Option<Self>, A::Error> {
+        let mut is_sensitive = false;
+        while let Some(element) = list.next_element::<Field<Self>>()? {
+            is_sensitive |= element.has_mark();
+        }
+        Ok(Some(Self::Whole(is_sensitive)))
+    }
+
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
         let mut parts = BTreeMap::new();
         while let Some(Key(key)) = object.next_key()? {
@@ -152,6 +162,15 @@ impl SensitivityMarks {
 impl Field<SensitivityMarks> {
     pub fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
         hide(address, attributes, |path| self.covers(path));
+    }
+
+    fn has_mark(&self) -> bool {
+        match self {
+            Field::Absent => false,
+            Field::Value(SensitivityMarks::Whole(is_sensitive)) => *is_sensitive,
+            Field::Value(SensitivityMarks::Parts(parts)) => parts.values().any(Self::has_mark),
+            Field::Malformed => true,
+        }
     }
 
     fn covers(&self, path: &[&str]) -> bool {

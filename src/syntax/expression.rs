@@ -43,6 +43,20 @@ pub struct NestedBlock {
     pub body: Body,
 }
 
+impl NestedBlock {
+    pub(crate) fn is_dynamic(&self) -> bool {
+        *self.keyword.text == *"dynamic" && self.labels.len() == 1
+    }
+
+    /// Its keyword, or that of the blocks that it creates if it is a `dynamic` block.
+    pub(crate) fn effective_keyword(&self) -> &str {
+        match &self.labels[..] {
+            [label] if self.is_dynamic() => &label.text,
+            _ => &self.keyword.text,
+        }
+    }
+}
+
 /// A name and its span.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Name {

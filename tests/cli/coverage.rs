@@ -34,7 +34,7 @@ fn required_states_must_exist_be_readable_and_be_recent() {
     let workspace = workspace();
     for stack in ["account", "legacy", "web"] {
         let path = format!(".gantrycd/state/{stack}.json");
-        let facts = r#"{"facts": ["ids", "lifecycle", "outputs", "data-sources", "fallback-ids"],"#;
+        let facts = r#"{"facts": ["ids", "lifecycle", "outputs", "data-sources", "fallback-ids", "overlaps"],"#;
         workspace.write(&path, workspace.read(&path).replacen('{', facts, 1));
     }
     assert_eq!(run(workspace.root(), &REQUIRE).code, Some(0));

@@ -244,7 +244,7 @@ fn only_terminals_get_colours_by_default() {
 fn quiet_prints_only_the_summary() {
     let done = check(&["--quiet"]);
     let format_finding = "3 errors, 1 warning, 2 notes in 8 stacks (43 files, 63 resources); \
-                          14 resources could not be compared\n";
+                          4 resources could not be compared\n";
     assert_eq!((done.code, done.out.as_str()), (Some(1), format_finding));
     let clean = check(&["-q", "--only", "syntax"]);
     assert_eq!((clean.code, clean.out.as_str()), (Some(0), ""));

@@ -20,6 +20,7 @@ mod limits;
 mod many_findings;
 mod names;
 mod next_steps;
+mod overlaps;
 mod plans;
 mod providers;
 mod released;
@@ -103,7 +104,7 @@ fn check_prints_findings_as_json() {
     assert_eq!(report["version"], 1);
     let summary = json!({
         "stacks": 8, "files": 43, "rows": 63, "errors": 3, "warnings": 0,
-        "stacks_without_state": 0, "stacks_with_older_inventory": 0, "rows_not_compared": 14,
+        "stacks_without_state": 0, "stacks_with_older_inventory": 0, "rows_not_compared": 4,
     });
     assert_eq!(report["summary"], summary);
     let findings = report["findings"].as_array().unwrap();

@@ -129,7 +129,7 @@ fn an_inventory_proves_only_what_its_writer_knew() {
 
 #[test]
 fn older_inventories_ask_for_a_refresh() {
-    for (release, missing) in [("e04a8bb", 5), ("344ec98", 3)] {
+    for (release, missing) in [("e04a8bb", 6), ("344ec98", 4)] {
         let workspace = stored_by(release);
         run(workspace.root(), &["import-state", "a", "a.state"]);
         // The inventories are newer than the configuration.

@@ -10,33 +10,89 @@ use crate::plan::{Action, Stack};
 use crate::project::{ResourceId, StackTool, is_editable};
 use crate::text::Span;
 
-/// Keeps the object of a row with a `removed` block. `None` where Terraform refuses such a block.
+/// Keeps the object of a row with a `removed` block, and also those of its settings that other stacks
+/// have too. `None` where Terraform refuses such a block.
 pub(crate) fn forget_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
-    let (stack, row) = (snapshot.stack(at), snapshot.row(at));
-    if row.change.action != Action::Destroy || !can_forget(stack) {
+    let stack = snapshot.stack(at);
+    if snapshot.row(at).change.action != Action::Destroy || !can_forget(stack) {
         return None;
     }
-    // A `removed` block cannot name single instances.
-    let address = snapshot.planned_address(at);
-    let modules = address.module.steps().iter();
-    let modules: String = modules.map(|(name, _)| format!("module.{name}.")).collect();
-    let resource = format!("{}.{}", address.resource_type, address.name);
-    let edit = match (row.resource_id, &row.refactoring_block) {
-        (Some(id), _) => replace_unused_block(snapshot, at, id, &removed_block(&resource)),
-        (None, Some(removed)) => turn_off_destroy(removed),
-        (None, None) => add_to_stack(
-            snapshot,
-            at,
-            &removed_block(&format!("{modules}{resource}")),
-        ),
+    let mut edits = RemovalEdits::default();
+    edits.add(snapshot, at)?;
+    for setting in shared_settings(snapshot, at) {
+        // A setting that cannot be kept still has its own finding.
+        _ = edits.add(snapshot, setting);
+    }
+    let settings = match edits.addresses.len() - 1 {
+        0 => String::new(),
+        1 => " and its setting".to_owned(),
+        count => format!(" and its {count} settings"),
     };
+    if !edits.new_blocks.is_empty() {
+        edits
+            .edits
+            .push(add_to_stack(snapshot, at, &edits.new_blocks.join("\n\n"))?);
+    }
     Some(Fix {
         title: format!(
-            "Keep the object: remove {modules}{resource} from {} with destroy = false",
-            stack.name
+            "Keep the object: remove {}{settings} from {} with destroy = false",
+            edits.addresses[0], stack.name
         ),
-        edits: vec![edit?],
+        edits: edits.edits,
         is_safe: false,
+    })
+}
+
+/// The edits that make one stack forget some resources.
+#[derive(Default)]
+struct RemovalEdits {
+    addresses: Vec<String>,
+    edits: Vec<Edit>,
+    /// They become one edit, because they go to one place.
+    new_blocks: Vec<String>,
+}
+
+impl RemovalEdits {
+    fn add(&mut self, snapshot: &Snapshot, at: RowRef) -> Option<()> {
+        // A `removed` block cannot name single instances.
+        let (row, address) = (snapshot.row(at), snapshot.planned_address(at));
+        let modules = address.module.steps().iter();
+        let modules: String = modules.map(|(name, _)| format!("module.{name}.")).collect();
+        let resource = format!("{}.{}", address.resource_type, address.name);
+        let whole = format!("{modules}{resource}");
+        if self.addresses.contains(&whole) {
+            return Some(());
+        }
+        let edit = match (row.resource_id, &row.refactoring_block) {
+            (Some(id), _) => Some(replace_unused_block(
+                snapshot,
+                at,
+                id,
+                &removed_block(&resource),
+            )?),
+            (None, Some(removed)) => Some(turn_off_destroy(removed)?),
+            (None, None) => None,
+        };
+        match edit {
+            // One `removed` block can name a whole module.
+            Some(edit) if self.edits.contains(&edit) => {}
+            Some(edit) => self.edits.push(edit),
+            None => self.new_blocks.push(removed_block(&whole)),
+        }
+        self.addresses.push(whole);
+        Some(())
+    }
+}
+
+/// The settings of an object that the apply also destroys, although another stack has them too.
+fn shared_settings(snapshot: &Snapshot, parent: RowRef) -> impl Iterator<Item = RowRef> {
+    let contents = snapshot.claims.own_contents(parent).into_iter();
+    contents.filter(|&row| {
+        let is_duplicate = snapshot
+            .duplicate_of(row)
+            .is_some_and(|it| it.harm_by(row).is_some());
+        snapshot.row(row).change.action == Action::Destroy
+            && (is_duplicate || snapshot.claims.slot_overlaps(row).next().is_some())
     })
 }
 

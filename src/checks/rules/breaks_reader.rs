@@ -64,6 +64,7 @@ pub(super) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
     match key {
         SharedKey::Object(object) => objects::check(snapshot, object),
+        SharedKey::Overlap(_) => Vec::new(),
         SharedKey::State(state) => outputs::check(snapshot, state),
     }
 }

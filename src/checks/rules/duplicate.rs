@@ -244,6 +244,11 @@ fn describe_settings(snapshot: &Snapshot, group: &DuplicateGroup) -> Option<Stri
     for setting in snapshot.listed_settings(group) {
         *counts.entry(&setting.resource_type).or_default() += 1;
     }
+    for setting in listed_slots(snapshot, group) {
+        *counts
+            .entry(&snapshot.address(setting).resource_type)
+            .or_default() += 1;
+    }
     if counts.is_empty() {
         return None;
     }
@@ -255,6 +260,19 @@ fn describe_settings(snapshot: &Snapshot, group: &DuplicateGroup) -> Option<Stri
         "its settings are duplicates too: {}",
         Vec::from_iter(types).join(", ")
     ))
+}
+
+/// The settings of the object that overlap without an identity, as the stack with most of them has them.
+fn listed_slots(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<RowRef> {
+    let claims = &snapshot.claims;
+    if claims.overlaps.is_empty() {
+        return Vec::new();
+    }
+    let by_stack = group.claimants().rows.iter().map(|parent| {
+        let is_listed = |row: &RowRef| claims.slot_overlaps(*row).any(|it| claims.is_listed(it));
+        Vec::from_iter(claims.own_contents(*parent).into_iter().filter(is_listed))
+    });
+    by_stack.max_by_key(Vec::len).unwrap_or_default()
 }
 
 /// The id, the type and the realm of the object.

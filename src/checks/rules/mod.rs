@@ -7,10 +7,12 @@ mod bare_null;
 mod breaks_reader;
 mod declaration_does_not_reach;
 mod dependency_cycle;
+mod destroys_parent;
 mod duplicate;
 mod duplicate_identity;
 mod duplicate_in_stack;
 pub(super) mod emulator_without_realm;
+mod exclusive_list;
 mod github_settings;
 mod harm_wording;
 mod identity_in_default_tags;
@@ -21,6 +23,8 @@ mod malformed_ignore;
 mod malformed_realm;
 mod misplaced_ignore;
 mod missing_output;
+mod overlap;
+pub(super) mod same_slot;
 mod sensitive_declaration;
 mod shared_state;
 pub(super) mod syntax;
@@ -43,6 +47,9 @@ pub const ALL: &[Check] = &[
     malformed_realm::CHECK,
     duplicate_identity::CHECK,
     duplicate_in_stack::CHECK,
+    same_slot::CHECK,
+    exclusive_list::CHECK,
+    destroys_parent::CHECK,
     breaks_reader::CHECK,
     missing_output::CHECK,
     shared_state::CHECK,

@@ -44,7 +44,13 @@ data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/c
 #- c/main.tf
 data "aws_vpc" "v" {}
 resource "aws_vpc" "v" {}
+resource "aws_subnet" "s" {}
+resource "aws_s3_bucket_policy" "s" {}
+resource "google_folder_iam_member" "g" {}
 #- c/terraform.tfstate
+aws_subnet.s .vpc_id=a
+aws_s3_bucket_policy.s .bucket=one
+google_folder_iam_member.g .folder=1 .role=r .member=m
 aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/c
 data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/a
 aws_iam_policy.one arn=arn:aws:iam::111122223333:policy/p
@@ -115,6 +121,10 @@ const BLOCKS: &[&str] = &[
     "resource \"aws_iam_policy\" \"new\" {\n  name = \"p\"\n}",
     "import {\n  to = aws_iam_policy.new\n  id = \"arn:aws:iam::111122223333:policy/p\"\n}",
     "removed {\n  from = aws_sqs_queue.q\n  lifecycle {\n    destroy = false\n  }\n}",
+    // slots, lists and parents
+    "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"one\"\n}",
+    "resource \"aws_s3_bucket_policy\" \"q\" {\n  bucket = aws_s3_bucket.b.id\n}",
+    "resource \"google_folder_iam_binding\" \"g\" {\n  folder = \"1\"\n  role = \"r\"\n  members = []\n}",
     // an output and its reader
     "output \"id\" {\n  value = 1\n}",
     "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  config = { path = \"../a/terraform.tfstate\" }\n}\nlocals {\n  id = data.terraform_remote_state.a.outputs.id\n}",

@@ -87,11 +87,14 @@ fn is_opted_out(reason: &NoIdentity) -> bool {
 
 /// The number of matching rows with its noun, and the first addresses.
 fn list_rows(stack: &Stack, is_wanted: fn(&ResolvedRow) -> bool) -> Option<(String, String)> {
+    // A slot is compared in place of an identity.
+    let is_compared =
+        |at, row: &ResolvedRow| stack.has_slot(at) && row.change.action != Action::Unknown;
     let changed = stack
         .rows
         .iter()
         .enumerate()
-        .filter(|(_, row)| is_wanted(row));
+        .filter(|(at, row)| is_wanted(row) && !is_compared(*at, row));
     let rows: Vec<_> = changed.map(|(at, _)| stack.address(at)).collect();
     let mut addresses: Vec<_> = rows
         .iter()

@@ -8,8 +8,9 @@ const bring = (elements) => {
   picture.classList.toggle('dimmed', elements !== null);
 };
 const around = (stack) => {
-  const { owners, readers, lines, duplicates } = about[stack];
-  const others = duplicates.flatMap((it) => graph.duplicates[it].claims);
+  const { owners, readers, lines, duplicates, overlaps } = about[stack];
+  const others = duplicates.flatMap((it) => graph.duplicates[it].claims)
+    .concat(overlaps.flatMap(rowsOf));
   const beside = others.map((it) => numbers.get(it.stack)).filter((it) => it !== undefined);
   const stacks = new Set([stack, ...owners.map(ownerOf), ...readers.map(readerOf), ...beside]);
   return [
@@ -131,7 +132,7 @@ const facts = (it) => {
 };
 const details = (stack) => {
   const it = graph.stacks[stack];
-  const { owners, readers, duplicates } = about[stack];
+  const { owners, readers, duplicates, overlaps } = about[stack];
   const close = { type: 'button', class: 'close', 'aria-label': 'Close', title: 'Close (Esc)' };
   const parts = [
     element('button', { ...close, onclick: () => leave() }, '×'),
@@ -155,6 +156,13 @@ const details = (stack) => {
       identity(group),
       ...(WHEN[group.when] ? [element('div', { class: 'shared' }, WHEN[group.when])] : []),
       list(group.claims, (claim) => [other(claim.stack), ' ', link(claim.address, claim.source)]),
+    ])] : [],
+  );
+  section(
+    `Has ${counted(overlaps.length, 'overlap')} with others`,
+    overlaps.length ? [list(overlaps, (overlap) => [
+      element('div', { class: 'shared' }, `${overlap.relation}: ${overlap.harm}`),
+      list(rowsOf(overlap), (row) => [other(row.stack), ' ', link(row.address, row.source)]),
     ])] : [],
   );
   return parts;

@@ -16,18 +16,26 @@ const reads = [...picture.querySelectorAll('.reads')];
 const shared = [...picture.querySelectorAll('.duplicate')];
 
 const numbers = new Map(graph.stacks.map((it, at) => [it.name, at]));
-const about = graph.stacks.map(() => ({ owners: [], readers: [], lines: [], duplicates: [] }));
+const about = graph.stacks.map(() => ({
+  owners: [], readers: [], lines: [], duplicates: [], overlaps: [],
+}));
 graph.dependencies.forEach((it, at) => {
   about[numbers.get(it.reader)].owners.push(at);
   about[numbers.get(it.owner)].readers.push(at);
 });
-graph.duplicate_lines.forEach((it, at) => {
+[...graph.duplicate_lines, ...graph.overlap_lines].forEach((it, at) => {
   it.stacks.forEach((name) => about[numbers.get(name)].lines.push(at));
 });
 graph.duplicates.forEach((it, at) => {
   for (const name of new Set(it.claims.map((claim) => claim.stack))) {
     // other stacks can be left out of the graph
     if (numbers.has(name)) about[numbers.get(name)].duplicates.push(at);
+  }
+});
+const rowsOf = (overlap) => [overlap.cause, ...overlap.others];
+graph.overlaps.forEach((it) => {
+  for (const name of new Set(rowsOf(it).map((row) => row.stack))) {
+    if (numbers.has(name)) about[numbers.get(name)].overlaps.push(it);
   }
 });
 const ownerOf = (at) => numbers.get(graph.dependencies[at].owner);

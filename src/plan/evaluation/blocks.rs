@@ -1,7 +1,7 @@
 //! Evaluates one instance of a block: its arguments, its nested blocks and its provider.
 
 use crate::config::{ConfigFile, MergedBlock, ProviderInstance, ProviderRef};
-use crate::eval::{Type, Value, ValueData, ValueEntry};
+use crate::eval::{Type, Value};
 use crate::identity::{Address, InstanceKey};
 use crate::project::ProviderLookup;
 use crate::syntax::{Body, Expression, ExpressionKind};
@@ -95,7 +95,7 @@ impl<'a> Evaluation<'a> {
         value.unwrap_or_else(Value::unknown)
     }
 
-    fn scope<'s>(
+    pub(super) fn scope<'s>(
         &'s self,
         instance: &'s BlockInstance,
         file: &'s ConfigFile,
@@ -186,27 +186,12 @@ impl EvaluationScope<'_> {
 
     /// An argument in the content of a `dynamic` block that creates at most one block.
     fn dynamic_argument(&self, dynamic: &Body, keyword: &str, name: &str) -> Option<Value> {
-        let each = self.body_argument(dynamic, "for_each")?;
-        let (key, value) = match (&each.data, each.elements(), each.entries()) {
-            _ if !each.is_known() || !dynamic.errors.is_empty() => return None,
-            (_, [], []) => return Some(Value::null(Type::Unknown)),
-            (ValueData::Set(..), [element], _) => (element.clone(), element),
-            (_, [element], _) => (Value::integer(0), element),
-            (_, _, [entry]) => (Value::text(&entry.key), &entry.value),
-            _ => return None,
-        };
-        let iterator = match dynamic.attribute("iterator").map(|it| &it.kind) {
-            None => keyword,
-            Some(ExpressionKind::Variable(name)) => name,
-            Some(_) => return None,
-        };
-        let entries = vec![
-            ValueEntry::new("key", key),
-            ValueEntry::new("value", value.clone()),
-        ];
-        let iterator = ValueEntry::new(iterator, Value::object(entries).with_marks(each.marks));
+        let iterators = self.iterators(dynamic, keyword)?;
+        if iterators.len() != 1 {
+            return iterators.is_empty().then(|| Value::null(Type::Unknown));
+        }
         let scope = EvaluationScope {
-            loop_variables: &[iterator],
+            loop_variables: &iterators,
             ..*self
         };
         scope.body_argument(&dynamic.blocks("content").next()?.body, name)

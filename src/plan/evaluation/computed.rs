@@ -17,7 +17,14 @@ pub(super) fn computed_attributes(data_type: &str) -> &'static [&'static str] {
 
 impl Evaluation<'_> {
     /// An attribute that the block does not set, but that the provider certainly computes.
-    pub(super) fn computed_attribute(&self, resource: &BlockInstance, name: &str) -> Option<Value> {
+    pub(in crate::plan) fn computed_attribute(
+        &self,
+        resource: &BlockInstance,
+        name: &str,
+    ) -> Option<Value> {
+        if let Some(value) = self.referenced_attribute(resource, name) {
+            return Some(value);
+        }
         let (mode, resource_type, _) = resource.block.base().block().resource()?;
         if mode == Mode::Managed {
             let scheme = TagScheme::for_type(resource_type);

@@ -11,7 +11,7 @@ use rustc_hash::FxHashMap;
 use crate::config::{ProviderRef, provider_name};
 use crate::eval::Location;
 use crate::identity::{
-    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, StateRow,
+    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, RowAttributes, StateRow,
 };
 
 use super::{BlockInstance, Evaluation, Repetition, ServingBlock};
@@ -50,7 +50,7 @@ pub(super) struct PlacementCache {
     blocks: RefCell<FxHashMap<ProviderKey, Rc<PlacedProvider>>>,
     of_stack: RefCell<FxHashMap<PartKey, CommonValue>>,
     /// Whether a search found no block that inherits its provider's placement.
-    lacks_witness: Cell<bool>,
+    pub(super) lacks_witness: Cell<bool>,
     by_provider: RefCell<FxHashMap<PartKey, FxHashMap<ProviderKey, CommonValue>>>,
 }
 
@@ -106,6 +106,19 @@ impl<'a> Evaluation<'a> {
             .borrow_mut()
             .insert(key, provider.clone());
         Some(provider)
+    }
+
+    /// The attributes with the id of a new object, if its arguments and its provider decide that id.
+    pub(in crate::plan) fn predict_id(&self, resource: &BlockInstance) -> Option<RowAttributes> {
+        let (_, resource_type, _) = resource.block.base().block().resource()?;
+        let provider = self
+            .placed_provider(resource)
+            .filter(|it| !it.has_endpoints)?;
+        provider.rules.behavior.predict_id(
+            resource_type,
+            &|name| self.argument(resource, name),
+            &|part| self.placement(&provider, part),
+        )
     }
 
     /// Whether the provider configuration of an address may select another cloud with the same ids.
@@ -239,7 +252,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// Whether the default configuration of the root module is the only one.
-    fn has_one_configuration(&self, rules: &ProviderRules) -> bool {
+    pub(in crate::plan) fn has_one_configuration(&self, rules: &ProviderRules) -> bool {
         self.tree.nodes().iter().all(|node| {
             node.module.providers().iter().all(|provider| {
                 let source = node.module.provider_source(provider_name(provider));

@@ -80,6 +80,13 @@ impl Evaluation<'_> {
         if let Some((Mode::Data, data_type, _)) = resource.base().block().resource() {
             names.extend(computed_attributes(data_type).iter().map(|it| (*it).into()));
         }
+        if let Some((_, resource_type, _)) = resource.base().block().resource() {
+            names.extend(
+                self.referenced_attributes(resource_type)
+                    .into_iter()
+                    .map(Into::into),
+            );
+        }
         let entries = names.into_iter().map(|name| {
             let value = self.attribute_value(instance, repetition, resource, &name);
             ValueEntry::new(&name, value)
@@ -87,7 +94,7 @@ impl Evaluation<'_> {
         Value::partial(entries.collect(), true)
     }
 
-    fn attribute_value(
+    pub(super) fn attribute_value(
         &self,
         instance: usize,
         repetition: &Repetition,

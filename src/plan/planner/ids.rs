@@ -77,15 +77,7 @@ pub(super) fn has_predictable_id(resource_type: &str) -> bool {
 }
 
 fn predict_id(evaluation: &Evaluation, address: &Address) -> Option<RowAttributes> {
-    let resource = evaluation.resource_at(address)?;
-    let provider = evaluation
-        .placed_provider(&resource)
-        .filter(|it| !it.has_endpoints)?;
-    provider.rules.behavior.predict_id(
-        &address.resource_type,
-        &|name| evaluation.argument(&resource, name),
-        &|part| evaluation.placement(&provider, part),
-    )
+    evaluation.predict_id(&evaluation.resource_at(address)?)
 }
 
 fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {

@@ -260,7 +260,7 @@ impl Planner<'_> {
 }
 
 /// For each block with rows, the number of recorded rows that certainly stay as they are.
-fn count_kept_rows(rows: &[ResolvedRow]) -> FxHashMap<ResourceId, usize> {
+pub(super) fn count_kept_rows(rows: &[ResolvedRow]) -> FxHashMap<ResourceId, usize> {
     let mut counts = FxHashMap::default();
     for row in rows {
         let is_kept = row.change.action == Action::Keep
@@ -314,16 +314,7 @@ impl StackPlan {
         change: Change,
         resource_id: Option<ResourceId>,
     ) -> usize {
-        self.rows.push(ResolvedRow {
-            claim: None,
-            change,
-            lookup: None,
-            lookup_name: None,
-            moved_to: None,
-            refactoring_block: None,
-            config_index: None,
-            resource_id,
-        });
+        self.rows.push(ResolvedRow::planned(change, resource_id));
         self.planned_rows.push(PlannedRow { address });
         self.rows.len() - 1
     }

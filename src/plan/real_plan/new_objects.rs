@@ -18,10 +18,10 @@ use super::placement::PlanPlacements;
 type TagMaps = [Option<Arc<RowTags>>; 2];
 
 pub(super) struct ObjectResolver<'a> {
-    stack: &'a Stack,
-    registry: &'a IdentityRegistry,
-    plan: &'a SavedPlan,
-    placements: PlanPlacements<'a>,
+    pub(super) stack: &'a Stack,
+    pub(super) registry: &'a IdentityRegistry,
+    pub(super) plan: &'a SavedPlan,
+    pub(super) placements: PlanPlacements<'a>,
     reader: Option<StackConfigReader<'a>>,
     /// Whether the configuration, the state or the plan has a gantrycd tag. Set when it is first needed.
     uses_tags: Option<bool>,
@@ -133,7 +133,7 @@ impl<'a> ObjectResolver<'a> {
         Some([own, all].map(|tags| Some(tags.into())))
     }
 
-    fn uses_tags(&mut self) -> bool {
+    pub(super) fn uses_tags(&mut self) -> bool {
         *self.uses_tags.get_or_insert_with(|| {
             let nodes = self.stack.tree.iter().flat_map(|tree| tree.nodes());
             let planned = self

@@ -53,21 +53,30 @@ impl<'a> PlanPlacements<'a> {
         if entry.before.is_none() && provider.as_ref().is_some_and(|it| it.has_endpoints) {
             return None;
         }
-        let own = behavior.configured_placement(&|name| after.argument(name));
         behavior.predict_id(
             &address.resource_type,
             &|name| after.argument(name),
-            &|part| {
-                let configured = own
-                    .get(part)
-                    .or_else(|| provider.as_ref()?.configured.get(part));
-                configured
-                    .cloned()
-                    .or_else(|| read_part(&entry.before.as_ref()?.row, part).map(Arc::from))
-                    .or_else(|| self.evaluation?.placement(provider.as_ref()?, part))
-                    .or_else(|| self.recorded_part(address, part).map(Arc::from))
-            },
+            &|part| self.find_part(entry, part),
         )
+    }
+
+    /// A part of the placement of the object that a change leaves behind.
+    pub(super) fn find_part(
+        &self,
+        entry: &ResourceChange,
+        part: PlacementPart,
+    ) -> Option<Arc<str>> {
+        let (after, provider) = (entry.after.as_ref()?, self.find_provider(&entry.address));
+        let behavior = ProviderRules::behavior_for(&after.row.provider);
+        let own = behavior.configured_placement(&|name| after.argument(name));
+        let configured = own
+            .get(part)
+            .or_else(|| provider.as_ref()?.configured.get(part));
+        configured
+            .cloned()
+            .or_else(|| read_part(&entry.before.as_ref()?.row, part).map(Arc::from))
+            .or_else(|| self.evaluation?.placement(provider.as_ref()?, part))
+            .or_else(|| self.recorded_part(&entry.address, part).map(Arc::from))
     }
 
     /// The provider configuration of a resource. If its module is not installed, the plan names it.

@@ -79,6 +79,8 @@ pub(crate) struct ChangedObject {
     pub has_unknown_tags: bool,
     /// The arguments that the [`ArgumentFilter`] accepts. `None` for an unknown value.
     pub arguments: BTreeMap<Box<str>, Option<Json>>,
+    /// Those of the arguments that have a sensitive part.
+    pub sensitive_arguments: Vec<Box<str>>,
 }
 
 #[derive(Deserialize)]
@@ -270,6 +272,10 @@ impl ObjectJson<'_> {
         Some(ChangedObject {
             row,
             has_unknown_tags: self.has_unknown_tags(TagScheme::for_type(&address.resource_type)),
+            sensitive_arguments: (names.clone())
+                .filter(|name| *self.marks == true || has_mark(&self.marks[name]))
+                .map(|name| name.as_str().into())
+                .collect(),
             arguments: names
                 .map(|name| (name.as_str().into(), self.argument(name)))
                 .collect(),
@@ -277,7 +283,7 @@ impl ObjectJson<'_> {
     }
 
     fn argument(&self, name: &str) -> Option<Json> {
-        (self.unknown[name] != true).then(|| self.values[name].clone())
+        (!has_mark(&self.unknown[name])).then(|| self.values[name].clone())
     }
 
     fn has_unknown_tags(&self, scheme: &TagScheme) -> bool {
@@ -287,6 +293,15 @@ impl ObjectJson<'_> {
             .chain([scheme.own])
             .map(|name| &self.unknown[name]);
         maps.any(|map| *map == true || scheme.keys().iter().any(|key| map[key] == true))
+    }
+}
+
+/// Whether a value or one of its parts is marked as unknown or sensitive.
+fn has_mark(marks: &Json) -> bool {
+    match marks {
+        Json::Array(elements) => elements.iter().any(has_mark),
+        Json::Object(members) => members.values().any(has_mark),
+        _ => *marks == true,
     }
 }
 

@@ -1,0 +1,134 @@
+//! The parts that the findings of the three checks for overlaps have in common.
+
+#[cfg(test)]
+mod tests;
+
+use crate::analysis::Snapshot;
+use crate::checks::allow::allow_fix;
+use crate::checks::fixes::keep_fix::keep_fix;
+use crate::checks::{Check, Finding, Fix, MAX_RELATED, RelatedLocation};
+use crate::checks::{append_omitted_count, join_names};
+use crate::claims::{Overlap, RowRef, SharedKey};
+use crate::identity::overlap::OverlapRelation;
+use crate::plan::{Action, object_noun};
+use crate::project::StackId;
+
+use super::harm_wording::describe_change;
+
+/// An overlap, before it has words.
+pub(super) struct OverlapWording<'a> {
+    pub(super) snapshot: &'a Snapshot,
+    pub(super) overlap: &'a Overlap,
+}
+
+/// The findings of one key. `describe` has the words of the check.
+pub(super) fn findings(
+    snapshot: &Snapshot,
+    key: &SharedKey,
+    relation: OverlapRelation,
+    describe: fn(&OverlapWording) -> Option<Finding>,
+) -> Vec<Finding> {
+    let SharedKey::Overlap(key) = key else {
+        return Vec::new();
+    };
+    let overlaps = snapshot.claims.reported_overlaps(*key);
+    overlaps
+        .filter(|overlap| overlap.relation() == relation)
+        .filter_map(|overlap| describe(&OverlapWording { snapshot, overlap }))
+        .collect()
+}
+
+/// A check adds its real fix to the finding itself.
+pub(super) fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    allow_fix(snapshot, finding).into_iter().collect()
+}
+
+impl OverlapWording<'_> {
+    /// A finding at the cause, with the other rows as its related locations. `verb` says what they do.
+    pub(super) fn finding(&self, check: &Check, title: String, verb: &str) -> Option<Finding> {
+        let (snapshot, overlap) = (self.snapshot, self.overlap);
+        let location = snapshot
+            .change_location(overlap.cause)
+            .or_else(|| snapshot.state_location(overlap.cause))?;
+        let mut finding = check
+            .finding(location, title)
+            .with_harm(overlap.harm)
+            .with_row(snapshot, overlap.cause);
+        let related = overlap.others.iter().take(MAX_RELATED).filter_map(|&row| {
+            let message = format!("{} {verb}", self.describe_row(row));
+            Some(RelatedLocation::new(
+                message,
+                snapshot.target_location(row)?,
+            ))
+        });
+        finding.related = related.collect();
+        append_omitted_count(
+            &mut finding.related,
+            overlap.others.len().saturating_sub(MAX_RELATED),
+        );
+        finding.source_stacks = [&self.stacks()[..], &[overlap.cause.stack]].concat();
+        finding.is_cause = true;
+        finding.lists_victims = true;
+        Some(finding)
+    }
+
+    /// Adds the change that destroys the object, and the fix that keeps it.
+    pub(super) fn with_removal(&self, finding: Finding) -> Finding {
+        let cause = self.overlap.cause;
+        let label = if self.snapshot.row(cause).change.action.removes_object() {
+            describe_change(self.snapshot, cause)
+        } else {
+            let address = self.snapshot.address(cause);
+            format!(
+                "{} replaces {address}, because an argument changes",
+                cause.stack
+            )
+        };
+        finding
+            .with_label(label)
+            .with_fix(keep_fix(self.snapshot, cause))
+    }
+
+    pub(super) fn is_removal(&self) -> bool {
+        self.overlap.used.action == Action::Destroy
+    }
+
+    /// The word for the slot, the child or the parent.
+    pub(super) fn noun(&self) -> &str {
+        let resource_type = &self.snapshot.address(self.overlap.cause).resource_type;
+        let noun = self.overlap.used.rule().noun;
+        noun.unwrap_or_else(|| object_noun(resource_type))
+    }
+
+    /// The attributes of the key with their values. `None` if it has none that can be shown.
+    pub(super) fn key(&self) -> Option<String> {
+        let stack = self.snapshot.stack(self.overlap.cause);
+        Some(stack.describe_overlap_use(&self.overlap.used)).filter(|key| !key.is_empty())
+    }
+
+    /// The number and the list of the names of the other stacks.
+    pub(super) fn stack_names(&self) -> (usize, String) {
+        let stacks = self.stacks();
+        let names = stacks.iter().map(ToString::to_string);
+        (stacks.len(), join_names(stacks.len(), names))
+    }
+
+    /// The other rows with their stacks.
+    pub(super) fn row_names(&self) -> String {
+        let others = &self.overlap.others;
+        join_names(
+            others.len(),
+            others.iter().map(|row| self.describe_row(*row)),
+        )
+    }
+
+    fn describe_row(&self, row: RowRef) -> String {
+        format!("{} of {}", self.snapshot.address(row), row.stack)
+    }
+
+    fn stacks(&self) -> Vec<StackId> {
+        let mut stacks: Vec<_> = self.overlap.others.iter().map(|row| row.stack).collect();
+        stacks.dedup();
+        stacks
+    }
+}

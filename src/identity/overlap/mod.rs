@@ -1,0 +1,144 @@
+//! The tables of the ways in which resources of two stacks overlap without sharing an identity.
+//!
+//! Each provider has one table, `overlaps.json`. A [rule](OverlapRule) gives the resources of a type
+//! a [role](OverlapRole) and a [key](key). Resources with equal keys meet in the index of claims.
+//! Keys never take part in an identity.
+
+mod key;
+#[cfg(test)]
+mod page;
+mod table;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+pub(crate) use key::{KeyInput, KeyPart, KeySource, KeyValues, ListEntry, OverlapKey};
+pub use table::overlap_attributes;
+pub(crate) use table::{OverlapTable, OverlapType, RuleId};
+
+/// The part that a resource has in one of the three relations.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum OverlapRole {
+    /// It fills a place that holds one thing: a unique name, or a setting.
+    Slot,
+    /// Its configuration lists all children of an object.
+    List,
+    /// It is one entry of such a list.
+    Child,
+    /// It contains other objects.
+    Parent,
+    /// It is inside of a parent.
+    Content,
+}
+
+/// The way in which two resources overlap.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum OverlapRelation {
+    Slot,
+    List,
+    Parent,
+}
+
+/// The result if an apply meets the resource of another stack.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum OverlapEffect {
+    /// The cloud refuses to fill the slot again, or to delete the parent of this content.
+    Fails,
+    /// The apply takes the slot over.
+    Adopts,
+    /// The apply takes the slot over if the settings are equal, and fails otherwise.
+    AdoptsIfEqual,
+    /// Stacks can share the slot until one of them destroys it.
+    Shares,
+    /// The apply deletes the child or the content.
+    #[default]
+    Deletes,
+    /// The apply deletes the content, or fails. The protection of the parent may decide.
+    DeletesOrFails,
+}
+
+/// The proof of a rule.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum RuleEvidence {
+    /// Two stacks were applied with the real provider and an emulator.
+    Run,
+    /// It follows from the schema and the documented behavior of the type.
+    #[default]
+    Read,
+}
+
+/// One row of a table. CONTRIBUTING.md has examples.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct OverlapRule {
+    #[serde(rename = "type")]
+    pub resource_type: Box<str>,
+    pub role: OverlapRole,
+    /// Only rules of one group meet. The default is the type.
+    #[serde(default)]
+    group: Box<str>,
+    /// Names the parts that say where the key is unique, such as account and region.
+    pub scope: Option<&'static str>,
+    #[serde(skip)]
+    scope_parts: Vec<KeyPart>,
+    #[serde(default)]
+    key: Vec<KeyPart>,
+    /// The rule applies only if these attributes have one of these values, as in `A|AAAA`.
+    #[serde(default)]
+    when: BTreeMap<&'static str, &'static str>,
+    /// For a list: the argument or the nested blocks with its entries.
+    pub list: Option<&'static str>,
+    /// The parts that tell the entries of a list apart.
+    #[serde(default)]
+    entry: Vec<KeyPart>,
+    #[serde(default)]
+    pub effect: OverlapEffect,
+    /// For a slot: if this argument is true, the provider takes the slot over.
+    pub adopts_with: Option<&'static str>,
+    /// For a slot: a destruction empties it only if this recorded attribute is true.
+    pub destroys_with: Option<&'static str>,
+    /// For a slot: a destruction leaves it as it is.
+    #[serde(default)]
+    pub survives: bool,
+    /// For a list: the resource also owns it if the argument is not set.
+    #[serde(default)]
+    pub always: bool,
+    /// For a list: a destruction removes all children.
+    #[serde(default)]
+    pub clears: bool,
+    /// For a parent: unless this setting of the provider is false, content prevents the destruction.
+    pub protected_by: Option<&'static str>,
+    /// The word for the slot, the child or the parent in messages.
+    pub noun: Option<&'static str>,
+    #[serde(default)]
+    #[cfg_attr(
+        not(test),
+        expect(dead_code, reason = "only the generated page shows it")
+    )]
+    evidence: RuleEvidence,
+}
+
+impl OverlapRole {
+    pub(crate) fn relation(self) -> OverlapRelation {
+        match self {
+            Self::Slot => OverlapRelation::Slot,
+            Self::List | Self::Child => OverlapRelation::List,
+            Self::Parent | Self::Content => OverlapRelation::Parent,
+        }
+    }
+}
+
+impl OverlapRelation {
+    /// The name in JSON output.
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::Slot => "slot",
+            Self::List => "list",
+            Self::Parent => "parent",
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! Writes `docs/types.md`, which lists what is compared for each resource type.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::fs;
+use std::path::Path;
+
+use serde_json::Value as Json;
+
+use crate::identity::{PROVIDERS, ProviderRules};
+
+use super::table::TABLES;
+use super::{OverlapEffect, OverlapRole, OverlapRule, OverlapTable, RuleEvidence};
+
+const INTRODUCTION: &str = "\
+# Resource types
+
+<!-- Generated from the tables in src/identity. CONTRIBUTING.md has the command. -->
+
+This page lists the types for which gantrycd-ls knows more than a recorded [identity](identity.md). \
+[Overlaps](overlaps.md) explains slots, lists and parents.
+
+- **New id**: the identity of a new resource is [known before its first apply](next-apply.md).
+- **Slot**: the attributes that name the slot, and the result of a second resource.
+- **List**: the argument that owns all children, or the types that can own this child.
+- **Parent**: whether other types are inside of it, and the types that it is inside of.
+
+A ✓ after a rule means that two stacks were applied with the real provider and the emulator moto, \
+which is not AWS. The other rules were only read: they follow from the schema and the known \
+behavior of the type.
+";
+
+#[test]
+fn the_page_of_types_is_up_to_date() {
+    let mut page = INTRODUCTION.to_owned();
+    for table in TABLES.iter() {
+        _ = write!(page, "\n## {}\n\n", table.provider);
+        page += "| type | new id | slot | list | parent |\n|---|---|---|---|---|\n";
+        for name in covered_types(table) {
+            page += &describe_type(table, &name);
+        }
+    }
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/types.md");
+    if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
+        fs::write(&path, &page).unwrap();
+    }
+    let is_current = fs::read_to_string(path).unwrap() == page;
+    assert!(
+        is_current,
+        "outdated, run the test with GANTRYCD_REGENERATE=1"
+    );
+}
+
+#[test]
+fn each_list_and_parent_has_a_counterpart() {
+    for table in TABLES.iter() {
+        for rule in table
+            .rules
+            .iter()
+            .filter(|rule| rule.role != OverlapRole::Slot)
+        {
+            assert!(counterparts(table, rule).next().is_some(), "{rule:?}");
+            for other in counterparts(table, rule) {
+                let form = |rule: &OverlapRule| (rule.scope, rule.key.len(), rule.entry.len());
+                assert_eq!(form(rule), form(other), "{rule:?}");
+            }
+        }
+    }
+}
+
+fn covered_types(table: &OverlapTable) -> BTreeSet<String> {
+    let providers = PROVIDERS.iter().filter(|it| it.name == table.provider);
+    let predicted = providers.flat_map(|provider| {
+        let tags: Json = serde_json::from_str((provider.tag_table)()).unwrap();
+        let names = tags["resources"].as_object().unwrap().keys();
+        Vec::from_iter(
+            names
+                .filter(|name| provider.behavior.predicts_id(name))
+                .cloned(),
+        )
+    });
+    let with_rules = table
+        .rules
+        .iter()
+        .map(|rule| rule.resource_type.to_string());
+    predicted.chain(with_rules).collect()
+}
+
+fn counterparts<'a>(
+    table: &'a OverlapTable,
+    rule: &'a OverlapRule,
+) -> impl Iterator<Item = &'a OverlapRule> {
+    table.rules.iter().filter(|other| {
+        other.group == rule.group
+            && other.role != rule.role
+            && other.role.relation() == rule.role.relation()
+    })
+}
+
+fn describe_type(table: &OverlapTable, name: &str) -> String {
+    let cell = |roles: &[OverlapRole]| {
+        let rules = table.rules.iter();
+        let rules = rules.filter(|rule| *rule.resource_type == *name && roles.contains(&rule.role));
+        let mut texts: Vec<_> = rules.map(|rule| describe_rule(table, rule)).collect();
+        texts.dedup();
+        texts.join("; ")
+    };
+    let has_new_id = ProviderRules::for_type(name).behavior.predicts_id(name);
+    format!(
+        "| {} | {} | {} | {} | {} |\n",
+        if name == "*" {
+            "all types".to_owned()
+        } else {
+            format!("`{name}`")
+        },
+        if has_new_id { "yes" } else { "" },
+        cell(&[OverlapRole::Slot]),
+        cell(&[OverlapRole::List, OverlapRole::Child]),
+        cell(&[OverlapRole::Parent, OverlapRole::Content]),
+    )
+}
+
+fn describe_rule(table: &OverlapTable, rule: &OverlapRule) -> String {
+    let owners =
+        BTreeSet::from_iter(counterparts(table, rule).map(|it| format!("`{}`", it.resource_type)));
+    let owners = Vec::from_iter(owners).join(", ");
+    let text = match rule.role {
+        OverlapRole::Slot => {
+            let names = rule.key.iter().filter_map(|part| part.attributes().last());
+            let mut names: Vec<_> = names.map(|(name, _)| format!("`{name}`")).collect();
+            names.extend(
+                rule.scope
+                    .filter(|scope| *scope != "global")
+                    .map(String::from),
+            );
+            let effect = match rule.effect {
+                OverlapEffect::Fails => "fails",
+                OverlapEffect::AdoptsIfEqual => "takes over or fails",
+                OverlapEffect::Shares => "shared until destroyed",
+                _ => "takes over",
+            };
+            format!("{}: {effect}", names.join(", "))
+        }
+        OverlapRole::List => format!("owns `{}`", rule.list.unwrap()),
+        OverlapRole::Child => format!("child of {owners}"),
+        OverlapRole::Parent => "parent".to_owned(),
+        OverlapRole::Content if &*rule.resource_type == "*" => {
+            "inside of each parent whose id starts its own".to_owned()
+        }
+        OverlapRole::Content => format!(
+            "inside of {}",
+            Some(&*owners)
+                .filter(|it| it.len() < 100)
+                .unwrap_or("a parent")
+        ),
+    };
+    match rule.evidence {
+        RuleEvidence::Run => text + " ✓",
+        RuleEvidence::Read => text,
+    }
+}
