@@ -509,13 +509,13 @@ locals {}
         let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
         assert_eq!(
             hover_of_reader("", [OWNERS, data, ""]),
-            "Not in the state of stack `web` yet  \n\
+            "Stack `web` has no cached state  \n\
              After the next apply: reads `LB`  \n\
              After the next apply: owned by [`aws_lb.web` of `net`](net/main.tf:1)"
         );
         assert_eq!(
             hover_of_reader("realm=live", ["", data, ""]),
-            "Not in the state of stack `web` yet  \n\
+            "Stack `web` has no cached state  \n\
              After the next apply: reads `LB`  \n\
              No stack of this workspace owns it  \n\
              Another realm: `aws_lb.web` of `net` claims it in realm live"

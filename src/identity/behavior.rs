@@ -22,11 +22,13 @@ pub(crate) type PlacementLookup<'a> = &'a dyn Fn(PlacementPart) -> Option<Arc<st
 pub(crate) enum PlacementPart {
     Partition,
     Region,
+    /// An account, a project or a subscription.
     Account,
+    Zone,
 }
 
 impl PlacementPart {
-    /// From the widest to the narrowest.
+    /// The parts that a recorded id can show, from the widest to the narrowest.
     pub(crate) const ALL: [Self; 3] = [Self::Partition, Self::Account, Self::Region];
 }
 
@@ -36,6 +38,7 @@ pub(crate) struct Placement {
     pub partition: Option<Arc<str>>,
     pub region: Option<Arc<str>>,
     pub account: Option<Arc<str>>,
+    pub zone: Option<Arc<str>>,
 }
 
 impl Placement {
@@ -44,6 +47,7 @@ impl Placement {
             PlacementPart::Partition => self.partition.as_ref(),
             PlacementPart::Region => self.region.as_ref(),
             PlacementPart::Account => self.account.as_ref(),
+            PlacementPart::Zone => self.zone.as_ref(),
         }
     }
 }
@@ -84,6 +88,17 @@ pub(crate) trait ProviderBehavior: Sync {
         _placement: PlacementLookup,
     ) -> Option<RowAttributes> {
         None
+    }
+
+    /// Whether the arguments give another id than a row has. Unlike [`Self::recorded_names`], this
+    /// proves no replacement.
+    fn contradicts_id(
+        &self,
+        _row: &StateRow,
+        _arguments: ArgumentLookup,
+        _placement: PlacementLookup,
+    ) -> bool {
+        false
     }
 
     /// The result of the apply if a new object already exists.

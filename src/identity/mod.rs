@@ -8,6 +8,7 @@
 //! - `shared_rules` has the rules for tags, and `tag_scheme` their spelling in each provider.
 //! - `behavior` is the interface through which the planner asks what a provider does in an apply.
 //! - `overlap` reads the tables of slots, lists and parents.
+//! - `id_forms` predicts the ids of Google and Azure from their tables.
 //! - `declaration` reads gantrycd's tags, `comment` its ignore comments.
 
 pub mod address;
@@ -18,6 +19,7 @@ pub mod comment;
 mod data_source_type;
 mod declaration;
 mod google;
+mod id_forms;
 pub(crate) mod naming;
 pub(crate) mod overlap;
 mod provider;

@@ -110,7 +110,7 @@ impl ReportPrinter<'_> {
             .map(|explanation| {
                 (
                     self.resource_name(explanation),
-                    describe_relation(explanation),
+                    describe_relation(explanation, self.has_state(explanation)),
                 )
             })
             .collect();
@@ -188,7 +188,10 @@ impl ReportPrinter<'_> {
             _ => {
                 let text = match self.planned_refusal(explanation) {
                     Some(reason) => format!("none: {reason}"),
-                    None => "none yet: it is not in the state".to_owned(),
+                    None if self.has_state(explanation) => {
+                        "none yet: it is not in the state".to_owned()
+                    }
+                    None => NO_STATE.to_owned(),
                 };
                 return self.write_field("identity", &text);
             }
@@ -197,6 +200,11 @@ impl ReportPrinter<'_> {
         self.write_line(&format!("  {label:<10} {id}"));
         let realm = identity.realm.as_ref().map_or("none", |it| it.as_str());
         self.write_field("realm", realm);
+    }
+
+    /// Only a state shows that a resource is new.
+    fn has_state(&self, explanation: &Explanation) -> bool {
+        self.snapshot.stacks[explanation.stack].state.is_some()
     }
 
     /// Why a resource that is not in the state will have no identity.
@@ -302,13 +310,17 @@ impl ReportPrinter<'_> {
     }
 }
 
+/// The identity of a resource that may exist or not.
+const NO_STATE: &str = "unknown without the state of the stack";
+
 /// Marks the section that decides, if there are several.
 const EFFECTIVE_MARK: &str = "   <- counts";
 
-fn describe_relation(explanation: &Explanation) -> String {
+fn describe_relation(explanation: &Explanation, has_state: bool) -> String {
     let summary = match &explanation.report {
         Some(report) => report.summary(Markup::Plain),
-        None => IdentityStatus::NotInState.describe(Markup::Plain),
+        None if has_state => IdentityStatus::NotInState.describe(Markup::Plain),
+        None => NO_STATE.to_owned(),
     };
     let text = match explanation.relation {
         Relation::Requested => summary,

@@ -976,11 +976,11 @@ resource "oracle_x" "x" {}
         (
             "aws_sqs_queue.of_nobody",
             &[
-                "  identity   none yet: it is not in the state",
+                "  identity   unknown without the state of the stack",
                 "  state      this stack has no cached state",
                 not_known,
                 "                   of an unknown provider block",
-                "    after apply    unknown until it is created",
+                "    after apply    unknown: its arguments do not decide its id",
             ][..],
         ),
         (

@@ -80,7 +80,8 @@ fn assert_expected(example: &Example) {
             "{word}: {context}"
         );
     }
-    assert_eq!(checked.err, "", "{context}");
+    let note = expected["note"].as_str().unwrap_or_default();
+    assert_eq!(checked.err, note, "{context}");
 }
 
 #[test]

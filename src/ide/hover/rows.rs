@@ -20,6 +20,9 @@ impl HoverPrinter<'_> {
         let record = stack.record(at.row);
         let mut lines = Vec::new();
         match report.recorded {
+            IdentityStatus::NotInState if stack.state.is_none() => {
+                lines.push(format!("Stack {} has no cached state", code(&stack.name)));
+            }
             IdentityStatus::NotInState => {
                 lines.push(format!(
                     "Not in the state of stack {} yet",

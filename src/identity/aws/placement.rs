@@ -53,6 +53,7 @@ pub(super) fn read_block(block: ArgumentLookup) -> Placement {
         partition: partition.map(Into::into),
         region: partition.and(region),
         account: named_account(block).filter(|it| is_account(it)),
+        zone: None,
     }
 }
 
@@ -73,6 +74,7 @@ pub(super) fn read_row(row: &StateRow, part: PlacementPart) -> Option<&str> {
         PlacementPart::Partition => text.starts_with("aws"),
         PlacementPart::Region => partition_of_region(text).is_some(),
         PlacementPart::Account => is_account(text),
+        PlacementPart::Zone => false,
     })
 }
 
@@ -83,6 +85,7 @@ fn find_part(row: &StateRow, part: PlacementPart) -> Option<&str> {
             PlacementPart::Partition => partition_of_region(identity.get(REGION)?),
             PlacementPart::Region => Some(identity.get(REGION)?),
             PlacementPart::Account => Some(identity.get(ACCOUNT)?),
+            PlacementPart::Zone => None,
         };
     }
     match (row.address.mode, resource_type) {
@@ -107,6 +110,7 @@ fn arn_field<'a>(arn: &Arn<'a>, part: PlacementPart) -> &'a str {
         PlacementPart::Partition => arn.partition,
         PlacementPart::Region => arn.region,
         PlacementPart::Account => arn.account,
+        PlacementPart::Zone => "",
     }
 }
 

@@ -1,8 +1,10 @@
 //! The identity rules for hashicorp/azurerm.
 
+mod behavior;
+
 use arcstr::ArcStr;
 
-use super::behavior::DefaultBehavior;
+use self::behavior::AzureBehavior;
 use super::shared_rules::{DECLARED_ID, OPT_OUT_TAG, REALM, foreign_id};
 use super::{
     DefaultTagsSyntax, IDENTITY_TAG, IdSource, IdentityRule, NoIdentity, ProviderRules, REALM_TAG,
@@ -21,7 +23,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     special_types: Vec::new,
     keeping_arguments: &[],
     tag_table: || include_str!("tags.json"),
-    behavior: &DefaultBehavior,
+    behavior: &AzureBehavior,
 };
 
 const TAGS: TagScheme = TagScheme {

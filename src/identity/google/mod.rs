@@ -1,10 +1,10 @@
 //! The identity rules for hashicorp/google and hashicorp/google-beta.
 
+mod behavior;
+
+use self::behavior::GoogleBehavior;
 use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, REALM, foreign_id};
-use super::{
-    ArgumentLookup, DefaultTagsSyntax, IdSource, IdentityRule, NoIdentity, ProviderBehavior,
-    ProviderRules, StateRow, TagScheme,
-};
+use super::{DefaultTagsSyntax, IdSource, IdentityRule, NoIdentity, ProviderRules, TagScheme};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "google",
@@ -28,29 +28,6 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     tag_table: || include_str!("tags.json"),
     behavior: &GoogleBehavior,
 };
-
-/// The provider only forgets the objects of these types.
-const PERMANENT_TYPES: [&str; 1] = ["google_kms_key_ring"];
-
-struct GoogleBehavior;
-
-impl ProviderBehavior for GoogleBehavior {
-    fn survives_destroy(&self, row: &StateRow) -> Option<bool> {
-        Some(
-            row.attributes.survives_destroy
-                || PERMANENT_TYPES.contains(&&*row.address.resource_type),
-        )
-    }
-
-    fn may_select_other_cloud(&self, name: &str, block: ArgumentLookup) -> bool {
-        if name != "universe_domain" && !name.ends_with("_custom_endpoint") {
-            return false;
-        }
-        let value = block(name);
-        let is_default = |text: &str| text.is_empty() || is_google(text);
-        !value.is_null() && !value.as_text().is_some_and(is_default)
-    }
-}
 
 /// Whether a domain or a URL belongs to Google's own universe.
 fn is_google(address: &str) -> bool {

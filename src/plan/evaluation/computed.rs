@@ -46,7 +46,7 @@ impl Evaluation<'_> {
         let value = match source.part {
             PlacementPart::Account => self.placement(&provider, source.part),
             // Many names of existing objects contain these, and must not make every edit slow.
-            PlacementPart::Partition | PlacementPart::Region => {
+            PlacementPart::Partition | PlacementPart::Region | PlacementPart::Zone => {
                 self.evident_placement(&provider, source.part)
             }
         };

@@ -23,7 +23,7 @@ pub(in crate::plan) struct PlacedProvider {
     pub rules: &'static ProviderRules,
     /// The parts that its block sets to known values.
     pub configured: Placement,
-    /// Whether it has an `endpoints` block, so that its objects may be in an emulator.
+    /// Whether it names its own endpoints, so that its objects may be in an emulator.
     pub has_endpoints: bool,
 }
 
@@ -90,7 +90,7 @@ impl<'a> Evaluation<'a> {
         let (configured, has_endpoints) = match &serving {
             ServingBlock::Known(it) => (
                 self.configured_placement(rules, it),
-                it.block.has_blocks(&["endpoints"]),
+                it.block.has_blocks(&["endpoints"]) || self.may_select_other_cloud(rules, it),
             ),
             ServingBlock::Implicit | ServingBlock::Unknown => (Placement::default(), false),
         };
@@ -132,7 +132,11 @@ impl<'a> Evaluation<'a> {
         let ServingBlock::Known(provider) = self.serving_block(instance, wanted.as_ref()) else {
             return false;
         };
-        let argument = |name: &str| self.argument(&provider, name);
+        self.may_select_other_cloud(rules, &provider)
+    }
+
+    fn may_select_other_cloud(&self, rules: &ProviderRules, provider: &BlockInstance) -> bool {
+        let argument = |name: &str| self.argument(provider, name);
         let mut names = provider.block.attribute_names().into_iter();
         names.any(|name| rules.behavior.may_select_other_cloud(&name, &argument))
     }

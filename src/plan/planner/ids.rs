@@ -1,5 +1,7 @@
 //! Predicts the id of a new object, and finds recorded objects whose id no longer fits their block.
 
+use std::cell::LazyCell;
+
 use crate::eval::{Type, Value};
 use crate::identity::{
     Address, Mode, OnConflict, PlacementPart, ProviderBehavior, ProviderRules, RecordedName,
@@ -85,6 +87,20 @@ fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {
         evaluation.resource_at(&row.address)
     })
     .is_some()
+        || contradicts_id(evaluation, row)
+}
+
+fn contradicts_id(evaluation: &Evaluation, row: &StateRow) -> bool {
+    let resource = LazyCell::new(|| evaluation.resource_at(&row.address));
+    let argument = |name: &str| match &*resource {
+        Some(resource) => evaluation.argument(resource, name),
+        None => Value::unknown(),
+    };
+    let placement = |part| {
+        let provider = evaluation.placed_provider(resource.as_ref()?)?;
+        provider.configured.get(part).cloned()
+    };
+    ProviderRules::behavior_for(&row.provider).contradicts_id(row, &argument, &placement)
 }
 
 /// Compares the id of a row with its block. `None` if no difference is certain.

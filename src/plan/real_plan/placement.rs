@@ -8,6 +8,7 @@ use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 
 use crate::config::{ProviderInstance, ProviderRef};
+use crate::eval::Value;
 use crate::identity::{Address, Mode, PlacementPart, ProviderRules, RowAttributes, StateRow};
 use crate::plan::Stack;
 use crate::plan::evaluation::{Evaluation, PlacedProvider};
@@ -55,7 +56,7 @@ impl<'a> PlanPlacements<'a> {
         }
         behavior.predict_id(
             &address.resource_type,
-            &|name| after.argument(name),
+            &|name| self.argument(address, after, name),
             &|part| self.find_part(entry, part),
         )
     }
@@ -77,6 +78,22 @@ impl<'a> PlanPlacements<'a> {
             .or_else(|| read_part(&entry.before.as_ref()?.row, part).map(Arc::from))
             .or_else(|| self.evaluation?.placement(provider.as_ref()?, part))
             .or_else(|| self.recorded_part(&entry.address, part).map(Arc::from))
+    }
+
+    /// A planned argument. A provider can plan an unknown region or zone for a block that sets none,
+    /// and takes its own in the apply. Such an argument is null here.
+    fn argument(&self, address: &Address, after: &ChangedObject, name: &str) -> Value {
+        let planned = after.argument(name);
+        let behavior = ProviderRules::behavior_for(&after.row.provider);
+        let is_placement = [PlacementPart::Region, PlacementPart::Zone]
+            .into_iter()
+            .any(|part| behavior.placement_argument(part) == Some(name));
+        let evaluation = self
+            .evaluation
+            .filter(|_| is_placement && !planned.is_known());
+        let configured =
+            evaluation.and_then(|it| Some(it.argument(&it.resource_at(address)?, name)));
+        configured.filter(Value::is_null).unwrap_or(planned)
     }
 
     /// The provider configuration of a resource. If its module is not installed, the plan names it.

@@ -36,7 +36,8 @@ impl ReportPrinter<'_> {
             }
             (None, None) => match self.planned_refusal(explanation) {
                 Some(reason) => format!("no identity: {reason} ({})", reason.name()),
-                None => "unknown until it is created".to_owned(),
+                None if self.has_state(explanation) => "unknown until it is created".to_owned(),
+                None => "unknown: its arguments do not decide its id".to_owned(),
             },
         };
         self.write_inner_field("after apply", &text);
