@@ -183,6 +183,9 @@ fn write_schemas(
 }
 
 #[cfg(test)]
+mod provider_tables;
+
+#[cfg(test)]
 mod tests {
     use serde_json::json;
 

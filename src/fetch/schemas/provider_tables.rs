@@ -1,0 +1,334 @@
+//! Checks the tables in `src/identity` against the schemas of the real providers.
+//!
+//! `.ci/update-provider-tables` sets `GANTRYCD_SCHEMAS`. The test then writes each `tags.json`, and
+//! records which of the named attributes exist. Otherwise it compares the tables with that record.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use chrono::{DateTime, Utc};
+use serde::Deserialize as _;
+use serde_json::{Value as Json, json};
+
+use crate::identity::{PROVIDERS, ProviderRules, TagScheme, overlap_attributes};
+
+use super::PrintedResource;
+
+const RECORDS: &str = "tests/provider_schemas";
+
+/// Arguments that the hooks read of every type, also if the type lacks them.
+const GENERAL_ARGUMENTS: [(&str, &str); 5] = [
+    ("aws", "account_id"),
+    ("aws", "catalog_id"),
+    ("aws", "domain_owner"),
+    ("aws", "region"),
+    ("azurerm", "subscription_id"),
+];
+
+/// The attributes of each block. A block is `TYPE`, or `data.TYPE` for a data source.
+#[derive(Default)]
+struct BlockAttributes(BTreeMap<String, BTreeSet<String>>);
+
+impl BlockAttributes {
+    fn add<'a>(&mut self, block: &str, names: impl IntoIterator<Item = &'a str>) {
+        let known = self.0.entry(block.to_owned()).or_default();
+        known.extend(names.into_iter().map(str::to_owned));
+    }
+
+    /// Reads lines `BLOCK ATTRIBUTE…`, and skips comments.
+    fn parse(text: &str) -> Self {
+        let mut blocks = Self::default();
+        for line in text.lines().filter(|line| !line.starts_with('#')) {
+            let mut words = line.split_whitespace();
+            if let Some(block) = words.next() {
+                blocks.add(block, words);
+            }
+        }
+        blocks
+    }
+
+    fn print(&self) -> String {
+        let lines = self.0.iter().map(|(block, names)| {
+            let words = [block].into_iter().chain(names).map(String::as_str);
+            Vec::from_iter(words).join(" ") + "\n"
+        });
+        lines.collect()
+    }
+
+    /// Each block, and each attribute as `BLOCK ATTRIBUTE`.
+    fn facts(&self) -> BTreeSet<String> {
+        let attributes = self
+            .0
+            .iter()
+            .flat_map(|(block, names)| names.iter().map(move |name| format!("{block} {name}")));
+        attributes.chain(self.0.keys().cloned()).collect()
+    }
+}
+
+/// The output of `providers schema -json` for one provider.
+struct RealSchema {
+    version: String,
+    schema: Json,
+}
+
+impl RealSchema {
+    fn read_all(directory: &Path) -> BTreeMap<String, Self> {
+        let versions = read_json(&directory.join("versions.json"));
+        let mut printed = read_json(&directory.join("schemas.json"));
+        let schemas = printed["provider_schemas"].as_object_mut().unwrap();
+        let schemas = schemas.iter_mut().map(|(source, schema)| {
+            let version = text(&versions["provider_selections"][source]).to_owned();
+            let (name, schema) = (source.rsplit('/').next().unwrap(), schema.take());
+            (name.to_owned(), Self { version, schema })
+        });
+        schemas.collect()
+    }
+
+    /// The part of `named` that exists.
+    fn confirm(&self, named: &BlockAttributes) -> BlockAttributes {
+        let mut existing = BlockAttributes::default();
+        for (block, names) in &named.0 {
+            let schema = match block.strip_prefix("data.") {
+                Some(name) => &self.schema["data_source_schemas"][name],
+                None => &self.schema["resource_schemas"][block],
+            };
+            if !schema.is_null() {
+                let names = names.iter().map(String::as_str);
+                existing.add(block, names.filter(|name| has_path(&schema["block"], name)));
+            }
+        }
+        existing
+    }
+
+    /// The row of `tags.json` for each resource type.
+    fn tag_rows(&self, provider: &str) -> BTreeMap<&str, Json> {
+        let rows = entries(&self.schema["resource_schemas"]).map(|(name, printed)| {
+            let printed = PrintedResource::deserialize(printed).unwrap();
+            let schema = printed.type_schema(TagScheme::for_type(name));
+            let row = match provider {
+                "aws" => json!({ "arn": schema.arn, "tags": schema.tags }),
+                _ => json!({ "tags": schema.tags }),
+            };
+            (name, row)
+        });
+        rows.collect()
+    }
+
+    /// Writes `tags.json`, unless that would lose the types of a newer version.
+    fn update_tags(&self, provider: &str) {
+        let old = read_table(provider, "tags");
+        let (rows, old_version) = (self.tag_rows(provider), text(&old["version"]));
+        if parse_version(&self.version) < parse_version(old_version) {
+            let (version, count) = (&self.version, rows.len());
+            println!(
+                "{provider}/tags.json stays at {old_version}. Of {count} types in {version}, these differ:"
+            );
+            for (name, row) in rows {
+                let kept = &old["resources"][name];
+                if *kept != row {
+                    println!("  {name}: {row}, in the table {kept}");
+                }
+            }
+            return;
+        }
+        let today = DateTime::<Utc>::from(SystemTime::now()).date_naive();
+        let rows = rows.iter().map(|(name, row)| format!("\"{name}\":{row}"));
+        let mut table = format!(
+            "{{\"provider\":{},\"version\":\"{}\",\"observed\":\"{today}\",\n\"resources\":{{\n{}\n}}",
+            old["provider"],
+            self.version,
+            Vec::from_iter(rows).join(",\n")
+        );
+        // No schema says whether a data source fills its `tags`.
+        if let Some(names) = old["data_sources_with_tags"].as_array() {
+            let names = Vec::from_iter(names.iter().map(Json::to_string)).join(",\n");
+            table += &format!(",\n\"data_sources_with_tags\":[\n{names}\n]");
+        }
+        fs::write(table_path(provider, "tags"), table + "}\n").unwrap();
+        println!("{provider}/tags.json is written for {}", self.version);
+    }
+}
+
+/// Whether a block has `name` or `outer.inner`. The outer part is a block, or an attribute with objects.
+fn has_path(block: &Json, path: &str) -> bool {
+    let (name, rest) = path.split_once('.').unwrap_or((path, ""));
+    let (attribute, nested) = (&block["attributes"][name], &block["block_types"][name]);
+    if rest.is_empty() {
+        return !attribute.is_null() || !nested.is_null();
+    }
+    has_path(&nested["block"], rest)
+        || has_path(&attribute["nested_type"], rest)
+        || type_has_path(&attribute["type"], rest)
+}
+
+/// A type is a word, `["object", ATTRIBUTES]`, or a collection such as `["set", TYPE]`.
+fn type_has_path(value_type: &Json, path: &str) -> bool {
+    let (name, rest) = path.split_once('.').unwrap_or((path, ""));
+    match value_type[0].as_str() {
+        Some("object") if rest.is_empty() => !value_type[1][name].is_null(),
+        Some("object") => type_has_path(&value_type[1][name], rest),
+        Some(_) => type_has_path(&value_type[1], path),
+        None => false,
+    }
+}
+
+/// All blocks and attributes that the tables of a provider name.
+fn named_attributes(provider: &str) -> BlockAttributes {
+    let mut named = BlockAttributes::default();
+    for (name, row) in entries(&read_table(provider, "names")) {
+        let arguments = ProviderRules::for_type(name).behavior.used_arguments(name);
+        let own = arguments.into_iter();
+        named.add(
+            name,
+            own.filter(|it| !GENERAL_ARGUMENTS.contains(&(provider, it))),
+        );
+        named.add(
+            name,
+            texts(&row["renames"]).chain(texts(&row["uncompared"])),
+        );
+    }
+    for (name, row) in entries(&read_table(provider, "data-sources")) {
+        let (data, shared) = (format!("data.{name}"), text(&row["attributes"]).split(' '));
+        named.add(name, shared.clone());
+        named.add(
+            name,
+            entries(&row["lookup"]).map(|(_, argument)| text(argument)),
+        );
+        named.add(&data, shared.chain(row["fallback"][0].as_str()));
+        named.add(&data, entries(&row["lookup"]).map(|(argument, _)| argument));
+    }
+    for name in texts(&read_table(provider, "tags")["data_sources_with_tags"]) {
+        named.add(&format!("data.{name}"), ["arn", "tags"]);
+    }
+    for (name, attributes) in overlap_attributes() {
+        if name.split('_').next() == Some(provider) {
+            named.add(name, attributes.iter().map(String::as_str));
+        }
+    }
+    for (name, references) in entries(&read_table(provider, "overlaps")["references"]) {
+        let block = match name {
+            "google_iam_policy" => "data.google_iam_policy",
+            name => name,
+        };
+        for (attribute, argument) in entries(references) {
+            named.add(block, [attribute].into_iter().chain(argument.as_str()));
+        }
+    }
+    named
+}
+
+fn in_repository(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
+}
+
+fn table_path(provider: &str, table: &str) -> PathBuf {
+    in_repository(&format!("src/identity/{provider}/{table}.json"))
+}
+
+/// Null if the provider has no such table.
+fn read_table(provider: &str, table: &str) -> Json {
+    let path = Some(table_path(provider, table)).filter(|path| path.exists());
+    path.map_or(Json::Null, |path| read_json(&path))
+}
+
+fn read_json(path: &Path) -> Json {
+    serde_json::from_slice(&fs::read(path).unwrap()).unwrap()
+}
+
+fn entries(object: &Json) -> impl Iterator<Item = (&str, &Json)> {
+    let entries = object.as_object().into_iter().flatten();
+    entries.map(|(name, value)| (&**name, value))
+}
+
+fn texts(list: &Json) -> impl Iterator<Item = &str> {
+    list.as_array().into_iter().flatten().map(text)
+}
+
+fn text(value: &Json) -> &str {
+    value.as_str().unwrap()
+}
+
+fn parse_version(version: &str) -> Vec<u32> {
+    version.split('.').map_while(|it| it.parse().ok()).collect()
+}
+
+/// The providers that have tables. Each has a folder.
+fn provider_names() -> Vec<String> {
+    let folders = fs::read_dir(in_repository("src/identity")).unwrap();
+    let mut names =
+        Vec::from_iter(folders.map(|it| it.unwrap().file_name().into_string().unwrap()));
+    names.retain(|name| {
+        ["tags", "overlaps"]
+            .iter()
+            .any(|it| table_path(name, it).exists())
+    });
+    names.sort();
+    names
+}
+
+#[test]
+fn the_tables_name_only_attributes_of_the_real_schemas() {
+    let directory = std::env::var_os("GANTRYCD_SCHEMAS").map(PathBuf::from);
+    let schemas = directory
+        .map(|it| RealSchema::read_all(&it))
+        .unwrap_or_default();
+    let read = |name: &str| fs::read_to_string(in_repository(&format!("{RECORDS}/{name}.txt")));
+    let unconfirmed = BlockAttributes::parse(&read("unconfirmed").unwrap()).facts();
+    let mut missing = BTreeSet::new();
+    for provider in provider_names() {
+        let named = named_attributes(&provider);
+        if let Some(schema) = schemas.get(&provider) {
+            if PROVIDERS.iter().any(|it| it.name == provider) {
+                schema.update_tags(&provider);
+            }
+            let header = format!("# Recorded from {provider} {}.\n", schema.version);
+            let path = in_repository(&format!("{RECORDS}/{provider}.txt"));
+            fs::write(path, header + &schema.confirm(&named).print()).unwrap();
+        }
+        let recorded = BlockAttributes::parse(&read(&provider).unwrap_or_default());
+        missing.extend(&named.facts() - &recorded.facts());
+    }
+    let unexpected = Vec::from_iter(&missing - &unconfirmed).join("\n");
+    assert!(
+        unexpected.is_empty(),
+        "no recorded schema has these: correct the table, or run .ci/update-provider-tables\n{unexpected}"
+    );
+    let listed = unconfirmed.iter().filter(|fact| fact.contains(' '));
+    let outdated = Vec::from_iter(listed.filter(|fact| !missing.contains(*fact)));
+    assert!(
+        outdated.is_empty(),
+        "remove from {RECORDS}/unconfirmed.txt: {outdated:?}"
+    );
+}
+
+#[test]
+fn a_path_leads_through_blocks_and_objects() {
+    let block = json!({
+        "attributes": {
+            "name": { "type": "string" },
+            "route": { "type": ["set", ["object", { "cidr": "string" }]] },
+            "rule": { "nested_type": { "attributes": { "port": { "type": "number" } } } },
+        },
+        "block_types": { "condition": { "block": { "attributes": { "title": {} } } } },
+    });
+    for path in [
+        "name",
+        "route.cidr",
+        "rule.port",
+        "condition",
+        "condition.title",
+    ] {
+        assert!(has_path(&block, path), "{path}");
+    }
+    for path in [
+        "nmae",
+        "name.a",
+        "route.port",
+        "rule.cidr",
+        "condition.name",
+    ] {
+        assert!(!has_path(&block, path), "{path}");
+    }
+}
