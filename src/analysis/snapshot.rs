@@ -145,7 +145,7 @@ impl Snapshot {
 
     fn find_declaration(&self, dependency: &StackDependency) -> Option<&DeclaredDependency> {
         let unit = self.stacks[dependency.reader.stack].unit.as_ref();
-        let unit = unit.filter(|_| dependency.reader.row().is_none())?;
+        let unit = unit.filter(|_| dependency.is_declared())?;
         let owner = &self.stacks[dependency.owner.stack].directory;
         unit.dependencies.iter().find(|it| it.directory == *owner)
     }

@@ -27,6 +27,11 @@ pub struct StackDependency {
 }
 
 impl StackDependency {
+    /// Whether it comes from a Terragrunt block.
+    pub fn is_declared(&self) -> bool {
+        self.reader.row().is_none()
+    }
+
     /// The name of its kind in JSON output.
     pub fn kind(&self) -> &'static str {
         match (self.reader.row(), self.owner.row()) {

@@ -90,6 +90,10 @@ fn used_files<'a>(
     let is_used = |path: &PathBuf| {
         is_module_file(path) && path.parent().is_some_and(is_module)
             || stack.is_passed(path)
+            || stack
+                .unit
+                .as_ref()
+                .is_some_and(|unit| unit.depends_on(path))
             || may_set_variables(stack, path)
             || settings_files.contains(path)
             || read_files.iter().any(|files| files.contains(path))

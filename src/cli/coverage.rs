@@ -5,10 +5,11 @@ use std::time::SystemTime;
 use crate::analysis::Snapshot;
 use crate::fetch::is_missing_default;
 use crate::identity::{Mode, NoIdentity};
-use crate::plan::{IdentityAfter, ResolvedRow};
+use crate::plan::{IdentityAfter, ResolvedRow, Stack};
 use crate::project::INVENTORY_DIRECTORY;
 use crate::report::{count_noun, join_names};
 use crate::settings::Settings;
+use crate::terragrunt::UnitGap;
 use crate::text::escape_control_characters;
 
 /// Counts the managed resources of supported providers that have neither an identity nor a slot, and
@@ -24,6 +25,14 @@ pub(super) fn count_rows_not_compared(snapshot: &Snapshot) -> usize {
         })
     });
     rows.count()
+}
+
+/// The Terragrunt units with an incomplete root module and without a real plan.
+pub(super) fn find_unpredicted_units(
+    snapshot: &Snapshot,
+) -> impl Iterator<Item = (&Stack, UnitGap)> {
+    let predicted = snapshot.stacks.iter().filter(|stack| stack.plan.is_none());
+    predicted.filter_map(|stack| Some((&**stack, stack.unit.as_ref()?.gap?)))
 }
 
 fn lacks_identity(row: &ResolvedRow) -> bool {

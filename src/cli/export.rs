@@ -11,7 +11,7 @@ use crate::plan::Stack;
 use crate::report::json::{
     FORMAT_VERSION, dependency_object_json, location_json, row_name_json, state_json,
 };
-use crate::report::{Markup, ResourceReport, row_name};
+use crate::report::{Markup, ResourceReport, describe_dependency, row_name};
 use crate::state::{merge_objects, resource_json, resource_order};
 use crate::text::escape_control_characters;
 
@@ -109,9 +109,7 @@ fn render_text(snapshot: &Snapshot) -> String {
         write_line(format!("duplicate {}: {}", group.id, claimants.join(", ")));
     }
     for dependency in exported_dependencies(snapshot) {
-        let [reader, owner] =
-            [dependency.reader, dependency.owner].map(|it| row_name(snapshot, it));
-        write_line(format!("{reader} reads {owner}"));
+        write_line(describe_dependency(snapshot, dependency));
     }
     out
 }

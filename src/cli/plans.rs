@@ -141,6 +141,18 @@ impl PlanOption {
             ) => message,
             PlanOptionError::File(_)
             | PlanOptionError::Terminal
+            | PlanOptionError::Unreadable(_)
+                if Path::new(directory).join("terragrunt.hcl").exists() =>
+            {
+                let run = format!("terragrunt --working-dir={directory}");
+                format!(
+                    "{message}\n  help: pass the JSON of a saved plan:\n    \
+                     {run} plan -out=plan.bin\n    \
+                     {run} show -json plan.bin | gantrycd-ls check --plan {stack}=-"
+                )
+            }
+            PlanOptionError::File(_)
+            | PlanOptionError::Terminal
             | PlanOptionError::Unreadable(_) => format!(
                 "{message}\n  help: pass the JSON of a saved plan, from `tofu` or `terraform`:\n    \
                  tofu -chdir={directory} plan -out=plan.bin\n    \

@@ -40,6 +40,9 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
                 step.command(stack)
             );
         }
+        if let Some(gap) = unit_gap(stack) {
+            line += &format!("; its next apply is unknown, because {gap}");
+        }
         escape_control_characters(&line) + "\n"
     });
     super::print(&String::from_iter(lines))?;
@@ -79,5 +82,9 @@ fn next_step_json(advisor: &Advisor, stack: &Stack) -> Value {
     let step = advisor.next_step(stack);
     let step =
         step.map(|it| json!({ "cause": it.describe_cause(stack), "command": it.command(stack) }));
-    json!({ "next_step": step })
+    json!({ "next_step": step, "unknown_apply": unit_gap(stack) })
+}
+
+fn unit_gap(stack: &Stack) -> Option<String> {
+    Some(stack.unit.as_ref()?.gap?.to_string())
 }

@@ -1,4 +1,4 @@
-//! Runs one command of `tofu`, `terraform` or `az`, with a time limit, and ends all processes that
+//! Runs one command of `tofu`, `terraform`, `terragrunt` or `az`, with a time limit, and ends all processes that
 //! it started.
 
 use std::io::{self, Read};
@@ -16,7 +16,8 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::CancelToken;
 
-/// All commands that are ever run. None of them changes an existing state or installs anything.
+/// All commands that are ever run. None of them changes an existing state. Only Terragrunt
+/// installs anything.
 #[derive(Debug)]
 pub(super) enum ToolCommand {
     /// Initialises the backend in a temporary directory, with these backend files.
@@ -29,6 +30,11 @@ pub(super) enum ToolCommand {
     Schemas,
     /// Makes the Azure CLI print a token, with these options.
     AzureToken(Vec<String>),
+    /// Makes Terragrunt print its version, a state or the Terraform workspaces.
+    Terragrunt {
+        arguments: &'static [&'static str],
+        environment: Vec<(String, String)>,
+    },
 }
 
 impl ToolCommand {
@@ -40,6 +46,7 @@ impl ToolCommand {
             ToolCommand::Workspaces => &["workspace", "list", "-no-color"],
             ToolCommand::Schemas => &["providers", "schema", "-json", "-no-color"],
             ToolCommand::AzureToken(_) => &["account", "get-access-token", "--output=json"],
+            ToolCommand::Terragrunt { arguments, .. } => arguments,
         };
         command.args(arguments);
         match self {
@@ -183,6 +190,9 @@ impl ToolProcess {
                 {
                     command.env_remove(&name);
                 }
+            }
+            if let ToolCommand::Terragrunt { environment, .. } = &tool_command {
+                command.envs(environment.iter().cloned());
             }
             command
                 .env("TF_IN_AUTOMATION", "1")

@@ -18,6 +18,7 @@ use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, run_stack_tool, select_tool,
 };
 use super::targets::{FetchTarget, relative_directory};
+use super::terragrunt;
 use super::workspaces::WorkspaceScheme;
 
 /// Backends whose `init` only reads. Others create what is missing: `gcs` an empty state, `cloud`
@@ -37,6 +38,11 @@ pub(super) async fn initialise(
     deadline: Instant,
 ) -> Result<FetchTarget, FetchOutcome> {
     let stack = &target.stack;
+    if stack.unit.is_some() {
+        // Terragrunt runs `init` itself.
+        terragrunt::check_unit(context, target, deadline).await?;
+        return Ok(target.clone());
+    }
     let Some(backend) = stack
         .backend
         .as_ref()

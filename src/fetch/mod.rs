@@ -16,6 +16,7 @@ mod schemas;
 mod status;
 mod store;
 mod targets;
+mod terragrunt;
 mod tool;
 mod tool_errors;
 mod workspaces;

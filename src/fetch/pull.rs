@@ -19,6 +19,7 @@ use super::init::{initialise, not_initialised_message, owns_directory};
 use super::schemas::RequestedSchemas;
 use super::store::{self, InventoryWrite};
 use super::targets::{FetchTarget, relative_directory};
+use super::terragrunt::{self, UnitTurns};
 use super::tool::InstalledTools;
 use super::tool_errors;
 use super::workspaces::{WorkspaceScheme, workspace_variable};
@@ -35,6 +36,7 @@ pub(super) struct FetchContext {
     pub(super) tools: InstalledTools,
     pub(super) client: ServiceClient,
     pub(super) schemas: RequestedSchemas,
+    pub(super) unit_turns: UnitTurns,
     /// The time limit for one stack.
     pub(super) timeout: Duration,
     pub(super) force: bool,
@@ -203,7 +205,9 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
 /// `providers schema` reads the state for which the directory is initialised. If that is the state
 /// of another stack, it may be missing, and some backends would create it.
 fn may_read_schemas(target: &FetchTarget) -> bool {
-    target.scheme == WorkspaceScheme::Plain || owns_directory(&target.stack)
+    let is_own = target.scheme == WorkspaceScheme::Plain || owns_directory(&target.stack);
+    // The providers of a unit are in Terragrunt's cache.
+    is_own && target.stack.unit.is_none()
 }
 
 /// Deletes the inventory of a stack whose backend has no state, but only with `force`. The error
@@ -272,6 +276,9 @@ async fn pull_state(
             return Err(failure.into());
         }
     }
+    if target.stack.unit.is_some() {
+        return terragrunt::pull_state(context, target, deadline).await;
+    }
     let read = |stdout: &mut StdoutReader| state::read_stream(skip_warnings(stdout)?);
     let (tool, read) = run_stack_tool(context, target, ToolCommand::State, deadline, read).await?;
     match read {
@@ -329,6 +336,9 @@ pub(super) async fn list_workspaces(
     target: &FetchTarget,
     deadline: Instant,
 ) -> Result<Vec<String>, FetchOutcome> {
+    if target.stack.unit.is_some() {
+        return terragrunt::list_workspaces(context, target, deadline).await;
+    }
     let command = ToolCommand::Workspaces;
     let (tool, list) = run_stack_tool(context, target, command, deadline, read_list).await?;
     let list = list.map_err(|problem| {
@@ -415,6 +425,27 @@ pub(super) async fn run_stack_tool<T: Send + 'static>(
     read: impl FnOnce(&mut StdoutReader) -> T + Send + 'static,
 ) -> Result<(Tool, T), FetchOutcome> {
     let (tool, program) = select_tool(context, target)?;
+    let program = (tool.as_str(), program);
+    match run_program(context, target, program, command, deadline, read).await {
+        Ok(parsed) => Ok((tool, parsed)),
+        Err(FetchOutcome::Failed(mut failure)) if failure.kind == FailureKind::NotInitialised => {
+            failure.message = not_initialised_message(context, target, tool);
+            Err(failure.into())
+        }
+        Err(outcome) => Err(outcome),
+    }
+}
+
+/// Runs a command in the directory of a stack. The program has a name and a path.
+pub(super) async fn run_program<T: Send + 'static>(
+    context: &FetchContext,
+    target: &FetchTarget,
+    (name, program): (&str, &Path),
+    command: ToolCommand,
+    deadline: Instant,
+    read: impl FnOnce(&mut StdoutReader) -> T + Send + 'static,
+) -> Result<T, FetchOutcome> {
+    let has_run_init = target.temporary.is_some() || target.stack.unit.is_some();
     let call = ToolCall {
         program,
         directory: &target.directory,
@@ -424,18 +455,16 @@ pub(super) async fn run_stack_tool<T: Send + 'static>(
         cancel: &context.cancel,
     };
     let output = run_tool(command, call, read).await;
-    let name = tool.as_str();
     let (kind, message) = match (output.exit, output.parsed) {
-        (ToolExit::Exited(status), Some(parsed)) if status.success() => return Ok((tool, parsed)),
+        (ToolExit::Exited(status), Some(parsed)) if status.success() => return Ok(parsed),
         (ToolExit::Cancelled, _) => return Err(FetchOutcome::Cancelled),
         (ToolExit::Exited(status), _) => {
             let kind = match tool_errors::failure_kind(&output.stderr) {
                 // many errors of `init` mention `init`
-                FailureKind::NotInitialised if target.temporary.is_some() => FailureKind::Failed,
+                FailureKind::NotInitialised if has_run_init => FailureKind::Failed,
                 kind => kind,
             };
             let message = match kind {
-                FailureKind::NotInitialised => not_initialised_message(context, target, tool),
                 FailureKind::NoCredentials => "no credentials".to_owned(),
                 _ => format!("`{name}` failed ({status})"),
             };

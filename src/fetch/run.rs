@@ -15,6 +15,7 @@ use super::pull::{
 };
 use super::schemas::RequestedSchemas;
 use super::targets::FetchTarget;
+use super::terragrunt::UnitTurns;
 use super::tool::InstalledTools;
 use super::tool_errors;
 use super::workspaces::{
@@ -62,6 +63,7 @@ impl FetchRun {
             tools: InstalledTools::from_environment(),
             client: ServiceClient::new(self.settings.timeout()),
             schemas: RequestedSchemas::default(),
+            unit_turns: UnitTurns::default(),
             timeout: self.settings.timeout(),
             force: self.force,
             always_init: self.always_init,

@@ -260,8 +260,18 @@ fn target(stack: &Arc<Stack>) -> FetchTarget {
     }
 }
 
+/// Whether the state is not among the files of the workspace. A unit can keep a local state in
+/// Terragrunt's cache.
 fn is_remote(stack: &Stack) -> bool {
-    stack.backend.as_ref().is_some_and(|it| !it.is_local())
+    let backend = stack.backend.as_deref();
+    let has_file = stack
+        .state
+        .as_ref()
+        .is_some_and(|it| it.file.format != StateFormat::Inventory);
+    let is_in_cache = stack.unit.as_ref().is_some_and(|unit| !unit.is_excluded)
+        && !has_file
+        && backend.is_none_or(|it| it.text("path").is_none());
+    is_in_cache || backend.is_some_and(|it| !it.is_local())
 }
 
 /// Whether the configuration changed after the state was cached. Also true if no state is cached,
@@ -281,6 +291,7 @@ fn is_config_newer(snapshot: &Snapshot, stack: &Stack) -> bool {
     let mut editable = files
         .map(|file| &file.path)
         .chain(&stack.backend_files)
+        .chain(stack.unit.iter().flat_map(|unit| unit.read_files()))
         .map(|path| snapshot.resolve_symlink(path))
         .filter(|path| is_editable(path));
     editable.any(|path| modified(path).is_some_and(|modified_at| modified_at > cached_at))

@@ -93,6 +93,7 @@ pub(super) fn workspace_variable<'a>(
     use {ToolCommand::*, WorkspaceScheme::*};
     // `init` and `workspace list` must not select a workspace that may be missing.
     match (&target.scheme, command) {
+        (_, Terragrunt { .. }) => None,
         (Plain, Init(_) | Workspaces) | (CreatesDefault, Workspaces) => Some(DEFAULT_WORKSPACE),
         (_, Init(_)) | (Single(_) | Matched, Workspaces) => None,
         (Single(name), _) if target.is_default_workspace() => name.as_deref(),
@@ -363,7 +364,7 @@ fn needs_list(target: &FetchTarget) -> bool {
 
 /// Whether the user asked for the default workspace, or a cached state shows that it exists. The
 /// output of `show -json` has no lineage, and can come from any workspace.
-fn may_read_default(target: &FetchTarget) -> bool {
+pub(super) fn may_read_default(target: &FetchTarget) -> bool {
     let state = target.stack.state.as_ref().map(|state| &state.file);
     let is_cached =
         state.is_some_and(|it| it.format == StateFormat::Inventory && it.lineage.is_some());

@@ -110,8 +110,10 @@ fn draw_dependency(
         objects if objects == reads.len() => count_noun(objects, "object"),
         objects => format!("the state and {}", count_noun(objects, "object")),
     };
+    let is_declared = reads.iter().any(|read| read.is_declared());
+    let kind = if is_declared { " (declared)" } else { "" };
     let title = format!(
-        "{} reads {parts} of {}",
+        "{} reads {parts} of {}{kind}",
         graph.name(dependency.reader),
         graph.name(dependency.owner)
     );

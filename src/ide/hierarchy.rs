@@ -20,6 +20,8 @@ pub struct RelatedStack {
     pub target: NavigationTarget,
     /// The headers of the data sources, sorted. They are in the file where the reader is shown.
     pub data_sources: Vec<Span>,
+    /// Whether a Terragrunt block declares one of the dependencies.
+    pub is_declared: bool,
 }
 
 /// The stacks that use the block whose header is at `offset`, and the location of the block.
@@ -60,12 +62,14 @@ pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
     let related = readers
         .into_iter()
         .filter_map(|((stack, _), dependencies)| {
+            let is_declared = dependencies.iter().any(|it| it.is_declared());
             let targets = reader_targets(snapshot, dependencies);
             let target = targets.first()?.clone();
             Some(RelatedStack {
                 stack,
                 target,
                 data_sources: targets.iter().map(|it| it.location.span).collect(),
+                is_declared,
             })
         });
     related.collect()
@@ -88,6 +92,7 @@ pub fn owner_stacks(
     }
     let related = owners.into_iter().filter_map(|(stack, (owned, readers))| {
         let target = targets(snapshot, owned).into_iter().next()?;
+        let is_declared = readers.iter().any(|it| it.is_declared());
         let readers = reader_targets(snapshot, readers).into_iter();
         let in_file = readers.filter(|target| *target.location.path == *path);
         let mut spans: Vec<_> = in_file.map(|it| it.location.span).collect();
@@ -98,6 +103,7 @@ pub fn owner_stacks(
             stack,
             target,
             data_sources: spans,
+            is_declared,
         })
     });
     related.collect()

@@ -48,7 +48,7 @@ pub(super) fn incoming_calls(
     let calls = readers.filter_map(|reader| {
         let path = &reader.target.location.path;
         Some(lsp::CallHierarchyIncomingCall {
-            from: to_hierarchy_item(session, snapshot, reader.stack, &reader.target)?,
+            from: related_item(session, snapshot, &reader)?,
             from_ranges: data_source_ranges(session, snapshot, path, &reader),
         })
     });
@@ -67,7 +67,7 @@ pub(super) fn outgoing_calls(
     let owners = ide::owner_stacks(snapshot, stack, &path, item_span).into_iter();
     let calls = owners.filter_map(|owner| {
         Some(lsp::CallHierarchyOutgoingCall {
-            to: to_hierarchy_item(session, snapshot, owner.stack, &owner.target)?,
+            to: related_item(session, snapshot, &owner)?,
             from_ranges: data_source_ranges(session, snapshot, &path, &owner),
         })
     });
@@ -84,6 +84,18 @@ fn find_stack<'a>(
         .snapshots()
         .find(|snapshot| *snapshot.root == *data.root)?;
     Some((snapshot, snapshot.stack_id(&data.stack)?))
+}
+
+fn related_item(
+    session: &Session,
+    snapshot: &Snapshot,
+    related: &RelatedStack,
+) -> Option<lsp::CallHierarchyItem> {
+    let mut item = to_hierarchy_item(session, snapshot, related.stack, &related.target)?;
+    if related.is_declared {
+        item.detail.get_or_insert_default().push_str(" (declared)");
+    }
+    Some(item)
 }
 
 fn to_hierarchy_item(

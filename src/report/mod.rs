@@ -23,8 +23,8 @@ pub(crate) use lasting::lasting_relations;
 pub(crate) use missing_owner::MissingOwner;
 pub(crate) use phrases::describe_gap;
 pub use phrases::{
-    MAX_NAMES, Markup, count_noun, describe_state, join_names, name_in_stack, row_name,
-    timing_prefix,
+    MAX_NAMES, Markup, count_noun, describe_dependency, describe_state, join_names, name_in_stack,
+    row_name, timing_prefix,
 };
 pub use pipeline_log::{OutputSyntax, escape_output};
 pub use query::{QueryKind, Relation, ResourceMatch, ResourceMatches, find_resources};

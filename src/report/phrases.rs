@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use crate::analysis::Snapshot;
 use crate::checks::format_age;
-use crate::claims::{RowOrStack, Timing};
+use crate::claims::{RowOrStack, StackDependency, Timing};
 use crate::identity::{Identity, NoIdentity};
 use crate::plan::Stack;
 use crate::project::AddressGap;
@@ -91,6 +91,15 @@ pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
         "{} of {}",
         name_in_stack(snapshot, row),
         snapshot.stacks[row.stack].name
+    )
+}
+
+/// `READER of STACK reads OWNER of STACK`.
+pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) -> String {
+    let (reader, stack) = (snapshot.reader_name(dependency), dependency.reader.stack);
+    format!(
+        "{reader} of {stack} reads {}",
+        row_name(snapshot, dependency.owner)
     )
 }
 

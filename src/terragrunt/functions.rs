@@ -51,7 +51,10 @@ pub(super) fn find(name: &str) -> Option<TerragruntFunction> {
         "read_terragrunt_config" => read_terragrunt_config,
         "read_tfvars_file" => read_tfvars_file,
         "fileexists" => fileexists,
-        "mark_as_read" => |_, arguments| arguments.first().cloned().ok_or(EvalError),
+        "mark_as_read" => |scope, arguments| mark_as_read(scope, arguments).cloned(),
+        "sops_decrypt_file" => {
+            |scope, arguments| mark_as_read(scope, arguments).map(|_| Value::unknown())
+        }
         "get_terraform_commands_that_need_vars" => |_, _| Ok(Value::texts(COMMANDS_WITH_VARIABLES)),
         "get_terraform_commands_that_need_locking" => |_, _| Ok(Value::texts(COMMANDS_WITH_LOCKS)),
         "get_terraform_commands_that_need_input" => |_, _| Ok(Value::texts(COMMANDS_WITH_INPUT)),
@@ -160,6 +163,15 @@ fn fileexists(scope: &FileScope, arguments: &[Value]) -> EvalResult {
         let entry = scope.entry_beside(path).filter(|_| !path.starts_with('~'));
         Ok(entry.map_or_else(Value::unknown, |it| Value::bool(it.is_file())))
     })
+}
+
+/// Records that the unit depends on the file in the first argument, and returns that argument.
+fn mark_as_read<'a>(scope: &FileScope, arguments: &'a [Value]) -> Result<&'a Value, EvalError> {
+    let path = arguments.first().ok_or(EvalError)?;
+    if let Some(path) = path.as_text() {
+        scope.context.entry(&scope.resolve_path(path));
+    }
+    Ok(path)
 }
 
 fn read_terragrunt_config(scope: &FileScope, arguments: &[Value]) -> EvalResult {

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::config::{Backend, BackendConfig, BlockRef, ConfigFile};
-use crate::eval::{Location, PieceText, TextPiece, Value};
+use crate::eval::{Location, PieceText, TextPiece};
 use crate::text::Span;
 
 use super::context::SharedContext;
@@ -32,14 +32,13 @@ pub(crate) struct GeneratedFile {
 }
 
 impl GeneratedFile {
-    /// The file with this name and these contents. `block` is the header of its `generate` block.
+    /// The file with this name and this text. `block` is the header of its `generate` block.
     pub(super) fn shared(
         context: &SharedContext,
         name: &str,
-        contents: &Value,
+        pieces: Vec<TextPiece>,
         block: &Location,
     ) -> Arc<Self> {
-        let pieces = TextPiece::split(contents, block);
         let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one((name, block, &pieces));
         context.generated.get_or_compute(hash, || {
             let path = block.path.join(format!("{hash:016x}")).join(name);

@@ -6,7 +6,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::config::{ConfigFile, MissingFiles, Module, is_configuration, is_variables_file};
-use crate::eval::Value;
+use crate::eval::{TextPiece, Value};
+use crate::limits::Limit;
 
 use super::context::{UnitContext, file_name};
 use super::download::find_download;
@@ -29,6 +30,8 @@ pub(super) fn is_module_input(name: &str) -> bool {
 pub(super) struct RootFiles {
     /// The directory at which the paths of module calls start.
     directory: Arc<Path>,
+    /// The real directory of the files beside `terragrunt.hcl`.
+    pub(super) own_directory: Arc<Path>,
     /// By name. `None` is a file with unknown content.
     by_name: BTreeMap<Box<str>, Option<Arc<ConfigFile>>>,
     pub(super) generated: Vec<Arc<GeneratedFile>>,
@@ -49,8 +52,11 @@ impl RootFiles {
             is_configuration(file_name(&file.path))
                 && !file.content.as_deref().is_some_and(has_signature)
         };
+        let own_directory =
+            own_directory.map_or_else(|| context.directory.into(), |it| it.path.clone());
         let mut files = Self {
-            directory: own_directory.map_or_else(|| context.directory.into(), |it| it.path.clone()),
+            directory: Arc::clone(&own_directory),
+            own_directory,
             by_name: BTreeMap::new(),
             generated: Vec::new(),
             local_source: None,
@@ -164,14 +170,24 @@ impl RootFiles {
             return Ok(());
         }
         let contents = field(&block.value, "contents").unwrap_or_else(|| Value::text(""));
-        let file = GeneratedFile::shared(context.shared, name, &contents, &block.location);
+        let pieces = TextPiece::split(&contents, &block.location);
+        // Each unknown piece needs a search through the others.
+        let unknown = pieces.iter().filter(|it| it.known_text().is_none()).count();
+        if !context
+            .budget
+            .spend_stack_steps(unknown.saturating_mul(pieces.len()))
+        {
+            return Err(UnitGap::Limit(Limit::StackSteps));
+        }
+        let file = GeneratedFile::shared(context.shared, name, pieces, &block.location);
         if !file.has_only_backend {
             self.by_name.insert(name.into(), Some(file.file.clone()));
         }
         if file.may_have_more {
-            match is_configuration(name) {
-                true => context.add_gap(UnitGap::UnknownGeneratedFile),
-                false => _ = self.by_name.insert(name.into(), None),
+            if is_configuration(name) {
+                context.add_gap(UnitGap::UnknownGeneratedFile);
+            } else {
+                self.by_name.insert(name.into(), None);
             }
         }
         self.generated.push(file);

@@ -186,6 +186,11 @@ impl<'a> FileScope<'a> {
         value
     }
 
+    pub(super) fn evaluate_locals(&self) {
+        self.local_attributes()
+            .for_each(|local| _ = self.evaluate_once(local));
+    }
+
     /// All locals as an object.
     pub(super) fn locals(&self) -> Value {
         let value = |local| self.evaluate_once(local).unwrap_or_else(Value::unknown);

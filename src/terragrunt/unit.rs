@@ -10,14 +10,14 @@ use crate::text::{Source, Span};
 
 use super::arguments::{VariableArgument, find_environment, find_variable_arguments};
 use super::backend::find_backend;
-use super::context::{Mount, Reads, SharedContext, UnitContext};
+use super::context::{Mount, Reads, SharedContext, UnitContext, file_name};
 use super::dependencies::{DeclaredDependency, find_dependencies};
-use super::file::{TerragruntFile, UNIT_FILES};
+use super::file::{TerragruntFile, UNIT_FILES, is_entry_file};
 use super::file_cache::PathEntry;
 use super::gap::UnitGap;
 use super::generated::GeneratedFile;
 use super::merge::MergeStrategy;
-use super::root_module::RootFiles;
+use super::root_module::{RootFiles, is_module_input};
 use super::scope::FileScope;
 use super::sections::Sections;
 
@@ -54,6 +54,8 @@ pub(crate) struct Unit {
     pub(crate) may_select_workspace: bool,
     /// The files outside of the workspace's configuration in which its values have locations.
     pub(crate) data_files: BTreeMap<Arc<Path>, Source>,
+    /// The directory with its `terragrunt.hcl`. For a stack file, that is the source of its block.
+    template: Arc<Path>,
     pub(super) code: UnitCode,
     pub(super) includes: Vec<Arc<Path>>,
     reads: Box<[Arc<PathEntry>]>,
@@ -131,7 +133,12 @@ impl Unit {
         }
         let includes = scope.iter().flat_map(FileScope::includes);
         let included = includes.filter_map(|include| include.scope.as_ref());
-        unit.includes = included.map(|it| it.file.path.clone()).collect();
+        unit.includes = included.clone().map(|it| it.file.path.clone()).collect();
+        // A local that only a hook or a role needs can read a file too.
+        scope
+            .iter()
+            .chain(included)
+            .for_each(FileScope::evaluate_locals);
         let mut reads = context.take_reads();
         reads.extend(&placement.reads);
         reads.entries.sort_unstable_by_key(Arc::as_ptr);
@@ -173,6 +180,7 @@ impl Unit {
                 || environment.entry_value("TF_WORKSPACE").is_some(),
             environment,
             inputs: sections.inputs.unwrap_or_else(no_inputs),
+            template: files.own_directory,
             generated: files.generated,
             local_source: files.local_source,
             code,
@@ -187,10 +195,28 @@ impl Unit {
         self.reads.iter().map(|entry| &entry.path)
     }
 
+    /// The files among these paths.
+    pub(crate) fn read_files(&self) -> impl Iterator<Item = &Arc<Path>> {
+        let files = self.reads.iter().filter(|entry| entry.is_file());
+        files.map(|entry| &entry.path)
+    }
+
     /// Whether its evaluation has looked at a path.
     pub(crate) fn reads(&self, path: &Path) -> bool {
         self.read_paths()
             .any(|it| it.as_os_str() == path.as_os_str())
+    }
+
+    /// Whether a change of a file may change the unit: it reads the file, or copies it into its
+    /// root module. The file may be deleted.
+    pub(crate) fn depends_on(&self, path: &Path) -> bool {
+        let copied = [Some(&self.template), self.local_source.as_ref()];
+        let is_copied = copied
+            .into_iter()
+            .flatten()
+            .any(|it| path.parent() == Some(it));
+        self.reads(path)
+            || is_copied && (is_module_input(file_name(path)) || is_entry_file(file_name(path)))
     }
 
     /// Whether Terragrunt reads a variables file, or passes it to Terraform.

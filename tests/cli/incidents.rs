@@ -40,7 +40,8 @@ fn check_incident(path: &Path) {
             .any(|finding| {
                 let texts = format!("{} {}", finding["message"], finding["related"]);
                 matches!(finding["severity"].as_str(), Some("error" | "warning"))
-                    && Path::new(finding["path"].as_str().unwrap()).starts_with(directory)
+                    && (directory == "."
+                        || Path::new(finding["path"].as_str().unwrap()).starts_with(directory))
                     && names
                         .split('"')
                         .skip(1)

@@ -31,6 +31,7 @@ mod repository;
 mod security;
 #[path = "../support/mod.rs"]
 mod support;
+mod terragrunt;
 
 use std::path::Path;
 use std::process::{Command, Output, Stdio};

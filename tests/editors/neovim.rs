@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 use crate::support::states::{StateServer, bucket};
+use crate::support::terragrunt::AppliedUnits;
 use crate::support::tools;
 use crate::{TIMEOUT, configuration, run_editor, script};
 
@@ -110,6 +111,13 @@ fn diagnostics_appear_in_all_files() {
 fn a_backend_file_is_checked_on_disk_and_while_typing() {
     if let Some(neovim) = neovim() {
         run_with_plugin_in(&Example::with_backend_file(), "backend_file", &neovim, &[]);
+    }
+}
+
+#[test]
+fn terragrunt_units_have_findings_after_a_refresh() {
+    if let Some((neovim, units)) = neovim().zip(AppliedUnits::refreshed()) {
+        run_with_plugin_in(&units.workspace, "terragrunt", &neovim, &[]);
     }
 }
 

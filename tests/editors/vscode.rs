@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use crate::support::example::Example;
+use crate::support::terragrunt::AppliedUnits;
 use crate::support::tools;
 
 const CODE_SERVER: &str = "4.139.1";
@@ -240,6 +241,13 @@ fn github_settings_and_workflows_have_all_features() {
 #[test]
 fn a_backend_file_is_checked_on_disk_and_while_typing() {
     run_suite("backend", &Example::with_backend_file(), "");
+}
+
+#[test]
+fn terragrunt_units_have_findings_after_a_refresh() {
+    if let Some(units) = AppliedUnits::refreshed() {
+        run_suite("terragrunt", &units.workspace, "");
+    }
 }
 
 #[test]

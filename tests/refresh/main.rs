@@ -18,6 +18,7 @@ mod real;
 mod schemas;
 #[path = "../support/mod.rs"]
 mod support;
+mod terragrunt;
 mod wrappers;
 
 use std::collections::BTreeSet;

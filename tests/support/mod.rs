@@ -14,4 +14,5 @@ pub mod simulated_aws;
 pub mod states;
 pub mod terminal;
 pub mod terraform;
+pub mod terragrunt;
 pub mod tools;

@@ -85,6 +85,11 @@ impl StateServer {
         Self { port, storage }
     }
 
+    /// The URL of a state.
+    pub fn address(&self, name: &str) -> String {
+        format!("http://127.0.0.1:{}/{name}", self.port)
+    }
+
     /// The `backend` block of a stack. Its credentials are in the environment.
     pub fn backend(&self, name: &str) -> String {
         let port = self.port;

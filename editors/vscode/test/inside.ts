@@ -10,6 +10,7 @@ import { findings } from './suite/findings';
 import { folders } from './suite/folders';
 import { github } from './suite/github';
 import { server } from './suite/server';
+import { terragrunt } from './suite/terragrunt';
 import { views } from './suite/views';
 import { type Test, waitUntil } from './tools';
 
@@ -21,6 +22,7 @@ const SUITES: Record<string, Test[]> = {
   backend,
   beside,
   github,
+  terragrunt,
 };
 const TESTS = SUITES[process.env['GANTRYCD_SUITE'] ?? 'one'] ?? [];
 

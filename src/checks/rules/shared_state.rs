@@ -65,6 +65,7 @@ use crate::analysis::{Snapshot, StateConflict};
 use crate::checks::allow::allow_fix;
 use crate::checks::{Check, CheckScope, Finding, Severity};
 use crate::claims::{Harm, SharedKey};
+use crate::eval::Location;
 use crate::plan::Stack;
 use crate::project::locating_arguments;
 
@@ -120,7 +121,7 @@ fn report_stack<'a>(
         ))
         .with_related(
             format!("{} has the same state", other.name),
-            other.backend_location()?,
+            locate_address(other)?,
         )
         .with_notes(describe_backend_files(snapshot, stack))
         .with_notes((own.len() > 1).then(|| format!("{writers} stacks write it in total")))
@@ -130,7 +131,7 @@ fn report_stack<'a>(
 }
 
 fn describe_harm(stack: &Stack, other: &Stack, conflict: &StateConflict) -> Option<Finding> {
-    let location = stack.backend_location()?;
+    let location = locate_address(stack)?;
     let Some((first, rest)) = conflict.destroyed.split_first() else {
         let finding = CHECK
             .finding(
@@ -170,6 +171,15 @@ fn describe_harm(stack: &Stack, other: &Stack, conflict: &StateConflict) -> Opti
     Some(finding)
 }
 
+/// The `remote_state` of a unit, or else the backend block.
+fn locate_address(stack: &Stack) -> Option<Location> {
+    let of_unit = stack
+        .unit
+        .as_ref()
+        .and_then(|it| it.backend_location.clone());
+    of_unit.or_else(|| stack.backend_location())
+}
+
 fn describe_backend_files(snapshot: &Snapshot, stack: &Stack) -> Vec<String> {
     let paths = stack.backend_files.iter().map(|it| snapshot.relative(it));
     paths
@@ -183,10 +193,11 @@ fn describe_remedy(stack: &Stack) -> String {
         .backend
         .as_deref()
         .and_then(|it| locating_arguments(&it.kind).last());
-    let change = format!(
-        "change `{}` in the newer directory",
-        argument.unwrap_or(&"path")
-    );
+    let argument = argument.unwrap_or(&"path");
+    let change = match stack.unit {
+        Some(_) => format!("give the newer unit its own `{argument}`"),
+        None => format!("change `{argument}` in the newer directory"),
+    };
     format!("{change}, and initialise it again without migrating the state")
 }
 

@@ -1,7 +1,12 @@
 //! The lines after the summary of `check`, which say what it could not check.
 
+use std::collections::BTreeMap;
+
+use crate::analysis::Snapshot;
+use crate::cli::coverage::find_unpredicted_units;
 use crate::report::count_noun;
 use crate::setup::Advisor;
+use crate::text::escape_control_characters;
 
 use super::report::CheckReport;
 
@@ -29,6 +34,7 @@ pub(super) fn render(report: &CheckReport) -> String {
             count_noun(count, "state")
         );
     }
+    notes += &describe_units(report.snapshot);
     let (subject, pronoun) = match report.encrypted_files {
         0 => return notes,
         1 => ("1 file is".to_owned(), "it"),
@@ -37,5 +43,31 @@ pub(super) fn render(report: &CheckReport) -> String {
     format!(
         "{notes}{subject} encrypted by git-crypt, so nothing in {pronoun} was checked. Decrypt \
          {pronoun} with `git-crypt unlock`.\n"
+    )
+}
+
+/// The Terragrunt units whose next apply is unknown, by reason, and the units that are not known.
+fn describe_units(snapshot: &Snapshot) -> String {
+    let mut by_gap: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+    for (stack, gap) in find_unpredicted_units(snapshot) {
+        by_gap.entry(gap).or_default().push(&stack.name);
+    }
+    let mut lines = Vec::from_iter(by_gap.into_iter().map(|(gap, names)| {
+        let (count, first) = (count_noun(names.len(), "unit"), names[0]);
+        let more = if names.len() > 1 { ", …" } else { "" };
+        format!("The next apply is unknown for {count} ({first}{more}): {gap}.")
+    }));
+    if let [first, others @ ..] = snapshot.unread_stack_files() {
+        let more = if others.is_empty() { "" } else { " and others" };
+        lines.push(format!(
+            "Some units of {}{more} were not checked: a stack has a remote or unknown source, or \
+             Terragrunt refuses the file.",
+            snapshot.relative(&first.path)
+        ));
+    }
+    String::from_iter(
+        lines
+            .iter()
+            .map(|line| escape_control_characters(line) + "\n"),
     )
 }

@@ -5,7 +5,7 @@ use serde::Serialize;
 use crate::analysis::Snapshot;
 use crate::checks::{Finding, Severity};
 use crate::cli::LoadedWorkspace;
-use crate::cli::coverage::count_rows_not_compared;
+use crate::cli::coverage::{count_rows_not_compared, find_unpredicted_units};
 
 use super::finding_group::{FindingGroup, count_problems, group_findings};
 
@@ -45,6 +45,8 @@ pub(super) struct CheckSummary {
     pub(super) stacks_without_state: usize,
     pub(super) stacks_with_older_inventory: usize,
     pub(super) rows_not_compared: usize,
+    pub(super) units_not_predicted: usize,
+    pub(super) unread_stack_files: usize,
     pub(super) errors: usize,
     pub(super) warnings: usize,
 }
@@ -63,6 +65,8 @@ impl CheckSummary {
                 .filter(|state| state.file.is_from_older_release())
                 .count(),
             rows_not_compared: count_rows_not_compared(&read.snapshot),
+            units_not_predicted: find_unpredicted_units(&read.snapshot).count(),
+            unread_stack_files: read.snapshot.unread_stack_files().len(),
             errors: count_problems(problems, Severity::Error),
             warnings: count_problems(problems, Severity::Warning),
         }

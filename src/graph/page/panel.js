@@ -97,7 +97,7 @@ const dependency = (at, name) => {
     list(objects, (it) => [
       ...(it.kind === 'inferred' ? [identity(it)] : []),
       ...(WHEN[it.when] ? [element('div', { class: 'shared' }, WHEN[it.when])] : []),
-      element('div', {}, link(it.reader.address, it.reader.source), ' reads ', link(it.owner.address ?? 'the state', it.owner.source)),
+      element('div', {}, link(it.reader.address ?? 'a declared dependency', it.reader.source), ' reads ', link(it.owner.address ?? 'the state', it.owner.source)),
     ]),
   ];
 };

@@ -4,8 +4,8 @@ use crate::analysis::Snapshot;
 use crate::claims::{DuplicateGroup, RowRef, StackDependency, Timing};
 use crate::plan::Stack;
 use crate::report::{
-    Markup, ResourceReport, count_noun, describe_state, join_names, name_in_stack, row_name,
-    timing_prefix,
+    Markup, ResourceReport, count_noun, describe_dependency, describe_state, join_names,
+    name_in_stack, row_name, timing_prefix,
 };
 
 use super::{TreeLine, TreeLineKind, TreeNode};
@@ -185,7 +185,7 @@ pub(super) fn line_of_dependency(
     dependency: &StackDependency,
     from_reader: bool,
 ) -> TreeLine {
-    let (reader, owner) = (dependency.reader, dependency.owner);
+    let owner = dependency.owner;
     let [reader_name, owner_name] = [
         snapshot.reader_name(dependency),
         name_in_stack(snapshot, owner),
@@ -207,8 +207,7 @@ pub(super) fn line_of_dependency(
             format!("is read by {reader_name}"),
         )
     };
-    let [reader, owner] = [reader, owner].map(|it| row_name(snapshot, it));
-    let mut tooltip = format!("{reader} reads {owner}");
+    let mut tooltip = describe_dependency(snapshot, dependency);
     if let Some(identity) = snapshot.object_of(dependency) {
         tooltip += &format!("\n{identity}");
     }

@@ -57,11 +57,9 @@ pub(crate) fn find_read_files(stack: &Stack) -> BTreeSet<ReadFiles> {
             let blocks = file.blocks();
             for block in blocks.filter(|block| file.source().slice(block.span).contains("file")) {
                 let patterns = evaluation.path_patterns(node, file, &block);
-                found.extend(
-                    patterns
-                        .iter()
-                        .map(|it| ReadFiles::new(&stack.directory, it)),
-                );
+                for directory in [&stack.directory, &tree.nodes()[0].module.directory] {
+                    found.extend(patterns.iter().map(|it| ReadFiles::new(directory, it)));
+                }
             }
         }
     }

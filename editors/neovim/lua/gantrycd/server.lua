@@ -28,9 +28,25 @@ function M.command()
   return M.option('cmd') or { 'gantrycd-ls' }
 end
 
+local TERRAGRUNT_FILES = { 'terragrunt.hcl', 'terragrunt.hcl.json', 'terragrunt.stack.hcl', 'root.hcl' }
+
+--- Whether Terragrunt may read a file. An included file can have any name, so a file of Terragrunt must lie
+--- beside it, above it or a few levels below it.
+local function may_be_for_terragrunt(path)
+  if not (vim.endswith(path, '.hcl') or vim.endswith(path, '.hcl.json')) then
+    return false
+  end
+  local function is_terragrunt(name) return vim.list_contains(TERRAGRUNT_FILES, vim.fs.basename(name)) end
+  local function is_visible(name) return not vim.startswith(vim.fs.basename(name), '.') end
+  return is_terragrunt(path)
+    or vim.fs.root(path, TERRAGRUNT_FILES) ~= nil
+    or vim.iter(vim.fs.dir(vim.fs.dirname(path), { depth = 4, skip = is_visible })):any(is_terragrunt)
+end
+
 --- Whether the server reads files of this name. Most files of the types `hcl`, `json` and `yaml` are not for it.
 local function is_supported(path)
   return vim.fs.basename(path) == 'gantrycd.hcl'
+    or may_be_for_terragrunt(path)
     or vim.iter(ENDINGS):any(function(ending) return vim.endswith(path, ending) end)
     or vim.iter(GITHUB_FILES):any(function(pattern) return vim.fs.normalize(path):match(pattern) ~= nil end)
 end

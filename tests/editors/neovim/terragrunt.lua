@@ -1,0 +1,24 @@
+-- Terragrunt units whose states `refresh` has fetched.
+local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
+
+local UNIT = 'live/app/terragrunt.hcl'
+
+editor.run(function()
+  local client = editor.open(UNIT, 'hcl')
+  editor.go(3, 2)
+  editor.becomes(function() return editor.hover(client) end, 'The unit `live/app` has 0 known objects.', 'the hover')
+
+  editor.go(10, 40)
+  editor.type('Ax<Esc>')
+  editor.becomes(editor.diagnostics, { UNIT .. ' 10:38-10:45 warning missing-output' }, 'the unsaved name')
+  editor.type('x')
+  editor.becomes(editor.diagnostics, {}, 'the corrected name')
+  vim.lsp.buf.definition()
+  editor.becomes(editor.here, 'modules/network/main.tf 1:0', 'the output')
+
+  editor.type('dd')
+  editor.becomes(editor.diagnostics, {
+    UNIT .. ' 10:38-10:44 warning missing-output',
+    'modules/network/main.tf 1:0-1:0 error breaks-reader',
+  }, 'the deleted output')
+end)

@@ -1,0 +1,145 @@
+//! Units that the real Terragrunt and OpenTofu have applied, with their states on a local server.
+
+use std::ffi::OsString;
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use super::example::Example;
+use super::programs::{self, Tool};
+use super::states::StateServer;
+use super::tools;
+
+/// The hook and `run_cmd` print around the state. `ADDRESS` is that of the server.
+const ROOT: &str = r#"locals {
+  noise = run_cmd("echo", "{\"version\": 4, \"team\": \"shop\"}")
+}
+terraform {
+  after_hook "noise" {
+    commands = ["state"]
+    execute  = ["printf", "{ done"]
+  }
+}
+remote_state {
+  backend  = "http"
+  generate = { path = "backend.tf", if_exists = "overwrite_terragrunt" }
+  config = {
+    address   = "ADDRESS${get_env("STAGE")}-${basename(get_terragrunt_dir())}"
+    retry_max = 0
+  }
+}
+"#;
+
+const NETWORK_MODULE: &str = r#"resource "terraform_data" "network" {}
+output "vpc_id" { value = "vpc-1" }
+output "subnet_id" { value = "subnet-1" }
+"#;
+
+const APP_MODULE: &str = r#"variable "vpc_id" { type = string }
+resource "terraform_data" "app" { input = var.vpc_id }
+"#;
+
+const NETWORK_UNIT: &str = r#"include "root" {
+  path = find_in_parent_folders("root.hcl")
+}
+terraform {
+  source = "../../modules/network"
+}
+"#;
+
+const APP_UNIT: &str = r#"include "root" {
+  path = find_in_parent_folders("root.hcl")
+}
+terraform {
+  source = "../../modules/app"
+}
+dependency "network" {
+  config_path = "../network"
+}
+inputs = {
+  vpc_id = dependency.network.outputs.vpc_id
+}
+"#;
+
+/// A fresh clone in which `live/app` reads an output of `live/network`.
+pub struct AppliedUnits {
+    pub workspace: Example,
+    pub server: StateServer,
+    home: Example,
+}
+
+impl AppliedUnits {
+    /// `None` if the programs are missing. The test must then return: it is skipped.
+    pub fn create() -> Option<Self> {
+        if !programs::can_test("Terragrunt", &["terragrunt", "opentofu"]) {
+            return None;
+        }
+        let units = Self {
+            workspace: Example::empty(),
+            server: StateServer::start(),
+            home: Example::empty(),
+        };
+        for (path, text) in [
+            ("gantrycd.hcl", "environment = { STAGE = \"live\" }\n"),
+            (
+                "root.hcl",
+                &ROOT.replace("ADDRESS", &units.server.address("")),
+            ),
+            ("modules/network/main.tf", NETWORK_MODULE),
+            ("modules/app/main.tf", APP_MODULE),
+            ("live/network/terragrunt.hcl", NETWORK_UNIT),
+            ("live/app/terragrunt.hcl", APP_UNIT),
+        ] {
+            units.workspace.write(path, text);
+        }
+        for unit in ["live/network", "live/app"] {
+            tools::run(units.terragrunt(unit).args(["apply", "-auto-approve"]));
+        }
+        for unit in ["live/network", "live/app"] {
+            fs::remove_dir_all(units.workspace.path(unit).join(".terragrunt-cache")).unwrap();
+        }
+        units.server.requests();
+        Some(units)
+    }
+
+    /// The same after `refresh --all`.
+    pub fn refreshed() -> Option<Self> {
+        let units = Self::create()?;
+        tools::run(units.gantrycd_ls("").args(["refresh", "--all"]));
+        Some(units)
+    }
+
+    pub fn terragrunt(&self, directory: &str) -> Command {
+        let program = programs::directory("terragrunt").join("bin/terragrunt");
+        let mut command = self.command(&program, directory);
+        command
+            .env("STAGE", "live")
+            .env("TG_NON_INTERACTIVE", "true");
+        command
+    }
+
+    /// The binary, with both programs on its `PATH`.
+    pub fn gantrycd_ls(&self, directory: &str) -> Command {
+        self.command(Path::new(env!("CARGO_BIN_EXE_gantrycd-ls")), directory)
+    }
+
+    fn command(&self, program: &Path, directory: &str) -> Command {
+        let mut command = Command::new(program);
+        command
+            .current_dir(self.workspace.path(directory))
+            .env_clear()
+            .env("PATH", search_path())
+            .env("HOME", self.home.root())
+            .env("CHECKPOINT_DISABLE", "1")
+            .envs(StateServer::credentials());
+        command
+    }
+}
+
+fn search_path() -> OsString {
+    let pinned = [
+        programs::directory("terragrunt").join("bin"),
+        Tool::OpenTofu.search_path(),
+    ];
+    std::env::join_paths(pinned.into_iter().chain(["/usr/bin".into(), "/bin".into()])).unwrap()
+}
