@@ -12,7 +12,7 @@ use crate::project::WORKSPACE_FILE;
 use crate::report::describe_state;
 use crate::report::json::FORMAT_VERSION;
 use crate::settings::{Settings, StateSettings};
-use crate::setup::Advisor;
+use crate::setup::{Advisor, environment_advice};
 use crate::state::merge_objects;
 use crate::text::escape_control_characters;
 
@@ -46,6 +46,9 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
         escape_control_characters(&line) + "\n"
     });
     super::print(&String::from_iter(lines))?;
+    if let Some(advice) = environment_advice(&snapshot) {
+        super::print_message(format!("note: {advice}"));
+    }
     if let Some(advice) = advisor.generator_advice() {
         super::print_message(format!("note: {advice}"));
     }

@@ -40,6 +40,12 @@ pub trait Scope {
         self.file(path).is_some()
     }
 
+    /// Whether a [file](Self::file) is certainly missing, so that reading it is an error.
+    fn lacks_file(&self, path: &str) -> bool {
+        let _ = path;
+        false
+    }
+
     /// The content of the file that was passed to `file` or `templatefile`. Relative
     /// paths start at the directory that Terraform runs in. `None` if the file is unknown or missing:
     /// it may be created before Terraform runs.

@@ -263,6 +263,10 @@ impl Scope for TemplateScope<'_> {
         self.files.has_file(path)
     }
 
+    fn lacks_file(&self, path: &str) -> bool {
+        self.files.lacks_file(path)
+    }
+
     fn has_function(&self, name: &str) -> bool {
         self.files.has_function(name)
     }

@@ -91,7 +91,8 @@ impl<'a> RootModules<'a> {
         let block = layout.stack_blocks.find(&[&name]);
         // A glob for backend files says nothing about a directory without a backend.
         let block = block.filter(|it| *it.label == *name || it.backend_files.is_none());
-        let may_be_applied = (!self.uses_backends || evidence.has_provider)
+        let may_be_source = module.missing_files == Some(MissingFiles::Terragrunt);
+        let may_be_applied = (!self.uses_backends || evidence.has_provider && !may_be_source)
             && !self.is_shared(&module.directory)
             || evidence.has_missing_files
             || is_locked

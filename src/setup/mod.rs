@@ -25,7 +25,7 @@ use crate::analysis::Snapshot;
 use crate::report::join_names;
 use crate::settings::Tool;
 
-pub(crate) use next_step::Advisor;
+pub(crate) use next_step::{Advisor, environment_advice};
 pub(crate) use outside_files::OutsideFile;
 pub(crate) use settings_edit::SettingsEdit;
 

@@ -1,12 +1,14 @@
 //! Says what is missing for the state of a stack, and which command supplies it.
 
+use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use crate::analysis::Snapshot;
 use crate::config::BackendConfig;
 use crate::plan::Stack;
-use crate::project::{DEFAULT_WORKSPACE, WrittenStates};
-use crate::report::describe_gap;
+use crate::project::{DEFAULT_WORKSPACE, WORKSPACE_FILE, WrittenStates};
+use crate::report::{describe_gap, join_names};
+use crate::terragrunt::UnitGap;
 
 use super::Proposal;
 use super::generators::StackGenerator;
@@ -115,6 +117,26 @@ impl<'a> Advisor<'a> {
         let stacks = self.snapshot.stacks.iter().filter(|it| it.state.is_none());
         stacks.filter_map(|it| self.next_step(it))
     }
+}
+
+/// Names the environment variables of the units whose module or state address is not known.
+pub(crate) fn environment_advice(snapshot: &Snapshot) -> Option<String> {
+    let incomplete = snapshot.stacks.iter().filter_map(|stack| {
+        let unit = stack.unit.as_ref()?;
+        let has_unknown_part = matches!(
+            unit.gap,
+            Some(UnitGap::UnknownSource | UnitGap::UnknownInclude | UnitGap::UnknownGeneratedFile)
+        );
+        (has_unknown_part || stack.address_gap().is_some()).then_some(unit)
+    });
+    let names = BTreeSet::from_iter(incomplete.flat_map(|unit| &unit.unknown_variables));
+    let list = join_names(names.iter().map(ToString::to_string), ", ");
+    (!names.is_empty()).then(|| {
+        format!(
+            "Terragrunt units read these environment variables: {list}. If one selects the module or \
+             the state, give each unit its value with `environment` in {WORKSPACE_FILE}."
+        )
+    })
 }
 
 fn has_other_workspaces(stack: &Stack, backend: &BackendConfig) -> bool {

@@ -1,7 +1,7 @@
 //! Gives the evaluation of one unit its files, and records which of them it reads.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::hash::Hash;
 use std::path::{Path, PathBuf};
@@ -100,6 +100,8 @@ pub(super) struct Reads {
     pub(super) entries: Vec<Arc<PathEntry>>,
     /// The files in which values have their location, unless the workspace tracks them.
     pub(super) data_files: BTreeMap<Arc<Path>, Source>,
+    /// The names for which `get_env` had no value.
+    pub(super) unknown_variables: BTreeSet<Box<str>>,
     /// Whether a result depends on the unit that asks for it.
     pub(super) is_unit_specific: bool,
 }
@@ -110,6 +112,8 @@ impl Reads {
         let data_files = other.data_files.iter();
         self.data_files
             .extend(data_files.map(|(path, source)| (path.clone(), source.clone())));
+        self.unknown_variables
+            .extend(other.unknown_variables.iter().cloned());
         self.is_unit_specific |= other.is_unit_specific;
     }
 }
@@ -166,7 +170,14 @@ impl<'a> UnitContext<'a> {
     pub(super) fn environment_variable(&self, name: &str) -> Option<&str> {
         self.mark_unit_specific();
         let stack = relative(self.shared.root, self.directory);
-        self.shared.settings.environment(&stack).get(name).copied()
+        let value = self.shared.settings.environment(&stack).get(name).copied();
+        if value.is_none() {
+            self.reads
+                .borrow_mut()
+                .unknown_variables
+                .insert(name.into());
+        }
+        value
     }
 
     /// The entry at a normalized path, as if all stack files were generated. `None` outside of the

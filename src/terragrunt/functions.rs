@@ -50,7 +50,6 @@ pub(super) fn find(name: &str) -> Option<TerragruntFunction> {
         "get_env" => get_env,
         "read_terragrunt_config" => read_terragrunt_config,
         "read_tfvars_file" => read_tfvars_file,
-        "fileexists" => fileexists,
         "mark_as_read" => |scope, arguments| mark_as_read(scope, arguments).cloned(),
         "sops_decrypt_file" => {
             |scope, arguments| mark_as_read(scope, arguments).map(|_| Value::unknown())
@@ -154,14 +153,6 @@ fn get_env(scope: &FileScope, arguments: &[Value]) -> EvalResult {
     with_text(arguments, |name| {
         let value = scope.context.environment_variable(name);
         Ok(value.map_or_else(|| Value::unknown_of(crate::eval::Type::Text), Value::text))
-    })
-}
-
-/// Unlike in a module, no apply creates the file first. So a missing file is certain.
-fn fileexists(scope: &FileScope, arguments: &[Value]) -> EvalResult {
-    with_text(arguments, |path| {
-        let entry = scope.entry_beside(path).filter(|_| !path.starts_with('~'));
-        Ok(entry.map_or_else(Value::unknown, |it| Value::bool(it.is_file())))
     })
 }
 

@@ -35,9 +35,7 @@ impl fmt::Display for UnitGap {
             Self::OutdatedDownload => {
                 "the downloaded module is another version; `terragrunt init` updates it"
             }
-            Self::UnknownSource => {
-                "`source` is unknown; `environment` in gantrycd.hcl gives `get_env` its values"
-            }
+            Self::UnknownSource => "`source` is unknown",
             Self::MissingSource => "`source` names no module of this repository",
             Self::UnreadTemplate => "the `unit` block has a remote or unknown `source`",
             Self::UnreadableFile => "a Terragrunt file is unreadable or has a syntax error",

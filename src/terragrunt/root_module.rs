@@ -37,7 +37,7 @@ pub(super) struct RootFiles {
     pub(super) generated: Vec<Arc<GeneratedFile>>,
     /// The directory that a local `source` names.
     pub(super) local_source: Option<Arc<Path>>,
-    /// Whether a person wrote a configuration file beside `terragrunt.hcl`.
+    /// Whether a person wrote a resource or a module call beside `terragrunt.hcl`.
     pub(super) has_own_code: bool,
 }
 
@@ -49,8 +49,12 @@ impl RootFiles {
             .flat_map(|it| context.list(it, is_module_input))
             .collect();
         let is_own_code = |file: &TrackedFile| {
+            let has_resources = |file: &ConfigFile| {
+                let mut keywords = file.blocks().map(|block| block.keyword);
+                !has_signature(file) && keywords.any(|it| matches!(it, "resource" | "module"))
+            };
             is_configuration(file_name(&file.path))
-                && !file.content.as_deref().is_some_and(has_signature)
+                && file.content.as_deref().is_none_or(has_resources)
         };
         let own_directory =
             own_directory.map_or_else(|| context.directory.into(), |it| it.path.clone());

@@ -161,7 +161,7 @@ impl<'a> FileScope<'a> {
     }
 
     /// The entry for `file`, `fileexists` or `templatefile`, whose paths start at this file.
-    pub(super) fn entry_beside(&self, path: &str) -> Option<Arc<PathEntry>> {
+    fn entry_beside(&self, path: &str) -> Option<Arc<PathEntry>> {
         let path = normalize(&self.file_directory.join(path));
         self.context.entry(&path)
     }
@@ -275,6 +275,15 @@ impl Scope for FileScope<'_> {
 
     fn report_limit(&self, limit: Limit, _: Span) {
         self.context.add_gap(UnitGap::Limit(limit));
+    }
+
+    fn has_file(&self, path: &str) -> bool {
+        self.entry_beside(path).is_some_and(|it| it.is_file())
+    }
+
+    /// Unlike in a module, no apply creates the file first.
+    fn lacks_file(&self, path: &str) -> bool {
+        self.entry_beside(path).is_some_and(|it| !it.exists())
     }
 
     fn file(&self, path: &str) -> Option<Arc<[u8]>> {

@@ -52,6 +52,8 @@ pub(crate) struct Unit {
     /// Whether `skip` or `exclude` may keep it from being applied.
     pub(crate) is_excluded: bool,
     pub(crate) may_select_workspace: bool,
+    /// The environment variables that it reads, and that the settings do not give. Sorted.
+    pub(crate) unknown_variables: Box<[Box<str>]>,
     /// The files outside of the workspace's configuration in which its values have locations.
     pub(crate) data_files: BTreeMap<Arc<Path>, Source>,
     /// The directory with its `terragrunt.hcl`. For a stack file, that is the source of its block.
@@ -72,9 +74,9 @@ impl PartialEq for Unit {
 pub(super) enum UnitCode {
     /// None, or the directory is a template that needs the `values` of a stack file.
     Missing,
-    /// From a source or from `generate` blocks, which a file for other units can have too.
+    /// A source, generated files or variables. A file for other units can have these too.
     Inheritable,
-    /// In files beside `terragrunt.hcl`.
+    /// Resources in files beside `terragrunt.hcl`.
     Own,
 }
 
@@ -143,6 +145,7 @@ impl Unit {
         reads.extend(&placement.reads);
         reads.entries.sort_unstable_by_key(Arc::as_ptr);
         reads.entries.dedup_by_key(|entry| Arc::as_ptr(entry));
+        unit.unknown_variables = reads.unknown_variables.into_iter().collect();
         (unit.reads, unit.data_files) = (reads.entries.into(), reads.data_files);
         unit
     }
@@ -184,6 +187,7 @@ impl Unit {
             generated: files.generated,
             local_source: files.local_source,
             code,
+            unknown_variables: Box::default(),
             data_files: BTreeMap::new(),
             includes: Vec::new(),
             reads: Box::default(),

@@ -125,3 +125,15 @@ fn a_wrong_plan_of_a_unit_gets_the_commands_of_terragrunt() {
         refused.err
     );
 }
+
+#[test]
+fn the_environment_variables_that_would_complete_a_unit_are_named() {
+    let workspace = workspace();
+    let unit = "terraform {\n  source = \"../../modules/${get_env(\"MODULE\")}\"\n}\n";
+    workspace.write("dev/q/terragrunt.hcl", unit);
+    let advice = "these environment variables: MODULE.";
+    assert!(run(workspace.root(), &["check"]).out.contains(advice));
+    assert!(run(workspace.root(), &["status"]).err.contains(advice));
+    workspace.write("gantrycd.hcl", "environment = { MODULE = \"q\" }\n");
+    assert!(!run(workspace.root(), &["check"]).out.contains(advice));
+}

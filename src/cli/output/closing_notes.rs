@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::analysis::Snapshot;
 use crate::cli::coverage::find_unpredicted_units;
 use crate::report::count_noun;
-use crate::setup::Advisor;
+use crate::setup::{Advisor, environment_advice};
 use crate::text::escape_control_characters;
 
 use super::report::CheckReport;
@@ -57,6 +57,7 @@ fn describe_units(snapshot: &Snapshot) -> String {
         let more = if names.len() > 1 { ", …" } else { "" };
         format!("The next apply is unknown for {count} ({first}{more}): {gap}.")
     }));
+    lines.extend(environment_advice(snapshot));
     if let [first, others @ ..] = snapshot.unread_stack_files() {
         let more = if others.is_empty() { "" } else { " and others" };
         lines.push(format!(

@@ -37,7 +37,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Ok(Value::text(&clean_path(&path[..end])))
     }),
     fixed("file", &[PATH], ConstType::Text, |evaluator, args| {
-        let content = match read_file(evaluator, &args[0]) {
+        let content = match read_file(evaluator, &args[0])? {
             Some(bytes) => {
                 let content = std::str::from_utf8(&bytes).map_err(|_| EvalError)?;
                 evaluator.file_content(text(&args[0])?, content)
@@ -49,6 +49,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     fixed("fileexists", &[PATH], ConstType::Bool, |evaluator, args| {
         let exists = match visible_path(&args[0]) {
             Some(path) if evaluator.scope.has_file(path) => Value::bool(true),
+            Some(path) if evaluator.scope.lacks_file(path) => Value::bool(false),
             _ => Value::unknown_of(Type::Bool),
         };
         Ok(exists.with_marks(args[0].marks))
@@ -80,7 +81,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         ConstType::Any,
         |evaluator, args| {
             let (variables, marks) = args[1].split_marks();
-            let rendered = match (read_file(evaluator, &args[0]), args[0].as_text()) {
+            let rendered = match (read_file(evaluator, &args[0])?, args[0].as_text()) {
                 (Some(bytes), Some(path)) => {
                     let template = std::str::from_utf8(&bytes).map_err(|_| EvalError)?;
                     evaluator.render(template, path, &variables)?
@@ -146,10 +147,18 @@ fn clean_path(path: &str) -> String {
 }
 
 /// The content of a file. `None` if it is not known or too large.
-pub(super) fn read_file(evaluator: &Evaluator<'_>, path: &Value) -> Option<Arc<[u8]>> {
-    let bytes = evaluator.scope.file(visible_path(path)?)?;
-    let steps = STEPS_PER_FILE + bytes.len() / BYTES_PER_STEP;
-    evaluator.spend_steps(steps).then_some(bytes)
+pub(super) fn read_file(
+    evaluator: &Evaluator<'_>,
+    path: &Value,
+) -> Result<Option<Arc<[u8]>>, EvalError> {
+    let Some(path) = visible_path(path) else {
+        return Ok(None);
+    };
+    if evaluator.scope.lacks_file(path) {
+        return Err(EvalError);
+    }
+    let bytes = evaluator.scope.file(path);
+    Ok(bytes.filter(|it| evaluator.spend_steps(STEPS_PER_FILE + it.len() / BYTES_PER_STEP)))
 }
 
 /// The text of a path. `None` if it is unknown, or starts at the home directory.

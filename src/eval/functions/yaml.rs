@@ -28,7 +28,7 @@ pub(super) const FUNCTIONS: &[Function] = &[fixed(
 /// `yamldecode(file(PATH))` as one function, so that its values have locations in the file.
 pub(in crate::eval) const DECODE_FILE: Function =
     fixed("yamldecode", &[TEXT], ConstType::Any, |evaluator, args| {
-        let Some(bytes) = files::read_file(evaluator, &args[0]) else {
+        let Some(bytes) = files::read_file(evaluator, &args[0])? else {
             return Ok(evaluator.unsupported());
         };
         let source = Source::new(str::from_utf8(&bytes).map_err(|_| EvalError)?);

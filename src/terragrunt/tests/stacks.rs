@@ -62,6 +62,43 @@ fn parents_and_templates_are_no_stacks() {
 }
 
 #[test]
+fn variables_beside_a_parent_do_not_make_it_a_unit_but_resources_do() {
+    let files = "#- terragrunt.hcl\n#- a/terragrunt.hcl\ninclude { path = find_in_parent_folders() }\n\
+                 #- a/main.tf\nlocals {}\n#- main.tf\n";
+    assert_eq!(names(&format!("{files}variable \"v\" {{}}\n")), ["a"]);
+    assert_eq!(
+        names(&format!("{files}resource \"aws_vpc\" \"v\" {{}}\n")),
+        [".", "a"]
+    );
+}
+
+#[test]
+fn a_missing_file_selects_the_fallback_unless_its_path_is_unknown() {
+    for (value, expected) in [
+        (
+            r#"try(yamldecode(file("local.yaml")), "none")"#,
+            Some("none"),
+        ),
+        (
+            r#"fileexists("local.yaml") ? "some" : "none""#,
+            Some("none"),
+        ),
+        (r#"try(file(get_env("F")), "none")"#, None),
+        (r#"try(file("/etc/missing"), "none")"#, None),
+    ] {
+        let text = format!(
+            "#- a/main.tf\nvariable \"v\" {{}}\n#- a/terragrunt.hcl\ninputs = {{ v = {value} }}\n"
+        );
+        let snapshot = Fixture::new(&text).snapshot();
+        assert_eq!(
+            snapshot.stacks[0].input_variables.values["v"].as_text(),
+            expected,
+            "{value}"
+        );
+    }
+}
+
+#[test]
 fn plain_stacks_stay_beside_units() {
     let plain = "#- plain/main.tf\nterraform {\n  backend \"s3\" {}\n}\n";
     let unused = "#- modules/unused/main.tf\nresource \"aws_vpc\" \"v\" {}\n";
