@@ -6,7 +6,6 @@ use std::process::Command;
 
 use serde_json::Value as Json;
 
-use crate::support::example::Example;
 use crate::support::programs::{self, Tool};
 use crate::support::server::Server;
 use crate::support::tools;

@@ -20,6 +20,13 @@ pub(super) const ARGUMENTS: &[&str] = &[
     "kms_encryption_key",
     "prefix",
     "storage_custom_endpoint",
+    // Terragrunt uses these to create the bucket, and does not pass them on.
+    "enable_bucket_policy_only",
+    "gcs_bucket_labels",
+    "location",
+    "project",
+    "skip_bucket_creation",
+    "skip_bucket_versioning",
 ];
 
 const DEFAULT_ENDPOINT: &str = "https://storage.googleapis.com/storage/v1/";

@@ -192,6 +192,30 @@ fn the_location_comes_from_backend_files_or_from_the_last_init() {
 }
 
 #[test]
+fn a_unit_is_read_without_terragrunt() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    let root = r#"
+remote_state {
+  backend = "gcs"
+  config = {
+    project  = get_env("PROJECT")
+    location = "eu"
+    bucket   = "bk"
+    prefix   = path_relative_to_include()
+  }
+}
+"#;
+    let unit = "include {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
+    clone.files.write("root.hcl", root);
+    clone.files.write("a/terragrunt.hcl", unit);
+    clone.add_stack("a", "backend \"gcs\" {}");
+    assert_eq!(clone.message(LOGGED_IN), FETCHED);
+}
+
+#[test]
 fn each_login_of_google_cloud_gives_a_token() {
     let Some(gateway) = Gateway::start(answer) else {
         return;
