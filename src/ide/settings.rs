@@ -259,7 +259,7 @@ mod tests {
             SECTIONS[1..],
             "what is set is set"
         );
-        assert_eq!(names("variables = {}\n$0")[4..], ["stack"]);
+        assert_eq!(names("variables = {}\n$0")[4..], ["environment", "stack"]);
         assert_eq!(chosen("che$0", "checks"), "checks");
         assert_eq!(chosen("  st$0at {", "states"), "  states {");
     }
