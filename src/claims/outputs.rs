@@ -32,6 +32,16 @@ pub(crate) struct MissingOutput<'a> {
     pub harm: Option<Harm>,
 }
 
+impl MissingOutput<'_> {
+    /// The command that certainly fails for the readers. A unit may have a mock for `plan` alone.
+    pub(crate) fn failing_command(&self) -> &'static str {
+        match self.state {
+            StateAddress::Unit(_) => "apply",
+            _ => "plan",
+        }
+    }
+}
+
 /// The uses of a stack, sorted, each once.
 pub(super) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
     let reads = stack.output_reads.iter();

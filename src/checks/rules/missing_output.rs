@@ -119,7 +119,8 @@ fn reader_findings(snapshot: &Snapshot, output: &MissingOutput) -> Vec<Finding> 
         ..CHECK
             .finding(location.clone(), &title)
             .with_label(format!(
-                "each plan of {} fails here{timing}",
+                "each {} of {} fails here{timing}",
+                output.failing_command(),
                 name_stacks(snapshot, &readers)
             ))
             .with_help(&help)

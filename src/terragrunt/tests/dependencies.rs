@@ -39,7 +39,7 @@ dependency "net" {{
   config_path = "../network"
 }}
 inputs = {{ vpc = dependency.net.outputs.vpc_id }}
-                                        ^^^^^^ missing-output: removes the output vpc_id
+                                        ^^^^^^ missing-output: removes the output vpc_id: each apply of app fails
 "#
     ));
 }

@@ -62,7 +62,8 @@ pub(in crate::checks) fn owner_finding(
         .with_harm(output.harm)
         .with_label(format!("{owner} no longer declares {name}"))
         .with_note(format!(
-            "after the apply, each plan of {} fails",
+            "after the apply, each {} of {} fails",
+            output.failing_command(),
             join_names(
                 output.readers.len(),
                 output.readers.iter().map(StackId::to_string)
