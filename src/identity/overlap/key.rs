@@ -15,7 +15,7 @@ use smallvec::{SmallVec, smallvec};
 
 use crate::identity::{PlacementPart, Realm};
 
-use super::OverlapRule;
+use super::{OverlapRelation, OverlapRule};
 
 /// Starts a value that is stored as a hash.
 const HASH_PREFIX: &str = "sha256:";
@@ -33,7 +33,9 @@ pub(crate) type KeyValues<'a> = SmallVec<[Option<Cow<'a, str>>; 1]>;
 pub(crate) type KeySource<'s, 'a> = &'s dyn Fn(KeyInput) -> KeyValues<'a>;
 
 /// Identifies a slot, a list or a parent. It is a hash, so it is small and shows no names.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
+)]
 pub struct OverlapKey(u64);
 
 /// The hashes of the parts of an entry. 0 stands for an unknown part.
@@ -101,6 +103,19 @@ pub(super) enum NormalForm {
 }
 
 impl OverlapKey {
+    /// The start of all keys of a group.
+    pub(super) fn for_group(relation: OverlapRelation, group: &str) -> Self {
+        Self(hash_all((relation, group)))
+    }
+
+    pub(crate) fn in_realm(self, realm: &Realm) -> Self {
+        Self(hash_all((self, realm)))
+    }
+
+    fn with_part(self, value: &str) -> Self {
+        Self(hash_all((self, value)))
+    }
+
     pub(crate) fn short_hash(self) -> u32 {
         self.0 as u32
     }
@@ -134,28 +149,27 @@ fn hash_all(value: impl Hash) -> u64 {
 impl OverlapRule {
     /// The keys of a resource. It has several if an attribute is a list, and none if a part is
     /// missing or unknown.
-    pub(crate) fn keys(
-        &self,
-        source: KeySource,
-        realm: Option<&Realm>,
-    ) -> SmallVec<[OverlapKey; 1]> {
+    pub(crate) fn keys(&self, source: KeySource) -> SmallVec<[OverlapKey; 1]> {
         let mut conditions = self.when.iter();
         if !conditions.all(|(name, wanted)| {
             matches!(&source(KeyInput::Attribute(name))[..], [Some(value)] if wanted.split('|').any(|it| it == value))
         }) {
             return SmallVec::new();
         }
-        let start = hash_all((self.role.relation(), &self.group, realm));
-        let mut keys: SmallVec<[_; 1]> = smallvec![OverlapKey(start)];
+        let mut keys: SmallVec<[_; 1]> = smallvec![self.group_key];
         // The scope is last, because a placement can be slow to find.
         for part in self.key.iter().chain(&self.scope_parts) {
             let values = part.values(source);
+            if let ([key], [Some(value)]) = (&mut keys[..], &values[..]) {
+                *key = key.with_part(value);
+                continue;
+            }
             if values.is_empty() || keys.len() * values.len() > MAX_COMBINATIONS {
                 return SmallVec::new();
             }
             let extend = |key: OverlapKey| {
                 let known = values.iter().flatten();
-                known.map(move |value| OverlapKey(hash_all((key, value))))
+                known.map(move |value| key.with_part(value))
             };
             keys = keys.into_iter().flat_map(extend).collect();
             if keys.is_empty() {
@@ -246,6 +260,9 @@ impl KeyTerm {
             Self::Input(input, forms) => {
                 for value in source(*input) {
                     match value {
+                        Some(text) if forms.is_empty() && !is_personal(&text, forms) => {
+                            values.push(Some(text))
+                        }
                         Some(text) => values.extend(normalize(text, forms)),
                         None => values.push(None),
                     }
@@ -298,6 +315,10 @@ fn normalize<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     let needs_hash = is_personal(&text, forms);
     let mut values: KeyValues = smallvec![Some(text)];
     for form in forms {
+        if let [Some(text)] = &values[..] {
+            values = form.apply(text);
+            continue;
+        }
         let apply =
             |value: Option<Cow<'a, str>>| value.map_or(smallvec![None], |it| form.apply(&it));
         values = values.into_iter().flat_map(apply).collect();

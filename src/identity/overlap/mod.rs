@@ -81,6 +81,8 @@ pub(crate) struct OverlapRule {
     /// Only rules of one group meet. The default is the type.
     #[serde(default)]
     group: Box<str>,
+    #[serde(skip)]
+    group_key: OverlapKey,
     /// Names the parts that say where the key is unique, such as account and region.
     pub scope: Option<&'static str>,
     #[serde(skip)]

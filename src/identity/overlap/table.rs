@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::identity::{IdentityRegistry, Mode, ProviderRules, RowAttributes, SENSITIVE};
 
 use super::key::{KeyPart, KeyValues, MAX_ENTRY_PARTS, NormalForm, is_hashed, stored_value};
-use super::{OverlapRole, OverlapRule};
+use super::{OverlapKey, OverlapRole, OverlapRule};
 
 const FILES: [&str; 4] = [
     include_str!("../aws/overlaps.json"),
@@ -94,6 +94,7 @@ impl OverlapTable {
             if rule.group.is_empty() {
                 rule.group.clone_from(&rule.resource_type);
             }
+            rule.group_key = OverlapKey::for_group(rule.role.relation(), &rule.group);
             if let Some(scope) = rule.scope {
                 rule.scope_parts.clone_from(&self.scopes[scope]);
             }
@@ -130,10 +131,7 @@ impl RuleId {
         rules
             .filter(move |rule| rule.role == OverlapRole::Child && rule.group == self.rule().group)
             .map(|rule| &*rule.resource_type)
-            .filter(|name| {
-                let rules = TYPES[name].rules.iter();
-                !rules.into_iter().any(|id| id.rule().list.is_some())
-            })
+            .filter(|name| TYPES[name].rules.iter().all(|id| id.rule().list.is_none()))
     }
 }
 
@@ -214,9 +212,9 @@ impl OverlapType {
     ) -> Option<Cow<'a, str>> {
         let known = self.attributes.iter().find(|(name, _)| *name == attribute);
         let forms = known.map_or(&[][..], |(_, forms)| forms);
-        let is_hashed = forms.contains(&NormalForm::Hash);
+        let is_personal = forms.contains(&NormalForm::Hash);
         // An inventory has the stored text of a list. Only a hashed text can have several lines.
-        let is_one_value = |text: &str| is_hashed && !self::is_hashed(text);
+        let is_one_value = |text: &str| is_personal && !is_hashed(text);
         let elements = values.flat_map(|text| {
             let count = if is_one_value(text) { 1 } else { usize::MAX };
             text.splitn(count, ELEMENT_SEPARATOR)

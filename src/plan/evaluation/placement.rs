@@ -60,7 +60,16 @@ impl<'a> Evaluation<'a> {
         &self,
         resource: &BlockInstance,
     ) -> Option<Rc<PlacedProvider>> {
-        let key = (resource.module_instance, self.provider_of(resource)?);
+        self.named_provider(resource.module_instance, &self.provider_of(resource)?)
+    }
+
+    /// The configuration that a reference in a module instance leads to.
+    pub(in crate::plan) fn named_provider(
+        &self,
+        instance: usize,
+        wanted: &ProviderRef,
+    ) -> Option<Rc<PlacedProvider>> {
+        let key = (instance, wanted.clone());
         let cache = &self.placements.providers;
         if let Some(known) = cache.borrow().get(&key) {
             return known.clone();
@@ -256,7 +265,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// Whether the default configuration of the root module is the only one.
-    pub(in crate::plan) fn has_one_configuration(&self, rules: &ProviderRules) -> bool {
+    fn has_one_configuration(&self, rules: &ProviderRules) -> bool {
         self.tree.nodes().iter().all(|node| {
             node.module.providers().iter().all(|provider| {
                 let source = node.module.provider_source(provider_name(provider));
@@ -265,6 +274,32 @@ impl<'a> Evaluation<'a> {
                     && (is_default || source.is_some_and(|it| !rules.has_source(&it)))
             })
         })
+    }
+
+    /// All configurations of a provider. `None` if a called module has its own.
+    pub(in crate::plan) fn root_configurations(
+        &self,
+        rules: &ProviderRules,
+    ) -> Option<Vec<ProviderRef>> {
+        let (root, called) = self.tree.nodes().split_first()?;
+        if called
+            .iter()
+            .any(|node| !node.module.providers().is_empty())
+        {
+            return None;
+        }
+        let mut configurations = vec![ProviderRef::from_name(rules.name)];
+        for block in root.module.providers() {
+            let name = provider_name(block);
+            if rules.has_source(&root.module.provider_source(name)?) {
+                let alias = self.argument(&self.block_instance(0, block, &None), "alias");
+                configurations.push(ProviderRef {
+                    alias: alias.as_text().map(Into::into),
+                    ..ProviderRef::from_name(name)
+                });
+            }
+        }
+        Some(configurations)
     }
 
     fn values_by_provider(

@@ -4,9 +4,9 @@ use std::cell::OnceCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::config::ProviderRef;
+use crate::config::{MergedBlock, ProviderRef};
 use crate::identity::overlap::{KeyValues, ListEntry, OverlapRule, OverlapType};
-use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
+use crate::identity::{Address, Mode, PlacementPart};
 use crate::plan::evaluation::{BlockInstance, Evaluation, LastingObjects, ServingBlock};
 use crate::plan::{Action, ResolvedRow, Stack};
 
@@ -61,17 +61,20 @@ impl<'a> StackConfiguration<'a> {
     }
 
     /// The entries that a resource lists. `None` if it does not own the list, or if they are unknown.
-    pub(super) fn list(&self, address: &Address, rule: &OverlapRule) -> Option<Vec<ListEntry>> {
+    pub(super) fn list(
+        &self,
+        block: &MergedBlock,
+        address: &Address,
+        rule: &OverlapRule,
+    ) -> Option<Vec<ListEntry>> {
         let name = rule.list?;
-        let block = self.without_defaults.resource_at(address)?.block;
-        let is_computed = block.tag_scheme().all == Some(name);
-        let is_set = is_computed || block.attribute(name).is_some() || block.has_blocks(&[name]);
-        if !(is_set || rule.always) || block.may_ignore_changes(&|ignored, _| ignored == name) {
+        let is_owned = rule.always || block.attribute(name).is_some() || block.has_blocks(&[name]);
+        if !is_owned || block.may_ignore_changes(&|ignored, _| ignored == name) {
             return None;
         }
         self.prove(|evaluation| {
             let resource = evaluation.resource_at(address)?;
-            let list = if is_computed {
+            let list = if block.tag_scheme().all == Some(name) {
                 evaluation.computed_attribute(&resource, name)?
             } else {
                 evaluation.argument_or_blocks(&resource, name)
@@ -83,24 +86,23 @@ impl<'a> StackConfiguration<'a> {
     /// An argument of the provider block of a resource.
     pub(super) fn provider_argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
         self.prove(|evaluation| {
-            let serving = provider_reference(evaluation, address)
-                .map(|(instance, wanted)| evaluation.serving_block(instance, Some(&wanted)));
-            match serving {
-                Some(ServingBlock::Known(provider)) => read_path(evaluation, &provider, path),
-                Some(ServingBlock::Implicit) => KeyValues::new(),
-                Some(ServingBlock::Unknown) | None => values::unknown(),
-            }
+            let read = |instance, wanted: &ProviderRef| {
+                Some(match evaluation.serving_block(instance, Some(wanted)) {
+                    ServingBlock::Known(provider) => read_path(evaluation, &provider, path),
+                    ServingBlock::Implicit => KeyValues::new(),
+                    ServingBlock::Unknown => return None,
+                })
+            };
+            read_provider(evaluation, address, read).unwrap_or_else(values::unknown)
         })
     }
 
     /// A part of the placement of the provider configuration of a resource.
     pub(super) fn placement(&self, address: &Address, part: PlacementPart) -> Option<Arc<str>> {
         let find = |evaluation: &Evaluation| {
-            let provider = match evaluation.resource_at(address) {
-                Some(resource) => evaluation.placed_provider(&resource)?,
-                None => evaluation.read_provider(0, &provider_reference(evaluation, address)?.1)?,
-            };
-            evaluation.placement(&provider, part)
+            read_provider(evaluation, address, |instance, wanted| {
+                evaluation.placement(&*evaluation.named_provider(instance, wanted)?, part)
+            })
         };
         find(self.without_defaults)
             .or_else(|| find(self.with_defaults).filter(|_| !(self.overrides_defaults)()))
@@ -154,20 +156,28 @@ impl<'a> StackConfiguration<'a> {
     }
 }
 
-/// The module instance of a resource, and the provider configuration that it names. Without a block,
-/// the configuration is known only if the stack has no other one.
-pub(super) fn provider_reference(
+/// Reads a value from the provider configuration of a resource. A resource without a block may have had
+/// any configuration, so all must have the same value. `read` gets a module instance and a reference.
+fn read_provider<T: PartialEq>(
     evaluation: &Evaluation,
     address: &Address,
-) -> Option<(usize, ProviderRef)> {
+    read: impl Fn(usize, &ProviderRef) -> Option<T>,
+) -> Option<T> {
     if let Some(resource) = evaluation.resource_at(address) {
-        return Some((resource.module_instance, evaluation.provider_of(&resource)?));
+        return read(
+            resource.module_instance,
+            &evaluation.provider_of(&resource)?,
+        );
     }
-    let rules: &ProviderRules = OverlapType::find(&address.resource_type)?
+    let rules = OverlapType::find(&address.resource_type)?
         .table
         .provider_rules()?;
-    let is_only = evaluation.has_one_configuration(rules);
-    is_only.then(|| (0, ProviderRef::from_name(rules.name)))
+    let configurations = evaluation.root_configurations(rules)?;
+    let mut values = configurations.iter().map(|wanted| read(0, wanted));
+    let first = values.next()??;
+    values
+        .all(|value| value.as_ref() == Some(&first))
+        .then_some(first)
 }
 
 fn read_argument<'v>(evaluation: &Evaluation, address: &Address, path: &str) -> KeyValues<'v> {

@@ -1,5 +1,6 @@
 //! Applies the rules of a type to one row.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use smallvec::SmallVec;
@@ -8,12 +9,11 @@ use crate::identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
 };
-use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ProviderRules, Realm};
+use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ProviderRules};
 use crate::plan::{Action, IdentityAfter, ResolvedRow, Stack};
 use crate::state::RecordedRow;
 use crate::state::saved_plan::ResourceChange;
 
-use super::configuration::provider_reference;
 use super::realms::RealmFinder;
 use super::{OverlapUse, StackConfiguration, UseDetails, values};
 
@@ -66,20 +66,32 @@ impl<'a> OverlapFinder<'a> {
         {
             return;
         }
-        let Some(tags) = self.realms.find(known.table, row) else {
-            return;
-        };
         let reader = RowReader {
             stack: self.stack,
             configuration: self.configuration,
             row,
-            realm: tags.realm.as_ref(),
         };
-        for &id in &known.rules {
-            if !tags.has_declared_id || id.rule().role != OverlapRole::Slot {
-                reader.add_uses(id, uses);
-            }
+        let mut found = SmallVec::new();
+        known
+            .rules
+            .iter()
+            .for_each(|id| reader.add_uses(*id, &mut found));
+        if found.is_empty() {
+            return;
         }
+        let Some(tags) = self.realms.find(known.table, row) else {
+            return;
+        };
+        found.retain(|used| !tags.has_declared_id || used.role() != OverlapRole::Slot);
+        uses.extend(found.into_iter().map(|used| {
+            OverlapUse {
+                key: tags
+                    .realm
+                    .as_ref()
+                    .map_or(used.key, |realm| used.key.in_realm(realm)),
+                ..used
+            }
+        }));
     }
 
     /// Whether the row is from the provider of the table, and has the attributes that keys need.
@@ -99,9 +111,9 @@ impl<'a> OverlapFinder<'a> {
     }
 
     fn configured_source(&self, row: &OverlapRow) -> Option<String> {
-        let node = &self.stack.tree.as_ref()?.nodes()[row.resolved.resource_id?.module_node];
-        let (_, provider) = provider_reference(self.configuration?.with_defaults, row.address)?;
-        node.module.provider_source(&provider.name)
+        let id = row.resolved.resource_id?;
+        let module = &self.stack.tree.as_ref()?.nodes()[id.module_node].module;
+        module.provider_source(&module.provider_of(self.stack.resource(id))?.name)
     }
 }
 
@@ -110,11 +122,10 @@ struct RowReader<'a, 'c> {
     stack: &'a Stack,
     configuration: Option<&'a StackConfiguration<'c>>,
     row: &'a OverlapRow<'a>,
-    realm: Option<&'a Realm>,
 }
 
 impl<'a> RowReader<'a, '_> {
-    fn add_uses(&self, id: RuleId, uses: &mut Vec<OverlapUse>) {
+    fn add_uses(&self, id: RuleId, uses: &mut SmallVec<[OverlapUse; 4]>) {
         let (rule, action) = (id.rule(), self.row.resolved.change.action);
         // Nearly all resources that could have a list have none.
         let list = self.list_entries(rule);
@@ -123,13 +134,20 @@ impl<'a> RowReader<'a, '_> {
         }
         let (recorded, planned) = (|it| self.recorded(it), |it| self.planned(it));
         let old = match self.row.record {
-            Some(_) => rule.keys(&recorded, self.realm),
+            Some(_) => rule.keys(&recorded),
             None => Keys::new(),
         };
+        if old.is_empty() && !self.is_new_object() {
+            return;
+        }
         let new = match action {
             _ if self.row.resolved.change.identity_after == IdentityAfter::Gone => Keys::new(),
-            _ if !self.may_change(rule, &old) => old.clone(),
-            _ => rule.keys(&planned, self.realm),
+            _ if !self.may_change(rule) => old.clone(),
+            _ if self.is_new_object() => rule.keys(&planned),
+            // An edit that gives no key proves no change.
+            _ => Some(rule.keys(&planned))
+                .filter(|keys| !keys.is_empty())
+                .unwrap_or_else(|| old.clone()),
         };
         let started = new.iter().filter(|key| !old.contains(key));
         for &key in old.iter().chain(started) {
@@ -162,21 +180,16 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// Whether the planned keys may differ from the `recorded` ones.
-    fn may_change(&self, rule: &OverlapRule, recorded: &Keys) -> bool {
+    /// Whether the planned keys may differ from the recorded ones.
+    fn may_change(&self, rule: &OverlapRule) -> bool {
         let Some(record) = self.row.record.filter(|_| !self.is_new_object()) else {
             return true;
         };
         // The planner has compared the names in an id already.
         let behavior = ProviderRules::behavior_for(&record.row.provider);
-        let mut attributes = rule
-            .naming_attributes()
-            .filter(|name| *name != "arn")
-            .peekable();
-        !recorded.is_empty() && rule.role != OverlapRole::Parent && attributes.peek().is_some() && {
-            let compared = behavior.recorded_names(&record.row);
-            attributes.any(|name| compared.iter().all(|it| it.argument != name))
-        }
+        let compared = LazyCell::new(|| behavior.recorded_names(&record.row));
+        let is_compared = |name| name == "arn" || compared.iter().any(|it| it.argument == name);
+        rule.role != OverlapRole::Parent && !rule.naming_attributes().all(is_compared)
     }
 
     /// Whether the state says nothing about the keys after the apply.
@@ -253,8 +266,10 @@ impl<'a> RowReader<'a, '_> {
         {
             return None;
         }
-        if row.resource_id.is_some() {
-            return self.configuration?.list(self.row.address, rule);
+        if let Some(id) = row.resource_id {
+            return self
+                .configuration?
+                .list(self.stack.resource(id), self.row.address, rule);
         }
         // Without the block, only a change shows that the list is configured and not computed.
         let entry = self.row.change?.entry;

@@ -2,10 +2,11 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::config::MergedBlock;
 use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, Mode};
+use crate::identity::{Address, Mode, ModulePath};
 use crate::plan::change::{Action, Change, IdentityAfter};
-use crate::plan::evaluation::is_repeated;
+use crate::plan::evaluation::BlockInstances;
 use crate::plan::outcome::PlanReason;
 use crate::plan::overlaps::{
     OverlapFinder, OverlapRow, OverlapUse, StackConfiguration, overlap_uses_of_row,
@@ -133,11 +134,12 @@ impl Planner<'_> {
                     module_node,
                     resource,
                 };
-                let has_all_rows = || {
-                    kept_rows.get(&id).copied() == modules.as_ref().map(Vec::len)
-                        && !is_repeated(block)
-                };
-                if OverlapType::find(resource_type).is_none() || has_all_rows() {
+                // Nearly all blocks have no new instance.
+                let has_all_rows =
+                    |kept: &usize| Some(*kept) == self.count_instances(block, modules.as_deref());
+                if OverlapType::find(resource_type).is_none()
+                    || kept_rows.get(&id).is_some_and(has_all_rows)
+                {
                     continue;
                 }
                 for instance in self.instances(block, modules.as_deref()).0 {
@@ -148,6 +150,20 @@ impl Planner<'_> {
                 }
             }
         }
+    }
+
+    /// `None` if the number is unknown.
+    fn count_instances(
+        &self,
+        block: &MergedBlock,
+        modules: Option<&[(usize, ModulePath)]>,
+    ) -> Option<usize> {
+        let count = |(module, _): &(usize, _)| match self.evaluation.block_instances(*module, block)
+        {
+            BlockInstances::Known(instances) => Some(instances.all.len()),
+            BlockInstances::Unknown => None,
+        };
+        modules?.iter().map(count).sum()
     }
 
     fn add_new_row(

@@ -154,6 +154,23 @@ fn a_name_is_unique_in_its_account() {
 }
 
 #[test]
+fn a_deleted_block_has_the_account_of_all_provider_blocks() {
+    let owner = AWS.to_owned() + &block("aws_iam_role_policy", "");
+    let recorded = "aws_iam_role_policy.x .role=ci .name=logs";
+    let alias = AWS.replace("{\n", "{\n  alias = \"other\"\n");
+    for (other, expected) in [
+        (alias.clone(), "b same-slot destroys"),
+        (alias.replace("1111", "4444"), ""),
+    ] {
+        assert_harm(
+            [&owner, recorded],
+            [&(AWS.to_owned() + &other), recorded],
+            expected,
+        );
+    }
+}
+
+#[test]
 fn a_record_takes_the_zone_of_a_recorded_data_source() {
     let owner = block("aws_route53_record", "");
     let recorded = "aws_route53_record.x .zone_id=Z1 .name=www .fqdn=www.shop.test .type=A";
@@ -232,15 +249,16 @@ fn a_list_harms_only_a_child_that_it_certainly_lacks() {
 
 #[test]
 fn tags_are_owned_unless_the_provider_ignores_them() {
-    let child = AWS.to_owned() + &block("aws_ec2_tag", "resource_id = \"sg-1\";key = \"team\"");
+    let subnet = "aws_subnet.x arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-1";
+    let child = AWS.to_owned() + &block("aws_ec2_tag", "resource_id = \"subnet-1\";key = \"team\"");
     let ignoring = "provider \"aws\" {\n  ignore_tags {\n    keys = [\"team\"]\n  }\n}\n";
     for (provider, body, expected) in [
         (AWS, "", "a exclusive-list destroys"),
         (AWS, "tags = { team = \"a\" }", ""),
         (ignoring, "", ""),
     ] {
-        let owner = provider.to_owned() + &block("aws_security_group", body);
-        assert_harm([&owner, GROUP], [&child, ""], expected);
+        let owner = provider.to_owned() + &block("aws_subnet", body);
+        assert_harm([&owner, subnet], [&child, ""], expected);
     }
 }
 
