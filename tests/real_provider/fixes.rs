@@ -156,6 +156,8 @@ resource "aws_sns_topic" "counted" {}
 resource "aws_sns_topic" "removed" {}
 resource "aws_sns_topic" "moved" {}
 resource "aws_cloudwatch_log_group" "old_label" { name = "/app" }
+resource "aws_s3_bucket" "with_setting" { bucket = "shop" }
+resource "aws_s3_bucket_public_access_block" "setting" { bucket = aws_s3_bucket.with_setting.id }
 module "deleted" {
   source   = "./m"
   for_each = toset(["k"])
@@ -194,8 +196,15 @@ module "emptied" {
             .collect()
     };
     // For OpenTofu, a `removed` block without `destroy` forgets.
-    let destroyed = if tool == Tool::OpenTofu { 6 } else { 7 };
+    let destroyed = if tool == Tool::OpenTofu { 8 } else { 9 };
     assert_eq!(count_actions()[1], format!(r#"{destroyed} ["delete"]"#));
-    assert_eq!(apply_fixes(&workspace, "Keep the object"), destroyed);
-    assert_eq!(count_actions(), [r#"6 ["forget"]"#, r#"1 ["no-op"]"#]);
+    assert!(
+        apply_fix(
+            &workspace,
+            "Keep the object: remove aws_s3_bucket.with_setting and its setting"
+        )
+        .is_some()
+    );
+    assert_eq!(apply_fixes(&workspace, "Keep the object"), destroyed - 2);
+    assert_eq!(count_actions(), [r#"8 ["forget"]"#, r#"1 ["no-op"]"#]);
 }

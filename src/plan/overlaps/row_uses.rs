@@ -142,12 +142,11 @@ impl<'a> RowReader<'a, '_> {
         }
         let new = match action {
             _ if self.row.resolved.change.identity_after == IdentityAfter::Gone => Keys::new(),
-            _ if !self.may_change(rule) => old.clone(),
             _ if self.is_new_object() => rule.keys(&planned),
-            // An edit that gives no key proves no change.
-            _ => Some(rule.keys(&planned))
-                .filter(|keys| !keys.is_empty())
-                .unwrap_or_else(|| old.clone()),
+            _ if self.may_change(rule) => {
+                self.edited_keys(rule, &old).unwrap_or_else(|| old.clone())
+            }
+            _ => old.clone(),
         };
         let started = new.iter().filter(|key| !old.contains(key));
         for &key in old.iter().chain(started) {
@@ -182,7 +181,7 @@ impl<'a> RowReader<'a, '_> {
 
     /// Whether the planned keys may differ from the recorded ones.
     fn may_change(&self, rule: &OverlapRule) -> bool {
-        let Some(record) = self.row.record.filter(|_| !self.is_new_object()) else {
+        let Some(record) = self.row.record else {
             return true;
         };
         // The planner has compared the names in an id already.
@@ -190,6 +189,24 @@ impl<'a> RowReader<'a, '_> {
         let compared = LazyCell::new(|| behavior.recorded_names(&record.row));
         let is_compared = |name| name == "arn" || compared.iter().any(|it| it.argument == name);
         rule.role != OverlapRole::Parent && !rule.naming_attributes().all(is_compared)
+    }
+
+    /// The keys of an object that stays. `None` unless an edit certainly changes the `recorded` ones.
+    fn edited_keys(&self, rule: &OverlapRule, recorded: &Keys) -> Option<Keys> {
+        let edited = rule.keys(&|input| self.planned(input));
+        if edited.is_empty() || edited == *recorded {
+            return None;
+        }
+        // After an edit, the recorded values of computed attributes are outdated.
+        let configured = rule.keys(&|input| match input {
+            KeyInput::Attribute(path) => self.new_argument(path),
+            _ => self.planned(input),
+        });
+        Some(if configured.is_empty() {
+            edited
+        } else {
+            configured
+        })
     }
 
     /// Whether the state says nothing about the keys after the apply.

@@ -48,16 +48,16 @@ fn findings_equal_the_effects_of_real_applies() {
     with_each_tool(FEATURE, |tool| {
         let cases = directory.join(tool.name());
         save_cases(tool, &cases);
-        compare_cases(tool, &cases);
+        compare_cases(&cases);
         assert!(count_shared_types(&cases) >= SHARED_TYPES);
     });
 }
 
-fn compare_cases(tool: Tool, cases: &Path) {
+fn compare_cases(cases: &Path) {
     let mut mistakes = Vec::new();
     for case in fs::read_dir(cases).unwrap().map(Result::unwrap) {
         let name = case.file_name().into_string().unwrap();
-        let verdict = verdict::compare(tool, &case.path());
+        let verdict = verdict::compare(&case.path());
         mistakes.extend(
             verdict
                 .mistakes

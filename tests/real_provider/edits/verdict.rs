@@ -6,11 +6,7 @@ use std::path::Path;
 use serde_json::Value as Json;
 
 use super::edit::{Effect, Effects};
-use crate::support::programs::Tool;
 use crate::{binary, check, text};
-
-/// It has no ARN, and the pinned OpenTofu records no identity. So it is not compared there.
-const DNS_RECORD: &str = "aws_route53_record.www";
 
 /// The results of the binary for one case.
 pub struct Verdict {
@@ -19,13 +15,10 @@ pub struct Verdict {
     pub is_silent: bool,
 }
 
-pub fn compare(tool: Tool, case: &Path) -> Verdict {
+pub fn compare(case: &Path) -> Verdict {
     let workspace = case.join("workspace");
-    let mut real: Effects =
+    let real: Effects =
         serde_json::from_slice(&fs::read(case.join("effects.json")).unwrap()).unwrap();
-    if tool == Tool::OpenTofu {
-        real.retain(|(_, address)| address != DNS_RECORD);
-    }
     let predicted = reported_effects(&check(&workspace, &[]), &real);
     let mut mistakes = describe("the prediction invents", &(&predicted - &real));
 

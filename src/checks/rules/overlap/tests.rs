@@ -194,6 +194,22 @@ fn a_record_takes_the_zone_of_a_recorded_data_source() {
 }
 
 #[test]
+fn a_new_name_destroys_a_shared_record() {
+    let record = |name: &str| {
+        block(
+            "aws_route53_record",
+            &format!("zone_id = \"Z1\";name = \"{name}\";type = \"A\""),
+        )
+    };
+    let recorded = "aws_route53_record.x .zone_id=Z1 .name=a.shop.test .fqdn=a.shop.test .type=A";
+    assert_harm(
+        [&record("a.shop.test"), recorded],
+        [&record("b.shop.test"), recorded],
+        "b same-slot destroys",
+    );
+}
+
+#[test]
 fn a_list_harms_only_a_child_that_it_certainly_lacks() {
     let child = block("aws_vpc_security_group_ingress_rule", "");
     let rule = |port: &str, source: &str| {
