@@ -22,7 +22,7 @@ pub struct Overlap {
     /// Sorted, and never empty.
     pub(crate) others: Vec<RowRef>,
     /// Whether one of the others has its use already.
-    pub(crate) is_other_recorded: bool,
+    pub(crate) meets_recorded_use: bool,
 }
 
 /// One use of a key, with its stack.
@@ -220,7 +220,7 @@ impl<'a> KeyUser<'a> {
             used: self.used.clone(),
             harm,
             others: rows,
-            is_other_recorded: others.iter().any(|other| !other.used.is_new()),
+            meets_recorded_use: others.iter().any(|other| !other.used.is_new()),
         })
     }
 

@@ -70,7 +70,7 @@ pub(super) const CHECK: Check = Check {
 fn finding(wording: &OverlapWording) -> Option<Finding> {
     let (overlap, noun) = (wording.overlap, wording.noun());
     let (_, stacks) = wording.stack_names();
-    let apply = if overlap.is_other_recorded {
+    let apply = if overlap.meets_recorded_use {
         "The next apply"
     } else {
         "A later apply"

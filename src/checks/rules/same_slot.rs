@@ -64,7 +64,7 @@ pub(in crate::checks) const CHECK: Check = Check {
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
     let (overlap, noun) = (wording.overlap, wording.noun());
-    let verb = if overlap.is_other_recorded {
+    let verb = if overlap.meets_recorded_use {
         "manages it"
     } else {
         "creates it too"
@@ -104,7 +104,7 @@ fn title(wording: &OverlapWording) -> String {
     } else {
         ("have", "manage")
     };
-    match (overlap.harm, overlap.is_other_recorded) {
+    match (overlap.harm, overlap.meets_recorded_use) {
         (Harm::Destroys, _) => {
             format!("The next apply destroys {} of {stacks}", with_article(noun))
         }

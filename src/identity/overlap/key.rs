@@ -225,6 +225,11 @@ impl OverlapRule {
         let names = parts.flat_map(KeyPart::attributes).map(|(name, _)| name);
         names.chain(self.when.keys().copied())
     }
+
+    /// The same without the ARN, which the provider computes.
+    pub(crate) fn naming_arguments(&self) -> impl Iterator<Item = &'static str> {
+        self.naming_attributes().filter(|name| *name != "arn")
+    }
 }
 
 impl KeyPart {

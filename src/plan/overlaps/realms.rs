@@ -4,6 +4,7 @@
 
 use rustc_hash::FxHashMap;
 
+use crate::eval::Value;
 use crate::identity::overlap::OverlapTable;
 use crate::identity::{
     Declaration, IdOrigin, NoIdentity, PlacementPart, ProviderRules, Realm, StateRow, opts_out,
@@ -120,7 +121,10 @@ impl<'a> RealmFinder<'a> {
                 .then(KeyTags::default)
         };
         ProviderSummary {
-            may_be_emulated: is_emulated || providers.iter().any(may_use_emulator),
+            may_be_emulated: is_emulated
+                || providers
+                    .iter()
+                    .any(|provider| may_use_emulator(rules, provider)),
             common_tags,
         }
     }
@@ -140,7 +144,7 @@ impl<'a> RealmFinder<'a> {
     }
 }
 
-fn may_use_emulator(provider: &ProviderConfig) -> bool {
+fn may_use_emulator(rules: &ProviderRules, provider: &ProviderConfig) -> bool {
     let body = provider.block.body();
     let mut names = body
         .attributes
@@ -149,7 +153,11 @@ fn may_use_emulator(provider: &ProviderConfig) -> bool {
     body.blocks
         .iter()
         .any(|block| block.effective_keyword() == "endpoints")
-        || names.any(|name| name == "universe_domain" || name.ends_with("_custom_endpoint"))
+        || names.any(|name| {
+            rules
+                .behavior
+                .may_select_other_cloud(name, &|_| Value::unknown())
+        })
 }
 
 /// Whether the rules for identities refuse the resource for a reason that also holds for keys.

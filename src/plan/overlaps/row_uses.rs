@@ -187,8 +187,8 @@ impl<'a> RowReader<'a, '_> {
         // The planner has compared the names in an id already.
         let behavior = ProviderRules::behavior_for(&record.row.provider);
         let compared = LazyCell::new(|| behavior.recorded_names(&record.row));
-        let is_compared = |name| name == "arn" || compared.iter().any(|it| it.argument == name);
-        rule.role != OverlapRole::Parent && !rule.naming_attributes().all(is_compared)
+        let is_compared = |name| compared.iter().any(|it| it.argument == name);
+        rule.role != OverlapRole::Parent && !rule.naming_arguments().all(is_compared)
     }
 
     /// The keys of an object that stays. `None` unless an edit certainly changes the `recorded` ones.
