@@ -134,7 +134,11 @@ fn an_inventory_has_only_the_hash_of_a_person() {
         harms(&example, &[]).is_empty(),
         "an older inventory proves nothing"
     );
-    assert!(run(example.root(), &["status"]).out.contains("refresh"));
+    assert!(
+        run(example.root(), &["status"])
+            .out
+            .contains("older gantrycd-ls")
+    );
 }
 
 #[test]

@@ -6,6 +6,7 @@ mod arn_forms;
 mod cloud;
 mod edits;
 mod fixes;
+mod overlaps;
 #[path = "../support/mod.rs"]
 mod support;
 

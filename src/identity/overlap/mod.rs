@@ -66,7 +66,7 @@ pub(crate) enum OverlapEffect {
 pub(crate) enum RuleEvidence {
     /// Two stacks were applied with the real provider and an emulator.
     Run,
-    /// It follows from the schema and the documented behavior of the type.
+    /// It follows from the schema and the known behavior of the type.
     #[default]
     Read,
 }
