@@ -1,5 +1,6 @@
 //! `init`: writes the `gantrycd.hcl` that fits the repository.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::io;
 use std::path::PathBuf;
@@ -58,9 +59,7 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
     };
     proposal.ask_for_values(&after);
     let out = describe_proposal(&proposal, &edit) + &result + &describe_stacks(&after);
-    super::print(&String::from_iter(
-        out.lines().map(|it| escape_control_characters(it) + "\n"),
-    ))?;
+    super::print(&out)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -95,20 +94,19 @@ fn apply(before: &Snapshot, edit: &SettingsEdit, is_dry_run: bool) -> Result<Sna
 }
 
 fn describe_proposal(proposal: &Proposal, edit: &SettingsEdit) -> String {
+    let list = |names: &BTreeSet<String>| {
+        escape_control_characters(&join_names(names.iter().cloned(), ", "))
+    };
     let mut out = String::new();
     if !proposal.pipeline_files.is_empty() {
-        _ = writeln!(
-            out,
-            "Read {}.\n",
-            join_names(proposal.pipeline_files.iter().cloned(), ", ")
-        );
+        _ = writeln!(out, "Read {}.\n", list(&proposal.pipeline_files));
     }
-    for block in &edit.blocks {
-        _ = writeln!(out, "{block}");
+    for line in edit.blocks.iter().flat_map(|block| block.split('\n')) {
+        _ = writeln!(out, "{}", escape_control_characters(line));
     }
     for (question, subjects) in &proposal.questions {
-        let subjects = join_names(subjects.iter().cloned(), ", ");
-        _ = writeln!(out, "Not decided: {subjects}\n  {question}.\n");
+        let question = escape_control_characters(question);
+        _ = writeln!(out, "Not decided: {}\n  {question}.\n", list(subjects));
     }
     out
 }

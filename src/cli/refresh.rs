@@ -13,7 +13,7 @@ use crate::fetch::{
 };
 use crate::report::count_noun;
 use crate::settings::Settings;
-use crate::setup::Advisor;
+use crate::setup::{Advisor, Proposal};
 use crate::text::escape_control_characters;
 
 use super::progress;
@@ -113,6 +113,9 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
             .iter()
             .for_each(|it| super::print_message(format!("note: {it}")));
         return Ok(ExitCode::SUCCESS);
+    }
+    if let Some(proposal) = Proposal::if_helpful(&snapshot) {
+        super::print_message(format!("note: {}", proposal.recommendation()));
     }
     let refresh = FetchRun {
         snapshot,

@@ -139,13 +139,12 @@ fn find_file_sets(
         .settings()
         .stack
         .find(&[&directory.name]);
-    let is_set = block.is_some_and(|it| it.backend_files.is_some())
-        || directory
-            .stacks
-            .iter()
-            .any(|it| !it.backend_files.is_empty());
+    let has_files = directory
+        .stacks
+        .iter()
+        .any(|it| !it.backend_files.is_empty());
     let backend = directory.stack.backend.as_deref();
-    let Some(backend) = backend.filter(|it| it.takes_files() && !is_set) else {
+    let Some(backend) = backend.filter(|it| it.takes_files() && !has_files) else {
         return Ok(Vec::new());
     };
     let search = BackendSearch {
@@ -160,10 +159,14 @@ fn find_file_sets(
         .copied()
         .filter(is_missing)
         .collect();
-    let sets = match search.follow_pipelines()? {
-        Some(sets) => sets,
-        None if missing.is_empty() => search.find_overrides()?,
-        None => search.find_arguments(missing)?,
+    let sets = if block.is_some_and(|it| it.backend_files.is_some()) {
+        Vec::new()
+    } else if let Some(sets) = search.follow_pipelines()? {
+        sets
+    } else if missing.is_empty() {
+        search.find_overrides()?
+    } else {
+        search.find_arguments(missing)?
     };
     match directory.stack.address_gap() {
         Some(gap) if sets.is_empty() && !backend.is_cloud() => Err(format!(
@@ -261,9 +264,13 @@ impl<'a> BackendSearch<'a> {
             let mut files = with_argument(home);
             if files.is_empty() && distance == 1 {
                 // One stack can keep the environments of its neighbours. A single file is its own.
-                let neighbours = self.repository.directories_in(home).iter();
-                let neighbours = neighbours.filter(|it| it.path.parent() == Some(home));
-                let sets = neighbours.map(|it| with_argument(it.path));
+                let neighbours = self
+                    .repository
+                    .with_environments
+                    .get(home)
+                    .into_iter()
+                    .flatten();
+                let sets = neighbours.map(|it| with_argument(it));
                 files = sets.filter(|files| files.len() > 1).flatten().collect();
             }
             if !files.is_empty() {

@@ -32,6 +32,8 @@ pub(super) struct Repository<'a> {
     pub(super) directories: Vec<StackDirectory<'a>>,
     /// The files by their home: the nearest directory above that has a stack in it or below it.
     files: BTreeMap<PathBuf, Vec<ValueFile>>,
+    /// The directories with stacks and several backend files, by their parent.
+    pub(super) with_environments: BTreeMap<&'a Path, Vec<&'a Path>>,
     /// The names of the directories on the way to any stack.
     pub(super) directory_names: HashSet<String>,
 }
@@ -73,10 +75,22 @@ impl<'a> Repository<'a> {
         let homes: HashSet<&Path> = with_configuration()
             .flat_map(|it| it.directory.ancestors())
             .collect();
-        let mut files: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut files: BTreeMap<_, Vec<ValueFile>> = BTreeMap::new();
         for file in read_value_files(snapshot) {
             if let Some(home) = file.path.ancestors().find(|it| homes.contains(it)) {
                 files.entry(home.to_owned()).or_default().push(file);
+            }
+        }
+        let mut with_environments: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for directory in stacks.keys() {
+            let own = files.get(*directory).into_iter().flatten();
+            if let Some(parent) = directory.parent()
+                && own.filter(|it| !it.backends.is_empty()).count() > 1
+            {
+                with_environments
+                    .entry(parent)
+                    .or_default()
+                    .push(*directory);
             }
         }
         let directories = stacks.into_iter().filter_map(|(path, stacks)| {
@@ -96,6 +110,7 @@ impl<'a> Repository<'a> {
             directory_names: names.map(str::to_owned).collect(),
             directories,
             files,
+            with_environments,
         }
     }
 
@@ -181,15 +196,15 @@ impl ValueFile {
                 .iter()
                 .any(|it| names.contains(*it))
         };
-        let mut values = body
-            .attributes
-            .iter()
-            .map(|it| constant(&it.value, &file.path));
-        let mut backends =
-            Vec::from_iter(accepting_backends(names.iter().map(|it| &**it)).filter(locates));
-        if !backends.is_empty() && !(file.is_complete() && values.all(|it| it.is_wholly_known())) {
-            backends.clear();
-        }
+        let is_constant = |_: &&str| {
+            let mut values = body
+                .attributes
+                .iter()
+                .map(|it| constant(&it.value, &file.path));
+            file.is_complete() && values.all(|it| it.is_wholly_known())
+        };
+        let backends = accepting_backends(names.iter().map(|it| &**it));
+        let backends = backends.filter(locates).filter(is_constant).collect();
         Self {
             path: file.path.to_path_buf(),
             names,

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use crate::analysis::Snapshot;
 use crate::config::ConfigFile;
-use crate::project::is_module_file;
+use crate::project::{find_pattern_matches, is_module_file};
 use crate::syntax::string_literal;
 use crate::text::{Span, with_unix_line_ends};
 
@@ -64,6 +64,11 @@ impl Proposal {
         let editor = BlockEditor {
             snapshot,
             file: snapshot.workspace_file().map(|it| &**it),
+            changed: self
+                .settings
+                .keys()
+                .map(|it| it.directory.as_str())
+                .collect(),
         };
         let (extended, mut added): (Vec<_>, Vec<_>) = self
             .group(snapshot)
@@ -138,6 +143,8 @@ impl SettingsEdit {
 struct BlockEditor<'a> {
     snapshot: &'a Snapshot,
     file: Option<&'a ConfigFile>,
+    /// The directories that get new settings.
+    changed: HashSet<&'a str>,
 }
 
 /// A `stack` block in the file.
@@ -212,6 +219,7 @@ impl BlockEditor<'_> {
         let unused = self.unused_modules();
         let with_stacks = BTreeSet::from_iter(self.snapshot.stacks.iter().map(|it| it.base_name()));
         let index = LabelIndex::new(with_stacks.into_iter().chain(unused.iter().map(|it| &**it)));
+        let incomplete = self.incomplete_directories();
         let old_blocks = self.snapshot.settings().stack.iter();
         let mut taken: HashSet<_> = old_blocks.map(|it| it.label.clone()).collect();
         let without_suffix = groups
@@ -225,6 +233,7 @@ impl BlockEditor<'_> {
             later.retain(|it| !wanted.contains(it));
             let is_harmless = |directory: &str| {
                 later.contains(directory)
+                    || incomplete.contains(directory) && self.has_no_effect(content, directory)
                     || !content.settings.backend_files.is_empty() && unused.contains(directory)
             };
             let label = |directories: &str| format!("{directories}{}", content.suffix);
@@ -234,6 +243,31 @@ impl BlockEditor<'_> {
             }
         }
         blocks
+    }
+
+    /// The directories that lack both a part of their backend and a block.
+    fn incomplete_directories(&self) -> HashSet<&str> {
+        let stacks = self.snapshot.stacks.iter();
+        let incomplete =
+            stacks.filter(|it| it.backend_files.is_empty() && it.address_gap().is_some());
+        let blocks = &self.snapshot.settings().stack;
+        let names = incomplete.map(|it| it.base_name());
+        names
+            .filter(|it| !self.changed.contains(it) && blocks.for_directory(it).next().is_none())
+            .collect()
+    }
+
+    /// Whether a block has only patterns of backend files, and they match nothing in a directory.
+    fn has_no_effect(&self, content: &BlockContent, directory: &str) -> bool {
+        let (root, settings) = (&self.snapshot.root, content.settings);
+        let is_unused = |pattern: &String| {
+            !is_literal(pattern)
+                && find_pattern_matches(root, &root.join(directory), pattern).is_empty()
+        };
+        content.old_label.is_none()
+            && settings.tool.is_none()
+            && settings.var_files.is_empty()
+            && settings.backend_files.iter().all(is_unused)
     }
 
     /// The modules that no stack uses. A block without `backend_files` would turn them into stacks.

@@ -225,6 +225,13 @@ fn few_labels_select_the_right_directories() {
         &["live/* { backend_files = [*.conf] }"],
     );
     check(
+        &format!("{files}live/new/"),
+        &[
+            "live/* { backend_files = [*.conf] }",
+            &format!("live/new? {NO_FILE}"),
+        ],
+    );
+    check(
         &format!("{files}live/complete/ bucket key"),
         &["live/{a,b,c} { backend_files = [*.conf] }"],
     );
@@ -266,7 +273,7 @@ fn settings_and_comments_stay() {
 
     check(
         &format!("{files}stack \"live/a\" {{ backend_files = [] }}\n"),
-        &[],
+        &[&format!("live/a? {NO_FILE}")],
     );
     check(
         &format!("{files}stack \"live/*@prod\" {{ tool = \"tofu\" }}\n"),

@@ -173,14 +173,11 @@ impl VariableSearch<'_> {
                 .parent()
                 .is_some_and(|it| self.repository.has_stack(it));
         let declared = self.directory.count_declared(file);
-        let needed = if home == self.directory.path {
-            0
-        } else {
-            file.names.len() / 2
-        };
+        let fits =
+            declared > 0 && (home == self.directory.path || 2 * declared >= file.names.len());
         let is_backend_file = !file.backends.is_empty()
             && (declared < file.names.len() || self.backend_files().any(|(_, it)| it == file.path));
-        file.is_variables_file() && declared > needed && !is_automatic && !is_backend_file
+        file.is_variables_file() && fits && !is_automatic && !is_backend_file
     }
 
     /// The pattern of a file that names an environment, and the path for the setting. The path of

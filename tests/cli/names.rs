@@ -148,6 +148,7 @@ fn names_stay_text_in_the_output_of_every_command() {
         "check --require-states --quiet",
         "check --format json",
         "check --format sarif",
+        "init --dry-run",
         "status",
         "status --format json",
         "export",

@@ -76,6 +76,35 @@ terraform {{
 }
 
 #[test]
+fn the_address_of_a_state_has_no_credentials() {
+    let workspace = Example::empty();
+    let backends = [
+        (
+            "http",
+            "address",
+            "https://u:SECRET@h.test/a?token=SECRET",
+            Some("http:h.test/a"),
+        ),
+        ("http", "address", "https://u:SECRET/x@h.test/a", None),
+        (
+            "pg",
+            "conn_str",
+            "host=h dbname=d password=a://SECRET",
+            Some("pg:dbname=d&host=h/terraform_remote_state/states/default"),
+        ),
+    ];
+    for (kind, name, value, expected) in backends {
+        let value = value.replace("SECRET", "not-a-real-secret");
+        workspace.write(
+            "main.tf",
+            format!("terraform {{\n  backend \"{kind}\" {{ {name} = \"{value}\" }}\n}}\n"),
+        );
+        let status = json(&run(workspace.root(), &["status", "--format", "json"]));
+        assert_eq!(status["stacks"][0]["backend"]["address"].as_str(), expected);
+    }
+}
+
+#[test]
 fn the_advice_for_a_generator_leads_to_a_state() {
     let workspace = workspace(
         r#"

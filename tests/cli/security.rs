@@ -10,7 +10,8 @@ use crate::support::example::Example;
 use crate::support::tools;
 use crate::{binary, run};
 
-const READING_COMMANDS: [&[&str]; 6] = [
+const READING_COMMANDS: [&[&str]; 7] = [
+    &["init", "--dry-run"],
     &["check"],
     &["explain", "a/aws_s3_bucket.b"],
     &["export"],
