@@ -23,7 +23,7 @@ pub struct StackDependency {
     pub timing: Timing,
     /// Whether the state is that of another Terraform workspace of the owner. The dependencies of
     /// that workspace are unknown, so this one proves no cycle.
-    pub is_other_workspace: bool,
+    pub reads_unfetched_workspace: bool,
 }
 
 impl StackDependency {
@@ -103,7 +103,7 @@ impl ClaimIndex {
             },
             owner,
             timing,
-            is_other_workspace: false,
+            reads_unfetched_workspace: false,
         };
         for object in &stack.objects {
             let UseRole::Reader(role) = &object.role else {
@@ -133,7 +133,7 @@ impl ClaimIndex {
                 .filter(|it| *it != reader)
             {
                 let on_workspace = StackDependency {
-                    is_other_workspace: true,
+                    reads_unfetched_workspace: true,
                     ..on_state(owner)
                 };
                 add((&read.address, None), on_workspace);
@@ -146,7 +146,7 @@ impl ClaimIndex {
             reader: whole(reader),
             owner: whole(*owner),
             timing: Timing::Always,
-            is_other_workspace: false,
+            reads_unfetched_workspace: false,
         });
         found.into_values().chain(declared).collect()
     }

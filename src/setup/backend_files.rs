@@ -9,11 +9,14 @@ use std::path::{Path, PathBuf};
 use crate::project::{DEFAULT_WORKSPACE, find_pattern_matches, locating_arguments, normalize};
 use crate::report::{describe_gap, join_names};
 
-use super::file_pattern::{is_literal, path_from, wildcard_patterns, words};
+use super::file_pattern::{is_literal, path_from, steps, wildcard_patterns, words};
 use super::repository::{Repository, StackDirectory, ValueFile};
 
 /// A variable file can have only arguments of a backend. These words in its path tell them apart.
 const BACKEND_WORDS: &[&str] = &["backend", "backends", "remote", "state", "tfstate"];
+
+const WITH_WORKSPACES: &str = "A pipeline combines backend files with Terraform workspaces, which no \
+                               setting describes. Use `import-state`";
 
 /// The backend files of one directory.
 #[derive(Default)]
@@ -28,9 +31,12 @@ pub(super) struct BackendChoice {
 struct FileSet {
     /// The path of one file, from the directory.
     first: String,
-    /// The patterns that match the files, each with its files by name.
-    patterns: BTreeMap<String, BTreeMap<String, PathBuf>>,
+    /// The patterns that match the files.
+    patterns: BTreeMap<String, FilesByName>,
 }
+
+/// By the text that `*` matches.
+type FilesByName = BTreeMap<String, PathBuf>;
 
 /// The choice for each of the directories, or the question that remains.
 pub(super) fn choose(repository: &Repository) -> Vec<Result<BackendChoice, String>> {
@@ -41,12 +47,8 @@ pub(super) fn choose(repository: &Repository) -> Vec<Result<BackendChoice, Strin
         .collect();
     // Directories that share a pattern can share a block.
     let mut popularity: HashMap<&str, PatternUse> = HashMap::new();
-    for (pattern, files) in found
-        .iter()
-        .flatten()
-        .flatten()
-        .flat_map(|set| &set.patterns)
-    {
+    let sets = found.iter().flatten().flatten();
+    for (pattern, files) in sets.flat_map(|set| &set.patterns) {
         let uses = popularity.entry(pattern).or_default();
         uses.directories += 1;
         uses.names.extend(files.keys().map(String::as_str));
@@ -67,6 +69,26 @@ struct PatternUse<'a> {
     directories: usize,
     /// The texts that `*` matches in all directories. One name alone shows no pattern.
     names: HashSet<&'a str>,
+}
+
+impl FileSet {
+    fn has_several_files(&self) -> bool {
+        self.patterns.values().any(|files| files.len() > 1)
+    }
+
+    /// The pattern that most directories can use, with its files. Of equal ones, the longest gives
+    /// the shortest names.
+    fn best_pattern(
+        &self,
+        popularity: &HashMap<&str, PatternUse>,
+    ) -> Option<(&String, &FilesByName)> {
+        let uses = |pattern: &str| &popularity[pattern];
+        let patterns = self
+            .patterns
+            .iter()
+            .filter(|(it, _)| uses(it).names.len() > 1);
+        patterns.max_by_key(|(it, files)| (files.len(), uses(it).directories, it.len()))
+    }
 }
 
 impl BackendChoice {
@@ -96,14 +118,11 @@ impl BackendChoice {
     ) -> Self {
         let mut choice = Self::default();
         let mut common = Vec::new();
-        for set in sets {
-            let patterns = set
-                .patterns
-                .iter()
-                .filter(|(it, _)| popularity[it.as_str()].names.len() > 1);
-            let best = patterns.max_by_key(|(it, files)| {
-                (files.len(), popularity[it.as_str()].directories, it.len())
-            });
+        let has_environments = sets.iter().any(FileSet::has_several_files);
+        for (at, set) in sets.iter().enumerate() {
+            // Of several single files, only the most specific one can name an environment.
+            let may_vary = set.has_several_files() || !has_environments && at + 1 == sets.len();
+            let best = set.best_pattern(popularity).filter(|_| may_vary);
             let Some((pattern, files)) = best else {
                 choice.new_patterns.push(set.first.clone());
                 common.push(normalize(&directory.path.join(&set.first)));
@@ -134,11 +153,7 @@ fn find_file_sets(
     repository: &Repository,
     directory: &StackDirectory,
 ) -> Result<Vec<FileSet>, String> {
-    let block = repository
-        .snapshot
-        .settings()
-        .stack
-        .find(&[&directory.name]);
+    let block = directory.block(repository.snapshot);
     let has_files = directory
         .stacks
         .iter()
@@ -197,11 +212,7 @@ impl<'a> BackendSearch<'a> {
             return Ok(None);
         };
         if lists.len() > 1 && runs.clone().any(|run| run.workspace != DEFAULT_WORKSPACE) {
-            return Err(
-                "A pipeline combines backend files with Terraform workspaces, which no \
-                        setting describes. Use `import-state`"
-                    .to_owned(),
-            );
+            return Err(WITH_WORKSPACES.to_owned());
         }
         if lists.iter().any(|files| files.len() != count) {
             return Err(self.ask_about(lists.into_iter().flatten().map(|it| &**it).collect()));
@@ -288,10 +299,8 @@ impl<'a> BackendSearch<'a> {
         if home == self.directory.path || !names_one_state {
             return true;
         }
-        let own_name = self.directory.name.rsplit('/').next();
-        let is_named = path_from(home, &file.path)
-            .split(['/', '.'])
-            .any(|it| Some(it) == own_name);
+        let is_named =
+            steps(&path_from(home, &file.path)).any(|it| it == self.directory.own_name());
         !self.repository.has_stack(home)
             && (is_named || self.repository.directories_in(home).len() == 1)
     }
@@ -309,11 +318,10 @@ impl<'a> BackendSearch<'a> {
             .iter()
             .filter(|(name, _)| self.directory.is_in(name))
             .collect();
+        let is_directory = |name| self.repository.directory_names.contains(name);
         match own[..] {
             [(_, path)] => files.retain(|file| file.path == *path),
-            [] if !by_name
-                .keys()
-                .any(|it| self.repository.directory_names.contains(it)) => {}
+            [] if !by_name.keys().any(is_directory) => {}
             _ => return Err(self.ask_about(paths)),
         }
         Ok(files)

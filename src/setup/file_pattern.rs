@@ -22,6 +22,11 @@ pub(super) fn is_literal(path: &str) -> bool {
     !path.contains(['*', '?', '[', '{'])
 }
 
+/// The names of the directories in a path, and the parts of the file name between its dots.
+pub(super) fn steps(path: &str) -> impl Iterator<Item = &str> {
+    path.split(['/', '.'])
+}
+
 pub(super) fn words(path: &str) -> impl Iterator<Item = &str> {
     path.split(SEPARATORS)
 }

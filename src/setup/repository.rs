@@ -10,6 +10,7 @@ use crate::config::{ConfigFile, Module};
 use crate::eval::constant;
 use crate::plan::Stack;
 use crate::project::{is_module_file, is_variables_file, list_all_files, locating_arguments};
+use crate::settings::StackSettings;
 use crate::text::Source;
 
 use super::Proposal;
@@ -36,6 +37,8 @@ pub(super) struct Repository<'a> {
     pub(super) with_environments: BTreeMap<&'a Path, Vec<&'a Path>>,
     /// The names of the directories on the way to any stack.
     pub(super) directory_names: HashSet<String>,
+    /// The names of the directories with stacks.
+    pub(super) own_names: HashSet<String>,
 }
 
 /// A directory with the configuration of one or more stacks.
@@ -107,6 +110,10 @@ impl<'a> Repository<'a> {
         let names = directories.iter().flat_map(|it| it.name.split('/'));
         Self {
             snapshot,
+            own_names: directories
+                .iter()
+                .map(|it| it.own_name().to_owned())
+                .collect(),
             directory_names: names.map(str::to_owned).collect(),
             directories,
             files,
@@ -138,6 +145,16 @@ impl<'a> Repository<'a> {
 }
 
 impl StackDirectory<'_> {
+    /// The `stack` block that the settings have for the directory.
+    pub(super) fn block<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a StackSettings> {
+        snapshot.settings().stack.find(&[&self.name])
+    }
+
+    /// The last step of its path.
+    pub(super) fn own_name(&self) -> &str {
+        self.name.rsplit('/').next().unwrap_or_default()
+    }
+
     /// The directory and those above it in the workspace.
     pub(super) fn ancestors(&self) -> impl Iterator<Item = &Path> {
         self.path

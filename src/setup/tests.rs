@@ -171,6 +171,26 @@ fn the_path_of_a_stack_can_name_its_environment() {
 }
 
 #[test]
+fn shared_files_of_other_stacks_stay_apart() {
+    check(
+        "net/ key var.size\nweb/ key var.size\nconfig/dev.hcl: bucket\nconfig/prod.hcl: bucket
+         values/prod/net.tfvars: size\nvalues/prod/web.tfvars: size",
+        &[
+            "net { backend_files = [../config/*.hcl] var_files = [../values/*/net.tfvars] }",
+            "web { backend_files = [../config/*.hcl] var_files = [../values/*/web.tfvars] }",
+        ],
+    );
+    check(
+        "eu/net/\neu/one.hcl: bucket\neu/net/dev.conf: key\neu/net/prod.conf: key
+         us/net/\nus/two.hcl: bucket\nus/net/dev.conf: key\nus/net/prod.conf: key",
+        &[
+            "eu/net { backend_files = [../one.hcl, *.conf] }",
+            "us/net { backend_files = [../two.hcl, *.conf] }",
+        ],
+    );
+}
+
+#[test]
 fn a_neighbour_shares_its_environments_but_not_its_only_file() {
     let stacks = "account/ key\nweb/ key\naccount/backends/dev.hcl: bucket\n";
     check(

@@ -10,7 +10,7 @@ use crate::project::{DEFAULT_WORKSPACE, find_pattern_matches, is_loaded_automati
 use crate::report::join_names;
 
 use super::backend_files::BackendChoice;
-use super::file_pattern::{is_literal, path_from, with_wildcard};
+use super::file_pattern::{is_literal, path_from, steps, with_wildcard};
 use super::pipelines::PipelineRun;
 use super::repository::{Repository, StackDirectory, ValueFile};
 
@@ -18,6 +18,9 @@ use super::repository::{Repository, StackDirectory, ValueFile};
 const COMMON_NAMES: &[&str] = &[
     "all", "base", "common", "defaults", "global", "globals", "shared",
 ];
+
+const DIFFERENT_FILES: &str =
+    "Pipelines pass different variable files, and it is not clear to which stacks. Set `var_files`";
 
 /// The value for `var_files`, by the end of the label: empty, `@NAME` or `@*`.
 type VarFileLists = BTreeMap<String, Vec<String>>;
@@ -28,11 +31,7 @@ pub(super) fn choose(
     directory: &StackDirectory,
     backend: &BackendChoice,
 ) -> Result<VarFileLists, String> {
-    let block = repository
-        .snapshot
-        .settings()
-        .stack
-        .find(&[&directory.name]);
+    let block = directory.block(repository.snapshot);
     let search = VariableSearch {
         repository,
         directory,
@@ -71,11 +70,7 @@ impl VariableSearch<'_> {
                 .stack_name(run)
                 .map(|it| by_name.entry(it).or_insert_with(|| files.clone()));
             if known.is_none_or(|known| *known != files) || !files.iter().all(|it| is_literal(it)) {
-                return Err(
-                    "Pipelines pass different variable files, and it is not clear to which \
-                            stacks. Set `var_files`"
-                        .to_owned(),
-                );
+                return Err(DIFFERENT_FILES.to_owned());
             }
         }
         let mut lists = VarFileLists::from_iter(by_name.remove("").map(|it| (String::new(), it)));
@@ -134,7 +129,9 @@ impl VariableSearch<'_> {
                 .filter(|it| self.may_reach(it, home))
             {
                 let path = self.path_to(&file.path);
-                if let Some((pattern, used)) = self.find_environment(&path, home) {
+                if !is_literal(&path) {
+                    unclear.insert(&file.path);
+                } else if let Some((pattern, used)) = self.find_environment(&path, home) {
                     let root = &self.repository.snapshot.root;
                     let alike = find_pattern_matches(root, self.directory.path, &pattern);
                     of_other_environments.extend(alike.into_values());
@@ -147,11 +144,7 @@ impl VariableSearch<'_> {
             }
         }
         unclear.retain(|it| !of_other_environments.contains(*it));
-        if !unclear.is_empty()
-            || !chosen
-                .iter()
-                .all(|(.., it)| is_literal(&it.replace('*', "")))
-        {
+        if !unclear.is_empty() {
             return Err(format!(
                 "It is not clear which stacks get these variable files: {}. Set `var_files`",
                 join_names(unclear.iter().map(|it| self.path_to(it)), ", ")
@@ -173,11 +166,24 @@ impl VariableSearch<'_> {
                 .parent()
                 .is_some_and(|it| self.repository.has_stack(it));
         let declared = self.directory.count_declared(file);
-        let fits =
-            declared > 0 && (home == self.directory.path || 2 * declared >= file.names.len());
+        let may_be_shared = || {
+            2 * declared >= file.names.len() && !self.names_neighbour(&path_from(home, &file.path))
+        };
+        let fits = declared > 0 && (home == self.directory.path || may_be_shared());
         let is_backend_file = !file.backends.is_empty()
             && (declared < file.names.len() || self.backend_files().any(|(_, it)| it == file.path));
         file.is_variables_file() && fits && !is_automatic && !is_backend_file
+    }
+
+    /// Whether a path has the name of another stack's directory, and not that of this one.
+    fn names_neighbour(&self, path: &str) -> bool {
+        let is_own =
+            |step: &str| self.directory.is_in(step) || self.backend.environments.contains_key(step);
+        steps(path).any(|step| {
+            self.repository.own_names.contains(step)
+                && !is_own(step)
+                && !COMMON_NAMES.contains(&step)
+        })
     }
 
     /// The pattern of a file that names an environment, and the path for the setting. The path of
@@ -189,12 +195,12 @@ impl VariableSearch<'_> {
         if let Some(pattern) = patterns.min_by_key(String::len) {
             return Some((pattern.clone(), pattern));
         }
-        let mut steps = self
+        let mut own_steps = self
             .directory
             .name
             .split('/')
             .filter(|_| home != self.directory.path);
-        let pattern = steps.find_map(|step| with_wildcard(path, step))?;
+        let pattern = own_steps.find_map(|step| with_wildcard(path, step))?;
         Some((pattern, path.to_owned()))
     }
 

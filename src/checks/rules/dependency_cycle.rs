@@ -107,7 +107,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut dependencies: Vec<_> = readers
         .into_iter()
         .flat_map(|reader| snapshot.dependencies_of(reader))
-        .filter(|dependency| !dependency.is_other_workspace)
+        .filter(|dependency| !dependency.reads_unfetched_workspace)
         .collect();
     // Of several dependencies at one location, report one that the next apply does not remove.
     dependencies.sort_by_key(|dependency| !dependency.timing.is_planned());
@@ -136,7 +136,9 @@ impl<'a> Cycles<'a> {
     /// Finds the cycles among the dependencies whose timing passes `is_included`.
     fn new(snapshot: &'a Snapshot, is_included: fn(Timing) -> bool) -> Self {
         let mut pairs = BTreeMap::new();
-        let dependencies = snapshot.dependencies().filter(|it| !it.is_other_workspace);
+        let dependencies = snapshot
+            .dependencies()
+            .filter(|it| !it.reads_unfetched_workspace);
         for dependency in dependencies.filter(|it| is_included(it.timing)) {
             let known = pairs.entry(stack_pair(dependency)).or_insert(dependency);
             if known.timing != Timing::Always && dependency.timing == Timing::Always {
