@@ -75,8 +75,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
         && let count @ 1.. = graph.unowned_readers().len()
     {
         super::print_message(format!(
-            "note: the graph lacks the owner for {} of a state. `--format json`, `explain` and the \
-             hover say why",
+            "note: the graph lacks the owner for {} of a state. `--format json` says why",
             count_noun(count, "reader")
         ));
     }

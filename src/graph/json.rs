@@ -53,11 +53,9 @@ pub(super) fn document_json(graph: &Graph) -> Value {
 }
 
 fn reader_json(graph: &Graph, reader: &UnownedReader) -> Value {
-    let stack = &graph.snapshot.stacks[reader.stack];
-    let location = stack.resource(reader.block).base().header_location();
     json!({
-        "stack": stack.name,
-        "source": location_json(graph.snapshot, &location),
+        "stack": graph.snapshot.stacks[reader.stack].name,
+        "source": location_json(graph.snapshot, &reader.location),
         "reasons": Vec::from_iter(reader.reasons.iter().map(MissingOwner::to_json)),
     })
 }

@@ -2,7 +2,8 @@
 
 use rayon::prelude::*;
 
-use crate::project::{ResourceId, StackId};
+use crate::eval::Location;
+use crate::project::StackId;
 use crate::report::MissingOwner;
 
 use super::Graph;
@@ -10,7 +11,7 @@ use super::Graph;
 /// A block of one stack with an instance that reads no known stack.
 pub(crate) struct UnownedReader {
     pub(super) stack: StackId,
-    pub(super) block: ResourceId,
+    pub(super) location: Location,
     /// Never empty.
     pub(super) reasons: Vec<MissingOwner>,
 }
@@ -20,14 +21,21 @@ impl Graph<'_> {
     pub(crate) fn unowned_readers(&self) -> Vec<UnownedReader> {
         let readers = self.stacks.par_iter().flat_map_iter(|node| {
             let stack = &self.snapshot.stacks[node.stack];
-            stack.state_readers().filter_map(|block| {
+            let blocks = stack.state_readers().filter_map(|block| {
                 let reasons = MissingOwner::find(self.snapshot, stack, block, None);
                 (!reasons.is_empty()).then(|| UnownedReader {
                     stack: stack.id,
-                    block,
+                    location: stack.resource(block).base().header_location(),
                     reasons: Vec::from_iter(reasons),
                 })
-            })
+            });
+            let units = stack.unit.iter();
+            let declared = units.flat_map(|unit| MissingOwner::find_in_unit(self.snapshot, unit));
+            blocks.chain(declared.map(|(location, reason)| UnownedReader {
+                stack: stack.id,
+                location: location.clone(),
+                reasons: vec![reason],
+            }))
         });
         readers.collect()
     }

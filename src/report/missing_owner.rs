@@ -1,17 +1,20 @@
-//! The reason why a data source that reads a state depends on no stack.
+//! The reason why a reader of a state depends on no stack.
 
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
+use crate::eval::Location;
 use crate::identity::Address;
 use crate::plan::{OutputSource, ReadTarget, Stack, UnknownReference, rows};
-use crate::project::{AddressGap, ResourceId};
+use crate::project::{AddressGap, ResourceId, StateAddress};
+use crate::terragrunt::Unit;
 
 use super::{count_noun, describe_gap};
 
-/// Why an instance of a `terraform_remote_state` or `tfe_outputs` block has no owner.
+/// Why an instance of a `terraform_remote_state` or `tfe_outputs` block, or a dependency of a
+/// Terragrunt unit, has no owner.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct MissingOwner {
     /// The kind of the reason, for JSON.
@@ -64,6 +67,27 @@ impl MissingOwner {
             reasons.insert(Self { code, message });
         }
         reasons
+    }
+
+    /// The dependencies of a unit that lead to no stack.
+    pub(crate) fn find_in_unit<'a>(
+        snapshot: &'a Snapshot,
+        unit: &'a Unit,
+    ) -> impl Iterator<Item = (&'a Location, Self)> {
+        let absent = unit.dependencies.iter().filter_map(|dependency| {
+            let state = StateAddress::Unit(dependency.directory.to_path_buf());
+            snapshot.state_owners(&state).is_empty().then(|| {
+                let directory = state.describe(&snapshot.root);
+                let message = format!("{directory} is no unit of this workspace");
+                (&dependency.location, "no-stack", message)
+            })
+        });
+        let unknown = unit.unknown_dependencies.iter().map(|location| {
+            let message = "the path of the dependency, or its `enabled`, is unknown";
+            (location, "unknown-address", message.to_owned())
+        });
+        let reasons = absent.chain(unknown);
+        reasons.map(|(location, code, message)| (location, Self { code, message }))
     }
 
     pub(crate) fn to_json(&self) -> Value {

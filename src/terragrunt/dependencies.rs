@@ -57,10 +57,7 @@ pub(super) fn find_dependencies(directory: &Path, sections: &Sections) -> Vec<De
         Some(Arc::<Path>::from(path))
     };
     let blocks = sections.dependencies.iter().filter_map(|block| {
-        let enabled = field(&block.value, "enabled");
-        enabled
-            .map_or(Some(true), |it| it.as_bool())?
-            .then_some(())?;
+        is_enabled(block)?.then_some(())?;
         let references = sections.output_references.iter();
         let own = references.filter(|it| it.dependency == block.label);
         Some(DeclaredDependency {
@@ -89,6 +86,28 @@ pub(super) fn find_dependencies(directory: &Path, sections: &Sections) -> Vec<De
         }
     }
     found
+}
+
+/// The blocks and lists with a dependency that [`find_dependencies`] lacks.
+pub(super) fn find_unknown_dependencies(sections: &Sections) -> Vec<Location> {
+    let is_unknown = |path: &Value| path.as_text().is_none();
+    let blocks = sections.dependencies.iter().filter(|block| {
+        let path = field(&block.value, "config_path");
+        is_enabled(block).is_none_or(|is_on| is_on && path.is_none_or(|it| is_unknown(&it)))
+    });
+    let lists = sections.dependency_paths.iter();
+    let lists =
+        lists.filter(|it| !it.value.is_known() || it.value.elements().iter().any(is_unknown));
+    let locations = blocks.map(|it| &it.location);
+    locations
+        .chain(lists.map(|it| &it.location))
+        .cloned()
+        .collect()
+}
+
+/// `None` if it is unknown.
+fn is_enabled(block: &LabeledBlock) -> Option<bool> {
+    field(&block.value, "enabled").map_or(Some(true), |it| it.as_bool())
 }
 
 fn find_fallback(block: &LabeledBlock, reference: &OutputReference) -> OutputFallback {

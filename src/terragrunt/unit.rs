@@ -11,7 +11,7 @@ use crate::text::{Source, Span};
 use super::arguments::{VariableArgument, find_environment, find_variable_arguments};
 use super::backend::find_backend;
 use super::context::{Mount, Reads, SharedContext, UnitContext, file_name};
-use super::dependencies::{DeclaredDependency, find_dependencies};
+use super::dependencies::{DeclaredDependency, find_dependencies, find_unknown_dependencies};
 use super::file::{TerragruntFile, UNIT_FILES, is_entry_file};
 use super::file_cache::PathEntry;
 use super::gap::UnitGap;
@@ -49,6 +49,8 @@ pub(crate) struct Unit {
     pub(crate) variable_files: Vec<(Box<str>, Option<Arc<ConfigFile>>)>,
     pub(crate) arguments: Vec<VariableArgument>,
     pub(crate) dependencies: Vec<DeclaredDependency>,
+    /// The dependencies whose path or `enabled` is unknown.
+    pub(crate) unknown_dependencies: Vec<Location>,
     /// Whether `skip` or `exclude` may keep it from being applied.
     pub(crate) is_excluded: bool,
     pub(crate) may_select_workspace: bool,
@@ -178,6 +180,7 @@ impl Unit {
             variable_files: files.variable_files(),
             arguments: find_variable_arguments(context, &files, &sections.extra_arguments),
             dependencies: find_dependencies(context.directory, &sections),
+            unknown_dependencies: find_unknown_dependencies(&sections),
             is_excluded: sections.is_excluded == Some(true),
             may_select_workspace: sections.may_select_workspace
                 || environment.entry_value("TF_WORKSPACE").is_some(),

@@ -137,3 +137,37 @@ fn the_environment_variables_that_would_complete_a_unit_are_named() {
     workspace.write("gantrycd.hcl", "environment = { MODULE = \"q\" }\n");
     assert!(!run(workspace.root(), &["check"]).out.contains(advice));
 }
+
+#[test]
+fn a_dependency_without_an_owner_says_why() {
+    let workspace = workspace();
+    let text = r#"terraform { source = "../../modules/q" }
+dependency "found" { config_path = "../vpc" }
+dependency "absent" { config_path = "../db" }
+dependency "unknown" { config_path = get_env("PATH_OF_DB") }
+dependency "off" {
+  config_path = get_env("PATH_OF_DB")
+  enabled     = false
+}
+dependencies { paths = ["../vpc", run_cmd("pwd")] }
+"#;
+    workspace.write("prod/q/terragrunt.hcl", text);
+    let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
+    let readers = graph["readers_without_owner"].as_array().unwrap();
+    let found = readers.iter().map(|it| {
+        let line = it["source"]["range"]["start"]["line"].as_u64().unwrap();
+        (line, it["reasons"][0]["code"].as_str().unwrap())
+    });
+    assert_eq!(
+        Vec::from_iter(found),
+        [
+            (2, "no-stack"),
+            (3, "unknown-address"),
+            (8, "unknown-address")
+        ]
+    );
+    assert_eq!(
+        readers[0]["reasons"][0]["message"],
+        "prod/db is no unit of this workspace"
+    );
+}

@@ -2,7 +2,7 @@
 //!
 //! Azure deletes a resource group with everything in it, and AWS deletes a security group with its
 //! rules. The plan shows only the parent. For other parents, the cloud or the provider refuses, and
-//! the apply fails halfway. The message says which of the two happens.
+//! the apply fails halfway. The message says which, or names both.
 //!
 //! Move or delete the contents first, or keep the parent with a `removed` block.
 //!
