@@ -121,6 +121,8 @@ impl FromJson for StepValue {
 /// its parts.
 pub(super) enum SensitivityMarks {
     Whole(bool),
+    /// Whether any element has a mark.
+    List(bool),
     Parts(BTreeMap<ArcStr, Field<SensitivityMarks>>),
 }
 
@@ -129,13 +131,12 @@ impl FromJson for SensitivityMarks {
         Some(Self::Whole(is_sensitive))
     }
 
-    /// A list is as sensitive as its most sensitive element.
     fn from_list<'de, A: SeqAccess<'de>>(mut list: A) -> Result<Option<Self>, A::Error> {
         let mut is_sensitive = false;
         while let Some(element) = list.next_element::<Field<Self>>()? {
             is_sensitive |= element.has_mark();
         }
-        Ok(Some(Self::Whole(is_sensitive)))
+        Ok(Some(Self::List(is_sensitive)))
     }
 
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
@@ -151,9 +152,10 @@ impl SensitivityMarks {
     /// Whether a part that `is_wanted` accepts is marked as a whole.
     pub fn marks_any(&self, is_wanted: fn(&str) -> bool) -> bool {
         match self {
-            Self::Whole(is_sensitive) => *is_sensitive,
+            Self::Whole(is_sensitive) | Self::List(is_sensitive) => *is_sensitive,
             Self::Parts(parts) => parts.iter().any(|(name, part)| {
-                matches!(part, Field::Value(Self::Whole(true))) && is_wanted(name)
+                matches!(part, Field::Value(Self::Whole(true) | Self::List(true)))
+                    && is_wanted(name)
             }),
         }
     }
@@ -167,7 +169,9 @@ impl Field<SensitivityMarks> {
     fn has_mark(&self) -> bool {
         match self {
             Field::Absent => false,
-            Field::Value(SensitivityMarks::Whole(is_sensitive)) => *is_sensitive,
+            Field::Value(
+                SensitivityMarks::Whole(is_marked) | SensitivityMarks::List(is_marked),
+            ) => *is_marked,
             Field::Value(SensitivityMarks::Parts(parts)) => parts.values().any(Self::has_mark),
             Field::Malformed => true,
         }
@@ -176,7 +180,8 @@ impl Field<SensitivityMarks> {
     fn covers(&self, path: &[&str]) -> bool {
         match (self, path) {
             (Field::Absent, _) => false,
-            (Field::Value(SensitivityMarks::Whole(is_sensitive)), _) => *is_sensitive,
+            (Field::Value(SensitivityMarks::Whole(is_sensitive)), _)
+            | (Field::Value(SensitivityMarks::List(is_sensitive)), []) => *is_sensitive,
             (Field::Value(SensitivityMarks::Parts(parts)), [name, rest @ ..]) => {
                 parts.get(*name).is_some_and(|part| part.covers(rest))
             }
