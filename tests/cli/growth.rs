@@ -116,7 +116,9 @@ fn each_stack_of_a_long_cycle_has_a_finding() {
             example.write(&format!("s{number}/terraform.tfstate"), state.to_string());
         }
         let out = run(example.root(), &["check"]).out;
-        assert_eq!(out.matches("warning[dependency-cycle]").count(), count);
+        assert_eq!(out.matches("warning[dependency-cycle]").count(), 1);
         assert!(out.contains(path), "{out}");
+        let report = json(&run(example.root(), &["check", "--format", "json"]));
+        assert_eq!(report["findings"].as_array().unwrap().len(), count);
     }
 }
