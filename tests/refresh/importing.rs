@@ -34,7 +34,9 @@ fn show_output() -> String {
     let resource = json!({
         "address": "aws_s3_bucket.b", "mode": "managed", "type": "aws_s3_bucket", "name": "b",
         "provider_name": "registry.terraform.io/hashicorp/aws", "values": values,
-        "sensitive_values": { "tags": {}, "tags_all": { "gantrycd:resource-identity-realm": true } },
+        "sensitive_values": {
+            "bucket": true, "tags": {}, "tags_all": { "gantrycd:resource-identity-realm": true },
+        },
     });
     json!({
         "format_version": "1.0",

@@ -23,7 +23,7 @@ pub fn bucket(arn: &str, serial: u64) -> Value {
                 "instances": [{
                     "schema_version": 0,
                     "attributes": {
-                        "arn": arn, "bucket": format!("{SECRET}-2"), "policy": null,
+                        "arn": arn, "policy": format!("{SECRET}-2"), "acl": null,
                         "tags": { "Name": format!("{SECRET}-3") },
                         "tags_all": { "Name": format!("{SECRET}-3") },
                         "nested": [{ "key": format!("{SECRET}-4") }],
