@@ -47,6 +47,8 @@ fn describe_id(realm: Option<&str>, id: &str) -> String {
 pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
     let stack = &snapshot.stacks[0];
     let rows = stack.rows.iter().enumerate();
+    // These rows exist only for overlaps, and predict no identity.
+    let rows = rows.filter(|(_, row)| row.change.reason() != Some(PlanReason::OnlyKeys));
     rows.map(|(at, row)| {
         let reason = snapshot
             .planned_outcome(RowRef {
