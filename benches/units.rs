@@ -159,10 +159,9 @@ fn check_answer(report: &Value, units: usize, is_local: bool) {
     assert_eq!(report["summary"]["stacks"], units);
     let findings = report["findings"].as_array().into_iter().flatten();
     let codes = Vec::from_iter(findings.map(|finding| &finding["code"]));
-    assert_eq!(
-        codes,
-        Vec::from_iter(is_local.then_some("duplicate-identity"))
-    );
+    // The two units with one name have different modules, and each block gets a finding.
+    let count = if is_local { 2 } else { 0 };
+    assert_eq!(codes, vec!["duplicate-identity"; count]);
 }
 
 fn measure(
