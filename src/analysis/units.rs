@@ -46,7 +46,7 @@ impl Snapshot {
         self.units.generated.contains_key(path)
     }
 
-    /// The characters that a person wrote for a location. Only generated code has other ones.
+    /// Maps a location in generated code to the text that the user wrote. Keeps other locations.
     pub(crate) fn written_location(&self, location: Location) -> Location {
         let generated = self.units.generated.get(&location.path);
         let written = generated.and_then(|it| it.locate(location.span, &|path| self.source(path)));

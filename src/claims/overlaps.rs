@@ -21,7 +21,7 @@ pub struct Overlap {
     pub(crate) harm: Harm,
     /// Sorted, and never empty.
     pub(crate) others: Vec<RowRef>,
-    /// Whether one of the others has its use already.
+    /// Whether a row in `others` already uses the key in its state.
     pub(crate) meets_recorded_use: bool,
 }
 

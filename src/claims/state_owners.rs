@@ -14,7 +14,7 @@ type StacksByState = HashMap<StateAddress, Vec<StackId>>;
 pub(crate) struct StateUsers {
     owners: StacksByState,
     readers: StacksByState,
-    /// The same by the patterns that match the states of all Terraform workspaces of a stack.
+    /// Owners and readers by pattern. A pattern matches all Terraform workspaces of a stack.
     pattern_owners: StacksByState,
     pattern_readers: StacksByState,
 }

@@ -18,7 +18,7 @@ pub(super) struct InitArgs {
     /// The workspace. If a directory above has a gantrycd.hcl or a .git, that directory is the workspace
     #[arg(default_value = ".")]
     path: PathBuf,
-    /// Print the same, but write nothing
+    /// Print the proposed settings, but do not write gantrycd.hcl
     #[arg(long)]
     dry_run: bool,
 }
@@ -30,7 +30,7 @@ enum InitError {
     )]
     Unreadable,
     #[error(
-        "the settings do not fit into {WORKSPACE_FILE}, so it was not changed. Add them yourself:\n{0}"
+        "new settings would break {WORKSPACE_FILE}, so it is unchanged. Add them yourself:\n{0}"
     )]
     Misfit(String),
     #[error("cannot write {WORKSPACE_FILE}: {0}")]
@@ -54,7 +54,7 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
         };
         (
             after,
-            format!("{verb} {blocks} to {WORKSPACE_FILE}. Please compare it with your commands.\n"),
+            format!("{verb} {blocks} to {WORKSPACE_FILE}. Compare it with your Terraform flags.\n"),
         )
     };
     proposal.ask_for_values(&after);

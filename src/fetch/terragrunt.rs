@@ -211,6 +211,6 @@ fn find_state(output: &[u8]) -> Result<Option<State>, String> {
             Err(ReadError::Empty) => Ok(None),
             Err(ReadError::Problem(problem)) => Err(problem.to_string()),
         },
-        _ => Err("there are several".to_owned()),
+        _ => Err("the output has several different states instead of one".to_owned()),
     }
 }

@@ -179,7 +179,7 @@ impl PlanReason {
             PlanReason::Imported => "an import block names its id",
             PlanReason::Named => "its arguments decide its id",
             PlanReason::OnlyKeys => {
-                "its arguments decide no id, but are compared with other stacks"
+                "its id is unknown, so only its arguments are compared with other stacks"
             }
             PlanReason::Tainted => "its object is tainted, so the apply replaces it",
             PlanReason::Replaced(argument) => {

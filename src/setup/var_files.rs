@@ -20,7 +20,7 @@ const COMMON_NAMES: &[&str] = &[
 ];
 
 const DIFFERENT_FILES: &str =
-    "Pipelines pass different variable files, and it is not clear to which stacks. Set `var_files`";
+    "It is not clear which stacks get the variable files of each pipeline. Set `var_files`";
 
 /// The value for `var_files`, by the end of the label: empty, `@NAME` or `@*`.
 type VarFileLists = BTreeMap<String, Vec<String>>;

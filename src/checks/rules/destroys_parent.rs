@@ -63,7 +63,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         count => format!("{count} resources"),
     };
     let title = match overlap.harm {
-        Harm::Fails => format!("The next apply fails on {contents} of {stacks}"),
+        Harm::Fails => format!("The next apply fails because of {contents} in {stacks}"),
         _ => format!("The next apply destroys {contents} of {stacks}"),
     };
     let setting = overlap

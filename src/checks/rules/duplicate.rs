@@ -262,7 +262,7 @@ fn describe_settings(snapshot: &Snapshot, group: &DuplicateGroup) -> Option<Stri
     ))
 }
 
-/// The settings of the object that overlap without an identity, as the stack with most of them has them.
+/// The object's overlapping settings without an identity, from the stack that has the most.
 fn listed_slots(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<RowRef> {
     let claims = &snapshot.claims;
     if claims.overlaps.is_empty() {

@@ -84,7 +84,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     if wording.is_removal() {
         let help = describe_keep_fix(wording.snapshot, overlap.cause);
         let note = format!(
-            "that removes each {noun}{object}, also {}",
+            "destroying this resource removes each {noun}{object}, including {}",
             wording.row_names()
         );
         return Some(wording.with_removal(finding).with_note(note).with_help(

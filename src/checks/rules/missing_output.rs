@@ -2,6 +2,7 @@
 //!
 //! `validate` accepts such a reference, but the reader's plan fails. The check needs no state. It
 //! follows `terraform_remote_state` and `tfe_outputs` through locals, indexes, loops and modules.
+//! It also checks the outputs of Terragrunt's `dependency` blocks.
 //!
 //! If the owner's state still has the output, the owner also gets the error `breaks-reader`.
 //! Otherwise an editor shows this warning at the line where you have just removed the output, too.
@@ -11,7 +12,7 @@
 //! - inside `try` or `can`, for `lookup` with a default, or if `defaults` may have the name
 //! - in a branch, loop or block that Terraform skips, or may skip because a value is unknown
 //! - in a provisioner, an `import` block or an unused `provider` block
-//! - if a file of the owner cannot be read, or if Terragrunt may add one
+//! - if a file of the owner cannot be read, or if it is a Terragrunt unit with unknown files
 //!
 //! A declared output counts as present, even if its value is null or `nonsensitive_values` hides it.
 //!

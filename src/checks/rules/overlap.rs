@@ -15,7 +15,7 @@ use crate::project::StackId;
 
 use super::harm_wording::describe_change;
 
-/// An overlap, before it has words.
+/// Builds the finding of one overlap, and the phrases that the three checks share.
 pub(super) struct OverlapWording<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) overlap: &'a Overlap,
@@ -38,7 +38,7 @@ pub(super) fn findings(
         .collect()
 }
 
-/// A check adds its real fix to the finding itself.
+/// Offers only the allow comment. Each check attaches its other fix to the finding.
 pub(super) fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     allow_fix(snapshot, finding).into_iter().collect()
 }

@@ -112,7 +112,7 @@ fn title(wording: &OverlapWording) -> String {
         (Harm::Fails, false) => format!("The second apply fails: this {noun} is also in {stacks}"),
         (Harm::TakesOver, true) => format!("The next apply takes over this {noun} from {stacks}"),
         (Harm::TakesOver, false) => {
-            format!("The second apply takes over: this {noun} is also in {stacks}")
+            format!("The second apply takes over this {noun}, which is also in {stacks}")
         }
         _ => format!("{stacks} also {manages} this {noun}"),
     }
