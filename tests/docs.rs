@@ -131,10 +131,18 @@ fn the_page_about_json_has_all_fields() {
     let words: BTreeSet<_> = page
         .split(|letter: char| !letter.is_alphanumeric() && letter != '_')
         .collect();
-    for command in ["check", "export", "status", "graph"] {
+    for command in [
+        "check",
+        "export",
+        "status",
+        "graph",
+        "affected gantrycd.hcl",
+        "explain live/account",
+        "explain syntax",
+    ] {
         let output = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
-            .args([command, "--format", "json", "tests/example"])
-            .current_dir(repository())
+            .args(command.split(' ').chain(["--format", "json"]))
+            .current_dir(repository().join("tests/example"))
             .output()
             .unwrap();
         let mut fields = BTreeSet::new();
@@ -144,5 +152,21 @@ fn the_page_about_json_has_all_fields() {
         );
         fields.retain(|field| !words.contains(&**field));
         assert!(fields.is_empty(), "{command}: {fields:?}");
+    }
+}
+
+#[test]
+fn the_page_about_json_has_all_reasons() {
+    let page = fs::read_to_string(repository().join("docs/json.md")).unwrap();
+    let name = Regex::new(r#"(?:PlanReason|NoIdentity)::\S+ => "([a-z-]+)","#).unwrap();
+    for file in ["src/plan/outcome.rs", "src/identity/mod.rs"] {
+        let code = fs::read_to_string(repository().join(file)).unwrap();
+        let mut names: Vec<_> = name
+            .captures_iter(&code)
+            .map(|it| it[1].to_owned())
+            .collect();
+        assert!(names.len() > 10, "{file}: {names:?}");
+        names.retain(|name| !page.contains(&format!("`{name}`")));
+        assert!(names.is_empty(), "{names:?}");
     }
 }

@@ -50,6 +50,8 @@ pub struct Finding {
     pub(crate) is_cause: bool,
     /// Whether the related locations are the resources that the apply harms.
     pub(crate) lists_victims: bool,
+    /// The stacks that suffer the harm.
+    pub(crate) harmed_stacks: Arc<[StackId]>,
     /// The problem, with the harm and the other stack first. At most 60 characters without names.
     pub title: String,
     /// Describes the underlined text.
@@ -116,6 +118,7 @@ impl Check {
             harm: None,
             is_cause: false,
             lists_victims: false,
+            harmed_stacks: Arc::default(),
             title: title.into(),
             label: None,
             notes: Vec::new(),

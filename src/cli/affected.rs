@@ -5,17 +5,21 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use rayon::prelude::*;
+use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
 use crate::plan::{Stack, find_read_files};
 use crate::project::{
     WORKSPACE_FILE, is_module_file, local_directories, may_set_variables, normalize,
 };
+use crate::report::json::FORMAT_VERSION;
 use crate::setup::{OutsideFile, Proposal};
 use crate::text::escape_control_characters;
 
+use super::OutputFormat;
 use super::refresh::DirectoryArgs;
 
 /// Arguments of `affected`.
@@ -24,6 +28,9 @@ pub(super) struct AffectedArgs {
     /// Files that were changed, added or deleted
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
+    /// The output format
+    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+    format: OutputFormat,
     #[command(flatten)]
     workspace: DirectoryArgs,
 }
@@ -41,34 +48,52 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .par_iter()
         .map(|it| (it, used_files(&snapshot, it, &files)));
     let uses: Vec<_> = uses.filter(|(_, used)| !used.is_empty()).collect();
-    let lines = uses
+    let used: BTreeSet<_> = uses.iter().flat_map(|(_, used)| used).copied().collect();
+    let outside = files
         .iter()
-        .map(|(stack, _)| escape_control_characters(&stack.name) + "\n");
-    super::print(&String::from_iter(lines))?;
-    let used = uses.into_iter().flat_map(|(_, used)| used).collect();
-    warn_about_unused(&snapshot, &files, &used);
+        .filter_map(|path| Some((path, OutsideFile::recognise(&snapshot, path)?)));
+    let outside: Vec<_> = outside.collect();
+    let unused = outside.iter().filter(|(path, _)| !used.contains(path));
+    let unused: Vec<_> = unused
+        .map(|(path, kind)| (snapshot.relative(path), kind))
+        .collect();
+    let stacks = uses.iter().map(|(stack, _)| stack);
+    match arguments.format {
+        OutputFormat::Text => {
+            let lines = stacks.map(|stack| escape_control_characters(&stack.name) + "\n");
+            super::print(&String::from_iter(lines))?;
+        }
+        OutputFormat::Json => super::print_json(&json!({
+            "version": FORMAT_VERSION,
+            "stacks": Vec::from_iter(stacks.map(|stack| invocation_json(&snapshot, stack))),
+            "unused_files": Vec::from_iter(unused.iter().map(|(path, _)| path)),
+        }))?,
+    }
+    // These files may change a stack that is not listed.
+    for (path, kind) in unused {
+        let advice = kind.advice();
+        super::print_message(format!(
+            "warning: no stack is known to use {path}. {advice}"
+        ));
+    }
+    if outside.iter().any(|(_, kind)| kind.is_passed())
+        && let Some(proposal) = Proposal::if_helpful(&snapshot)
+    {
+        super::print_message(format!("note: {}", proposal.recommendation()));
+    }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Names the files that may change a stack which is not listed.
-fn warn_about_unused(snapshot: &Snapshot, changed: &BTreeSet<PathBuf>, used: &BTreeSet<&PathBuf>) {
-    let mut has_passed_file = false;
-    for path in changed {
-        let Some(kind) = OutsideFile::recognise(snapshot, path) else {
-            continue;
-        };
-        has_passed_file |= kind.is_passed();
-        if !used.contains(path) {
-            let path = snapshot.relative(path);
-            super::print_message(format!(
-                "warning: no stack is known to use {path}. {}",
-                kind.advice()
-            ));
-        }
-    }
-    if has_passed_file && let Some(proposal) = Proposal::if_helpful(snapshot) {
-        super::print_message(format!("note: {}", proposal.recommendation()));
-    }
+/// The directory and the options with which the user plans a stack.
+pub(super) fn invocation_json(snapshot: &Snapshot, stack: &Stack) -> Value {
+    let relative = |path: &Arc<Path>| snapshot.relative(path);
+    json!({
+        "name": stack.name,
+        "directory": relative(&stack.directory),
+        "workspace": stack.workspace,
+        "backend_files": Vec::from_iter(stack.backend_files.iter().map(relative)),
+        "var_files": Vec::from_iter(stack.var_files.iter().flatten().map(relative)),
+    })
 }
 
 /// The changed files that a stack uses, also through links.

@@ -99,6 +99,12 @@ pub(super) fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<Str
     fingerprints_with(snapshot, findings, with_unix_line_ends)
 }
 
+/// A fingerprint that changes with the harm, so that a known duplicate does not hide its destruction.
+pub(super) fn with_harm(fingerprint: &str, finding: &Finding) -> String {
+    let harm = finding.harm.map_or("none", Harm::as_str);
+    format!("{fingerprint}:{harm}")
+}
+
 /// Prepares the underlined text of a finding for the hash.
 type Normalize = fn(&str) -> Cow<'_, str>;
 

@@ -15,7 +15,7 @@ use crate::report::count_noun;
 use super::apply;
 use super::baseline::Baseline;
 use super::coverage::{require_inventories, require_states};
-use super::output::{self, CheckFormat, CheckReport, OutputOptions};
+use super::output::{self, CheckFormat, CheckReport, OutputOptions, ReportFile};
 use super::plans::{PlanOptions, is_harm_of_plan};
 
 /// Arguments of `check`.
@@ -28,6 +28,13 @@ pub(super) struct CheckArgs {
     /// The output format
     #[arg(long, value_enum, default_value_t = CheckFormat::Text)]
     format: CheckFormat,
+    /// Also write the findings to FILE, in any format of --format. Repeat the option for more files
+    #[arg(
+        long = "report",
+        value_name = "FORMAT=FILE",
+        conflicts_with = "write_baseline"
+    )]
+    report_files: Vec<ReportFile>,
     #[command(flatten)]
     plans: PlanOptions,
     /// Apply all safe fixes, then report the remaining problems
@@ -146,10 +153,14 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     } else {
         find(&read.snapshot)
     };
-    output::print(
-        &CheckReport::new(&read, &findings),
-        &arguments.output_options(),
-    )?;
+    let (report, options) = (
+        CheckReport::new(&read, &findings),
+        arguments.output_options(),
+    );
+    output::print(&report, &options)?;
+    for file in &arguments.report_files {
+        file.write(&report, options.failing)?;
+    }
     if arguments.stats {
         let stats = read.stats.with_phase("checks", duration.get());
         super::messages::print_rendered(&stats.to_string());

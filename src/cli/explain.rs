@@ -1,93 +1,186 @@
-//! `explain`: everything known about a resource, as text or JSON.
+//! `explain`: everything known about a resource, a stack or a check, as text or JSON.
 
+use std::path::Path;
 use std::process::ExitCode;
+use std::time::SystemTime;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
-use crate::checks;
+use crate::analysis::Snapshot;
+use crate::checks::{self, Check};
+use crate::fetch::stack_states_json;
+use crate::plan::Stack;
 use crate::report::json::{FORMAT_VERSION, format_json};
 use crate::report::{
-    Explanation, OutputSyntax, QueryKind, explanation_json, find_resources, render_text,
+    Explanation, OutputSyntax, QueryKind, ResourceMatches, StackReport, explanation_json,
+    find_resources, render_stacks, render_text,
 };
+use crate::settings::Settings;
+use crate::setup::Advisor;
+use crate::state::merge_objects;
+use crate::text::nearest::nearest;
 
+use super::affected::invocation_json;
 use super::plans::{PlanOptions, Redaction};
+use super::stack_argument::possible_names;
+use super::status::{describe_status, next_step_json};
 use super::{OutputFormat, WorkspaceArgs};
 
 /// Arguments of `explain`.
 #[derive(clap::Args)]
 pub(super) struct ExplainArgs {
     /// ADDRESS or STACK/ADDRESS (without a key: all instances), an ARN, the id of an identity tag,
-    /// or FILE:LINE[:COLUMN]
+    /// FILE:LINE[:COLUMN], a stack or its directory, or the code of a finding
     subject: String,
     #[command(flatten)]
     workspace: WorkspaceArgs,
-    /// Search only the stack with this name
+    /// Search only the resources of the stack with this name
     #[arg(long, value_name = "NAME")]
     stack: Option<String>,
     #[command(flatten)]
     plans: PlanOptions,
 }
 
-/// Explains the resources that match the subject. The exit code is 1 if there is none.
+/// Explains the subject. The exit code is 1 if nothing matches.
 pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
-    let ExplainArgs {
-        subject,
-        workspace,
-        stack,
-        plans,
-    } = arguments;
-    let loaded = plans.load_workspace(&workspace.path)?;
+    let (subject, stack) = (&arguments.subject, arguments.stack.as_deref());
+    // A check needs no workspace.
+    if let Some(check) = Check::by_code(subject).filter(|_| stack.is_none()) {
+        super::print_as(arguments.syntax(), &arguments.render_check(check))?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let loaded = arguments.plans.load_workspace(&arguments.workspace.path)?;
     let snapshot = &loaded.snapshot;
     let redaction = Redaction::new(snapshot).map_err(|it| it.to_string())?;
     super::warn_unreadable_states(snapshot);
     let directory = std::env::current_dir().map_err(|it| it.to_string())?;
-    let is_json = workspace.format == OutputFormat::Json;
-    let found = match find_resources(snapshot, subject, &directory, stack.as_deref()) {
-        Ok(found) => found,
-        Err(message) => {
-            let message = redaction.apply(message);
-            super::print_message(&message);
-            if is_json {
-                super::print_json(&json!({
-                    "version": FORMAT_VERSION,
-                    "subject": subject,
-                    "asked": null,
-                    "not_found": message,
-                    "resources": [],
-                    "more": 0,
-                }))?;
+    let output = match find_resources(snapshot, subject, &directory, stack) {
+        Ok(found) => arguments.render_resources(snapshot, &found),
+        Err(message) if stack.is_some() => return arguments.fail(&redaction.apply(message)),
+        Err(message) => match &find_stacks(snapshot, subject, &directory)[..] {
+            [] => {
+                let message = suggest_name(snapshot, subject).unwrap_or(message);
+                return arguments.fail(&redaction.apply(message));
             }
-            return Ok(ExitCode::from(1));
-        }
+            stacks => arguments.render_stacks(snapshot, stacks),
+        },
     };
-    let findings = checks::run(snapshot, &Default::default());
-    let matches = found.matches.iter();
-    let explanations: Vec<_> = matches
-        .map(|it| Explanation::new(snapshot, &findings, it))
-        .collect();
-    let output = if is_json {
-        let resources = explanations.iter();
-        format_json(&json!({
+    super::print_as(arguments.syntax(), &redaction.apply(output))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The stack that a name or a path means. Without one, all stacks of that directory.
+fn find_stacks<'a>(snapshot: &'a Snapshot, subject: &str, current: &Path) -> Vec<&'a Stack> {
+    if subject.is_empty() {
+        return Vec::new();
+    }
+    let names = possible_names(subject, &snapshot.root, current);
+    if let Some(id) = names.iter().find_map(|name| snapshot.stack_id(name)) {
+        return vec![&snapshot.stacks[id]];
+    }
+    let stacks = snapshot.stacks.iter().map(|stack| &**stack);
+    stacks
+        .filter(|stack| names.contains(&snapshot.relative(&stack.directory)))
+        .collect()
+}
+
+/// The message for a misspelt stack or code.
+fn suggest_name(snapshot: &Snapshot, subject: &str) -> Option<String> {
+    let stacks = snapshot.stacks.iter().map(|stack| &*stack.name);
+    let codes = checks::ALL.iter().map(|check| check.code);
+    let similar = nearest(subject, stacks.chain(codes))?.word;
+    Some(format!("{subject} was not found; did you mean {similar}?"))
+}
+
+impl ExplainArgs {
+    fn is_json(&self) -> bool {
+        self.workspace.format == OutputFormat::Json
+    }
+
+    fn syntax(&self) -> OutputSyntax {
+        if self.is_json() {
+            OutputSyntax::Json
+        } else {
+            OutputSyntax::Text
+        }
+    }
+
+    /// The JSON document. `fields` replace its empty fields.
+    fn document(&self, fields: Value) -> String {
+        let empty = json!({
             "version": FORMAT_VERSION,
-            "subject": subject,
+            "subject": self.subject,
+            "asked": null,
+            "not_found": null,
+            "resources": [],
+            "more": 0,
+        });
+        format_json(&merge_objects([empty, fields]))
+    }
+
+    fn fail(&self, message: &str) -> Result<ExitCode, String> {
+        super::print_message(message);
+        if self.is_json() {
+            super::print_as(
+                self.syntax(),
+                &self.document(json!({ "not_found": message })),
+            )?;
+        }
+        Ok(ExitCode::from(1))
+    }
+
+    fn render_check(&self, check: &Check) -> String {
+        if !self.is_json() {
+            return check.page.to_owned();
+        }
+        let severity = check.severity.as_str();
+        let check = json!({ "code": check.code, "severity": severity, "page": check.page });
+        self.document(json!({ "asked": "check", "check": check }))
+    }
+
+    fn render_resources(&self, snapshot: &Snapshot, found: &ResourceMatches) -> String {
+        let findings = checks::run(snapshot, &Default::default());
+        let matches = found.matches.iter();
+        let explanations: Vec<_> = matches
+            .map(|it| Explanation::new(snapshot, &findings, it))
+            .collect();
+        if !self.is_json() {
+            let coloured = super::is_stdout_coloured();
+            return render_text(snapshot, &self.subject, found, &explanations, coloured);
+        }
+        let resources = explanations.iter();
+        self.document(json!({
             "asked": match found.query_kind {
                 QueryKind::Address => "address",
                 QueryKind::Identity => "identity",
                 QueryKind::Location => "place",
             },
-            "not_found": null,
             "resources": resources.map(|it| explanation_json(snapshot, it)).collect::<Vec<_>>(),
             "more": found.omitted,
         }))
-    } else {
-        let coloured = super::is_stdout_coloured();
-        render_text(snapshot, subject, &found, &explanations, coloured)
-    };
-    let syntax = if is_json {
-        OutputSyntax::Json
-    } else {
-        OutputSyntax::Text
-    };
-    super::print_as(syntax, &redaction.apply(output))?;
-    Ok(ExitCode::SUCCESS)
+    }
+
+    fn render_stacks(&self, snapshot: &Snapshot, stacks: &[&Stack]) -> String {
+        let findings = checks::run(snapshot, &Default::default());
+        let report = |stack| StackReport::new(snapshot, stack, &findings);
+        let settings = Settings::merged(snapshot, &Settings::default()).states;
+        let advisor = Advisor::new(snapshot);
+        if !self.is_json() {
+            let reports: Vec<_> = stacks.iter().copied().map(report).collect();
+            let status = |stack: &Stack| describe_status(snapshot, &advisor, stack, &settings);
+            return render_stacks(snapshot, &reports, status, super::is_stdout_coloured());
+        }
+        let states = stack_states_json(snapshot, &settings, SystemTime::now());
+        let states = states.into_iter().zip(&snapshot.stacks);
+        let selected = states.filter(|(_, stack)| stacks.iter().any(|it| it.id == stack.id));
+        let stacks = selected.map(|(state, stack)| {
+            merge_objects([
+                state,
+                next_step_json(&advisor, stack),
+                invocation_json(snapshot, stack),
+                report(stack).to_json(snapshot),
+            ])
+        });
+        self.document(json!({ "asked": "stack", "stacks": Vec::from_iter(stacks) }))
+    }
 }

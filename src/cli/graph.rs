@@ -3,18 +3,20 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use clap::ValueEnum;
+
 use crate::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
 use crate::report::count_noun;
 
 /// Arguments of `graph`.
 #[derive(clap::Args)]
 pub(super) struct GraphArgs {
-    /// The workspace. If a directory above has a gantrycd.hcl, that directory is the workspace
+    /// The workspace. If a directory above has a gantrycd.hcl or a .git, that directory is the workspace
     #[arg(default_value = ".")]
     path: PathBuf,
-    /// The output format
+    /// The output format. Default: the format with the extension of --output, or else `dot`
     #[arg(long, value_enum)]
-    format: GraphFormat,
+    format: Option<GraphFormat>,
     /// Only stacks whose names match, and their neighbours
     #[arg(long = "stack", value_name = "GLOB")]
     stacks: Vec<String>,
@@ -31,6 +33,19 @@ pub(super) struct GraphArgs {
     /// Write the graph to FILE
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+}
+
+impl GraphArgs {
+    fn format(&self) -> GraphFormat {
+        let by_extension = || {
+            let extension = self.output.as_ref()?.extension()?;
+            let mut formats = GraphFormat::value_variants().iter().copied();
+            formats.find(|format| extension.eq_ignore_ascii_case(format.extension()))
+        };
+        self.format
+            .or_else(by_extension)
+            .unwrap_or(GraphFormat::Dot)
+    }
 }
 
 /// Checks the names in a template for links: an unknown one would break all links.
@@ -62,7 +77,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
         }
         Err(error) => return Err(error.to_string()),
     };
-    let text = graph.render(arguments.format, &arguments.links);
+    let text = graph.render(arguments.format(), &arguments.links);
     match &arguments.output {
         Some(file) => {
             let with_path = |error| format!("{}: {error}", file.display());
@@ -71,7 +86,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
         None => super::print(&text)?,
     }
     // JSON lists these blocks.
-    if arguments.format != GraphFormat::Json
+    if arguments.format() != GraphFormat::Json
         && let count @ 1.. = graph.unowned_readers().len()
     {
         super::print_message(format!(

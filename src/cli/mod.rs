@@ -4,6 +4,7 @@ mod affected;
 mod apply;
 mod baseline;
 mod check;
+mod completions;
 mod coverage;
 mod explain;
 mod export;
@@ -36,7 +37,7 @@ use crate::report::{OutputSyntax, escape_output};
 use messages::{print_error, print_message};
 use stats::Stats;
 
-/// Find cloud resources that are managed by more than one OpenTofu or Terraform stack.
+/// Warns you before one OpenTofu or Terraform stack harms another.
 ///
 /// Without a command, and with standard input from a program, it runs the language server.
 #[derive(Parser)]
@@ -67,8 +68,8 @@ enum Command {
     Check(check::CheckArgs),
     /// Print the identities of all resources, the duplicates and the dependencies
     Export(WorkspaceArgs),
-    /// Explain the identity of a resource, rule by rule. Exit code: 0 found, 1 not found, 2 could not
-    /// run
+    /// Explain a resource, a stack, or the code of a finding. Exit code: 0 found, 1 not found, 2 could
+    /// not run
     Explain(explain::ExplainArgs),
     /// Draw the dependency graph of the stacks, with duplicates. Exit code: 0 done, 1 no such stack, 2
     /// could not run
@@ -85,6 +86,8 @@ enum Command {
     Github(github::GithubArgs),
     /// Print the stacks that a change of these files can affect, one on each line
     Affected(affected::AffectedArgs),
+    /// Print the script that completes commands and options in a shell
+    Completions(completions::CompletionsArgs),
     /// Send a recorded session to a language server, and print each answer as a line of JSON
     #[command(hide = true)]
     Replay(ReplayArgs),
@@ -160,6 +163,7 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
         Some(Command::Refresh(arguments)) => refresh::run(&arguments),
         Some(Command::ImportState(arguments)) => refresh::import_state(&arguments),
         Some(Command::Affected(arguments)) => affected::run(&arguments),
+        Some(Command::Completions(arguments)) => completions::run(&arguments),
         Some(Command::Status(args)) => status::run(&args),
         Some(Command::Github(arguments)) => github::run(&arguments),
         Some(Command::Replay(ReplayArgs {
@@ -308,7 +312,11 @@ fn print(text: &str) -> Result<(), String> {
 /// # Errors
 /// The output cannot be written.
 fn print_as(syntax: OutputSyntax, text: &str) -> Result<(), String> {
-    let text = escape_output(text, syntax);
+    print_verbatim(&escape_output(text, syntax))
+}
+
+/// Prints text that has no names from outside.
+fn print_verbatim(text: &str) -> Result<(), String> {
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.to_string()),

@@ -8,6 +8,7 @@ use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::sync::Arc;
 
+pub(super) use notes::find_notes;
 pub(super) use redaction::{Redaction, printable_fixes};
 
 use super::LoadedWorkspace;
@@ -76,7 +77,7 @@ impl PlanOptions {
         for (option, plan) in self.plan.iter().zip(&plans) {
             check_attached(&loaded.snapshot, plan).map_err(|error| option.describe(&error))?;
         }
-        for note in notes::find_notes(&loaded.snapshot) {
+        for note in find_notes(&loaded.snapshot) {
             super::print_message(format!("note: {note}"));
         }
         Ok(loaded)

@@ -32,18 +32,8 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
         return Ok(ExitCode::SUCCESS);
     }
     let lines = snapshot.stacks.iter().map(|stack| {
-        let mut line = format!("{}: {}", stack.name, describe(&snapshot, stack, &settings));
-        if let Some(step) = advisor.next_step(stack) {
-            line += &format!(
-                "; {}: run `{}`",
-                step.describe_cause(stack),
-                step.command(stack)
-            );
-        }
-        if let Some(gap) = unit_gap(stack) {
-            line += &format!("; its next apply is unknown, because {gap}");
-        }
-        escape_control_characters(&line) + "\n"
+        let status = describe_status(&snapshot, &advisor, stack, &settings);
+        escape_control_characters(&format!("{}: {status}", stack.name)) + "\n"
     });
     super::print(&String::from_iter(lines))?;
     if let Some(advice) = environment_advice(&snapshot) {
@@ -65,6 +55,24 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
+/// The state of a stack, and the next command if one is needed.
+pub(super) fn describe_status(
+    snapshot: &Snapshot,
+    advisor: &Advisor,
+    stack: &Stack,
+    settings: &StateSettings,
+) -> String {
+    let mut status = describe(snapshot, stack, settings);
+    if let Some(step) = advisor.next_step(stack) {
+        let (cause, command) = (step.describe_cause(stack), step.command(stack));
+        status += &format!("; {cause}: run `{command}`");
+    }
+    if let Some(gap) = unit_gap(stack) {
+        status += &format!("; its next apply is unknown, because {gap}");
+    }
+    status
+}
+
 fn describe(snapshot: &Snapshot, stack: &Stack, settings: &StateSettings) -> String {
     match (&stack.state, stack.unreadable.first()) {
         (Some(state), _) => {
@@ -81,7 +89,7 @@ fn describe(snapshot: &Snapshot, stack: &Stack, settings: &StateSettings) -> Str
     }
 }
 
-fn next_step_json(advisor: &Advisor, stack: &Stack) -> Value {
+pub(super) fn next_step_json(advisor: &Advisor, stack: &Stack) -> Value {
     let step = advisor.next_step(stack);
     let step =
         step.map(|it| json!({ "cause": it.describe_cause(stack), "command": it.command(stack) }));

@@ -14,6 +14,7 @@ mod phrases;
 mod pipeline_log;
 mod query;
 mod related;
+mod stack_report;
 mod suggestions;
 mod text;
 
@@ -31,6 +32,8 @@ pub use query::{QueryKind, Relation, ResourceMatch, ResourceMatches, find_resour
 pub use related::{
     OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_rows,
 };
+pub(crate) use stack_report::StackReport;
+pub(crate) use text::render_stacks;
 pub use text::render_text;
 
 use crate::analysis::Snapshot;

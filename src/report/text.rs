@@ -2,6 +2,9 @@
 
 mod planned;
 mod recorded;
+mod stack;
+
+pub(crate) use stack::render_stacks;
 
 use crate::analysis::Snapshot;
 use crate::claims::RowRef;

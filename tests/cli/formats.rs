@@ -122,6 +122,37 @@ fn sarif_follows_its_schema() {
 }
 
 #[test]
+fn sarif_has_the_links_and_descriptions_that_github_needs() {
+    let example = tricky();
+    example.write("infra/[x]/terraform.tfstate", queue());
+    example.write("infra/[x]/main.tf", example.read("infra/one/main.tf"));
+    let log = sarif(&example);
+    let mut messages = String::new();
+    for result in results(&log) {
+        let message = result["message"]["text"].as_str().unwrap();
+        for related in result["relatedLocations"].as_array().unwrap() {
+            assert!(
+                message.contains(&format!("]({})", related["id"])),
+                "{result}"
+            );
+        }
+        messages += message;
+    }
+    assert!(messages.contains(r"[infra/\[x\]/main.tf:1]("), "{messages}");
+    for rule in log["runs"][0]["tool"]["driver"]["rules"]
+        .as_array()
+        .unwrap()
+    {
+        let [short, full] =
+            ["shortDescription", "fullDescription"].map(|it| rule[it]["text"].as_str().unwrap());
+        assert!(
+            full.starts_with(short) && full.chars().count() <= 1024,
+            "{full}"
+        );
+    }
+}
+
+#[test]
 fn every_sarif_result_has_a_rule() {
     let log = sarif(&tricky());
     let driver = &log["runs"][0]["tool"]["driver"];
@@ -282,7 +313,8 @@ fn sarif_fixes_equal_those_of_json_and_of_check_fix() {
     let mut fixes = 0;
     let mut safe = Vec::new();
     for (result, finding) in results(&log).iter().zip(findings) {
-        assert_eq!(result["message"]["text"], finding["message"]);
+        let message = result["message"]["text"].as_str().unwrap();
+        assert!(message.starts_with(finding["message"].as_str().unwrap()));
         let pair = (&result["fixes"], &finding["fixes"]);
         let (ours, theirs) = (pair.0.as_array().unwrap(), pair.1.as_array().unwrap());
         assert_eq!(ours.len(), theirs.len());
@@ -537,7 +569,7 @@ fn all_formats_have_the_same_messages() {
                 && finding["path"].as_str() > finding["related"][0]["path"].as_str();
             let written = match format {
                 "text" if is_second => continue,
-                "sarif" => json!(message).to_string(),
+                "sarif" => json!(message).to_string().trim_end_matches('"').to_owned(),
                 "junit" => message.replace('\'', "&apos;").replace('"', "&quot;"),
                 _ => {
                     for part in message

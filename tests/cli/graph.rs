@@ -33,9 +33,7 @@ fn the_graph_has_several_formats() {
             "the same input gives the same graph"
         );
     }
-    let without = graph(&[]);
-    assert_eq!(without.code, Some(2));
-    assert!(without.err.contains("--format"), "{}", without.err);
+    assert_eq!(graph(&[]).out, graph(&["--format", "dot"]).out);
 }
 
 #[test]

@@ -6,27 +6,39 @@ use std::path::Path;
 use crate::support::example::Example;
 use crate::{json, run};
 
-#[test]
-fn each_incident_is_reported_and_its_harmless_twin_is_not() {
+/// The name, the workspace and the expected findings of each case.
+pub(crate) fn incidents() -> impl Iterator<Item = (String, Example, String)> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases/incidents");
     let cases: Vec<_> = fs::read_dir(directory).unwrap().collect();
     assert!(!cases.is_empty());
-    for case in cases {
-        check_incident(&case.unwrap().path());
+    cases.into_iter().map(|case| {
+        let path = case.unwrap().path();
+        let text = fs::read_to_string(&path).unwrap();
+        let (files, expectations) = text.split_once("#- EXPECT\n").unwrap();
+        let workspace = Example::empty();
+        workspace.write("gantrycd.hcl", "");
+        for file in files.split("\n#- ").skip(1) {
+            let (name, content) = file.split_once('\n').unwrap_or((file, ""));
+            workspace.write(name, format!("{content}\n"));
+        }
+        (
+            path.display().to_string(),
+            workspace,
+            expectations.to_owned(),
+        )
+    })
+}
+
+#[test]
+fn each_incident_is_reported_and_its_harmless_twin_is_not() {
+    for (name, workspace, expectations) in incidents() {
+        check_incident(&name, &workspace, &expectations);
     }
 }
 
-fn check_incident(path: &Path) {
-    let text = fs::read_to_string(path).unwrap();
-    let (files, expectations) = text.split_once("#- EXPECT\n").unwrap();
-    let workspace = Example::empty();
-    workspace.write("gantrycd.hcl", "");
-    for file in files.split("\n#- ").skip(1) {
-        let (name, content) = file.split_once('\n').unwrap_or((file, ""));
-        workspace.write(name, format!("{content}\n"));
-    }
+fn check_incident(name: &str, workspace: &Example, expectations: &str) {
     let checked = run(workspace.root(), &["check", "--format", "json"]);
-    let context = format!("{}: {}", path.display(), checked.out);
+    let context = format!("{name}: {}", checked.out);
     let is_quiet = expectations.trim() == "quiet";
     assert_eq!(checked.code, Some(i32::from(!is_quiet)), "{context}");
     let report = json(&checked);

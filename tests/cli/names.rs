@@ -148,6 +148,9 @@ fn names_stay_text_in_the_output_of_every_command() {
         "check --require-states --quiet",
         "check --format json",
         "check --format sarif",
+        "check --format concise",
+        "check --format gitlab",
+        "check --format markdown",
         "init --dry-run",
         "status",
         "status --format json",
@@ -203,6 +206,43 @@ fn reports_for_pipelines_have_only_our_own_commands() {
         let (command, rest) = line.split_once(" file=").unwrap();
         assert!(["::error", "::warning", "::notice"].contains(&command));
         assert_no_commands(rest);
+    }
+}
+
+#[test]
+fn names_are_no_markup_in_a_pull_request() {
+    let (example, _) = workspace();
+    let markdown = run(example.root(), &["check", "--format", "markdown"]).out;
+    let mut headings = 0;
+    for event in Parser::new_ext(
+        &markdown,
+        Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH,
+    ) {
+        match event {
+            Event::Start(Tag::Heading { .. }) => headings += 1,
+            Event::Text(text) => assert!(
+                !text.contains(['@', '#', '`']) && !text.contains("www."),
+                "{text}"
+            ),
+            Event::Start(Tag::Paragraph | Tag::List(None) | Tag::Item | Tag::Strong)
+            | Event::Start(Tag::Table(_) | Tag::TableHead | Tag::TableRow | Tag::TableCell)
+            | Event::Code(_)
+            | Event::End(_) => {}
+            other => panic!("{other:?} in:\n{markdown}"),
+        }
+    }
+    assert!(markdown.contains("BREAK") && headings <= 3, "{markdown}");
+}
+
+#[test]
+fn a_stack_is_explained_whatever_its_name() {
+    let (example, _) = workspace();
+    let status = crate::json(&run(example.root(), &["status", "--format", "json"]));
+    for stack in status["stacks"].as_array().unwrap() {
+        let name = stack["name"].as_str().unwrap();
+        let explained = run(example.root(), &["explain", "--", name]);
+        assert_eq!(explained.code, Some(0), "{explained:?}");
+        assert_names_stay_text(&explained.out);
     }
 }
 

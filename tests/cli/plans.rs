@@ -210,8 +210,10 @@ fn a_sensitive_name_is_in_no_output_but_its_harm_is() {
 }
 
 fn assert_hidden(example: &Example, secret: &str, subjects: &[&str]) {
-    let checks =
-        ["text", "json", "sarif", "github", "junit"].map(|it| format!("check --format {it}"));
+    let checks = [
+        "text", "concise", "json", "sarif", "github", "gitlab", "markdown", "junit",
+    ]
+    .map(|it| format!("check --format {it}"));
     let explanations = subjects
         .iter()
         .flat_map(|subject| ["text", "json"].map(|it| format!("explain {subject} --format {it}")));

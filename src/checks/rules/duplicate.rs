@@ -4,7 +4,8 @@
 mod tests;
 mod wording;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
 
 use crate::analysis::Snapshot;
 use crate::checks::fixes::keep_fix::keep_fix;
@@ -15,6 +16,7 @@ use crate::claims::{DuplicateGroup, Harm, RowRef, Timing};
 use crate::eval::Location;
 use crate::identity::Identity;
 use crate::plan::{Action, ResolvedRow};
+use crate::project::StackId;
 use crate::settings::Tool;
 
 use super::harm_wording::describe_change;
@@ -64,6 +66,7 @@ pub(super) fn findings(
     }
     let located_count = claims.iter().filter(|it| it.location.is_some()).count();
     let uninstalled = describe_uninstalled_module(snapshot, rows);
+    let harmed_stacks = find_harmed_stacks(group);
     let to_finding = |(location, claim): (&Location, &Claim)| {
         let others = || claims.iter().filter(|other| other.row != claim.row);
         let names = others().map(|it| it.describe(snapshot));
@@ -99,10 +102,23 @@ pub(super) fn findings(
         );
         finding.source_stacks = rows.iter().map(|it| it.stack).collect();
         finding.source_stacks.dedup();
+        finding.harmed_stacks = harmed_stacks.clone();
         finding.object = Some(group.key());
         finding.with_row(snapshot, claim.row)
     };
     claims_by_location.into_iter().map(to_finding).collect()
+}
+
+/// The stacks that need the object and do not cause the harm. Without such a stack, all are harmed.
+fn find_harmed_stacks(group: &DuplicateGroup) -> Arc<[StackId]> {
+    let causes: HashSet<_> = group.causes.iter().map(|(row, _)| row).collect();
+    let keepers = group.keepers.iter().filter(|row| !causes.contains(row));
+    let mut stacks: Vec<_> = keepers.map(|row| row.stack).collect();
+    if stacks.is_empty() {
+        stacks.extend(group.claimants().rows.iter().map(|row| row.stack));
+    }
+    stacks.dedup();
+    stacks.into()
 }
 
 /// Whether all claims change to the same realm. The duplicate in that realm then has the findings.

@@ -67,6 +67,7 @@ impl OverlapWording<'_> {
             overlap.others.len().saturating_sub(MAX_RELATED),
         );
         finding.source_stacks = [&self.stacks()[..], &[overlap.cause.stack]].concat();
+        finding.harmed_stacks = self.stacks().into();
         finding.is_cause = true;
         finding.lists_victims = true;
         Some(finding)

@@ -133,7 +133,7 @@ fn report_stack<'a>(
 fn describe_harm(stack: &Stack, other: &Stack, conflict: &StateConflict) -> Option<Finding> {
     let location = locate_address(stack)?;
     let Some((first, rest)) = conflict.destroyed.split_first() else {
-        let finding = CHECK
+        let mut finding = CHECK
             .finding(
                 location,
                 format!("Each apply overwrites the state of {}", other.name),
@@ -143,6 +143,7 @@ fn describe_harm(stack: &Stack, other: &Stack, conflict: &StateConflict) -> Opti
             .with_note(
                 "the configurations differ, and each apply destroys what it does not declare",
             );
+        finding.harmed_stacks = [stack.id, other.id].into();
         return Some(finding);
     };
     let is_cause = conflict.stack == stack.id;
@@ -167,6 +168,7 @@ fn describe_harm(stack: &Stack, other: &Stack, conflict: &StateConflict) -> Opti
         .with_harm(Harm::Destroys)
         .with_note(note);
     finding.is_cause = is_cause;
+    finding.harmed_stacks = [if is_cause { other.id } else { stack.id }].into();
     finding.source_stacks = vec![stack.id, other.id];
     Some(finding)
 }

@@ -1,12 +1,16 @@
 //! The output formats of `check`, one in each file.
 
 mod closing_notes;
+mod concise;
 mod excerpt;
 mod finding_group;
 mod github_annotations;
+mod gitlab;
 mod json;
 mod junit;
+mod markdown;
 mod report;
+mod report_file;
 mod repository_paths;
 mod sarif;
 mod text;
@@ -19,19 +23,37 @@ use crate::report::OutputSyntax;
 use crate::report::json::format_json;
 
 pub(super) use report::CheckReport;
+pub(super) use report_file::ReportFile;
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum CheckFormat {
     /// Text with the source code
     Text,
+    /// One line for each finding
+    Concise,
     /// One JSON document with a version
     Json,
     /// SARIF 2.1.0, for code scanning and editors
     Sarif,
     /// Annotations for a GitHub workflow
     Github,
+    /// A code quality report for GitLab
+    Gitlab,
+    /// A summary for a pull request
+    Markdown,
     /// A JUnit test report
     Junit,
+}
+
+impl CheckFormat {
+    fn syntax(self) -> OutputSyntax {
+        match self {
+            Self::Text | Self::Concise | Self::Markdown => OutputSyntax::Text,
+            Self::Json | Self::Sarif | Self::Gitlab => OutputSyntax::Json,
+            Self::Github => OutputSyntax::Annotations,
+            Self::Junit => OutputSyntax::Xml,
+        }
+    }
 }
 
 pub(super) struct OutputOptions {
@@ -44,22 +66,24 @@ pub(super) struct OutputOptions {
 
 /// Prints the report on standard output.
 pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(), String> {
+    super::print_as(options.format.syntax(), &render(report, options)?)
+}
+
+/// The report without sensitive names. Pipeline commands in it are not escaped yet.
+fn render(report: &CheckReport, options: &OutputOptions) -> Result<String, String> {
+    let redaction = Redaction::new(report.snapshot).map_err(|it| it.to_string())?;
     let output = match options.format {
         CheckFormat::Text if options.is_quiet => text::render_summary(report),
         CheckFormat::Text => {
             text::render(report, options.is_coloured) + &closing_notes::render(report)
         }
+        CheckFormat::Concise => concise::render(report) + &closing_notes::render(report),
         CheckFormat::Json => format_json(&json::report_json(report)),
         CheckFormat::Sarif => format_json(&sarif::log(report)),
         CheckFormat::Github => github_annotations::render(report),
+        CheckFormat::Gitlab => format_json(&gitlab::issues(report)),
+        CheckFormat::Markdown => return Ok(markdown::render(report, &redaction)),
         CheckFormat::Junit => junit::render(report, options.failing)?,
     };
-    let redaction = Redaction::new(report.snapshot).map_err(|it| it.to_string())?;
-    let syntax = match options.format {
-        CheckFormat::Text => OutputSyntax::Text,
-        CheckFormat::Json | CheckFormat::Sarif => OutputSyntax::Json,
-        CheckFormat::Github => OutputSyntax::Annotations,
-        CheckFormat::Junit => OutputSyntax::Xml,
-    };
-    super::print_as(syntax, &redaction.apply(output))
+    Ok(redaction.apply(output))
 }

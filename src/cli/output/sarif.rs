@@ -10,8 +10,7 @@ use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
 use crate::checks::{self, Check, Finding, Fix, FixLister, Severity};
-use crate::claims::Harm;
-use crate::cli::baseline::fingerprints;
+use crate::cli::baseline::{fingerprints, with_harm};
 use crate::cli::plans::printable_fixes;
 use crate::eval::Location;
 
@@ -20,6 +19,9 @@ use super::repository_paths::RepositoryPaths;
 
 /// Stands for the root of the repository. Readers of the file replace it by their own path.
 const SOURCE_ROOT: &str = "%SRCROOT%";
+
+/// GitHub's limit for the description of a rule, in characters.
+const MAX_DESCRIPTION: usize = 1024;
 
 /// All characters that a URI must escape.
 const URI_CHARACTERS: &AsciiSet = &NON_ALPHANUMERIC
@@ -61,9 +63,35 @@ fn rule(check: &Check) -> Value {
     json!({
         "id": check.code,
         "shortDescription": { "text": check.summary() },
+        "fullDescription": { "text": full_description(check) },
         "help": { "text": check.page, "markdown": check.page },
         "defaultConfiguration": { "level": level(check.severity) },
     })
+}
+
+/// The first paragraphs of the description, as many as GitHub accepts.
+fn full_description(check: &Check) -> &'static str {
+    let description = check.description();
+    let ends = description.match_indices("\n\n").map(|(end, _)| end);
+    let texts = ends
+        .chain([description.len()])
+        .map(|end| &description[..end]);
+    let fitting = texts.take_while(|text| text.chars().count() <= MAX_DESCRIPTION);
+    fitting.last().unwrap_or_else(|| check.summary())
+}
+
+/// The message, and a link to each related location. GitHub shows only those with a link.
+fn message(paths: &RepositoryPaths, finding: &Finding) -> String {
+    let links = finding.related.iter().zip(1..).map(|(related, id)| {
+        let path = paths.path(&related.location).replace('\\', r"\\");
+        let path = path.replace('[', r"\[").replace(']', r"\]");
+        let line = paths.region(&related.location).start_line;
+        format!("[{path}:{line}]({id})")
+    });
+    match &Vec::from_iter(links)[..] {
+        [] => finding.message(),
+        links => format!("{} See {}.", finding.message(), links.join(", ")),
+    }
 }
 
 fn level(severity: Severity) -> &'static str {
@@ -99,7 +127,6 @@ fn result(
             "physicalLocation": physical_location(paths, &related.location),
         })
     });
-    let harm = finding.harm.map_or("none", Harm::as_str);
     let fixes = printable_fixes(snapshot, lister, finding);
     let rule = checks::ALL
         .iter()
@@ -108,13 +135,13 @@ fn result(
         "ruleId": finding.code,
         "ruleIndex": rule,
         "level": level(finding.severity),
-        "message": { "text": finding.message() },
+        "message": { "text": message(paths, finding) },
         "locations": [location],
         "relatedLocations": related.collect::<Vec<_>>(),
         "fixes": fixes.iter().map(|it| fix(paths, it)).collect::<Vec<_>>(),
         "partialFingerprints": {
             FINGERPRINT: fingerprint,
-            FINGERPRINT_WITH_HARM: format!("{fingerprint}:{harm}"),
+            FINGERPRINT_WITH_HARM: with_harm(fingerprint, finding),
         },
         "properties": { "harm": finding.harm, "title": finding.title },
     })
@@ -124,7 +151,7 @@ fn result(
 /// that fingerprint itself and warns about differences.
 const FINGERPRINT: &str = "gantrycdFinding/v1";
 
-/// Changes with the harm, so that a dismissed duplicate does not hide its later destruction.
+/// The name of the fingerprint [`with_harm`].
 const FINGERPRINT_WITH_HARM: &str = "gantrycdFinding/v2";
 
 fn physical_location(paths: &RepositoryPaths, location: &Location) -> Value {

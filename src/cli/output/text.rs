@@ -43,7 +43,7 @@ pub(super) fn render_summary(checked: &CheckReport) -> String {
     summary_line(checked, &group_findings_and_cycles(checked.findings))
 }
 
-fn summary_line(checked: &CheckReport, problems: &[FindingGroup]) -> String {
+pub(super) fn summary_line(checked: &CheckReport, problems: &[FindingGroup]) -> String {
     let summary = &checked.summary;
     let [errors, warnings] =
         [Severity::Error, Severity::Warning].map(|it| count_problems(problems, it));

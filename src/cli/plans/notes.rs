@@ -14,7 +14,7 @@ use crate::state::saved_plan::SavedPlan;
 /// A note names at most this many resources.
 const MAX_ADDRESSES: usize = 3;
 
-pub(super) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
+pub(in crate::cli) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
     let mut notes = Vec::new();
     for stack in &snapshot.stacks {
         let Some(plan) = stack.saved_plan() else {

@@ -74,6 +74,7 @@ fn finding(snapshot: &Snapshot, object: &ObjectKey, removal: &ObjectRemoval) -> 
         .filter_map(|broken| Some(RelatedLocation::new(broken.description, broken.location?)));
     finding.related = limit_related(related.collect());
     finding.source_stacks = [&stacks[..], &[owner.stack]].concat();
+    finding.harmed_stacks = stacks.into();
     finding.is_cause = true;
     Some(finding)
 }

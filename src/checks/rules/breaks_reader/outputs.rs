@@ -84,6 +84,7 @@ pub(in crate::checks) fn owner_finding(
         stack: Some(owner.clone()),
         address: Some(output_address(output)),
         is_cause: true,
+        harmed_stacks: output.readers[..].into(),
         related: limit_related(finding.related),
         ..finding
     }

@@ -1,0 +1,24 @@
+//! `completions`: prints the script that completes commands and options in a shell.
+
+use std::process::ExitCode;
+
+use clap::CommandFactory;
+use clap_complete::Shell;
+
+/// Arguments of `completions`.
+#[derive(clap::Args)]
+pub(super) struct CompletionsArgs {
+    /// The shell that runs the script
+    shell: Shell,
+}
+
+pub(super) fn run(arguments: &CompletionsArgs) -> Result<ExitCode, String> {
+    let mut command = super::CliArgs::command();
+    let name = command.get_name().to_owned();
+    let mut script = Vec::new();
+    clap_complete::generate(arguments.shell, &mut command, name, &mut script);
+    // For Bash, clap_complete 4.6 spells the hyphen of our name in two ways, and then finds no option.
+    let script = String::from_utf8_lossy(&script).replace("gantrycd__subcmd__ls", "gantrycd__ls");
+    super::print_verbatim(&script)?;
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,28 @@
+//! One line for each finding, as compilers print them, for `grep` and the error lists of editors.
+
+use crate::text::{Encoding, escape_control_characters};
+
+use super::finding_group::group_findings_and_cycles;
+use super::report::CheckReport;
+use super::text::summary_line;
+
+/// Renders `PATH:LINE:COLUMN: SEVERITY[CODE]: TITLE` for each finding, then the summary.
+pub(super) fn render(report: &CheckReport) -> String {
+    let lines = report.findings.iter().map(|finding| {
+        let location = &finding.location;
+        let source = report.snapshot.source(&location.path);
+        let start = source.map(|source| source.position(location.span.start, Encoding::Utf32));
+        let start = start.unwrap_or_default();
+        let line = format!(
+            "{}:{}:{}: {}[{}]: {}",
+            report.snapshot.relative(&location.path),
+            start.line + 1,
+            start.character + 1,
+            finding.severity.as_str(),
+            finding.code,
+            finding.title
+        );
+        escape_control_characters(&line) + "\n"
+    });
+    String::from_iter(lines) + &summary_line(report, &group_findings_and_cycles(report.findings))
+}

@@ -1,0 +1,42 @@
+//! Findings as a code quality report of GitLab.
+//!
+//! See <https://docs.gitlab.com/ci/testing/code_quality/#code-quality-report-format>. A merge request
+//! shows the fingerprints that the target branch lacks, so they include the harm.
+
+use serde_json::{Value, json};
+
+use crate::checks::{Finding, Severity};
+use crate::claims::Harm;
+use crate::cli::baseline::{fingerprints, with_harm};
+
+use super::report::CheckReport;
+use super::repository_paths::RepositoryPaths;
+
+pub(super) fn issues(report: &CheckReport) -> Value {
+    let paths = RepositoryPaths::new(report.snapshot);
+    let fingerprints = fingerprints(report.snapshot, report.findings);
+    let findings = report.findings.iter().zip(fingerprints);
+    let issues = findings.map(|(finding, fingerprint)| {
+        let region = paths.region(&finding.location);
+        json!({
+            "check_name": finding.code,
+            "description": finding.message(),
+            "fingerprint": with_harm(&fingerprint, finding),
+            "severity": severity(finding),
+            "location": {
+                "path": paths.path(&finding.location),
+                "lines": { "begin": region.start_line, "end": region.end_line },
+            },
+        })
+    });
+    issues.collect()
+}
+
+fn severity(finding: &Finding) -> &'static str {
+    match finding.severity {
+        Severity::Error if finding.harm > Some(Harm::Overwrites) => "blocker",
+        Severity::Error => "major",
+        Severity::Warning => "minor",
+        Severity::Information | Severity::Hint => "info",
+    }
+}

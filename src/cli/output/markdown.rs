@@ -1,0 +1,217 @@
+//! A summary for a pull request: the harmed stacks, the problems with the worst first, and what was
+//! not compared.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+use crate::checks::Finding;
+use crate::claims::Harm;
+use crate::cli::plans::{Redaction, find_notes};
+use crate::eval::Location;
+use crate::project::StackId;
+use crate::report::{MAX_NAMES, OutputSyntax, count_noun, escape_output, join_names, markdown};
+
+use super::closing_notes;
+use super::finding_group::{FindingGroup, group_findings_and_cycles};
+use super::report::CheckReport;
+use super::repository_paths::RepositoryPaths;
+use super::text::summary_line;
+
+/// GitHub refuses a comment of more than 65,536 characters. The rest is for the text of a bot.
+const MAX_BYTES: usize = 60_000;
+
+/// The limit for the table, and for what was not compared. The problems get the remaining space.
+const MAX_SECTION_BYTES: usize = 12_000;
+
+/// A longer name or sentence is cut, so that it cannot displace the other problems.
+const MAX_TEXT_CHARACTERS: usize = 500;
+
+pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
+    let page = SummaryPage {
+        report,
+        redaction,
+        paths: RepositoryPaths::new(report.snapshot),
+    };
+    let mut problems = group_findings_and_cycles(report.findings);
+    problems.sort_by_key(|problem| Reverse((problem.main.harm, problem.main.severity)));
+    let harms = find_harms(report.findings);
+    let start = format!(
+        "## gantrycd-ls: {}\n\n{}{}",
+        headline(report, &harms, &problems),
+        summary_line(report, &problems),
+        page.harm_table(&harms)
+    );
+    let end = page.not_compared();
+    let items = problems.iter().map(|problem| page.problem(problem));
+    let space = MAX_BYTES - start.len() - end.len();
+    let problems = section("### Problems\n\n", items, space);
+    start + &problems + &end
+}
+
+/// Each harm of each stack, the worst first, with the stacks that cause it.
+type Harms<'a> = BTreeMap<(Reverse<Harm>, StackId), BTreeSet<&'a str>>;
+
+fn find_harms(findings: &[Finding]) -> Harms<'_> {
+    let mut harms = Harms::new();
+    for finding in findings {
+        let Some(harm) = finding.harm else { continue };
+        let cause = finding.stack.as_deref().filter(|_| finding.is_cause);
+        for stack in &*finding.harmed_stacks {
+            harms
+                .entry((Reverse(harm), *stack))
+                .or_default()
+                .extend(cause);
+        }
+    }
+    harms
+}
+
+fn headline(report: &CheckReport, harms: &Harms, problems: &[FindingGroup]) -> String {
+    let stacks: BTreeSet<_> = harms.keys().map(|(_, stack)| stack).collect();
+    match (stacks.len(), problems.len()) {
+        (0, 0) => match report.summary.stacks_without_state {
+            0 => "no problems found".to_owned(),
+            count => format!(
+                "no problems found, but {} without a state",
+                count_noun(count, "stack")
+            ),
+        },
+        (0, count) => count_noun(count, "problem"),
+        (count, _) => format!("the next apply harms {}", count_noun(count, "stack")),
+    }
+}
+
+/// A heading and as many items as fit into `max_bytes`. Without items, it is empty.
+fn section(
+    heading: &str,
+    items: impl ExactSizeIterator<Item = String>,
+    max_bytes: usize,
+) -> String {
+    let describe_omitted = |count| format!("\nAnd {count} more, which do not fit here.\n");
+    let count = items.len();
+    if count == 0 {
+        return String::new();
+    }
+    let max_bytes = max_bytes - describe_omitted(count).len();
+    let mut text = format!("\n{heading}");
+    for (index, item) in items.enumerate() {
+        // An escape is longer than its character, so it must be counted.
+        let item = escape_output(&item, OutputSyntax::Text);
+        if text.len() + item.len() > max_bytes {
+            return text + &describe_omitted(count - index);
+        }
+        text += &item;
+    }
+    text
+}
+
+struct SummaryPage<'a> {
+    report: &'a CheckReport<'a>,
+    redaction: &'a Redaction,
+    paths: RepositoryPaths<'a>,
+}
+
+impl SummaryPage<'_> {
+    fn harm_table(&self, harms: &Harms) -> String {
+        let rows = harms.iter().map(|((Reverse(harm), stack), causes)| {
+            let causes = match join_names(causes.iter().map(|name| self.code(name)), ", ") {
+                names if names.is_empty() => "another stack".to_owned(),
+                names => names,
+            };
+            let [stack, causes] =
+                [self.code(stack.name()), causes].map(|cell| markdown::table_cell(&cell));
+            format!("| {stack} | {} | {causes} |\n", describe_harm(*harm))
+        });
+        let heading = "| harmed stack | harm | by the apply of |\n|---|---|---|\n";
+        section(heading, rows, MAX_SECTION_BYTES)
+    }
+
+    fn problem(&self, problem: &FindingGroup) -> String {
+        let finding = problem.main;
+        let mut item = format!(
+            "- **{}** `{}`: {}\n",
+            finding.severity.as_str(),
+            finding.code,
+            self.prose(&finding.title)
+        );
+        let mut add_detail = |lead: &str, text: Option<&str>| {
+            _ = match text {
+                Some(text) => writeln!(item, "  - {lead}: {}", self.prose(text)),
+                None => writeln!(item, "  - {lead}"),
+            };
+        };
+        add_detail(&self.location(&finding.location), finding.label.as_deref());
+        for related in finding.related.iter().take(MAX_NAMES) {
+            add_detail(&self.location(&related.location), Some(&related.message));
+        }
+        if finding.related.len() > MAX_NAMES {
+            add_detail("and more locations", None);
+        }
+        for note in &finding.notes {
+            add_detail("note", Some(note));
+        }
+        if let Some(help) = &finding.help {
+            add_detail("help", Some(help));
+        }
+        item
+    }
+
+    fn not_compared(&self) -> String {
+        let snapshot = self.report.snapshot;
+        let mut lines = Vec::new();
+        let stateless = snapshot.stacks.iter().filter(|stack| stack.state.is_none());
+        let stateless: Vec<_> = stateless.map(|stack| &stack.name).collect();
+        if !stateless.is_empty() {
+            lines.push(format!(
+                "{} without a state: {}. `gantrycd-ls status` says why.",
+                count_noun(stateless.len(), "stack"),
+                join_names(stateless.iter().map(|name| self.code(name)), ", ")
+            ));
+        }
+        if let count @ 1.. = self.report.summary.rows_not_compared {
+            lines.push(format!(
+                "{} without an identity. `gantrycd-ls export` says why.",
+                count_noun(count, "resource")
+            ));
+        }
+        lines.extend(find_notes(snapshot).iter().map(|note| self.prose(note)));
+        let notes = closing_notes::render(self.report);
+        lines.extend(notes.lines().map(|note| self.prose(note)));
+        let items = lines.iter().map(|line| format!("- {line}\n"));
+        section("### Not compared\n\n", items, MAX_SECTION_BYTES)
+    }
+
+    fn location(&self, location: &Location) -> String {
+        let line = self.paths.region(location).start_line;
+        self.code(&format!("{}:{line}", self.paths.path(location)))
+    }
+
+    fn code(&self, name: &str) -> String {
+        markdown::code(self.printable(name))
+    }
+
+    fn prose(&self, sentence: &str) -> String {
+        markdown::prose(&self.printable(sentence))
+    }
+
+    /// Hides sensitive ids first, because markup or a cut within an id would make it unrecognisable.
+    fn printable(&self, text: &str) -> String {
+        let text = self.redaction.apply(text.to_owned());
+        match text.char_indices().nth(MAX_TEXT_CHARACTERS) {
+            Some((end, _)) => format!("{}…", &text[..end]),
+            None => text,
+        }
+    }
+}
+
+fn describe_harm(harm: Harm) -> &'static str {
+    match harm {
+        Harm::Destroys => "its object is **destroyed**",
+        Harm::Renames => "its object is **renamed**",
+        Harm::Breaks => "an object or output that it reads is **removed**",
+        Harm::TakesOver => "its object is **taken over**",
+        Harm::Fails => "its object is created again, which **fails**",
+        Harm::Overwrites => "its changes are overwritten",
+    }
+}

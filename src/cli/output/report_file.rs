@@ -1,0 +1,56 @@
+//! The option `--report FORMAT=FILE`. With it, one run serves several readers, and reads a piped plan once.
+
+use std::path::PathBuf;
+use std::str::FromStr;
+
+use clap::ValueEnum;
+
+use crate::checks::Severity;
+use crate::report::escape_output;
+
+use super::{CheckFormat, CheckReport, OutputOptions};
+
+#[derive(Clone)]
+pub(in crate::cli) struct ReportFile {
+    format: CheckFormat,
+    path: PathBuf,
+}
+
+impl FromStr for ReportFile {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (format, path) = text
+            .split_once('=')
+            .filter(|(_, path)| !path.is_empty())
+            .ok_or("name the format and the file, as in --report sarif=gantrycd.sarif")?;
+        let format = CheckFormat::from_str(format, false).map_err(|_| {
+            let formats = CheckFormat::value_variants().iter();
+            let formats: Vec<_> = formats.filter_map(ValueEnum::to_possible_value).collect();
+            let names: Vec<_> = formats.iter().map(|format| format.get_name()).collect();
+            format!("there is no such format. Use one of {}", names.join(", "))
+        })?;
+        let path = path.into();
+        Ok(Self { format, path })
+    }
+}
+
+impl ReportFile {
+    /// # Errors
+    /// The file cannot be written. An old report then stays as it was.
+    pub(in crate::cli) fn write(
+        &self,
+        report: &CheckReport,
+        failing: Severity,
+    ) -> Result<(), String> {
+        let options = OutputOptions {
+            format: self.format,
+            is_quiet: false,
+            is_coloured: false,
+            failing,
+        };
+        let text = escape_output(&super::render(report, &options)?, self.format.syntax());
+        crate::files::write(&self.path, text.as_bytes())
+            .map_err(|error| format!("cannot write the report {}: {error}", self.path.display()))
+    }
+}
