@@ -16,6 +16,7 @@ use crate::support::tools;
 
 const CODE_SERVER: &str = "4.139.1";
 const NODE: &str = "24.22.3";
+const TARGET: &str = "x86_64-unknown-linux-gnu";
 
 /// Longer than any scenario takes, on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(300);
@@ -134,7 +135,7 @@ impl Editor {
                 .arg(env!("CARGO_BIN_EXE_gantrycd-ls")),
         );
         let mut package = self.command("npm");
-        package.args(["run", "package", "--", "--target", "linux-x64", "--out"]);
+        package.args(["run", "package", "--", "--target", TARGET, "--out"]);
         package.arg(&self.directory).arg("--server").arg(&server);
         tools::run(package.current_dir(&extension));
         // an extension that runs from its sources finds the server in the same place

@@ -1,10 +1,6 @@
-// Packs the extension together with the server for one platform.
+// Packs the extension together with the server for one platform. `.ci/package` calls it.
 //
-//   npm run package -- --target linux-x64 [--server FILE] [--out DIRECTORY]
-//   npm run package -- --all [--out DIRECTORY]
-//
-// Without --server, cargo builds the server in release mode. This needs a linker and Rust's standard
-// library for the platform. --all packs every platform that can be built here, and lists the others.
+//   npm run package -- --target x86_64-unknown-linux-gnu --server FILE [--out DIRECTORY]
 
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -28,7 +24,6 @@ const TARGETS = {
 const { values } = parseArgs({
   options: {
     target: { type: 'string' },
-    all: { type: 'boolean', default: false },
     server: { type: 'string' },
     out: { type: 'string', default: '.' },
   },
@@ -37,21 +32,11 @@ const { values } = parseArgs({
 const extension = path.resolve(import.meta.dirname, '..');
 const repository = findRepository(extension);
 
-if (values.all) {
-  let packed = 0;
-  for (const target of Object.keys(TARGETS)) {
-    try {
-      console.log(`${target}: ${pack(target, build(target))}`);
-      packed += 1;
-    } catch (error) {
-      console.log(`${target}: failed: ${error.message.split('\n', 1)[0]}`);
-    }
-  }
-  process.exitCode = packed === 0 ? 1 : 0;
-} else if (values.target in TARGETS) {
-  console.log(pack(values.target, values.server ?? build(values.target)));
+const platform = Object.keys(TARGETS).find(name => TARGETS[name] === values.target);
+if (platform && values.server) {
+  console.log(pack(platform, values.server));
 } else {
-  console.error(`--target must be one of ${Object.keys(TARGETS).join(', ')}`);
+  console.error(`pass --server, and --target with one of ${Object.values(TARGETS).join(', ')}`);
   process.exitCode = 2;
 }
 
@@ -76,18 +61,6 @@ function pack(target, binary) {
   fs.rmSync(server, { recursive: true });
   fs.rmSync(license);
   return out;
-}
-
-/** Builds the server for a platform, and returns its path. */
-function build(target) {
-  const triple = TARGETS[target];
-  const library = run(repository, 'rustc', ['--print', 'target-libdir', '--target', triple]).trim();
-  if (!fs.existsSync(library)) {
-    throw new Error(`Rust's standard library for ${triple} is not installed`);
-  }
-  run(repository, 'cargo', ['build', '--release', '--locked', '--target', triple, '--bin', 'gantrycd-ls']);
-  const metadata = run(repository, 'cargo', ['metadata', '--no-deps', '--format-version', '1']);
-  return path.join(JSON.parse(metadata).target_directory, triple, 'release', serverName(target));
 }
 
 function serverName(target) {

@@ -1,4 +1,4 @@
-//! The container, the release, and the pre-commit hook, which other tests do not build.
+//! The lists of files in the Dockerfile, the crate and the pre-commit hook.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,13 +7,8 @@ use std::process::Command;
 
 use regex::Regex;
 
-fn in_repository(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
-}
-
-fn read(path: &str) -> String {
-    fs::read_to_string(in_repository(path)).unwrap()
-}
+use crate::support::tools;
+use crate::{in_repository, read};
 
 /// Finds the files outside of `src` that sources include.
 fn find_included(directory: &Path, found: &mut BTreeSet<PathBuf>) {
@@ -79,29 +74,17 @@ fn the_dockerfile_copies_all_included_files() {
     }
 }
 
-/// The command of a workflow step.
-fn step_command<'a>(workflow: &'a str, name: &str) -> &'a str {
-    let (_, rest) = workflow
-        .split_once(&format!("- name: {name}\n"))
-        .expect("there is such a step");
-    let (line, _) = rest.split_once('\n').unwrap();
-    line.trim_start()
-        .strip_prefix("run: ")
-        .expect("it is one line")
-}
-
-#[cfg(unix)]
 #[test]
-fn the_test_step_of_the_release_works() {
-    let line = step_command(&read(".github/workflows/release.yml"), "Try it").replace(
-        "target/${{ matrix.target }}/release/gantrycd-ls",
-        env!("CARGO_BIN_EXE_gantrycd-ls"),
-    );
-    // the options that GitHub passes to `shell: bash`
-    let mut shell = Command::new("bash");
-    shell.args(["--noprofile", "--norc", "-eo", "pipefail", "-c", &line]);
-    let output = shell.current_dir(in_repository("")).output().unwrap();
-    assert!(output.status.success(), "{line}: {output:?}");
+fn the_crate_has_all_included_files() {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["package", "--list", "--allow-dirty", "--offline"]);
+    let listed = tools::run(cargo.current_dir(in_repository("")));
+    let listed: BTreeSet<_> = listed.lines().map(PathBuf::from).collect();
+    let mut wanted = BTreeSet::from(["Cargo.lock", "LICENSE-MIT"].map(PathBuf::from));
+    find_included(&in_repository("src"), &mut wanted);
+    // only unit tests include these
+    wanted.retain(|path| !path.starts_with("tests"));
+    assert_eq!(wanted.difference(&listed).next(), None);
 }
 
 #[test]

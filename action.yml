@@ -1,0 +1,71 @@
+name: gantrycd-ls
+description: Fails a pull request in which one OpenTofu or Terraform stack harms another
+branding:
+  icon: shield
+  color: blue
+
+inputs:
+  working-directory:
+    description: The directory in which the commands run. The other paths start there
+    default: .
+  refresh:
+    description: Whether to fetch all remote states first, with the credentials of the job
+    default: "false"
+  require-states:
+    description: Whether a stack without a current state fails the job
+    default: "false"
+  plans:
+    description: Real plans, one STACK=FILE on each line. FILE is the output of `show -json PLAN`
+  baseline:
+    description: A file of `check --write-baseline`. Only new findings and new harm are reported
+  paths:
+    description: Reports only problems in these paths, one on each line
+  fail-on:
+    description: The lowest severity that fails the job, or `never`
+    default: warning
+  sarif:
+    description: Also writes the findings to this file, for code scanning
+  check:
+    description: With `false`, the action only installs gantrycd-ls for later steps
+    default: "true"
+  version:
+    description: The version to install. By default, that of the action
+  release-url:
+    description: The directory with the archives and SHA256SUMS. By default, the release of this version in the repository of the action
+  sha256:
+    description: The checksum of the archive. It replaces the one in SHA256SUMS
+
+outputs:
+  exit-code:
+    description: 0 for no problems, 1 for problems, 2 if the check could not run or a state is missing
+    value: ${{ steps.check.outputs.exit-code }}
+  summary-file:
+    description: The path of the summary in Markdown, which fits into a comment
+    value: ${{ steps.check.outputs.summary-file }}
+
+# Inputs reach the scripts only through the environment, so the shell never runs them as code.
+runs:
+  using: composite
+  steps:
+    - name: Install gantrycd-ls
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/.github/action/install"
+      env:
+        ACTION_REPOSITORY: ${{ github.action_repository }}
+        INPUT_VERSION: ${{ inputs.version }}
+        INPUT_RELEASE_URL: ${{ inputs.release-url }}
+        INPUT_SHA256: ${{ inputs.sha256 }}
+    - name: Check the stacks
+      id: check
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/.github/action/check"
+      working-directory: ${{ inputs.working-directory }}
+      env:
+        INPUT_CHECK: ${{ inputs.check }}
+        INPUT_REFRESH: ${{ inputs.refresh }}
+        INPUT_REQUIRE_STATES: ${{ inputs.require-states }}
+        INPUT_PLANS: ${{ inputs.plans }}
+        INPUT_BASELINE: ${{ inputs.baseline }}
+        INPUT_PATHS: ${{ inputs.paths }}
+        INPUT_FAIL_ON: ${{ inputs.fail-on }}
+        INPUT_SARIF: ${{ inputs.sarif }}

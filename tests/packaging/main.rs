@@ -1,0 +1,23 @@
+//! The packages, the GitHub Action, and the recipes for pipelines in the docs.
+
+#![cfg(target_os = "linux")]
+
+mod action;
+mod files;
+mod recipes;
+mod release;
+mod runner;
+#[path = "../support/mod.rs"]
+mod support;
+mod yaml;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+fn in_repository(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
+}
+
+fn read(path: &str) -> String {
+    fs::read_to_string(in_repository(path)).unwrap()
+}

@@ -1,0 +1,237 @@
+//! The workflows of this repository, and the recipes in the docs.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use crate::release::serve;
+use crate::runner::{self, ACTION, Job};
+use crate::support::example::Example;
+use crate::support::programs::{self, Tool};
+use crate::support::tools;
+use crate::yaml::{self, items, text};
+use crate::{in_repository, read};
+
+const FINDING: &str = "The next apply breaks live/reader: it removes the output queue";
+
+fn yaml_blocks(page: &str) -> impl Iterator<Item = &str> {
+    let starts = page.split("```yaml\n").skip(1);
+    starts.map(|rest| rest.split("```").next().unwrap())
+}
+
+/// The first block of YAML below a heading of `docs/ci.md`.
+fn recipe(heading: &str) -> Value {
+    let page = read("docs/ci.md");
+    let (_, section) = page.split_once(&format!("# {heading}\n")).unwrap();
+    yaml::parse(yaml_blocks(section).next().unwrap())
+}
+
+#[test]
+fn actionlint_accepts_all_workflows() {
+    if !programs::can_test("workflows", &["actionlint"]) {
+        return;
+    }
+    let project = Example::empty();
+    project.write(".git/HEAD", "");
+    project.write("action.yml", read("action.yml"));
+    Example::copy_of(&in_repository(".github")).copy_to(&project.path(".github"));
+    let mut pages = ignore::WalkBuilder::new(in_repository("README.md"));
+    let pages = pages.add(in_repository("docs")).build();
+    let pages = pages.filter_map(|page| fs::read_to_string(page.unwrap().path()).ok());
+    let pages = String::from_iter(pages);
+    let workflows: Vec<_> = yaml_blocks(&pages)
+        .filter(|block| block.contains("jobs:"))
+        .collect();
+    assert!(workflows.len() >= 4);
+    for (number, workflow) in workflows.iter().enumerate() {
+        // actionlint knows the inputs of a local action
+        project.write(
+            &format!(".github/workflows/docs-{number}.yml"),
+            workflow.replace(ACTION, "./"),
+        );
+    }
+    let actionlint = programs::directory("actionlint").join("bin/actionlint");
+    assert_eq!(
+        tools::run(Command::new(actionlint).current_dir(project.root())),
+        ""
+    );
+}
+
+/// `live/reader` reads an output of `live/web`. Their states are on a server.
+struct Repository {
+    files: Example,
+    _states: Example,
+}
+
+impl Repository {
+    /// `None` if the test is skipped.
+    fn new() -> Option<Self> {
+        if !(runner::can_test() && Tool::OpenTofu.can_test("recipes for pipelines")) {
+            return None;
+        }
+        let (files, states) = (Example::empty(), Example::empty());
+        let url = serve(states.root());
+        let outputs = [
+            (
+                "web",
+                json!({ "queue": { "value": "orders", "type": "string" } }),
+            ),
+            ("reader", json!({})),
+        ];
+        for (name, outputs) in outputs {
+            let state = json!({
+                "version": 4, "terraform_version": "1.5.0", "serial": 1, "lineage": name,
+                "outputs": outputs, "resources": [],
+            });
+            states.write(name, state.to_string());
+            files.write(
+                &format!("live/{name}/backend.tf"),
+                format!("terraform {{\n  backend \"http\" {{\n    address = \"{url}/{name}\"\n  }}\n}}\n"),
+            );
+        }
+        files.write(
+            "live/web/main.tf",
+            "variable \"keep\" { type = bool }\noutput \"queue\" { value = var.keep ? \"orders\" : null }\n",
+        );
+        files.write(
+            "live/reader/main.tf",
+            format!(
+                "data \"terraform_remote_state\" \"web\" {{\n  backend = \"http\"\n  \
+                 config = {{ address = \"{url}/web\" }}\n}}\n\
+                 output \"queue\" {{ value = data.terraform_remote_state.web.outputs.queue }}\n"
+            ),
+        );
+        files.write(".git/HEAD", "ref: refs/heads/main\n");
+        Some(Self {
+            files,
+            _states: states,
+        })
+    }
+
+    /// A job on a runner that has the binary. Only the real plan shows the effect of `keep`.
+    fn job_with_binary(&self, keep: bool) -> Job<'_> {
+        let mut job = Job::new(&self.files);
+        let directory = std::path::Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
+            .parent()
+            .unwrap();
+        *job.environment.get_mut("PATH").unwrap() += &format!(":{}", directory.display());
+        job.environment
+            .insert("TF_VAR_keep".to_owned(), keep.to_string());
+        job
+    }
+}
+
+#[track_caller]
+fn assert_gate(job: &Job, code: i32, is_harmless: bool) {
+    assert_eq!(
+        (code, job.log.contains(FINDING)),
+        (i32::from(!is_harmless), !is_harmless),
+        "{}",
+        job.log
+    );
+}
+
+#[test]
+fn the_workflows_without_plans_fail_for_a_deleted_block() {
+    let Some(repository) = Repository::new() else {
+        return;
+    };
+    repository.files.write("live/web/main.tf", "");
+    for heading in ["GitHub", "Code scanning"] {
+        let mut job = Job::new(&repository.files);
+        let code = job.run_steps(&recipe(heading)["jobs"]["check"]["steps"]);
+        assert_gate(&job, code, false);
+    }
+    assert!(repository.files.read("gantrycd.sarif").contains(FINDING));
+}
+
+#[test]
+fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
+    let Some(Repository { files, _states }) = Repository::new() else {
+        return;
+    };
+    let backend = files.read("live/web/backend.tf");
+    let address = backend.lines().nth(2).unwrap();
+    files.write("live/web/backend.tf", backend.replace(address, ""));
+    files.write("live/web/prod.tfbackend", address);
+    files.write("my values/prod.tfvars", "keep = true\n");
+    files.write(
+        "gantrycd.hcl",
+        "stack \"live/web\" {\n  var_files = [\"../../my values/*.tfvars\"]\n}\n",
+    );
+    let commit = json!({ "run": "git init -q && git add -A && git -c user.name=a -c user.email=a commit -qm a" });
+    let mut job = Job::new(&files);
+    job.run_script(&commit);
+    files.write("my values/prod.tfvars", "keep = false\n");
+    job.run_script(&commit);
+
+    let jobs = &recipe("With plans")["jobs"];
+    assert_eq!(job.run_steps(&jobs["affected"]["steps"]), 0, "{}", job.log);
+    let stacks = job.expand(text(&jobs["affected"]["outputs"]["stacks"]));
+    let [stack]: [Value; 1] = serde_json::from_str(&stacks).unwrap();
+    let mut job = Job::new(&files);
+    job.context["matrix"]["stack"] = stack;
+    let code = job.run_steps(&jobs["plan"]["steps"]);
+    assert_gate(&job, code, false);
+    assert!(
+        job.summary()
+            .contains("the plan of `live/web@prod` removes"),
+        "{}",
+        job.summary()
+    );
+}
+
+#[test]
+fn the_job_for_gitlab_fails_only_for_a_harmful_plan() {
+    let Some(repository) = Repository::new() else {
+        return;
+    };
+    let recipe = &recipe("GitLab")["gantrycd"];
+    let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
+    for keep in [true, false] {
+        let mut job = repository.job_with_binary(keep);
+        let code = job.run_script(&json!({ "run": script, "env": recipe["variables"] }));
+        assert_gate(&job, code, keep);
+        let report = repository
+            .files
+            .read(text(&recipe["artifacts"]["reports"]["codequality"]));
+        assert_eq!(report.contains("blocker"), !keep);
+    }
+}
+
+#[test]
+fn the_workflow_for_atlantis_applies_only_a_harmless_plan() {
+    let Some(repository) = Repository::new() else {
+        return;
+    };
+    let workflow = &recipe("Atlantis")["workflows"]["gantrycd"];
+    let plan = repository.files.path("live/web/default.json");
+    let to_step = |step: &Value| {
+        let script = match step.as_str() {
+            Some("init") => "tofu init -input=false",
+            Some("plan") => "tofu plan -input=false -out=default.tfplan",
+            Some("show") => "tofu show -json default.tfplan > \"$SHOWFILE\"",
+            // the server of the states refuses writes
+            Some("apply") => "echo reached the apply",
+            _ => text(&step["run"]),
+        };
+        json!({ "run": script, "working-directory": "live/web", "env": { "WORKSPACE": "default", "SHOWFILE": plan } })
+    };
+    for keep in [true, false] {
+        for stage in ["plan", "apply"] {
+            let mut job = repository.job_with_binary(keep);
+            let code = job.run_steps(
+                &items(&workflow[stage]["steps"])
+                    .iter()
+                    .map(to_step)
+                    .collect(),
+            );
+            assert_gate(&job, code, keep);
+            assert_eq!(
+                job.log.contains("reached the apply"),
+                keep && stage == "apply"
+            );
+        }
+    }
+}
