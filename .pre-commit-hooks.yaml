@@ -1,7 +1,7 @@
 # https://pre-commit.com
 - id: gantrycd-ls
   name: gantrycd-ls check
-  description: Finds problems with cloud identities, such as objects that two stacks manage.
+  description: Warns you before one OpenTofu or Terraform stack harms another.
   entry: gantrycd-ls check
   language: rust
   # a finding can depend on several stacks, so the hook always checks the whole repository
