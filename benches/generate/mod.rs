@@ -29,6 +29,9 @@ use kinds::{KINDS, MODULES};
 pub use random::Random;
 use stack::{Claim, is_emulator};
 
+/// The number of stacks that share one copy of the local modules.
+pub const STACKS_PER_MODULE: usize = 250;
+
 /// The size of a workspace.
 #[derive(Clone, Copy, Debug)]
 pub struct Shape {
@@ -40,6 +43,8 @@ pub struct Shape {
     pub rows_per_stack: usize,
     /// The average size of a state in bytes, at least 2.3 kB for each row.
     pub state_bytes: usize,
+    /// The number of queues that two or three stacks manage.
+    pub shared_queues: usize,
     /// The size of the largest file in bytes.
     pub largest_file: usize,
     /// Workspaces with different seeds have different names and values.
@@ -53,7 +58,8 @@ impl Shape {
             stacks,
             files_per_stack: 10,
             rows_per_stack: 200,
-            state_bytes: 500_000,
+            state_bytes: 440_000,
+            shared_queues: 2 * stacks,
             largest_file: 300_000,
             seed: 1,
         }
@@ -141,7 +147,7 @@ const WORKSPACE_FILE: &str = "checks {\n  lonely-realm = \"hint\"\n}\n";
 fn shared_queues(shape: Shape) -> Vec<BTreeSet<usize>> {
     let mut random = Random::new(shape.seed);
     let live: Vec<_> = (0..shape.stacks).filter(|it| !is_emulator(*it)).collect();
-    let mut shared = vec![BTreeSet::new(); shape.stacks / 10];
+    let mut shared = vec![BTreeSet::new(); shape.shared_queues];
     for stacks in &mut shared {
         let members = 2 + random.below(2);
         while stacks.len() < members {
@@ -151,10 +157,10 @@ fn shared_queues(shape: Shape) -> Vec<BTreeSet<usize>> {
     shared
 }
 
-/// Writes the local modules. Fifty stacks share one copy.
+/// Writes the local modules, one copy for each [`STACKS_PER_MODULE`] stacks.
 fn modules(root: &Path, shape: Shape, answers: &mut Answers) -> io::Result<()> {
     let mut random = Random::new(shape.seed);
-    for version in 0..shape.stacks.div_ceil(50) {
+    for version in 0..shape.stacks.div_ceil(STACKS_PER_MODULE) {
         for (module, kinds) in MODULES {
             let mut main = String::new();
             for kind in kinds {

@@ -2,6 +2,8 @@
 
 use serde_json::{Map, Value, json};
 
+use super::STACKS_PER_MODULE;
+
 pub const REALM: &str = "gantrycd:resource-identity-realm";
 pub const IDENTITY: &str = "gantrycd:resource-identity";
 
@@ -79,9 +81,9 @@ impl Stack {
         tags
     }
 
-    /// The directory of its local modules. Fifty stacks share one.
+    /// The directory of its local modules.
     pub fn modules(&self) -> String {
-        format!("modules/v{}", self.index / 50)
+        format!("modules/v{}", self.index / STACKS_PER_MODULE)
     }
 }
 

@@ -125,7 +125,7 @@ impl Writer {
                 if (self.stack.index, number) == LARGEST {
                     self.shape.largest_file
                 } else {
-                    self.random.file_size(0.3)
+                    self.random.file_size(0.7)
                 }
             })
             .collect();

@@ -29,6 +29,7 @@ impl Disk {
                 files_per_stack: 5,
                 rows_per_stack: 16,
                 state_bytes: 38_000,
+                shared_queues: stacks / 10,
                 largest_file: 20_000,
                 seed,
             };
