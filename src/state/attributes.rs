@@ -62,9 +62,9 @@ pub(super) fn is_known_name(name: &[u8]) -> bool {
 }
 
 /// Values by name. If a name is repeated, the last value counts.
-type Candidates<T> = SmallVec<[(&'static str, Field<T>); 2]>;
+type Candidates<T, const N: usize = 2> = SmallVec<[(&'static str, Field<T>); N]>;
 
-fn find<'a, T>(candidates: &'a Candidates<T>, wanted: &str) -> Option<&'a Field<T>> {
+fn find<'a, T>(candidates: &'a [(&str, Field<T>)], wanted: &str) -> Option<&'a Field<T>> {
     let (_, value) = candidates.iter().rfind(|(name, _)| *name == wanted)?;
     Some(value)
 }
@@ -72,9 +72,9 @@ fn find<'a, T>(candidates: &'a Candidates<T>, wanted: &str) -> Option<&'a Field<
 /// The attributes that identity may need, while the type of the resource is not known yet.
 #[derive(Default)]
 pub(super) struct CandidateAttributes {
-    texts: Candidates<ArcStr>,
+    texts: Candidates<ArcStr, 8>,
     tag_maps: Candidates<TagMap>,
-    keys: Candidates<KeyAttribute>,
+    keys: Candidates<KeyAttribute, 4>,
     /// Whether another attribute is null.
     has_null: bool,
     survives_destroy: bool,
@@ -133,7 +133,7 @@ impl CandidateAttributes {
     }
 
     /// Keeps only the values that the rules read for the resource at `address`.
-    pub fn select(self, address: &Address, identity: Field<TerraformIdentity>) -> RowAttributes {
+    pub fn select(&self, address: &Address, identity: Field<TerraformIdentity>) -> RowAttributes {
         let source = IdSource::for_type(&address.resource_type, address.mode);
         let text = |name: &str| find(&self.texts, name)?.value().cloned();
         let mut attributes = RowAttributes::with_id(source, text, identity.get().map(|it| it.0));

@@ -215,3 +215,10 @@ impl<T: FromJson> FromJson for Vec<Field<T>> {
         entries.collect::<Result<_, _>>().map(Some)
     }
 }
+
+/// A large object is moved many times while its file is read. A pointer is faster.
+impl<T: FromJson> FromJson for Box<T> {
+    fn from_object<'de, A: MapAccess<'de>>(object: A) -> Result<Option<Self>, A::Error> {
+        Ok(T::from_object(object)?.map(Box::new))
+    }
+}

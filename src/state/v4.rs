@@ -49,9 +49,9 @@ json_object! {
         status: Field<ArcStr> = "status",
         skip_destroy: Field<bool> = "skip_destroy",
         provider: Field<ArcStr> = "provider",
-        attributes: Field<CandidateAttributes> = "attributes",
+        attributes: Field<Box<CandidateAttributes>> = "attributes",
         identity: Field<TerraformIdentity> = "identity",
-        flat_attributes: Field<FlatAttributes> = "attributes_flat",
+        flat_attributes: Field<Box<FlatAttributes>> = "attributes_flat",
         sensitive: Field<SensitivePaths> = "sensitive_attributes",
     }
 }
@@ -94,7 +94,7 @@ impl V4Instance {
         block_provider: &str,
         interner: &mut Interner,
     ) -> Option<StateRow> {
-        let flat_attributes = self.flat_attributes.get().map(|it| it.0);
+        let flat_attributes = self.flat_attributes.get().map(|it| Box::new(it.0));
         let mut attributes = self
             .attributes
             .get()
@@ -168,9 +168,11 @@ pub(super) fn deposed_key(field: Field<ArcStr>) -> Option<Option<ArcStr>> {
 /// The source in `module.m.provider["registry.terraform.io/hashicorp/aws"].alias`. Terraform 0.12
 /// wrote `provider.aws`, which has no source and is returned unchanged.
 fn provider_source(provider: &str) -> &str {
-    let quoted = provider.split_once("[\"").map(|(_, after)| after);
-    match quoted.and_then(|after| after.split_once("\"]")) {
-        Some((source, _)) => source,
-        None => provider,
+    let quoted = provider
+        .split_once('"')
+        .filter(|(before, _)| before.ends_with('['));
+    match quoted.and_then(|(_, after)| after.split_once('"')) {
+        Some((source, after)) if after.starts_with(']') => source,
+        _ => provider,
     }
 }

@@ -115,6 +115,9 @@ impl Parser<'_> {
         let quote = self.pos;
         let inner = quote + 1;
         self.pos = inner;
+        if let Some(plain) = self.parse_plain_string(quote) {
+            return Ok(plain);
+        }
         let mut tokens = TemplateTokens::default();
         tokens.start_literal(inner);
         loop {
@@ -140,6 +143,23 @@ impl Parser<'_> {
                 }
             }
         }
+    }
+
+    /// Most strings have neither escapes nor templates, and need no tokens.
+    fn parse_plain_string(&mut self, quote: usize) -> Option<Expression> {
+        let (start, rest) = (quote + 1, self.text.get(quote + 1..)?);
+        let is_special = |byte: &u8| matches!(byte, b'"' | b'\\' | b'$' | b'%' | ..b' ');
+        let length = rest.iter().position(is_special)?;
+        if rest[length] != b'"' || length == 0 {
+            return None;
+        }
+        let inner = Span::new(start, start + length);
+        let parts = vec![TemplatePart::Literal(
+            self.source.slice(inner).into(),
+            inner,
+        )];
+        (self.pos, self.height) = (start + length + 1, 1);
+        Some(self.template_expression(quote, inner, parts, false))
     }
 
     fn template_expression(
@@ -408,7 +428,7 @@ impl Parser<'_> {
         );
         let mut height = tokens.max_height;
         let mut stack: Vec<(OpenDirective, Span, Vec<TemplatePart>)> = Vec::new();
-        let mut parts = Vec::new();
+        let mut parts = Vec::with_capacity(tokens.list.len());
         let mut list = tokens.list.into_iter().peekable();
         while let Some((token, span)) = list.next() {
             match token {
