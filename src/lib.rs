@@ -13,6 +13,8 @@ pub mod text;
 
 mod files;
 
+mod cache;
+
 pub mod syntax;
 
 pub mod eval;

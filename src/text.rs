@@ -3,15 +3,17 @@
 mod file_encoding;
 pub mod nearest;
 
+use std::hash::{Hash, Hasher};
 use std::sync::{Arc, OnceLock};
 
 use line_index::{LineCol, LineIndex, TextSize, WideEncoding, WideLineCol};
+use serde::{Deserialize, Serialize};
 
 pub use file_encoding::FileEncoding;
 pub(crate) use file_encoding::{to_utf8, with_unix_line_ends};
 
 /// A range of **bytes** in a text.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Span {
     /// The first byte.
     pub start: u32,
@@ -151,6 +153,13 @@ struct Inner {
     file_encoding: FileEncoding,
     /// The positions of bytes that were not UTF-8. The text has [`REPLACEMENT`] there.
     invalid_offsets: Box<[u32]>,
+}
+
+impl Hash for Source {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let inner = &self.inner;
+        (&inner.text, inner.file_encoding, &inner.invalid_offsets).hash(hasher);
+    }
 }
 
 impl Source {

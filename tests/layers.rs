@@ -7,6 +7,7 @@ const LAYERS: &[&str] = &[
     "limits",
     "text",
     "files",
+    "cache",
     "syntax",
     "eval",
     "identity",

@@ -200,3 +200,13 @@ impl Snapshot {
         find(node, &["resource", &address.resource_type, &address.name])
     }
 }
+
+impl Snapshot {
+    /// Whether the location of a finding can depend on earlier edits.
+    pub(crate) fn has_deleted_blocks(&self) -> bool {
+        self.deleted_blocks
+            .0
+            .values()
+            .any(|blocks| !blocks.is_empty())
+    }
+}

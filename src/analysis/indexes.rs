@@ -14,22 +14,29 @@ use super::module_nodes::{index_module_nodes, update_module_nodes};
 use super::{Snapshot, SnapshotDiff};
 
 impl Snapshot {
-    /// Updates the indexes, which still describe the `previous` stacks. Returns the differences.
-    pub(super) fn update_indexes(&mut self, previous: &Stacks) -> SnapshotDiff {
-        let changed = changed_stacks(previous, &self.stacks);
+    /// Updates the indexes, which still describe the `previous` stacks. `facts` are those of the
+    /// stacks that were added or planned again. Returns the differences.
+    pub(super) fn update_indexes(
+        &mut self,
+        previous: &Stacks,
+        facts: Vec<Arc<StackFacts>>,
+    ) -> SnapshotDiff {
+        let removed = previous
+            .ids()
+            .filter(|id| self.stacks.get_lazy(*id).is_none());
+        let facts = facts.into_iter().map(|facts| (facts.id, Some(facts)));
+        let facts = Vec::from_iter(facts.chain(removed.map(|id| (id, None))));
+        let changed = BTreeSet::from_iter(facts.iter().map(|(id, _)| *id));
         let stack_list_changed = !previous.ids().eq(self.stacks.ids());
         if stack_list_changed {
             self.module_nodes = index_module_nodes(&self.stacks);
         } else {
             for &id in &changed {
-                update_module_nodes(&mut self.module_nodes, id, &previous[id], &self.stacks[id]);
+                let (before, after) = (previous.lazy(id), self.stacks.lazy(id));
+                update_module_nodes(&mut self.module_nodes, id, before, after);
             }
         }
-        let facts = changed.par_iter().map(|&id| {
-            let stack = self.stacks.get(id);
-            (id, stack.map(|stack| Arc::new(StackFacts::new(stack))))
-        });
-        let mut claims = self.claims.update(facts.collect());
+        let mut claims = self.claims.update(facts);
         claims
             .shared
             .extend(self.mentioned_removals(previous, &changed));
@@ -50,7 +57,8 @@ impl Snapshot {
         }
         let mentions: FxHashSet<&IdMention> = changed
             .par_iter()
-            .flat_map_iter(|&id| previous.get(id).into_iter().chain(self.stacks.get(id)))
+            .flat_map_iter(|&id| [previous.get_lazy(id), self.stacks.get_lazy(id)])
+            .flatten()
             .flat_map_iter(|stack| stack.id_mentions())
             .collect();
         let mentioned = removed
@@ -58,15 +66,4 @@ impl Snapshot {
             .filter(|object| mentions.contains(&IdMention::new(&object.id)));
         mentioned.cloned().map(SharedKey::Object).collect()
     }
-}
-
-/// The stacks that were added, planned again or removed.
-fn changed_stacks(previous: &Stacks, stacks: &Stacks) -> BTreeSet<StackId> {
-    let planned = stacks.iter().filter(|stack| {
-        previous
-            .get(stack.id)
-            .is_none_or(|old| !Arc::ptr_eq(old, stack))
-    });
-    let removed = previous.ids().filter(|id| stacks.get(*id).is_none());
-    planned.map(|stack| stack.id).chain(removed).collect()
 }

@@ -8,6 +8,7 @@ mod indexes;
 mod module_nodes;
 mod skipped_files;
 mod snapshot;
+mod stack_cache;
 mod state_conflicts;
 mod tag_destination;
 mod units;

@@ -1,18 +1,18 @@
 //! An index of module nodes by the directory of their module.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use imbl::HashMap as ImHashMap;
+use rustc_hash::FxHashMap;
 
-use crate::plan::{Stack, Stacks};
-use crate::project::StackId;
+use crate::plan::Stacks;
+use crate::project::{StackId, StackInput};
 
-use super::snapshot::ModuleNodeRef;
+use super::snapshot::{ModuleNodeRef, PathMap};
 
 /// The directories of a stack's modules, with their node.
-fn nodes_by_directory(stack: &Stack) -> Vec<(Arc<Path>, usize)> {
+fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, usize)> {
     let nodes = stack.tree.iter().flat_map(|it| it.nodes());
     let nodes = nodes.enumerate();
     let directories = nodes.map(|(node, module_node)| (module_node.module.directory.clone(), node));
@@ -31,9 +31,9 @@ fn nodes_by_directory(stack: &Stack) -> Vec<(Arc<Path>, usize)> {
 }
 
 /// Builds the index from all stacks. The nodes of a module are sorted by stack.
-pub(super) fn index_module_nodes(stacks: &Stacks) -> ImHashMap<Arc<Path>, Arc<[ModuleNodeRef]>> {
-    let mut module_nodes: HashMap<Arc<Path>, Vec<ModuleNodeRef>> = HashMap::new();
-    for stack in stacks {
+pub(super) fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
+    let mut module_nodes: FxHashMap<Arc<Path>, Vec<ModuleNodeRef>> = FxHashMap::default();
+    for stack in stacks.iter_lazy() {
         for (directory, node) in nodes_by_directory(stack) {
             let here = module_nodes.entry(directory).or_default();
             here.push(ModuleNodeRef {
@@ -50,10 +50,10 @@ pub(super) fn index_module_nodes(stacks: &Stacks) -> ImHashMap<Arc<Path>, Arc<[M
 
 /// Updates the index after the stack at position `at` changed.
 pub(super) fn update_module_nodes(
-    module_nodes: &mut ImHashMap<Arc<Path>, Arc<[ModuleNodeRef]>>,
+    module_nodes: &mut PathMap<Arc<[ModuleNodeRef]>>,
     at: StackId,
-    before: &Stack,
-    after: &Stack,
+    before: &StackInput,
+    after: &StackInput,
 ) {
     let (before, after) = (nodes_by_directory(before), nodes_by_directory(after));
     if before == after {

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use imbl::{HashMap as ImHashMap, OrdMap};
+use imbl::shared_ptr::DefaultSharedPtr;
+use rustc_hash::FxBuildHasher;
 
 use crate::claims::{
     ClaimIndex, DuplicateGroup, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
@@ -25,6 +26,9 @@ use crate::text::{Source, Span};
 use super::deleted_blocks::DeletedBlocks;
 use super::units::UnitIndex;
 
+/// Cheap to clone. Paths are slow to compare, so it has no order.
+pub(super) type PathMap<T> = imbl::GenericHashMap<Arc<Path>, T, FxBuildHasher, DefaultSharedPtr>;
+
 /// A module node of a stack.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ModuleNodeRef {
@@ -43,14 +47,14 @@ pub struct Snapshot {
     /// All stacks, sorted by name.
     pub stacks: Stacks,
     pub(crate) claims: ClaimIndex,
-    pub(crate) files: OrdMap<Arc<Path>, Arc<ConfigFile>>,
+    pub(super) files: PathMap<Arc<ConfigFile>>,
     pub(super) deleted_blocks: DeletedBlocks,
     /// The data files of all stacks.
     pub(super) data_files: Arc<DataFiles>,
     /// The targets of files that are symbolic links.
     pub(crate) symlinks: Arc<HashMap<Arc<Path>, Arc<Path>>>,
     /// The nodes of each module, by directory, sorted by stack.
-    pub(super) module_nodes: ImHashMap<Arc<Path>, Arc<[ModuleNodeRef]>>,
+    pub(super) module_nodes: PathMap<Arc<[ModuleNodeRef]>>,
     pub(super) sources: Arc<InputSources>,
     /// The module files and directories that could not be read.
     pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
@@ -144,9 +148,9 @@ impl Snapshot {
     }
 
     fn find_declaration(&self, dependency: &StackDependency) -> Option<&DeclaredDependency> {
-        let unit = self.stacks[dependency.reader.stack].unit.as_ref();
+        let unit = self.stacks.lazy(dependency.reader.stack).unit.as_ref();
         let unit = unit.filter(|_| dependency.is_declared())?;
-        let owner = &self.stacks[dependency.owner.stack].directory;
+        let owner = &self.stacks.lazy(dependency.owner.stack).directory;
         unit.dependencies.iter().find(|it| it.directory == *owner)
     }
 
@@ -214,7 +218,7 @@ impl Snapshot {
         Some(BlockRef::new(file, id))
     }
 
-    /// The files that the user may edit, sorted. See [`is_editable`].
+    /// The files that the user may edit, in any order. See [`is_editable`].
     pub fn editable_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
         self.files.values().filter(|it| is_editable(&it.path))
     }
@@ -297,13 +301,13 @@ impl Snapshot {
 
     /// The stacks that have a file among their `var_files` or backend files.
     pub(super) fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = StackId> {
-        self.stacks
-            .ids()
-            .filter(|at| self.stacks[*at].is_passed(path))
+        let is_passed = self.sources.is_passed(path) || self.file(path).is_none();
+        let stacks = self.stacks.iter_lazy().take_while(move |_| is_passed);
+        stacks.filter(|stack| stack.is_passed(path)).map(|it| it.id)
     }
 
     pub(crate) fn module_node(&self, at: ModuleNodeRef) -> &ModuleNode {
-        let tree = self.stacks[at.stack].tree.as_ref();
+        let tree = self.stacks.lazy(at.stack).tree.as_ref();
         &tree.expect("a module that is used is in a tree").nodes()[at.node]
     }
 
@@ -367,9 +371,9 @@ impl Snapshot {
 
     /// The first stack with this name.
     pub(crate) fn stack_id(&self, name: &str) -> Option<StackId> {
-        let position = self.stacks.partition_point(|stack| stack.id.name() < name);
-        (*self.stacks)
-            .get(position)
+        let stacks = self.stacks.iter_lazy().as_slice();
+        stacks
+            .get(stacks.partition_point(|stack| stack.id.name() < name))
             .map(|stack| stack.id)
             .filter(|id| id.name() == name)
     }
@@ -420,7 +424,7 @@ impl Snapshot {
     /// The number of stacks for each realm that is used after the next apply.
     pub fn realms(&self) -> BTreeMap<&Realm, usize> {
         let mut counts = BTreeMap::new();
-        for realm in self.stacks.iter().flat_map(|it| &it.realms) {
+        for realm in self.stacks.iter_lazy().flat_map(|it| &it.outline.realms) {
             *counts.entry(realm).or_default() += 1;
         }
         counts

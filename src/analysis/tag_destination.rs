@@ -217,8 +217,7 @@ impl Snapshot {
         for (node, it) in tree.nodes().iter().enumerate() {
             let module = &it.module;
             for resource in module.resources() {
-                let Some((Mode::Managed, resource_type, _)) = resource.base().block().resource()
-                else {
+                let Some((Mode::Managed, resource_type, _)) = resource.base().resource() else {
                     continue;
                 };
                 let scheme = TagScheme::for_type(resource_type);

@@ -15,6 +15,7 @@ use super::Snapshot;
 /// Facts about all units. Empty if the workspace does not use Terragrunt.
 #[derive(Default)]
 pub(super) struct UnitIndex {
+    is_used: bool,
     generated: HashMap<Arc<Path>, Arc<GeneratedFile>>,
     unread_stacks: Vec<Location>,
     files: UnitFiles,
@@ -25,10 +26,11 @@ impl UnitIndex {
         let Some(all) = &workspace.units else {
             return Self::default();
         };
-        let units = stacks.iter().filter_map(|stack| stack.unit.as_ref());
+        let units = stacks.iter_lazy().filter_map(|stack| stack.unit.as_ref());
         let generated = units.flat_map(|unit| &unit.generated);
         let in_modules = generated.filter(|it| !it.has_only_backend);
         Self {
+            is_used: true,
             generated: HashMap::from_iter(in_modules.map(|it| (it.file.path.clone(), it.clone()))),
             unread_stacks: all.unread_stacks().to_vec(),
             files: all.to_editable_copy(),
@@ -64,7 +66,7 @@ impl Snapshot {
 
     /// The units whose evaluation has looked at a path, sorted.
     pub(crate) fn units_reading(&self, path: &Path) -> impl Iterator<Item = (StackId, &Arc<Unit>)> {
-        let stacks = self.stacks.iter();
+        let stacks = self.stacks.iter_lazy().take_while(|_| self.units.is_used);
         let units = stacks.filter_map(|stack| Some((stack.id, stack.unit.as_ref()?)));
         units.filter(move |(_, unit)| unit.reads(path))
     }

@@ -8,14 +8,13 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use imbl::HashMap as ImHashMap;
 use rayon::prelude::*;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::claims::ClaimIndex;
+use crate::claims::{ClaimIndex, StackFacts};
 use crate::config::{MissingFiles, Module};
 use crate::github::paths::owning_directory;
-use crate::plan::{DataFiles, Stack, Stacks, plan_stack};
+use crate::plan::{DataFiles, LazyStack, Stacks, plan_stack};
 use crate::project::{
     InputSources, ModuleTree, PendingChanges, RootEvidence, SourcePattern, StackDefinition,
     StackId, StackInput, StackTrees, WORKSPACE_FILE, Workspace, discover, is_module_file,
@@ -24,6 +23,7 @@ use crate::project::{
 
 use super::diff::SnapshotDiff;
 use super::snapshot::Snapshot;
+use super::stack_cache::{AnalysedStack, StackCache};
 use super::units::UnitIndex;
 
 /// If an update touches more stacks than this, it is a branch switch, not an edit: the parsed bodies
@@ -55,7 +55,10 @@ impl Analyzer {
         let mut changes = std::mem::take(&mut workspace.pending_changes);
         // If this update panics, the next one starts without a cache.
         let mut cache = self.cache.take().unwrap_or_else(|| {
-            changes.files = workspace.config_files.keys().cloned().collect();
+            // At the first start, the changes have all files already.
+            if !changes.files.iter().eq(workspace.config_files.keys()) {
+                changes.files = workspace.config_files.keys().cloned().collect();
+            }
             AnalysisCache::new(workspace)
         });
         // A change in one settings file or workflow can change the findings in all of them.
@@ -76,12 +79,12 @@ impl Analyzer {
         cache.update_registry(workspace);
         let module_changes = cache.update_modules(workspace, &changes);
         let stacks = cache.discover_stacks(workspace, &changes, &module_changes);
-        cache.plan_stacks(workspace, stacks);
+        let facts = cache.plan_stacks(workspace, stacks);
         if changes.units || !previous.ids().eq(cache.snapshot.stacks.ids()) || cache.is_new {
             cache.snapshot.units = Arc::new(UnitIndex::new(workspace, &cache.snapshot.stacks));
         }
         cache.is_new = false;
-        let mut diff = cache.snapshot.update_indexes(&previous);
+        let mut diff = cache.snapshot.update_indexes(&previous, facts);
         diff.files = changes.files;
         cache.update_data_files(&previous, &mut diff);
         cache.update_skipped_files(&mut diff);
@@ -101,7 +104,7 @@ struct AnalysisCache {
     snapshot: Snapshot,
     modules: HashMap<Arc<Path>, Arc<Module>>,
     /// The configuration files of each module.
-    files_by_module: HashMap<Arc<Path>, BTreeSet<Arc<Path>>>,
+    files_by_module: FxHashMap<Arc<Path>, FxHashSet<Arc<Path>>>,
     /// Modules to which Terragrunt may add files.
     terragrunt_modules: HashSet<Arc<Path>>,
     /// No update has finished yet.
@@ -109,7 +112,7 @@ struct AnalysisCache {
     /// Some states were not loaded yet.
     is_partial: bool,
     /// The stacks of the last edit. Their parsed bodies are kept.
-    active_stacks: Vec<Arc<Stack>>,
+    active_stacks: Vec<Arc<LazyStack>>,
 }
 
 /// The changes in the modules of a workspace.
@@ -150,7 +153,7 @@ impl DiscoveryKey {
 
 /// A stack of the next snapshot, before it is planned.
 enum StackUpdate {
-    Unchanged(Arc<Stack>),
+    Unchanged(Arc<LazyStack>),
     /// Its inputs may have changed.
     Recompute(Arc<StackDefinition>, Option<Arc<ModuleTree>>),
 }
@@ -167,14 +170,14 @@ impl AnalysisCache {
                 deleted_blocks: Default::default(),
                 data_files: Arc::default(),
                 symlinks: Arc::default(),
-                module_nodes: ImHashMap::new(),
+                module_nodes: Default::default(),
                 sources: Arc::default(),
                 unread_paths: Arc::default(),
                 skipped_files: Arc::default(),
                 units: Arc::default(),
             },
             modules: HashMap::new(),
-            files_by_module: HashMap::new(),
+            files_by_module: FxHashMap::default(),
             terragrunt_modules: HashSet::new(),
             is_new: true,
             is_partial: false,
@@ -253,9 +256,9 @@ impl AnalysisCache {
     /// Builds the modules of changed files again.
     fn update_modules(&mut self, workspace: &Workspace, changes: &PendingChanges) -> ModuleChanges {
         let files = changes.files.iter().filter(|it| is_module_file(it));
-        let directories: BTreeSet<Arc<Path>> = files
-            .filter_map(|path| Some(path.parent()?.into()))
-            .collect();
+        let mut parents = Vec::from_iter(files.filter_map(|path| path.parent()));
+        parents.dedup();
+        let directories: BTreeSet<Arc<Path>> = parents.into_iter().map(Arc::from).collect();
         let modules: Vec<_> = directories
             .par_iter()
             .map(|it| self.build_module(workspace, it))
@@ -268,8 +271,8 @@ impl AnalysisCache {
                 None => self.modules.remove(directory),
             };
             is_set_changed |= old.is_some() != new.is_some();
-            let [old, new] = [old, new].map(|module| module.as_deref().map(DiscoveryKey::new));
-            affects_discovery |= old != new;
+            let key = |module: Option<Arc<Module>>| module.as_deref().map(DiscoveryKey::new);
+            affects_discovery = affects_discovery || key(old) != key(new);
         }
         ModuleChanges {
             directories,
@@ -332,7 +335,7 @@ impl AnalysisCache {
         let github = self.snapshot.github();
         let affects_variables = changes_variables(workspace, changes);
         let mut trees = StackTrees::new(workspace, &self.modules);
-        let stacks = self.snapshot.stacks.iter().map(|stack| {
+        let stacks = self.snapshot.stacks.iter_lazy().map(|stack| {
             if let Some(old) = stack.unit.as_ref().filter(|_| changes.units)
                 && let Some(unit) = workspace.unit(&stack.directory).filter(|it| *it != old)
             {
@@ -370,13 +373,14 @@ impl AnalysisCache {
 
     fn rediscover_stacks(&self, workspace: &Workspace, reuse_trees: bool) -> Vec<StackUpdate> {
         let mut trees = StackTrees::new(workspace, &self.modules);
-        for stack in self.snapshot.stacks.iter().filter(|_| reuse_trees) {
+        for stack in self.snapshot.stacks.iter_lazy().filter(|_| reuse_trees) {
             trees.reuse_if_current(stack);
         }
         let mut stacks = discover::discover(workspace, &self.modules);
         if self.is_partial {
             stacks.retain(|stack| workspace.priority_directories.contains(&*stack.directory));
         }
+        trees.build_missing(&stacks);
         let updates = stacks.into_iter().map(|stack| {
             let tree = trees.get(&stack);
             StackUpdate::Recompute(Arc::new(stack), tree)
@@ -384,48 +388,64 @@ impl AnalysisCache {
         updates.collect()
     }
 
-    /// Plans the stacks whose inputs changed.
-    fn plan_stacks(&mut self, workspace: &Workspace, stacks: Vec<StackUpdate>) {
+    /// Plans the stacks whose inputs changed. Returns their facts.
+    fn plan_stacks(
+        &mut self,
+        workspace: &Workspace,
+        stacks: Vec<StackUpdate>,
+    ) -> Vec<Arc<StackFacts>> {
         let snapshot = &self.snapshot;
         let is_recomputed = |update: &&StackUpdate| matches!(update, StackUpdate::Recompute(..));
         let recompute_count = stacks.iter().filter(is_recomputed).count();
+        let cache = StackCache::new(workspace, snapshot);
 
-        let plan = |update: StackUpdate| {
+        let update_stack = |update: StackUpdate| {
             let input = match update {
-                StackUpdate::Unchanged(stack) => return stack,
+                StackUpdate::Unchanged(stack) => return (stack, None),
                 StackUpdate::Recompute(stack, tree) => {
                     let input = snapshot.sources.resolve(workspace, stack, tree);
                     input.with_computed_calls(workspace, &self.modules)
                 }
             };
-            let previous = snapshot.stacks.get(input.id);
+            let previous = snapshot.stacks.get_lazy(input.id);
             if let Some(previous) = previous.filter(|it| it.has_same_inputs(&input)) {
-                return Arc::clone(previous);
+                return (Arc::clone(previous), None);
             }
-            let stack = plan_stack(input, &snapshot.registry, previous.map(|it| &**it));
-            if recompute_count > MAX_ACTIVE_STACKS {
-                stack.drop_root_bodies();
-            }
-            Arc::new(stack)
+            let plan = |input: StackInput| {
+                let before = previous.and_then(|it| it.if_planned());
+                let stack = plan_stack(input, &snapshot.registry, before.map(|it| &**it));
+                if recompute_count > MAX_ACTIVE_STACKS {
+                    stack.drop_root_bodies();
+                }
+                stack
+            };
+            let AnalysedStack { stack, facts } = match &cache {
+                Some(cache) => cache.analyse(input, plan),
+                None => AnalysedStack::new(plan(input), &snapshot.registry, None),
+            };
+            (Arc::new(stack), Some(Arc::new(facts)))
         };
         // Starting a thread costs more than planning one stack.
-        let planned = if recompute_count < 2 {
-            stacks.into_iter().map(plan).collect()
+        let (stacks, facts): (Vec<_>, Vec<_>) = if recompute_count < 2 {
+            stacks.into_iter().map(update_stack).unzip()
         } else {
-            stacks.into_par_iter().map(plan).collect()
+            stacks.into_par_iter().map(update_stack).unzip()
         };
-        self.snapshot.stacks = Stacks::new(planned);
+        self.snapshot.stacks = Stacks::new(stacks);
+        facts.into_iter().flatten().collect()
     }
 
     /// Collects the data files of all stacks, and adds those with a new text to the diff.
     fn update_data_files(&mut self, previous: &Stacks, diff: &mut SnapshotDiff) {
         let stacks = &self.snapshot.stacks;
-        let has_none =
-            |at: &StackId| previous[*at].data_files.is_empty() && stacks[*at].data_files.is_empty();
+        let has_none = |at: &StackId| {
+            previous.lazy(*at).data_files().is_none() && stacks.lazy(*at).data_files().is_none()
+        };
         if !diff.stack_list_changed && diff.stacks.iter().all(has_none) {
             return;
         }
-        let files: DataFiles = stacks.iter().flat_map(|it| it.data_files.clone()).collect();
+        let files = stacks.iter_lazy().filter_map(|it| it.data_files().cloned());
+        let files: DataFiles = files.flatten().collect();
         for (path, source) in &files {
             if self
                 .snapshot
@@ -459,7 +479,7 @@ impl AnalysisCache {
         let planned: Vec<_> = diff
             .stacks
             .iter()
-            .filter_map(|id| stacks.get(*id).cloned())
+            .filter_map(|id| stacks.get_lazy(*id).cloned())
             .collect();
         let inactive = if planned.len() > MAX_ACTIVE_STACKS {
             planned

@@ -50,7 +50,7 @@ impl Finding {
     /// Whether the location only stands in for a block that was deleted.
     fn lacks_block(&self, snapshot: &Snapshot) -> bool {
         let stack = self.stack.as_ref().and_then(|name| snapshot.stack_id(name));
-        let stack = stack.map(|stack| &snapshot.stacks[stack]);
+        let stack = stack.map(|stack| snapshot.stacks.lazy(stack));
         self.location.span.range().is_empty()
             || stack.and_then(|stack| stack.backend_location()).as_ref() == Some(&self.location)
     }

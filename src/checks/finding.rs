@@ -4,6 +4,9 @@ use std::iter::once;
 use std::path::Path;
 use std::sync::Arc;
 
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize};
+
 use crate::analysis::Snapshot;
 use crate::claims::{Harm, ObjectKey, RowRef};
 use crate::eval::Location;
@@ -13,7 +16,7 @@ use crate::text::end_sentence;
 use super::{Check, Fix};
 
 /// How serious a finding is.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[allow(missing_docs)] // the four severities of the language server protocol
 pub enum Severity {
     Hint,
@@ -38,10 +41,11 @@ impl Severity {
 ///
 /// The title starts like a sentence. Labels, notes and help start in lower case, as in `rustc`.
 /// None of them ends with a full stop.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Finding {
     /// The code of the check.
-    pub code: &'static str,
+    #[serde(deserialize_with = "deserialize_code")]
+    pub code: CheckCode,
     /// How serious it is.
     pub severity: Severity,
     /// The result of the next apply for another stack.
@@ -83,18 +87,28 @@ pub struct Finding {
     pub(super) link: Option<Arc<Path>>,
 }
 
+/// The code of a check. With the type written out, serde would borrow it from its input.
+pub(super) type CheckCode = &'static str;
+
+pub(super) fn deserialize_code<'de, D: Deserializer<'de>>(
+    source: D,
+) -> Result<CheckCode, D::Error> {
+    let check = Check::by_code(&String::deserialize(source)?);
+    Ok(check.ok_or_else(|| D::Error::custom("unknown check"))?.code)
+}
+
 /// Data that a check passes to its quick fixes.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) enum FixData {
     None,
     /// A fix that the check already knows when it reports the problem.
     Prepared(Fix),
     /// The finding is about a realm tag with this key.
-    RealmKey(&'static str),
+    RealmKey(Box<str>),
 }
 
 /// A location that explains a finding.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RelatedLocation {
     /// How the location is related to the finding.
     pub message: String,

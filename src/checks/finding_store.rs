@@ -3,11 +3,13 @@
 //! When a file, a stack or a shared object is checked again, its new findings replace the old
 //! ones.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use imbl::OrdMap;
+use rayon::prelude::*;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::analysis::Snapshot;
 use crate::claims::SharedKey;
@@ -64,15 +66,25 @@ impl FindingsByFile {
 #[derive(Default)]
 pub(super) struct FindingStore {
     pub(super) by_file: FindingsByFile,
-    by_source: HashMap<Arc<Path>, BTreeMap<FindingSource, Vec<Finding>>>,
-    files_of_source: HashMap<FindingSource, BTreeSet<Arc<Path>>>,
-    pub(super) uncommitted_files: BTreeSet<Arc<Path>>,
+    by_source: FxHashMap<Arc<Path>, BTreeMap<FindingSource, Vec<Finding>>>,
+    files_of_source: FxHashMap<FindingSource, FxHashSet<Arc<Path>>>,
+    pub(super) uncommitted_files: FxHashSet<Arc<Path>>,
     /// The files that show findings of their links.
     pub(super) shared_files: BTreeSet<Arc<Path>>,
     /// The files with a finding that a comment in another file can hide.
     files_allowed_elsewhere: BTreeSet<Arc<Path>>,
     /// The files whose findings changed since the last `take_changed`.
-    changed_files: BTreeSet<Arc<Path>>,
+    changed_files: FxHashSet<Arc<Path>>,
+}
+
+/// The result of a commit for one file.
+struct FileCommit {
+    path: Arc<Path>,
+    /// Allowed findings count too.
+    has_findings: bool,
+    may_be_allowed_elsewhere: bool,
+    /// `None` if the list stays as it is.
+    new_list: Option<Arc<[Finding]>>,
 }
 
 impl FindingStore {
@@ -87,7 +99,9 @@ impl FindingStore {
         for finding in findings {
             let path = finding.location.path.clone();
             let sources = self.by_source.entry(path.clone()).or_default();
-            sources.entry(source.clone()).or_default().push(finding);
+            // Nearly all sources have one finding in a file.
+            let list = sources.entry(source.clone());
+            list.or_insert_with(|| Vec::with_capacity(1)).push(finding);
             let files = self.files_of_source.entry(source.clone()).or_default();
             files.insert(path.clone());
             self.uncommitted_files.insert(path);
@@ -98,30 +112,41 @@ impl FindingStore {
     pub(super) fn reread_comments(&mut self, edited: &BTreeSet<Arc<Path>>) {
         self.uncommitted_files.extend(edited.iter().cloned());
         self.uncommitted_files
-            .append(&mut self.files_allowed_elsewhere);
+            .extend(std::mem::take(&mut self.files_allowed_elsewhere));
     }
 
     /// Updates the lists of the files whose findings were replaced. Leaves out allowed findings.
     pub(super) fn commit(&mut self, snapshot: &Snapshot) {
-        for path in std::mem::take(&mut self.uncommitted_files) {
+        let paths = Vec::from_iter(std::mem::take(&mut self.uncommitted_files));
+        let lists = paths.into_par_iter().with_min_len(16).map(|path| {
             let sources = self.by_source.get(&path).into_iter().flatten();
-            let mut findings: Vec<_> = sources.flat_map(|(_, it)| it).cloned().collect();
-            if findings.is_empty() {
+            let all = sources.flat_map(|(_, findings)| findings);
+            let mut shown = Vec::from_iter(all.clone().filter(|it| !it.is_allowed(snapshot)));
+            shown.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
+            let has_changed = !shown.iter().copied().eq(self.by_file.in_file(&path));
+            FileCommit {
+                has_findings: all.clone().next().is_some(),
+                may_be_allowed_elsewhere: all.clone().any(Finding::may_be_allowed_elsewhere),
+                new_list: has_changed.then(|| shown.into_iter().cloned().collect()),
+                path,
+            }
+        });
+        for commit in lists.collect::<Vec<_>>() {
+            let path = commit.path;
+            if !commit.has_findings {
                 self.by_source.remove(&path);
             }
-            if findings.iter().any(Finding::may_be_allowed_elsewhere) {
+            if commit.may_be_allowed_elsewhere {
                 self.files_allowed_elsewhere.insert(path.clone());
             }
-            findings.retain(|finding| !finding.is_allowed(snapshot));
-            findings.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
-            if findings == self.by_file.in_file(&path) {
+            let Some(findings) = commit.new_list else {
                 continue;
-            }
+            };
             self.changed_files.insert(path.clone());
             if findings.is_empty() {
                 self.by_file.0.remove(&path);
             } else {
-                self.by_file.0.insert(path, findings.into());
+                self.by_file.0.insert(path, findings);
             }
         }
     }
@@ -154,5 +179,7 @@ impl FindingStore {
     /// The files whose findings changed or moved since the last call.
     pub(super) fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
         std::mem::take(&mut self.changed_files)
+            .into_iter()
+            .collect()
     }
 }

@@ -14,6 +14,7 @@ use crate::claims::SharedKey;
 use crate::project::{StackId, is_editable};
 use crate::settings::Settings;
 
+use super::finding_cache::{FindingCache, cached};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::{MergedFindings, Reporter, StackFindings};
@@ -31,20 +32,34 @@ pub struct Findings {
 impl Findings {
     /// Runs all checks. `editor` are the settings of an editor, which override `gantrycd.hcl`.
     pub fn new(snapshot: &Snapshot, editor: &Settings) -> Self {
-        Self::with_settings(snapshot, Settings::merged(snapshot, editor))
+        Self::with_cache(snapshot, editor, None)
     }
 
-    fn with_settings(snapshot: &Snapshot, settings: Settings) -> Self {
+    /// Like [`Self::new`]. The cache must belong to the same snapshot and settings.
+    pub(crate) fn with_cache(
+        snapshot: &Snapshot,
+        editor: &Settings,
+        cache: Option<&FindingCache>,
+    ) -> Self {
         let mut findings = Self {
-            settings,
+            settings: Settings::merged(snapshot, editor),
             store: FindingStore::default(),
             merged: MergedFindings::default(),
-            pending_keys: snapshot.claims.shared_keys().collect(),
+            pending_keys: BTreeSet::new(),
         };
         findings.check_all_files(snapshot);
-        findings.check_stacks(snapshot, snapshot.stacks.ids().collect());
+        findings.check_stacks(snapshot, snapshot.stacks.ids().collect(), cache);
+        findings.check_shared(snapshot, snapshot.claims.shared_keys().collect(), cache);
         findings.update_cross_stack(snapshot);
         findings
+    }
+
+    /// All findings, sorted by file and location.
+    pub(crate) fn into_vec(self) -> Vec<Finding> {
+        let by_file = self.store.by_file.clone();
+        // The copies can use the memory of the rest.
+        drop(self);
+        by_file.all().cloned().collect()
     }
 
     /// Updates the findings after an edit, except those that need several stacks: these may change
@@ -59,7 +74,7 @@ impl Findings {
     ) {
         let settings = Settings::merged(snapshot, editor);
         if !settings.has_same_checks(&self.settings) {
-            let before = std::mem::replace(self, Self::with_settings(snapshot, settings));
+            let before = std::mem::replace(self, Self::new(snapshot, editor));
             self.store.mark_differences(before.store);
         } else {
             if diff.stack_list_changed {
@@ -67,14 +82,14 @@ impl Findings {
                 self.check_all_files(snapshot);
             }
             self.check_files(snapshot, diff.files.iter().cloned());
-            self.check_stacks(snapshot, diff.stacks.iter().copied().collect());
+            self.check_stacks(snapshot, diff.stacks.iter().copied().collect(), None);
             self.pending_keys.extend(diff.shared.clone());
             let sources = diff.files.iter().flat_map(|it| self.store.sources(it));
             let sources: HashSet<_> = sources.cloned().collect();
             let is_shown =
                 |key: &&SharedKey| sources.contains(&FindingSource::Shared((*key).clone()));
             let shown = self.pending_keys.iter().filter(is_shown);
-            self.check_shared(snapshot, shown.cloned().collect());
+            self.check_shared(snapshot, shown.cloned().collect(), None);
             if sources.contains(&FindingSource::Workspace) {
                 self.check_workspace(snapshot);
             }
@@ -91,7 +106,7 @@ impl Findings {
     /// Updates the findings that need several stacks.
     pub(crate) fn update_cross_stack(&mut self, snapshot: &Snapshot) {
         let keys = std::mem::take(&mut self.pending_keys);
-        self.check_shared(snapshot, keys.into_iter().collect());
+        self.check_shared(snapshot, keys.into_iter().collect(), None);
         self.check_workspace(snapshot);
         commit_with_shared_files(&mut self.store, snapshot, &BTreeSet::new());
     }
@@ -152,29 +167,38 @@ impl Findings {
         self.merge_and_store(snapshot, by_file);
     }
 
-    fn check_stacks(&mut self, snapshot: &Snapshot, stacks: Vec<StackId>) {
+    fn check_stacks(
+        &mut self,
+        snapshot: &Snapshot,
+        stacks: Vec<StackId>,
+        cache: Option<&FindingCache>,
+    ) {
         let is_bulk_change = stacks.len() > MAX_ACTIVE_STACKS;
         let check_stack = |stack: StackId| {
             let mut findings = StackFindings::new(Some(stack.name()));
-            if snapshot.stacks.get(stack).is_none() {
-                return (Reporter::Stack(stack), findings);
-            }
+            let Some(planned) = snapshot.stacks.get(stack) else {
+                return findings;
+            };
             for check in enabled_checks(&self.settings) {
                 if let CheckScope::Stack(run) | CheckScope::StackOrFile(run, _) = check.scope {
                     findings.code = check.code;
                     run(snapshot, stack, &mut findings);
                 }
             }
-            if snapshot.stacks[stack].unit.is_some() {
+            if planned.unit.is_some() {
                 findings = findings.into_written(snapshot, stack);
             }
             if is_bulk_change {
                 // The parsed bodies of that many stacks would need too much memory.
-                snapshot.stacks[stack].drop_root_bodies();
+                planned.drop_root_bodies();
             }
-            (Reporter::Stack(stack), findings)
+            findings
         };
-        let by_stack: Vec<_> = stacks.into_par_iter().map(check_stack).collect();
+        let by_stack = stacks.into_par_iter().map(|stack| {
+            let findings = cached(cache, |it| it.stack_key(stack), || check_stack(stack));
+            (Reporter::Stack(stack), findings)
+        });
+        let by_stack = by_stack.collect();
         self.merge_and_store(snapshot, by_stack);
     }
 
@@ -193,14 +217,22 @@ impl Findings {
         self.store_all(findings);
     }
 
-    fn check_shared(&mut self, snapshot: &Snapshot, keys: Vec<SharedKey>) {
+    fn check_shared(
+        &mut self,
+        snapshot: &Snapshot,
+        keys: Vec<SharedKey>,
+        cache: Option<&FindingCache>,
+    ) {
         let check_key = |key: SharedKey| {
             let group = key.object().and_then(|key| snapshot.duplicate_group(key));
-            let findings = self.run_checks(snapshot, |scope| match (scope, group) {
-                (CheckScope::Duplicate(check), Some(group)) => check(snapshot, group),
-                (CheckScope::Shared(check), _) => check(snapshot, &key),
+            let run = |check: &Check| match (&check.scope, group) {
+                (CheckScope::Duplicate(run), Some(group)) => run(snapshot, group),
+                (CheckScope::Shared(run), _) => run(snapshot, &key),
                 _ => Vec::new(),
-            });
+            };
+            let run_all = || enabled_checks(&self.settings).flat_map(run).collect();
+            let findings = cached(cache, |it| it.shared_key(&key), run_all);
+            let findings = self.apply_settings(snapshot, findings);
             (FindingSource::Shared(key), findings)
         };
         let findings = keys.into_par_iter().map(check_key).collect();
@@ -252,6 +284,6 @@ fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
     !snapshot.is_skipped(path) && !snapshot.is_terragrunt_file(path)
 }
 
-fn enabled_checks(settings: &Settings) -> impl Iterator<Item = &'static Check> {
+pub(super) fn enabled_checks(settings: &Settings) -> impl Iterator<Item = &'static Check> {
     ALL.iter().filter(|it| !settings.is_off(it))
 }

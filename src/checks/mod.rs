@@ -5,6 +5,7 @@
 
 mod allow;
 mod finding;
+mod finding_cache;
 mod finding_store;
 mod findings;
 mod fixes;
@@ -22,10 +23,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 pub use finding::{Finding, RelatedLocation, Severity};
+pub(crate) use finding_cache::FindingCache;
 pub use finding_store::FindingsByFile;
 pub use findings::Findings;
-pub(crate) use fixes::FixLister;
 pub use fixes::{Edit, Fix, ignore_comment_fix};
+pub(crate) use fixes::{FixLister, list_fixes};
 pub use rules::{ALL, UnreachedTag, find_cycles, unreached_tag};
 pub use settings::CHECK_CODES;
 pub use state_age::format_age;
@@ -111,14 +113,16 @@ impl Check {
 /// Runs all checks. Returns the findings sorted by file and location. `editor` are the settings of
 /// an editor, which override `gantrycd.hcl`.
 pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
-    let findings = Findings::new(snapshot, editor);
-    findings.by_file().all().cloned().collect()
+    Findings::new(snapshot, editor).into_vec()
 }
 
 /// Removes findings that are repeated because a file is also reachable by symbolic links. Prefers
 /// the finding at the real path. Editors need all of them, since they know a file by the path that
 /// was opened.
 pub fn dedup_symlinks(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
+    if snapshot.symlinks.is_empty() {
+        return;
+    }
     let key = |finding: &Finding| {
         let real_path = snapshot.resolve_symlink(&finding.location.path);
         (real_path.to_owned(), finding.location.span, finding.code)

@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use crate::analysis::Snapshot;
-use crate::plan::Stack;
+use crate::project::StackDefinition;
 use crate::settings::{Settings, SettingsProblem, SeveritySetting, StateSettings};
 
 use super::{ALL, Check, Finding, Severity};
@@ -23,7 +23,7 @@ pub const CHECK_CODES: &[&str] = &{
 pub(super) fn settings_problems(snapshot: &Snapshot) -> Vec<SettingsProblem> {
     let stacks: Vec<_> = snapshot
         .stacks
-        .iter()
+        .iter_lazy()
         .map(|it| it.settings_name())
         .collect();
     let file = snapshot.workspace_file();
@@ -92,7 +92,7 @@ impl SeveritySetting {
 
 impl StateSettings {
     /// The maximum age in days, if the cached state of a stack is older.
-    pub fn is_old(&self, stack: &Stack, now: SystemTime) -> Option<u64> {
+    pub fn is_old(&self, stack: &StackDefinition, now: SystemTime) -> Option<u64> {
         let days = self.max_age_days?;
         let age = now.duration_since(stack.state.as_ref()?.modified?).ok()?;
         (age > Duration::from_secs(days.saturating_mul(24 * 60 * 60))).then_some(days)

@@ -7,23 +7,27 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use crate::analysis::Snapshot;
 use crate::eval::Location;
 use crate::project::StackId;
 
+use super::finding::{CheckCode, deserialize_code};
 use super::{Finding, limit_related};
 
 /// Findings with the same key are merged.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct FindingKey {
-    code: &'static str,
+    #[serde(deserialize_with = "deserialize_code")]
+    code: CheckCode,
     location: Location,
     /// Distinguishes several findings at one location.
     subject: Option<Box<Location>>,
 }
 
 /// The result of one stack or file for a location.
-#[derive(PartialEq)]
+#[derive(PartialEq, Serialize, Deserialize)]
 enum Verdict {
     /// A finding, and the number of resources that it was reported for.
     Problem(Box<Finding>, usize),
@@ -61,9 +65,11 @@ pub(super) enum Reporter {
 }
 
 /// Everything that the checks find in one stack, or in one file alone.
+#[derive(Serialize, Deserialize)]
 pub(super) struct StackFindings {
     /// The check that is running.
-    pub(super) code: &'static str,
+    #[serde(skip)]
+    pub(super) code: CheckCode,
     stack_name: Option<Box<str>>,
     verdicts: HashMap<FindingKey, Verdict>,
 }

@@ -35,7 +35,7 @@ pub(super) fn append_state_age(
     finding.source_stacks.sort_unstable();
     finding.source_stacks.dedup();
     let stacks = finding.source_stacks.iter();
-    let stacks = stacks.map(|index| &snapshot.stacks[*index]);
+    let stacks = stacks.map(|id| snapshot.stacks.lazy(*id));
     let old: Vec<_> = stacks
         .filter(|stack| settings.is_old(stack, now).is_some())
         .collect();

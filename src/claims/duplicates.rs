@@ -14,7 +14,7 @@ use super::object_uses::Claimant;
 use super::{Harm, ObjectKey, RowRef, Timing};
 
 /// An object that is claimed at more than one address, recorded or planned.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct DuplicateGroup {
     /// The id of the object.
     pub id: ArcStr,
@@ -35,7 +35,7 @@ pub struct DuplicateGroup {
 }
 
 /// The claims on one object at one time.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Claimants {
     /// One row for each address, sorted by stack and address.
     pub rows: Vec<RowRef>,
@@ -44,6 +44,12 @@ pub struct Claimants {
 }
 
 impl DuplicateGroup {
+    /// The rows of all claims. A row can occur several times.
+    pub(super) fn all_rows(&self) -> impl Iterator<Item = &RowRef> {
+        let claimants = [&self.recorded, &self.planned, &self.existing];
+        claimants.into_iter().flat_map(|it| &it.rows)
+    }
+
     /// `None` if the claims never overlap, unless an apply destroys the object while another row
     /// keeps or imports it.
     pub(super) fn new(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {

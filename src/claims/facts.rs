@@ -19,6 +19,7 @@ pub(crate) struct StackFacts {
     /// The state that the stack writes.
     pub(crate) state: StateIdentity,
     /// Sorted by row. A row has two uses if the next apply changes its identity.
+    #[serde(with = "super::stored_uses")]
     pub(super) objects: Box<[ObjectUse]>,
     /// Sorted by row.
     pub(super) overlap_uses: Arc<[OverlapUse]>,
@@ -31,7 +32,7 @@ pub(crate) struct StackFacts {
 }
 
 /// One row manages or reads one object.
-#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(PartialEq, Eq, Debug)]
 pub(super) struct ObjectUse {
     pub(super) row: u32,
     pub(super) address: Address,
@@ -41,7 +42,7 @@ pub(super) struct ObjectUse {
     pub(super) role: UseRole,
 }
 
-#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) enum UseRole {
     Manager(Manager),
     Reader(ObjectReader),
@@ -71,7 +72,7 @@ pub(super) enum StatePresence {
 }
 
 /// A data source that reads the object.
-#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct ObjectReader {
     /// Whether it records the tags of the object, so that its identity follows them.
     pub(super) records_tags: bool,

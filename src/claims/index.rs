@@ -16,7 +16,7 @@ use crate::project::StackId;
 use super::facts::{ObjectUse, UseRole};
 use super::families::Families;
 use super::state_owners::StateUsers;
-use super::table::{ClaimEntry, ClaimTable, id_hash};
+use super::table::{ClaimEntry, ClaimTable, id_hash, scope_hash};
 use super::{DuplicateGroup, ObjectKey, Overlap, SharedKey, StackDependency, StackFacts};
 
 /// The facts of all stacks, and the duplicates and dependencies between them.
@@ -145,7 +145,7 @@ impl ClaimIndex {
         uses: impl ParallelIterator<Item = (ClaimEntry, &'a ObjectUse)>,
     ) -> BTreeSet<ObjectKey> {
         uses.filter(|(entry, object)| {
-            removes_object(object) || self.entries.with_hash(entry.hash).len() > 1
+            removes_object(object) || self.entries.in_scope(entry.hash, entry.scope).len() > 1
         })
         .map(|(_, object)| object.key())
         .collect()
@@ -218,6 +218,7 @@ fn differing_uses<'a>(
             .map(|object| {
                 let entry = ClaimEntry {
                     hash: id_hash(&object.id),
+                    scope: scope_hash(object.realm.as_ref(), &object.address.resource_type),
                     stack: facts.id,
                     row: object.row,
                 };

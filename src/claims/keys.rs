@@ -1,6 +1,7 @@
 //! The keys of rows, objects and states.
 
 use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
 
 use crate::identity::Realm;
 use crate::identity::overlap::OverlapKey;
@@ -37,7 +38,7 @@ impl From<RowRef> for RowOrStack {
 }
 
 /// Identifies a cloud object. All claims on it have the same key.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ObjectKey {
     pub id: ArcStr,
     pub realm: Option<Realm>,

@@ -4,6 +4,7 @@
 //! the facts of all stacks by object, by key and by state. [`harm()`] decides the result of one stack's
 //! change for another stack's use.
 
+mod conflicts;
 mod dependencies;
 mod duplicates;
 mod facts;
@@ -17,6 +18,7 @@ mod overlap_queries;
 mod overlaps;
 mod readers;
 mod state_owners;
+mod stored_uses;
 mod table;
 mod timing;
 

@@ -1,7 +1,7 @@
 //! Collects the uses of one object from the facts of all stacks.
 
 use super::facts::{Manager, ObjectReader, ObjectUse, UseRole};
-use super::table::id_hash;
+use super::table::{ClaimEntry, id_hash, scope_hash};
 use super::{ClaimIndex, Harm, ObjectKey, RowRef, StackFacts, Usage, harm};
 
 /// The rows that use one object, each list sorted by stack and row.
@@ -51,9 +51,13 @@ pub struct IdentityMatches {
 }
 
 impl ClaimIndex {
-    /// The uses of an id, in any realm and of any type.
-    fn uses_of_id(&self, id: &str) -> impl Iterator<Item = (&StackFacts, &ObjectUse)> {
-        let entries = self.entries.with_hash(id_hash(id)).iter();
+    /// The uses of an id in some rows.
+    fn uses_of_id(
+        &self,
+        id: &str,
+        entries: impl IntoIterator<Item = ClaimEntry>,
+    ) -> impl Iterator<Item = (&StackFacts, &ObjectUse)> {
+        let entries = entries.into_iter();
         let uses = entries.flat_map(|entry| {
             let stack = self.facts(entry.stack);
             stack
@@ -66,7 +70,9 @@ impl ClaimIndex {
 
     pub(super) fn object_uses(&self, key: &ObjectKey) -> ObjectUses<'_> {
         let mut uses = ObjectUses::default();
-        for (stack, object) in self.uses_of_id(&key.id) {
+        let scope = scope_hash(key.realm.as_ref(), &key.resource_type);
+        let entries = self.entries.in_scope(id_hash(&key.id), scope);
+        for (stack, object) in self.uses_of_id(&key.id, entries.iter().copied()) {
             if object.realm != key.realm || object.address.resource_type != key.resource_type {
                 continue;
             }
@@ -90,7 +96,10 @@ impl ClaimIndex {
     pub(crate) fn identity_matches(&self, id: &str) -> IdentityMatches {
         let mut matches = IdentityMatches::default();
         let mut previous = None;
-        for (stack, object) in self.uses_of_id(id) {
+        let mut entries = self.entries.with_hash(id_hash(id)).to_vec();
+        entries.sort_by_key(|entry| (entry.stack, entry.row));
+        entries.dedup_by_key(|entry| (entry.stack, entry.row));
+        for (stack, object) in self.uses_of_id(id, entries) {
             let row = RowRef {
                 stack: stack.id,
                 row: object.row as usize,

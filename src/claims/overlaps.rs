@@ -13,7 +13,7 @@ use super::table::ClaimEntry;
 use super::{ClaimIndex, Harm, RowRef, StackFacts, Usage, harm};
 
 /// The next apply of one resource harms resources of other stacks.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Overlap {
     pub(crate) cause: RowRef,
     /// The use by which it does so.
@@ -87,7 +87,7 @@ impl ClaimIndex {
     }
 
     fn has_several_stacks(&self, key: OverlapKey) -> bool {
-        let entries = self.key_entries.with_hash(key.short_hash());
+        let entries = self.key_entries.in_scope(key.short_hash(), 0);
         entries.first().map(|it| it.stack) != entries.last().map(|it| it.stack)
     }
 
@@ -97,7 +97,7 @@ impl ClaimIndex {
 
     /// Sorted by stack and row.
     pub(super) fn key_users(&self, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
-        let entries = self.key_entries.with_hash(key.short_hash()).iter();
+        let entries = self.key_entries.in_scope(key.short_hash(), 0).iter();
         entries.flat_map(move |entry| {
             let stack = self.facts(entry.stack);
             let uses = overlap_uses_of_row(&stack.overlap_uses, entry.row as usize).iter();
@@ -121,6 +121,7 @@ impl ClaimIndex {
 fn key_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     facts.overlap_uses.iter().map(|used| ClaimEntry {
         hash: used.key.short_hash(),
+        scope: 0,
         stack: facts.id,
         row: used.row,
     })

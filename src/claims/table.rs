@@ -9,6 +9,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
 
+use crate::identity::Realm;
 use crate::project::StackId;
 
 /// The number of leading bits of a hash that choose the shard.
@@ -18,6 +19,8 @@ const SHARD_BITS: u32 = 12;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct ClaimEntry {
     pub(super) hash: u32,
+    /// The [`scope_hash`] of the object. The emulators of many developers have the same ids.
+    pub(super) scope: u32,
     pub(super) stack: StackId,
     pub(super) row: u32,
 }
@@ -26,7 +29,11 @@ pub(super) fn id_hash(id: &str) -> u32 {
     FxBuildHasher.hash_one(id) as u32
 }
 
-/// Sorted by hash, stack and row.
+pub(super) fn scope_hash(realm: Option<&Realm>, resource_type: &str) -> u32 {
+    FxBuildHasher.hash_one((realm, resource_type)) as u32
+}
+
+/// Sorted by hash, scope, stack and row.
 #[derive(Clone, Debug)]
 pub(super) struct ClaimTable(Arc<Vec<Arc<[ClaimEntry]>>>);
 
@@ -52,6 +59,15 @@ impl ClaimTable {
         let shard = &self.0[shard_index(hash)];
         let rest = &shard[shard.partition_point(|entry| entry.hash < hash)..];
         &rest[..rest.partition_point(|entry| entry.hash == hash)]
+    }
+
+    pub(super) fn in_scope(&self, hash: u32, scope: u32) -> &[ClaimEntry] {
+        let (shard, wanted) = (&self.0[shard_index(hash)], (hash, scope));
+        let rest = &shard[shard.partition_point(|it| (it.hash, it.scope) < wanted)..];
+        &rest[..rest
+            .iter()
+            .take_while(|it| (it.hash, it.scope) == wanted)
+            .count()]
     }
 
     /// Removes `old` and inserts `new`.
@@ -82,6 +98,7 @@ mod tests {
     fn entry(hash: u32, row: u32) -> ClaimEntry {
         ClaimEntry {
             hash: hash << 18,
+            scope: 0,
             stack: StackId::new("a"),
             row,
         }

@@ -35,9 +35,9 @@ pub(super) struct AppliedFixes {
 /// Applies the safe fixes of the findings until none is left.
 pub(super) fn apply(
     mut read: LoadedWorkspace,
-    find: impl Fn(&Snapshot) -> Vec<Finding>,
+    find: impl Fn(&LoadedWorkspace) -> Vec<Finding>,
 ) -> AppliedFixes {
-    let mut findings = find(&read.snapshot);
+    let mut findings = find(&read);
     let (mut changes, mut errors) = (Vec::new(), Vec::new());
     let mut refused = BTreeSet::new();
     for _ in 0..MAX_PASSES {
@@ -55,7 +55,7 @@ pub(super) fn apply(
             }
         }
         read = read.reload();
-        findings = find(&read.snapshot);
+        findings = find(&read);
     }
     AppliedFixes {
         workspace: read,
@@ -326,12 +326,16 @@ mod tests {
         LoadedWorkspace::new(&mut fixture.workspace())
     }
 
+    fn find_all(read: &LoadedWorkspace) -> Vec<Finding> {
+        checks::run(&read.snapshot, &Default::default())
+    }
+
     #[test]
     fn passes_end_without_fixes_or_at_the_limit() {
         for (near_misses, left) in [(3, 0), (MAX_PASSES + 2, 2)] {
             let fixture = Fixture::new(&format!("#- a.tf\n{}", NEAR_MISS.repeat(near_misses)));
-            let one_at_a_time = |snapshot: &Snapshot| {
-                let mut findings = checks::run(snapshot, &Default::default());
+            let one_at_a_time = |read: &LoadedWorkspace| {
+                let mut findings = find_all(read);
                 findings.retain(|finding| finding.code == "malformed-ignore");
                 findings.truncate(1);
                 findings
@@ -351,7 +355,7 @@ mod tests {
         let read = read(&fixture);
         let changed = format!("# new\n{NEAR_MISS}");
         fs::write(fixture.path("a.tf"), &changed).unwrap();
-        let applied = apply(read, |snapshot| checks::run(snapshot, &Default::default()));
+        let applied = apply(read, find_all);
         assert_eq!(
             applied.errors,
             ["a.tf: not fixed: the file has changed since it was read"]
@@ -372,7 +376,7 @@ mod tests {
         let fixture = Fixture::new(&format!("#- a.tf\n{NEAR_MISS}"));
         let read = read(&fixture);
         fs::remove_file(fixture.path("a.tf")).unwrap();
-        let applied = apply(read, |snapshot| checks::run(snapshot, &Default::default()));
+        let applied = apply(read, find_all);
         assert_eq!(applied.errors.len(), 1);
         assert!(
             applied.errors[0].starts_with("a.tf: "),

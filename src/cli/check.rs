@@ -12,11 +12,11 @@ use crate::analysis::Snapshot;
 use crate::checks::{self, Finding, Severity};
 use crate::report::count_noun;
 
-use super::apply;
 use super::baseline::Baseline;
 use super::coverage::{require_inventories, require_states};
 use super::output::{self, CheckFormat, CheckReport, OutputOptions, ReportFile};
 use super::plans::{PlanOptions, is_harm_of_plan};
+use super::{LoadedWorkspace, apply};
 
 /// Arguments of `check`.
 #[derive(clap::Args)]
@@ -98,6 +98,7 @@ fn code_parser() -> PossibleValuesParser {
 
 /// Checks the workspace and prints the findings.
 pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
+    let start = Instant::now();
     if arguments.quiet && arguments.format != CheckFormat::Text {
         return Err("--quiet works only with --format text".to_owned());
     }
@@ -111,9 +112,9 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         .map(Baseline::read)
         .transpose()?;
     let duration = Cell::new(Duration::ZERO);
-    let find = |snapshot: &Snapshot| {
-        let start = Instant::now();
-        let mut findings = find_all(snapshot);
+    let find = |read: &LoadedWorkspace| {
+        let (start, snapshot) = (Instant::now(), &read.snapshot);
+        let mut findings = read.find_all();
         if let Some(baseline) = &baseline {
             baseline.remove_known(snapshot, &mut findings);
         }
@@ -151,19 +152,20 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         read = applied.workspace;
         applied.findings
     } else {
-        find(&read.snapshot)
+        find(&read)
     };
-    let (report, options) = (
-        CheckReport::new(&read, &findings),
-        arguments.output_options(),
-    );
-    output::print(&report, &options)?;
-    for file in &arguments.report_files {
-        file.write(&report, options.failing)?;
-    }
+    read.stats.add_phase("checks", duration.get());
+    let start_of_output = Instant::now();
+    arguments.write_reports(&CheckReport::new(&read, &findings))?;
+    read.stats
+        .add_phase("fixes and output", start_of_output.elapsed());
+    let start_of_saving = Instant::now();
+    read.cache = None;
+    read.stats
+        .add_phase("saving the cache", start_of_saving.elapsed());
     if arguments.stats {
-        let stats = read.stats.with_phase("checks", duration.get());
-        super::messages::print_rendered(&stats.to_string());
+        read.stats.finish(&read.snapshot, start.elapsed());
+        super::messages::print_rendered(&read.stats.to_string());
     }
     arguments.check_states(&read.snapshot)?;
     // The process ends now, which frees the memory much faster.
@@ -179,18 +181,11 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     })
 }
 
-/// The findings of the whole workspace.
-fn find_all(snapshot: &Snapshot) -> Vec<Finding> {
-    let mut findings = checks::run(snapshot, &Default::default());
-    checks::dedup_symlinks(snapshot, &mut findings);
-    findings
-}
-
 fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String> {
     let read = super::load_workspace(&arguments.paths[0])?;
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
     arguments.check_states(&read.snapshot)?;
-    let findings = find_all(&read.snapshot);
+    let findings = read.find_all();
     Baseline::new(&read.snapshot, &findings).write(file)?;
     if !arguments.quiet {
         let problems = count_noun(
@@ -203,6 +198,13 @@ fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String
 }
 
 impl CheckArgs {
+    fn write_reports(&self, report: &CheckReport) -> Result<(), String> {
+        let options = self.output_options();
+        output::print(report, &options)?;
+        let mut files = self.report_files.iter();
+        files.try_for_each(|file| file.write(report, options.failing))
+    }
+
     fn output_options(&self) -> OutputOptions {
         OutputOptions {
             format: self.format,

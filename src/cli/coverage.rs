@@ -4,49 +4,22 @@ use std::time::SystemTime;
 
 use crate::analysis::Snapshot;
 use crate::fetch::is_missing_default;
-use crate::identity::{Mode, NoIdentity};
-use crate::plan::{IdentityAfter, ResolvedRow, Stack};
+use crate::plan::LazyStack;
 use crate::project::INVENTORY_DIRECTORY;
 use crate::report::{count_noun, join_names};
 use crate::settings::Settings;
 use crate::terragrunt::UnitGap;
 use crate::text::escape_control_characters;
 
-/// Counts the managed resources of supported providers that have neither an identity nor a slot, and
-/// do not opt out.
-pub(super) fn count_rows_not_compared(snapshot: &Snapshot) -> usize {
-    let rows = snapshot.stacks.iter().flat_map(|stack| {
-        let rows = stack.rows.iter().enumerate();
-        rows.filter(|(index, row)| {
-            lacks_identity(row)
-                && !row.has_only_keys()
-                && !stack.has_slot(*index)
-                && stack.address(*index).mode == Mode::Managed
-        })
-    });
-    rows.count()
-}
-
 /// The Terragrunt units with an incomplete root module and without a real plan.
 pub(super) fn find_unpredicted_units(
     snapshot: &Snapshot,
-) -> impl Iterator<Item = (&Stack, UnitGap)> {
-    let predicted = snapshot.stacks.iter().filter(|stack| stack.plan.is_none());
+) -> impl Iterator<Item = (&LazyStack, UnitGap)> {
+    let predicted = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|stack| stack.plan.is_none());
     predicted.filter_map(|stack| Some((&**stack, stack.unit.as_ref()?.gap?)))
-}
-
-fn lacks_identity(row: &ResolvedRow) -> bool {
-    match (&row.claim, &row.change.identity_after) {
-        (Some(Ok(_)), _) | (_, IdentityAfter::Changed(Ok(_))) => false,
-        (_, IdentityAfter::Changed(Err(reason))) | (Some(Err(reason)), _) => !matches!(
-            reason,
-            NoIdentity::UnsupportedProvider
-                | NoIdentity::ProviderOff(_)
-                | NoIdentity::OptedOutByTag(_)
-                | NoIdentity::OptedOutByComment
-        ),
-        (None, identity_after) => *identity_after == IdentityAfter::UnknownId,
-    }
 }
 
 /// The stacks that fail `--require-states`, each with its reason.
@@ -63,12 +36,12 @@ pub(super) struct MissingStates(Vec<String>);
 pub(super) fn require_states(snapshot: &Snapshot) -> Result<(), MissingStates> {
     let settings = Settings::merged(snapshot, &Settings::default()).states;
     let now = SystemTime::now();
-    let reasons = snapshot.stacks.iter().filter_map(|stack| {
+    let reasons = snapshot.stacks.iter_lazy().filter_map(|stack| {
         let name = escape_control_characters(&stack.name);
         let Some(state) = &stack.state else {
-            let mut others = snapshot.stacks.iter().filter(|it| it.state.is_some());
-            let is_covered =
-                is_missing_default(stack) && others.any(|it| it.directory == stack.directory);
+            let mut others = snapshot.stacks.iter_lazy().filter(|it| it.state.is_some());
+            let is_covered = is_missing_default(stack.force())
+                && others.any(|it| it.directory == stack.directory);
             return (!is_covered).then(|| format!("{name} has no readable state"));
         };
         if state.file.malformed_rows > 0 {

@@ -11,6 +11,7 @@ mod export;
 mod github;
 mod graph;
 mod init;
+mod loaded_workspace;
 mod messages;
 mod output;
 mod plans;
@@ -24,18 +25,16 @@ use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anstream::AutoStream;
 use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
 
-use crate::analysis::{Snapshot, analyze};
-use crate::identity::IdentityRegistry;
-use crate::plan::Stack;
-use crate::project::{GivenPlan, Workspace, find_root};
+use crate::analysis::Snapshot;
+use crate::project::{GivenPlan, StackDefinition, find_root};
 use crate::report::{OutputSyntax, escape_output};
+use loaded_workspace::{LoadedWorkspace, open_workspace};
 use messages::{print_error, print_message};
-use stats::Stats;
 
 /// Warns you before one OpenTofu or Terraform stack harms another.
 ///
@@ -193,46 +192,6 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
     })
 }
 
-/// A workspace and its first snapshot.
-struct LoadedWorkspace {
-    snapshot: Snapshot,
-    /// The number of configuration files.
-    files: usize,
-    /// The number of files that git-crypt has locked.
-    encrypted_files: usize,
-    /// Counts and timings, for `--stats`.
-    stats: Stats,
-}
-
-impl LoadedWorkspace {
-    fn new(workspace: &mut Workspace) -> Self {
-        let start = Instant::now();
-        let snapshot = analyze(workspace);
-        Self {
-            stats: Stats::new(workspace, &snapshot, start.elapsed()),
-            files: workspace.file_count(),
-            encrypted_files: workspace.encrypted_count(),
-            snapshot,
-        }
-    }
-
-    /// Reads the workspace again, without warnings.
-    fn reload(&self) -> Self {
-        Self::new(&mut open_workspace(&self.snapshot.root, &[]))
-    }
-}
-
-fn open_workspace(root: &Path, plans: &[Arc<GivenPlan>]) -> Workspace {
-    let registry = Arc::new(IdentityRegistry::built_in());
-    progress::with_progress_bar(|progress| {
-        let mut workspace = Workspace::open_without_states(root, registry, progress);
-        workspace.use_plans(plans);
-        workspace.use_cache();
-        workspace.load_all();
-        workspace
-    })
-}
-
 /// The absolute path of a file or directory. If a file is a symbolic link, its name stays.
 fn resolve(path: &Path) -> Result<PathBuf, String> {
     let resolved = match (path.is_dir(), path.parent(), path.file_name()) {
@@ -273,8 +232,9 @@ fn load_workspace_with_plans(
         .problems()
         .filter(|(file, _)| read.snapshot.file(file).is_none())
         .count();
-    let has_no_state = |stack: &Stack| stack.state.is_none() && stack.unreadable.is_empty();
-    if unread == read.files && read.snapshot.stacks.iter().all(|it| has_no_state(it)) {
+    let has_no_state =
+        |stack: &StackDefinition| stack.state.is_none() && stack.unreadable.is_empty();
+    if unread == read.files && read.snapshot.stacks.iter_lazy().all(|it| has_no_state(it)) {
         let reason = match read.files {
             0 if read.snapshot.unread_paths.is_empty() => "no configuration and no state found",
             _ => "no file can be read",
@@ -289,8 +249,11 @@ fn warn_unreadable_states(snapshot: &Snapshot) {
     warn_unreadable_states_if(snapshot, |_| true);
 }
 
-fn warn_unreadable_states_if(snapshot: &Snapshot, is_selected: impl Fn(&Stack) -> bool) {
-    let stacks = snapshot.stacks.iter().filter(|stack| is_selected(stack));
+fn warn_unreadable_states_if(snapshot: &Snapshot, is_selected: impl Fn(&StackDefinition) -> bool) {
+    let stacks = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|stack| is_selected(stack));
     for state in stacks.flat_map(|stack| &stack.unreadable) {
         let path = snapshot.relative(&state.path);
         print_message(format!("warning: {path}: {}", state.problem));
@@ -315,7 +278,7 @@ fn print_as(syntax: OutputSyntax, text: &str) -> Result<(), String> {
     print_verbatim(&escape_output(text, syntax))
 }
 
-/// Prints text that has no names from outside.
+/// Prints text that is escaped already, or has no names from outside.
 fn print_verbatim(text: &str) -> Result<(), String> {
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {

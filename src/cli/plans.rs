@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 pub(super) use notes::find_notes;
-pub(super) use redaction::{Redaction, printable_fixes};
+pub(super) use redaction::{Redaction, remove_sensitive_fixes};
 
 use super::LoadedWorkspace;
 use crate::analysis::Snapshot;
@@ -181,7 +181,7 @@ fn check_attached(snapshot: &Snapshot, plan: &Arc<GivenPlan>) -> Result<(), Plan
     }
     let similar = nearest(
         &plan.stack_names[0],
-        snapshot.stacks.iter().map(|stack| &*stack.name),
+        snapshot.stacks.iter_lazy().map(|stack| &*stack.name),
     );
     let suggestion = similar.map(|it| format!("Did you mean {}? ", it.word));
     Err(PlanOptionError::UnknownStack(
@@ -199,7 +199,10 @@ pub(super) fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
     let nodes = snapshot
         .file(&finding.location.path)
         .map_or(&[][..], |file| snapshot.nodes_of_file(file));
-    let stacks = finding.source_stacks.iter().map(|id| &snapshot.stacks[*id]);
+    let stacks = finding
+        .source_stacks
+        .iter()
+        .map(|id| snapshot.stacks.lazy(*id));
     stacks.filter(|stack| stack.plan.is_some()).any(|stack| {
         finding.stack.as_ref() == Some(&stack.name)
             || nodes.iter().any(|node| node.stack == stack.id)

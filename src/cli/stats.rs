@@ -17,7 +17,7 @@ impl Stats {
     /// The numbers of a workspace. `took` is the duration of the analysis.
     pub(super) fn new(workspace: &Workspace, snapshot: &Snapshot, took: Duration) -> Self {
         let [bytes, state_bytes] = workspace.bytes();
-        let rows = snapshot.stacks.iter().map(|stack| stack.records().len());
+        let rows = snapshot.stacks.iter_lazy().map(|it| it.record_count());
         let phase = |phase| workspace.progress().duration(phase);
         Self {
             counts: vec![
@@ -37,12 +37,20 @@ impl Stats {
         }
     }
 
-    /// Adds a finished step.
-    pub(super) fn with_phase(mut self, part: &'static str, took: Duration) -> Self {
-        self.counts
-            .push(("blocks parsed", parsed_block_count() as u64));
-        self.phases.push((part, took));
-        self
+    pub(super) fn add_phase(&mut self, name: &'static str, took: Duration) {
+        self.phases.push((name, took));
+    }
+
+    /// Adds the work that was done on demand, and the time that belongs to no phase.
+    pub(super) fn finish(&mut self, snapshot: &Snapshot, total: Duration) {
+        let planned = snapshot.stacks.iter_lazy().filter_map(|it| it.if_planned());
+        self.counts.extend([
+            ("blocks parsed", parsed_block_count() as u64),
+            ("stacks planned", planned.count() as u64),
+        ]);
+        let in_phases = self.phases.iter().map(|(_, took)| took).sum();
+        self.add_phase("other", total.saturating_sub(in_phases));
+        self.add_phase("total", total);
     }
 }
 

@@ -40,13 +40,8 @@ pub struct HeaderLabel<'a> {
 impl<'a> BlockHeader<'a> {
     /// Mode, type and name of a `resource` or `data` block.
     pub fn resource(&self) -> Option<(Mode, &'a str, &'a str)> {
-        let mode = match self.keyword {
-            "resource" => Mode::Managed,
-            "data" => Mode::Data,
-            _ => return None,
-        };
         match self.labels[..] {
-            [resource_type, name] => Some((mode, resource_type.text, name.text)),
+            [resource_type, name] => as_resource([self.keyword, resource_type.text, name.text]),
             _ => None,
         }
     }
@@ -55,6 +50,15 @@ impl<'a> BlockHeader<'a> {
     pub fn label(&self) -> Option<&'a str> {
         self.labels.first().map(|label| label.text)
     }
+}
+
+fn as_resource([keyword, resource_type, name]: [&str; 3]) -> Option<(Mode, &str, &str)> {
+    let mode = match keyword {
+        "resource" => Mode::Managed,
+        "data" => Mode::Data,
+        _ => return None,
+    };
+    Some((mode, resource_type, name))
 }
 
 /// A block and its file.
@@ -82,6 +86,14 @@ impl BlockRef {
     /// The header.
     pub fn block(&self) -> BlockHeader<'_> {
         self.file.block_header(self.id)
+    }
+
+    /// Like [`BlockHeader::resource`], but several times faster.
+    pub fn resource(&self) -> Option<(Mode, &str, &str)> {
+        match self.file.syntax().and_then(|it| it.plain_words(self.id)) {
+            Some(words) => as_resource(words),
+            None => self.block().resource(),
+        }
     }
 
     /// Whether a valid ignore comment opts the block out.

@@ -5,7 +5,9 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use memchr::memmem;
+use smallvec::SmallVec;
 
+use crate::cache::{Cache, Digest};
 use crate::identity::IDENTITY_TAG;
 use crate::identity::comment::{IgnoreDirective, parse_directives};
 use crate::syntax::{
@@ -34,6 +36,7 @@ pub struct ConfigFile {
     syntax_errors: OnceLock<Box<[SyntaxError]>>,
     mentions_gantrycd: OnceLock<bool>,
     may_decode_data: OnceLock<bool>,
+    digest: OnceLock<Digest>,
 }
 
 #[derive(Debug)]
@@ -79,6 +82,7 @@ impl ConfigFile {
             allow_comments: OnceLock::new(),
             mentions_gantrycd: OnceLock::new(),
             may_decode_data: OnceLock::new(),
+            digest: OnceLock::new(),
             syntax_errors: OnceLock::new(),
         }
     }
@@ -112,6 +116,7 @@ impl ConfigFile {
             allow_comments: OnceLock::new(),
             mentions_gantrycd: OnceLock::new(),
             may_decode_data: OnceLock::new(),
+            digest: OnceLock::new(),
             syntax_errors: OnceLock::from(error.into_iter().collect::<Box<[_]>>()),
         }
     }
@@ -128,6 +133,27 @@ impl ConfigFile {
                 error.iter().copied().collect()
             }
         })
+    }
+
+    /// Stands for the path and the text.
+    pub(crate) fn digest(&self) -> Digest {
+        let digest = || Digest::new((self.path.as_os_str(), self.source()));
+        *self.digest.get_or_init(digest)
+    }
+
+    /// Saves the search for syntax errors if an earlier run found none in this text.
+    pub(crate) fn restore_syntax_errors(&self, cache: &Cache) {
+        if cache.get_bytes(self.digest()).is_some() {
+            _ = self.syntax_errors.set(Box::default());
+        }
+    }
+
+    /// The counterpart of [`Self::restore_syntax_errors`].
+    pub(crate) fn store_syntax_errors(&self, cache: &Cache) {
+        let is_valid = self.syntax_errors.get().is_some_and(|it| it.is_empty());
+        if is_valid && cache.get_bytes(self.digest()).is_none() {
+            cache.insert_bytes(self.digest(), &[]);
+        }
     }
 
     /// The syntax errors to report: one for each block, because one typo can cause many. Each has
@@ -220,18 +246,15 @@ impl ConfigFile {
         let (keyword, labels, header, span) = match &self.content {
             Content::Native(syntax) => {
                 let source = syntax.source();
-                let block = syntax.block(id);
-                let labels = block.labels.iter().map(|label| HeaderLabel {
-                    text: source.slice(label.text),
-                    span: label.text,
-                });
-                let keyword = source.slice(block.keyword);
-                (
-                    keyword,
-                    labels.collect(),
-                    block.header,
-                    syntax.block_span(id),
-                )
+                let (keyword, spans, header) = syntax.header(id);
+                let mut labels = SmallVec::new();
+                for label in spans {
+                    labels.push(HeaderLabel {
+                        text: source.slice(label.text),
+                        span: label.text,
+                    });
+                }
+                (source.slice(keyword), labels, header, syntax.block_span(id))
             }
             Content::Json(_, blocks) => {
                 let JsonBlock { block, span } = &blocks[id.index()];

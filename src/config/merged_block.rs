@@ -64,19 +64,24 @@ impl MergedBlock {
     }
 
     /// The last value that a part sets for an argument.
-    pub fn attribute(&self, name: &str) -> Option<Argument<'_>> {
-        self.parts().rev().find_map(|part| {
+    pub fn attribute<'a>(&'a self, name: &str) -> Option<Argument<'a>> {
+        let find = |part: &'a BlockRef| {
             Some(Argument {
                 file: &part.file,
                 value: part.body().attribute(name)?.clone(),
             })
-        })
+        };
+        let overridden = self.overrides.iter().rev().find_map(find);
+        overridden.or_else(|| find(&self.block))
     }
 
     /// The value of an argument, without adding bodies to the cache.
     pub(super) fn attribute_uncached(&self, name: &str) -> Option<Arc<Expression>> {
         let mut parts = self.parts().rev();
-        parts.find_map(|part| part.parse_body_uncached().attribute(name).cloned())
+        parts.find_map(|part| match part.file.syntax() {
+            Some(syntax) => syntax.parse_argument(part.id(), name),
+            None => part.body().attribute(name).cloned(),
+        })
     }
 
     /// Whether the text contains a word. Without the name of an argument, no body has to be parsed.
@@ -147,7 +152,7 @@ impl MergedBlock {
 
     /// For a resource: the spelling of its tags.
     pub fn tag_scheme(&self) -> &'static TagScheme {
-        let resource = self.base().block().resource();
+        let resource = self.base().resource();
         TagScheme::for_type(resource.map_or("", |(_, resource_type, _)| resource_type))
     }
 

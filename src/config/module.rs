@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock};
 
 use rustc_hash::FxBuildHasher;
 
+use crate::cache::Digest;
 use crate::identity::Mode;
 use crate::syntax::NestedBlock;
 
@@ -59,10 +60,11 @@ pub struct Module {
     checks: Vec<BlockRef>,
     /// The module as Terraform reads it, if it has `.tofu` files.
     pub without_tofu_files: Option<Arc<Module>>,
+    digest: OnceLock<Digest>,
 }
 
 /// Why a module may have more blocks than were read.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum MissingFiles {
     /// A file is encrypted, unreadable, or too broken to list its blocks.
     Unreadable,
@@ -126,6 +128,7 @@ impl Module {
             reference_index: ReferenceIndex::default(),
             checks: Vec::new(),
             without_tofu_files,
+            digest: OnceLock::new(),
         };
         let mut overrides = Vec::new();
         for file in &module.files.clone() {
@@ -139,11 +142,7 @@ impl Module {
                 }
             }
         }
-        module.resources.sort_by_cached_key(|resource| {
-            let (mode, resource_type, name) = resource.base().block().resource()?;
-            Some((mode, resource_type.to_owned(), name.to_owned()))
-        });
-        module.resources.shrink_to_fit();
+        module.resources = sort_resources(&module.resources);
         module.first_data_source = module
             .resources
             .partition_point(|resource| resource.base().block().keyword == "resource");
@@ -238,7 +237,15 @@ impl Module {
         candidates
             .take_while(|entry| entry.0 == hash)
             .map(|entry| entry.1 as usize)
-            .find(|index| self.resources[*index].base().block().resource() == Some(wanted))
+            .find(|index| self.resources[*index].base().resource() == Some(wanted))
+    }
+
+    /// Stands for the directory and its files.
+    pub(crate) fn digest(&self) -> Digest {
+        *self.digest.get_or_init(|| {
+            let files = Vec::from_iter(self.files.iter().map(|file| file.digest()));
+            Digest::new((&self.directory, files, self.missing_files))
+        })
     }
 
     /// Whether all blocks are known, so that a missing one does not exist.
@@ -393,7 +400,7 @@ impl Module {
         if let Some(argument) = resource.attribute("provider") {
             return ProviderRef::from_expression(&argument.value);
         }
-        let (_, resource_type, _) = resource.base().block().resource()?;
+        let (_, resource_type, _) = resource.base().resource()?;
         let name = resource_type.split('_').next()?;
         resource.is_complete().then(|| ProviderRef::from_name(name))
     }
@@ -435,12 +442,19 @@ fn provider_alias(provider: &MergedBlock) -> Alias {
     }
 }
 
+/// Sorts by mode, type and name. Equal ones keep their order.
+fn sort_resources(resources: &[MergedBlock]) -> Vec<MergedBlock> {
+    let mut sorted = Vec::from_iter(resources);
+    sorted.sort_by_cached_key(|resource| resource.base().resource());
+    sorted.iter().map(|resource| (*resource).clone()).collect()
+}
+
 fn hash_resources(resources: &[MergedBlock]) -> Box<[(u32, u32)]> {
     let hashes = resources
         .iter()
         .enumerate()
         .filter_map(|(index, resource)| {
-            let hash = hash_resource(resource.base().block().resource()?);
+            let hash = hash_resource(resource.base().resource()?);
             Some((hash, index as u32))
         });
     let mut hashes: Box<[_]> = hashes.collect();

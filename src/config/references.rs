@@ -1,5 +1,6 @@
 //! Finds the references to a managed resource in its module.
 
+use memchr::memmem::Finder;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
@@ -62,7 +63,7 @@ impl Module {
     /// The references to a resource from other blocks. Addresses in `moved`, `removed` and `import`
     /// blocks are no references. `None` if there may be more: in JSON, or in text that was not read.
     pub fn references_to(&self, resource: &BlockRef) -> Option<Vec<ResourceReference>> {
-        let (_, resource_type, name) = resource.block().resource()?;
+        let (_, resource_type, name) = resource.resource()?;
         let mut index = self.reference_index.0.lock();
         let by_name = index
             .entry(resource_type.into())
@@ -81,7 +82,9 @@ impl Module {
     fn find_references(&self, resource_type: &str) -> Option<ReferencesByName> {
         let mut references = ReferencesByName::default();
         let files = self.files.iter();
-        for file in files.filter(|file| file.source().text().contains(resource_type)) {
+        let type_finder = Finder::new(resource_type);
+        let has_type = |text: &str| type_finder.find(text.as_bytes()).is_some();
+        for file in files.filter(|file| has_type(file.source().text())) {
             if file.syntax().is_none() || !file.syntax_errors().is_empty() {
                 return None;
             }
@@ -90,7 +93,7 @@ impl Module {
                 found: Vec::new(),
             };
             for block in file.blocks() {
-                if file.source().slice(block.span).contains(resource_type) {
+                if has_type(file.source().slice(block.header.end..block.span.end)) {
                     finder.visit_body(block.keyword, &file.parse_body_uncached(block.id));
                 }
             }

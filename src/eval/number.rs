@@ -13,7 +13,7 @@ use super::convert::EvalError;
 const MAX_SCALE: u32 = 18;
 
 /// The number `digits / 10^scale`, with the smallest possible scale.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Number {
     digits: i64,
     scale: u32,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::unify::unify;
 
 /// The type of a value, or the type that a function expects.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Type {
     /// The type of a literal `null` and of the elements of an empty list. As the type of a
     /// parameter, it accepts every value.

@@ -2,10 +2,12 @@
 //!
 //! Values are cheap to clone: everything that can be large is shared.
 
+use std::hash::{Hash, Hasher};
 use std::ops::{BitOr, BitOrAssign};
 use std::path::Path;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
 use super::composition::Composition;
@@ -15,7 +17,7 @@ use super::types::Type;
 use crate::text::Span;
 
 /// The result of an expression.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, PartialEq, Hash, Debug)]
 pub struct Value {
     /// The value without its marks.
     pub data: ValueData,
@@ -26,7 +28,7 @@ pub struct Value {
 }
 
 /// Marks of a value, which pass to every value computed from it.
-#[derive(Clone, Copy, PartialEq, Default, Debug)]
+#[derive(Clone, Copy, PartialEq, Hash, Default, Debug)]
 pub struct Marks(u64);
 
 impl Marks {
@@ -85,7 +87,7 @@ impl FromIterator<Marks> for Marks {
 }
 
 /// A value without its marks.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, PartialEq, Hash, Debug)]
 pub enum ValueData {
     /// `null` of some type.
     Null(Type),
@@ -112,7 +114,7 @@ pub enum ValueData {
 }
 
 /// The known part of a value that is an object or a map.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, PartialEq, Hash, Debug)]
 pub struct PartialObject {
     /// Entries that certainly exist, sorted by key. Their values can be unknown.
     pub entries: Arc<[ValueEntry]>,
@@ -139,7 +141,7 @@ impl PartialObject {
 }
 
 /// One entry of an object or a map.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, PartialEq, Hash, Debug)]
 pub struct ValueEntry {
     /// The key.
     pub key: Arc<str>,
@@ -150,7 +152,7 @@ pub struct ValueEntry {
 }
 
 /// A range of text in a file.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Location {
     /// The file.
     pub path: Arc<Path>,
@@ -179,6 +181,14 @@ pub struct ValueOrigin {
     pub is_computed: bool,
     /// The pieces of a text that may be code, if the [`Scope`](super::Scope) asks for them.
     pub composition: Option<Arc<Composition>>,
+}
+
+/// Leaves out earlier references and pieces, which can be too many for a recursion.
+impl Hash for ValueOrigin {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let reference = self.last_reference.as_ref().map(|step| &step.location);
+        (&self.location, reference, self.is_computed).hash(hasher);
+    }
 }
 
 /// A reference that a value passed through.

@@ -32,11 +32,22 @@ pub(crate) fn open(path: &Path) -> io::Result<File> {
 
 /// Reads the bytes of a regular file.
 pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
+    read_regular(path, regular_length(path)?)
+}
+
+/// Like [`read`]. With the new stamp of a regular file, it needs one system call less.
+pub(crate) fn read_stamped(path: &Path, stamp: Option<FileStamp>) -> io::Result<Vec<u8>> {
+    stamp.map_or_else(|| read(path), |stamp| read_regular(path, stamp.length))
+}
+
+fn read_regular(path: &Path, length: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     // The files in `/proc` have content, but no length. A link must not make a finding quote the
     // environment of this process.
-    if regular_length(path)? > 0 {
-        File::open(path)?.read_to_end(&mut bytes)?;
+    if length > 0 {
+        bytes.try_reserve_exact(usize::try_from(length).unwrap_or(usize::MAX))?;
+        // A plain file would ask the system for its length again.
+        File::open(path)?.take(u64::MAX).read_to_end(&mut bytes)?;
     }
     Ok(bytes)
 }

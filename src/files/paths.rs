@@ -21,6 +21,9 @@ pub fn normalize(path: &Path) -> PathBuf {
 
 /// A path relative to `root`, with `/`. `.` for the root itself; unchanged for paths elsewhere.
 pub fn relative(root: &Path, path: &Path) -> Box<str> {
+    if let Some(plain) = strip_plain_root(root, path) {
+        return plain.into();
+    }
     let relative = path.strip_prefix(root).unwrap_or(path);
     let parts: Vec<_> = relative
         .components()
@@ -31,4 +34,12 @@ pub fn relative(root: &Path, path: &Path) -> Box<str> {
         (false, true) => relative.to_string_lossy().replace('\\', "/").into(),
         (false, false) => parts.join("/").into(),
     }
+}
+
+/// Compares texts, which is much faster than comparing components. `None` for an unusual path.
+fn strip_plain_root<'a>(root: &Path, path: &'a Path) -> Option<&'a str> {
+    let below = path.to_str()?.strip_prefix(root.to_str()?)?;
+    let below = below.strip_prefix('/').filter(|_| cfg!(unix))?;
+    let is_plain = below.split('/').all(|name| !matches!(name, "" | "."));
+    (is_plain && root.has_root()).then_some(below)
 }

@@ -4,13 +4,11 @@ use std::fs::{self, Metadata};
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use serde::{Deserialize, Serialize};
-
 /// Some file systems round times to this.
 const TIME_RESOLUTION: Duration = Duration::from_secs(2);
 
 /// The metadata that changes with the content of a file. Take it before you read the file.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct FileStamp {
     pub(crate) modified: Option<SystemTime>,
     pub(crate) length: u64,

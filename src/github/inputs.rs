@@ -26,7 +26,7 @@ pub struct AppliedStack<'a> {
 
 /// The other stacks of a directory. If there are any, the directory of a step does not identify its
 /// stack.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum SiblingStacks {
     None,
     /// Each has another Terraform workspace.

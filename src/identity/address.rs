@@ -68,7 +68,8 @@ impl ModulePath {
         if text.is_empty() {
             return Some(Self::default());
         }
-        let parts = AddressParts::parse(text)?;
+        let mut parts = AddressParts::parse(text)?;
+        parts.module.shrink_to_fit();
         parts.resource.is_none().then(|| Self(parts.module.into()))
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
 
 use super::{Address, IdSource};
 
@@ -86,7 +87,7 @@ pub struct RowAttributes {
 }
 
 /// The values of a row that the writer of its inventory did not store. They are unknown.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct MissingValues {
     /// The values of the type's [`IdSource`].
     pub id: bool,

@@ -49,7 +49,7 @@ impl UnsentChanges {
             return StaleDecorations::ALL;
         }
         let stacks = diff.stacks.iter();
-        let mut stacks = stacks.map(|index| (&*before.stacks[*index], &*after.stacks[*index]));
+        let mut stacks = stacks.map(|id| (before.stacks.lazy(*id), after.stacks.lazy(*id)));
         let mut groups = diff.shared.iter().filter_map(SharedKey::object);
         StaleDecorations {
             lenses: diff.dependencies_changed
@@ -62,7 +62,10 @@ impl UnsentChanges {
                     SharedKey::Object(_) | SharedKey::State(_) => false,
                 })
                 || stacks.clone().any(|(a, b)| !a.has_same_state(b)),
-            hints: stacks.any(|(a, b)| !has_same_identities(a, b)),
+            hints: stacks.any(|(a, b)| {
+                a.if_planned()
+                    .is_none_or(|a| !has_same_identities(a, b.force()))
+            }),
         }
     }
 }

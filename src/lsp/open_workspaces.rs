@@ -8,10 +8,12 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 
-use crate::analysis::{Analyzer, SnapshotDiff};
-use crate::checks::Findings;
+use crate::analysis::{Analyzer, Snapshot, SnapshotDiff};
+use crate::cache::Cache;
+use crate::checks::{FindingCache, Findings};
 use crate::identity::IdentityRegistry;
 use crate::project::{Workspace, find_root};
+use crate::settings::Settings;
 
 use super::decorations::{SentHeadlines, StaleDecorations, UnsentChanges};
 use super::document::Document;
@@ -288,11 +290,26 @@ impl OpenWorkspace {
         } else {
             result.all_files_changed = true;
             result.stale_decorations = StaleDecorations::ALL;
-            let findings = self.findings.insert(Findings::new(&snapshot, settings));
+            let cache = self.workspace.cache.take();
+            let findings = self
+                .findings
+                .insert(check_first(&snapshot, settings, cache));
             self.sent_headlines.update(findings.by_file());
             findings
         };
         result.changed_files.extend(findings.take_changed());
         self.view = Some(Arc::new(WorkspaceView::new(&snapshot, findings)));
     }
+}
+
+/// Runs all checks. The cache is then saved in the background.
+fn check_first(snapshot: &Snapshot, settings: &Settings, cache: Option<Arc<Cache>>) -> Findings {
+    let Some(cache) = cache else {
+        return Findings::new(snapshot, settings);
+    };
+    let keys = FindingCache::new(&cache, snapshot, settings);
+    let findings = Findings::with_cache(snapshot, settings, keys.as_ref());
+    let snapshot = snapshot.clone();
+    std::thread::spawn(move || snapshot.save_cache(&cache));
+    findings
 }

@@ -74,12 +74,12 @@ impl WorkspaceStatus {
             status.duplicates += snapshot.duplicate_count();
             status.unreadable += snapshot
                 .stacks
-                .iter()
+                .iter_lazy()
                 .map(|it| it.unreadable.len())
                 .sum::<usize>();
             let states = snapshot
                 .stacks
-                .iter()
+                .iter_lazy()
                 .filter_map(|stack| stack.state.as_ref());
             oldest = states
                 .filter_map(|state| state.modified)

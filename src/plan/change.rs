@@ -18,7 +18,7 @@ pub struct Change {
 }
 
 /// The action of the next apply on the object of a resource, or on an output.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
     /// The object stays in the stack, and no change is known.
     Keep,

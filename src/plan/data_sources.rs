@@ -19,7 +19,7 @@ use super::tags::ResolvedTagValue;
 
 /// The name of the argument by which a data source finds an object by its id.
 pub(super) fn lookup_argument(resource: &MergedBlock) -> Option<&'static str> {
-    let (_, data_type, _) = resource.base().block().resource()?;
+    let (_, data_type, _) = resource.base().resource()?;
     ProviderRules::for_type(data_type)
         .behavior
         .lookup_argument()

@@ -4,7 +4,7 @@
 //! and both steps run only if some apply removes an object.
 
 use std::hash::Hasher;
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock};
 
 use memchr::memmem::Finder;
 use rustc_hash::{FxHashSet, FxHasher};
@@ -12,6 +12,7 @@ use rustc_hash::{FxHashSet, FxHasher};
 use crate::eval::{Location, Value};
 use crate::identity::Mode;
 use crate::identity::naming::{ID_PREFIXES, id_segments, is_free_text, is_same_id};
+use crate::project::StackInput;
 use crate::syntax::Body;
 
 use super::evaluation::{BlockInstance, Evaluation};
@@ -40,27 +41,12 @@ impl IdMention {
     }
 }
 
-/// The results for one stack, each computed on first use.
-#[derive(Default, Debug)]
-pub(super) struct IdArguments {
-    mentions: OnceLock<FxHashSet<IdMention>>,
-    evaluated: OnceLock<Vec<IdArgument>>,
-}
-
 impl Stack {
-    /// The texts in the files and variables of the stack that start like an id.
-    pub(crate) fn id_mentions(&self) -> &FxHashSet<IdMention> {
-        self.id_arguments
-            .mentions
-            .get_or_init(|| find_mentions(self))
-    }
-
     pub(crate) fn arguments_with_id<'a>(
         &'a self,
         id: &'a str,
     ) -> impl Iterator<Item = &'a IdArgument> {
         self.id_arguments
-            .evaluated
             .get_or_init(|| evaluate_arguments(self))
             .iter()
             .filter(move |argument| is_same_id(&argument.id, id))
@@ -82,7 +68,7 @@ fn quoted_ids(text: &str) -> impl Iterator<Item = &str> {
     quotes.filter_map(|quote| text[quote + 1..].split('"').next())
 }
 
-fn find_mentions(stack: &Stack) -> FxHashSet<IdMention> {
+pub(super) fn find_mentions(stack: &StackInput) -> FxHashSet<IdMention> {
     let mut mentions = FxHashSet::default();
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut seen = FxHashSet::default();

@@ -20,7 +20,7 @@ pub(super) use configuration::StackConfiguration;
 pub(super) use row_uses::{OverlapFinder, OverlapRow, PlannedChange};
 
 /// One row has a role in one slot, list or parent.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct OverlapUse {
     pub row: u32,
     pub key: OverlapKey,
@@ -33,7 +33,7 @@ pub(crate) struct OverlapUse {
 }
 
 /// The parts of a use that most uses lack.
-#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct UseDetails {
     /// The entries of a list, or those that a child stands for.
     entries: Box<[ListEntry]>,

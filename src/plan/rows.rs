@@ -5,7 +5,7 @@ use arcstr::ArcStr;
 use crate::config::BlockRef;
 use crate::eval::Value;
 use crate::identity::{Address, Identity, IdentityRegistry, Mode, NoIdentity, RuleInput};
-use crate::project::{ResourceId, StackInput};
+use crate::project::ResourceId;
 use crate::state::RecordedRow;
 
 use super::change::{Action, Change, IdentityAfter};
@@ -114,11 +114,11 @@ impl ResolvedRow {
 
 /// Plans a stack. `before` is the same stack before an edit.
 pub(crate) fn plan_stack(
-    input: StackInput,
+    stack: impl Into<Stack>,
     registry: &IdentityRegistry,
     before: Option<&Stack>,
 ) -> Stack {
-    let mut stack = Stack::new(input);
+    let mut stack = stack.into();
     if stack.tree.as_ref().is_some_and(|tree| tree.has_tofu_files) {
         // The tree depends on the tool, so a change of the tool must be noticed.
         stack.tool();

@@ -10,7 +10,7 @@ use crate::identity::{Address, Realm, TagScheme};
 use crate::project::{FileStamp, ResourceId, StackInput, StackTool, StateAddress};
 
 use super::evaluation::{LimitUse, StatePlacement};
-use super::id_arguments::IdArguments;
+use super::id_arguments::IdArgument;
 use super::resource_config::{ProviderConfig, ResourceConfig};
 use super::rows::{PlannedRow, ResolvedRow};
 use super::search_index::SearchIndex;
@@ -31,7 +31,8 @@ pub struct Stack {
     /// New objects that have the same type as a removed object.
     pub(crate) successors: Box<[Successor]>,
     pub(super) unplanned_successors: OnceLock<SuccessorsByName>,
-    pub(super) id_arguments: IdArguments,
+    /// Evaluated by the first search.
+    pub(super) id_arguments: OnceLock<Vec<IdArgument>>,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
     pub resource_configs: Vec<ResourceConfig>,
     /// The evaluated tags of the provider blocks.
@@ -85,6 +86,12 @@ impl Deref for Stack {
     }
 }
 
+impl From<StackInput> for Stack {
+    fn from(input: StackInput) -> Self {
+        Self::new(input)
+    }
+}
+
 impl Stack {
     /// A stack that is not planned yet.
     pub(crate) fn new(input: StackInput) -> Self {
@@ -100,7 +107,7 @@ impl Stack {
             overlap_uses: Arc::default(),
             successors: Box::default(),
             unplanned_successors: OnceLock::new(),
-            id_arguments: IdArguments::default(),
+            id_arguments: OnceLock::new(),
             resource_configs: Vec::new(),
             provider_configs: Vec::new(),
             realms: BTreeSet::new(),
@@ -120,9 +127,12 @@ impl Stack {
         }
     }
 
-    /// Whether planning with these inputs would give the same result.
-    pub(crate) fn has_same_inputs(&self, other: &StackInput) -> bool {
-        self.input == *other && self.file_dependencies_unchanged()
+    /// The same with a tool that was read earlier.
+    pub(super) fn with_tool(self, tool: Option<StackTool>) -> Self {
+        Self {
+            tool: tool.into(),
+            ..self
+        }
     }
 
     pub(crate) fn file_dependencies_unchanged(&self) -> bool {

@@ -1,33 +1,59 @@
 //! The stacks of a workspace, by id.
 
 use std::ops::{Deref, Index};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
+use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
 use crate::project::StackId;
 
-use super::Stack;
+use super::{LazyStack, Stack};
 
 /// Stacks, sorted by name. Cheap to clone.
-#[derive(Clone, Default, Debug)]
+///
+/// Every access to a [`Stack`] plans it if the cache had its results. Code that runs for all stacks at
+/// each start should use [`Self::lazy`] and [`Self::iter_lazy`].
+#[derive(Clone, Default)]
 pub struct Stacks {
-    sorted: Arc<[Arc<Stack>]>,
+    sorted: Arc<[Arc<LazyStack>]>,
     positions: Arc<FxHashMap<StackId, usize>>,
+    planned: Arc<OnceLock<Box<[Arc<Stack>]>>>,
 }
 
 impl Stacks {
-    pub(crate) fn new(sorted: Vec<Arc<Stack>>) -> Self {
+    pub(crate) fn new(sorted: Vec<Arc<LazyStack>>) -> Self {
         debug_assert!(sorted.is_sorted_by(|a, b| a.id < b.id));
         let positions = sorted.iter().map(|stack| stack.id).zip(0..);
         Self {
             positions: Arc::new(positions.collect()),
             sorted: sorted.into(),
+            planned: Arc::default(),
         }
     }
 
+    pub fn len(&self) -> usize {
+        self.sorted.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.sorted.is_empty()
+    }
+
     pub(crate) fn get(&self, id: StackId) -> Option<&Arc<Stack>> {
+        Some(self.get_lazy(id)?.force())
+    }
+
+    pub(crate) fn get_lazy(&self, id: StackId) -> Option<&Arc<LazyStack>> {
         Some(&self.sorted[*self.positions.get(&id)?])
+    }
+
+    pub(crate) fn lazy(&self, id: StackId) -> &Arc<LazyStack> {
+        &self.sorted[self.position(id)]
+    }
+
+    pub(crate) fn iter_lazy(&self) -> std::slice::Iter<'_, Arc<LazyStack>> {
+        self.sorted.iter()
     }
 
     /// The position of a stack in the order of names.
@@ -36,7 +62,7 @@ impl Stacks {
     }
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = StackId> + Clone {
-        self.iter().map(|stack| stack.id)
+        self.iter_lazy().map(|stack| stack.id)
     }
 }
 
@@ -44,7 +70,15 @@ impl Deref for Stacks {
     type Target = [Arc<Stack>];
 
     fn deref(&self) -> &Self::Target {
-        &self.sorted
+        // A worker that waits for others runs further tasks, which could wait for its own result.
+        if self.planned.get().is_none()
+            && rayon::current_thread_index().is_none()
+            && self.iter_lazy().any(|stack| stack.if_planned().is_none())
+        {
+            self.sorted.par_iter().for_each(|stack| _ = stack.force());
+        }
+        let all = self.iter_lazy().map(|stack| stack.force().clone());
+        self.planned.get_or_init(|| all.collect())
     }
 }
 
@@ -52,7 +86,7 @@ impl Index<StackId> for Stacks {
     type Output = Arc<Stack>;
 
     fn index(&self, id: StackId) -> &Arc<Stack> {
-        &self.sorted[self.position(id)]
+        self.lazy(id).force()
     }
 }
 
@@ -61,7 +95,7 @@ impl Index<usize> for Stacks {
     type Output = Arc<Stack>;
 
     fn index(&self, position: usize) -> &Arc<Stack> {
-        &self.sorted[position]
+        self.sorted[position].force()
     }
 }
 

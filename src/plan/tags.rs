@@ -64,6 +64,14 @@ impl UnrecognizedKey {
 }
 
 impl Tag {
+    /// A valid realm, and where it is written.
+    pub(crate) fn as_realm(&self, scheme: &TagScheme) -> Option<(&str, Option<Location>)> {
+        let realm = self
+            .text()
+            .filter(|text| scheme.parse_realm(text).is_ok())?;
+        Some((realm, self.location().cloned()))
+    }
+
     const fn without_key(value: ResolvedTagValue) -> Self {
         Self { value, key: None }
     }

@@ -6,7 +6,7 @@ use crate::settings::Settings;
 use super::{DEFAULT_WORKSPACE, InputVariables, StackDefinition, StateAddress};
 
 /// How much of a stack is known. No finding may depend on a part that is missing.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Completeness {
     /// Whether all blocks of the root module are known.
     pub(crate) files: Coverage<MissingFiles>,
@@ -17,14 +17,14 @@ pub struct Completeness {
 }
 
 /// How much of one part of a stack is known.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Coverage<Reason> {
     Complete,
     Partial(Reason),
 }
 
 /// Why variables may get values that are not known here. The first reason that applies counts.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum InputsGap {
     /// It has no state, backend or provider, so other repositories may call it as a module. Or it
     /// is a unit without a state that Terragrunt skips.
@@ -41,7 +41,7 @@ pub(crate) enum InputsGap {
 }
 
 /// Why the real state may have more rows than were read. The first reason that applies counts.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum StateGap {
     /// The state is remote, and there is no copy of it.
     NotFetched,

@@ -25,7 +25,8 @@ pub(super) fn read_called_modules(root: &Module) -> (HashMap<Arc<Path>, Arc<Modu
             continue;
         }
         let paths = config_files_in(&directory);
-        let load = |path: &Path| load_config_file(&path.into(), &TrackedConfigFile::default());
+        let load =
+            |path: &Path| load_config_file(&path.into(), None, &TrackedConfigFile::default());
         let files = Vec::from_iter(paths.iter().filter_map(|path| load(path).on_disk));
         let missing_files = (files.len() < paths.len()).then_some(MissingFiles::Unreadable);
         if !paths.is_empty() {

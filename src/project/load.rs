@@ -5,17 +5,24 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::config::ConfigFile;
-use crate::files::{self, is_encrypted};
+use crate::files::{self, FileStamp, is_encrypted};
 use crate::github::paths::owning_directory;
-use crate::state::{self, ReadError};
+use crate::state::{self, ReadError, State};
 use crate::text::{DecodeError, Source};
 
 use super::{LoadedState, TrackedConfigFile, WORKSPACE_FILE};
 
 /// Does not parse a text again that `old` already has.
-pub(super) fn load_config_file(path: &Arc<Path>, old: &TrackedConfigFile) -> TrackedConfigFile {
-    let mut read = TrackedConfigFile::default();
-    match files::read(path) {
+pub(super) fn load_config_file(
+    path: &Arc<Path>,
+    stamp: Option<FileStamp>,
+    old: &TrackedConfigFile,
+) -> TrackedConfigFile {
+    let mut read = TrackedConfigFile {
+        stamp,
+        ..TrackedConfigFile::default()
+    };
+    match files::read_stamped(path, stamp) {
         Err(error) => read.problem = Some(error.to_string()),
         Ok(bytes) if is_encrypted(&bytes) => read.is_encrypted = true,
         Ok(bytes) => match decode(path, &bytes) {
@@ -45,9 +52,13 @@ fn decode(path: &Path, bytes: &[u8]) -> Result<Source, DecodeError> {
     }
 }
 
-pub(super) fn load_state(path: &Path, old: LoadedState) -> LoadedState {
-    let bytes = files::read(path).map_err(ReadError::from);
-    match bytes.and_then(|bytes| state::read(&bytes)) {
+pub(super) fn read_state(path: &Path) -> Result<State, ReadError> {
+    state::read(&files::read(path)?)
+}
+
+/// A state that became unreadable keeps its `old` rows.
+pub(super) fn load_state(read: Result<State, ReadError>, old: LoadedState) -> LoadedState {
+    match read {
         Ok(state) => LoadedState {
             state: Some(Arc::new(state)),
             problem: None,

@@ -10,6 +10,7 @@ mod disk;
 mod downloaded_modules;
 mod external;
 mod given_plans;
+mod input_digest;
 mod input_sources;
 mod layout;
 mod load;
@@ -46,6 +47,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::cache::Cache;
 use crate::config::ConfigFile;
 use crate::eval::ValueEntry;
 use crate::files::{is_companion, is_encrypted};
@@ -95,7 +97,6 @@ use external::ExternalFiles;
 use layout::WorkspaceLayout;
 use manifest::Manifest;
 use schemas::SchemaCache;
-use state_cache::{CacheWriteTask, StateCache};
 use workspace_file::WorkspaceFile;
 
 /// The settings file. Its directory is the root of the workspace.
@@ -140,10 +141,8 @@ pub struct Workspace {
     /// Values of root variables from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
     progress: Arc<Progress>,
-    /// The states of the last start. Dropped when all states are loaded.
-    state_cache: Option<StateCache>,
-    /// The task that writes the new cache.
-    cache_write: Option<CacheWriteTask>,
+    /// The results of earlier runs. Only the first analysis uses them.
+    pub(crate) cache: Option<Arc<Cache>>,
     pub(crate) pending_changes: PendingChanges,
 }
 
@@ -219,8 +218,7 @@ impl Workspace {
             plans: Vec::new(),
             editor_variables: Arc::default(),
             progress,
-            state_cache: None,
-            cache_write: None,
+            cache: None,
             pending_changes: PendingChanges::default(),
         };
         workspace.reload_listing();
@@ -230,10 +228,10 @@ impl Workspace {
         workspace
     }
 
-    /// Loads unchanged states from the user's cache, and writes the cache when all states are
-    /// loaded.
-    pub fn use_cache(&mut self) {
-        self.state_cache = StateCache::open_default(&self.root);
+    /// Takes unchanged states and stacks from the user's cache. The caller saves the cache after the
+    /// first analysis.
+    pub(crate) fn use_cache(&mut self) {
+        self.cache = Cache::open_default(&self.root).map(Arc::new);
     }
 
     /// Stack names are relative to this directory.
@@ -367,7 +365,7 @@ impl Workspace {
 
     pub(crate) fn block_count(&self) -> usize {
         let files = self.config_files.values().filter_map(|it| it.file());
-        files.map(|file| file.blocks().count()).sum()
+        files.map(|file| file.block_ids().count()).sum()
     }
 
     pub(crate) fn state_count(&self) -> usize {

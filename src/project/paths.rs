@@ -8,9 +8,13 @@ use crate::terragrunt::CACHE_DIRECTORY;
 /// Whether the user may edit a file. Terraform and Terragrunt download modules into directories of
 /// their own.
 pub fn is_editable(path: &Path) -> bool {
-    !path
-        .iter()
-        .any(|name| name == ".terraform" || name == CACHE_DIRECTORY)
+    // Most paths have only the dot of their extension, and components are slow.
+    let bytes = path.as_os_str().as_encoded_bytes();
+    let mut dots = memchr::memchr_iter(b'.', bytes);
+    !dots.any(|dot| bytes[dot..].starts_with(b".terra"))
+        || !path
+            .iter()
+            .any(|name| name == ".terraform" || name == CACHE_DIRECTORY)
 }
 
 /// Whether a file belongs to a module, by its name.

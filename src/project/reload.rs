@@ -7,20 +7,20 @@ use std::time::{Instant, SystemTime};
 
 use rayon::prelude::*;
 
+use crate::cache::Cache;
 use crate::config::{Backend, BlockRef, ConfigFile, Module};
 use crate::files::{self, FileStamp};
 use crate::github::cache::GithubCache;
-use crate::state::State;
 use crate::terragrunt::is_entry_file;
 
 use super::disk::Listing;
 use super::layout::WorkspaceLayout;
-use super::load::{load_config_file, load_state};
+use super::load::{load_config_file, load_state, read_state};
 use super::manifest::Manifest;
 use super::paths::{is_module_file, normalize};
 use super::pending_changes::PendingChanges;
 use super::progress::Phase;
-use super::state_cache::StateCache;
+use super::state_cache::read_cached_state;
 use super::state_links::is_workspace_directory;
 use super::{
     LoadedState, StateFile, TrackedConfigFile, Workspace, disk, is_config_path, is_same_arc,
@@ -308,7 +308,7 @@ impl Workspace {
             .into_par_iter()
             .inspect(|_| self.progress.add_read())
             .map(|(path, old)| {
-                let (file, is_changed) = reload_state(&path, old, self.state_cache.as_ref());
+                let (file, is_changed) = reload_state(&path, old, self.cache.as_ref());
                 (path, file, is_changed)
             })
             .collect();
@@ -316,19 +316,14 @@ impl Workspace {
             self.pending_changes.states_or_listing |= is_changed;
             self.states.insert(path, file);
         }
-        if let Some(cache) = self.state_cache.take_if(|_| self.unread_states.is_empty()) {
-            let states = self.states.iter();
-            let states = states.filter_map(|(path, it)| it.to_cache_entry(path));
-            self.cache_write = Some(cache.write_in_background(self.root.clone(), states.collect()));
-        }
         self.progress.add_time(Phase::States, start);
     }
 
     pub(super) fn local_backend_paths(&self) -> BTreeSet<PathBuf> {
         let files = self.config_files.values().filter_map(|it| it.file());
-        let settings = files.flat_map(|file| {
+        let settings = Vec::from_iter(files).into_par_iter().flat_map_iter(|file| {
             let settings = file.blocks().filter(|block| block.keyword == "terraform");
-            settings.map(|it| BlockRef::new(file, it.id))
+            Vec::from_iter(settings.map(|it| BlockRef::new(file, it.id)))
         });
         let of_modules = settings.filter_map(|block| {
             let directory = block.file.path.parent()?;
@@ -340,7 +335,9 @@ impl Workspace {
         });
         let units = self.all_units();
         let of_units = units.filter_map(|it| local_state_path(&it.directory, it.backend.as_ref()?));
-        of_modules.chain(of_units).collect()
+        let mut paths: BTreeSet<_> = of_modules.collect();
+        paths.extend(of_units);
+        paths
     }
 
     fn read_module(&self, directory: &Path) -> Module {
@@ -370,10 +367,7 @@ fn reload_config_file(
         Some(old) if old.stamp == stamp && stamp.is_some() => return old,
         old => old.unwrap_or_default(),
     };
-    let mut reloaded = TrackedConfigFile {
-        stamp,
-        ..load_config_file(path, &old)
-    };
+    let mut reloaded = load_config_file(path, stamp, &old);
     let previous = old.file().cloned();
     reloaded.in_editor = old.in_editor.take();
     if previous.is_none() {
@@ -388,16 +382,14 @@ fn reload_config_file(
 fn reload_state(
     path: &Path,
     old: Option<StateFile>,
-    cache: Option<&StateCache>,
+    cache: Option<&Arc<Cache>>,
 ) -> (StateFile, bool) {
     reload_state_with(path, old, |stamp, previous| {
-        match cache.and_then(|it| it.state(path, stamp)) {
-            None => load_state(path, previous.clone()),
-            state => LoadedState {
-                state,
-                problem: None,
-            },
-        }
+        let read = match cache.zip(stamp) {
+            Some((cache, stamp)) => read_cached_state(cache, path, stamp),
+            None => read_state(path),
+        };
+        load_state(read, previous.clone())
     })
 }
 
@@ -420,19 +412,6 @@ fn reload_state_with(
 }
 
 impl StateFile {
-    /// The entry for the cache. `None` for an unreadable state.
-    fn to_cache_entry(
-        &self,
-        path: &Arc<Path>,
-    ) -> Option<(Arc<Path>, Option<FileStamp>, Arc<State>)> {
-        let state = self
-            .loaded
-            .state
-            .as_ref()
-            .filter(|_| self.loaded.problem.is_none())?;
-        Some((path.clone(), self.stamp, state.clone()))
-    }
-
     pub(super) fn modified(&self) -> Option<SystemTime> {
         self.stamp.as_ref()?.modified
     }
@@ -451,13 +430,12 @@ mod tests {
         let path: Arc<Path> = directory.path().join("terraform.tfstate").into();
         fs::write(&path, state_json("x", "aws_vpc.a")).unwrap();
         let (old, _) = reload_state_with(&path, None, |_, previous| {
-            let loaded = load_state(&path, previous.clone());
+            let loaded = load_state(read_state(&path), previous.clone());
             fs::write(&path, state_json("x", "aws_vpc.a\naws_vpc.b")).unwrap();
             loaded
         });
-        let (_, cached_stamp, cached_state) = old.to_cache_entry(&path).unwrap();
-        assert_eq!(cached_state.rows.len(), 1);
-        assert_ne!(cached_stamp, FileStamp::from_path(&path));
+        assert_eq!(old.loaded.state.as_ref().unwrap().rows.len(), 1);
+        assert_ne!(old.stamp, FileStamp::from_path(&path));
         let (new, _) = reload_state(&path, Some(old), None);
         assert_eq!(new.loaded.state.unwrap().rows.len(), 2);
     }

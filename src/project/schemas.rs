@@ -135,6 +135,10 @@ impl SchemaCache {
         has_changed
     }
 
+    pub(super) fn stamps(&self) -> impl Iterator<Item = Option<FileStamp>> {
+        self.schemas.values().map(|(stamp, _)| *stamp)
+    }
+
     /// The schemas that are damaged or have another version.
     pub(super) fn unreadable(&self) -> impl Iterator<Item = &Path> {
         let unreadable = self.schemas.iter().filter(|(_, (_, it))| it.is_none());

@@ -138,7 +138,7 @@ impl PartialEq for StackState {
 }
 
 /// A state that could not be read.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct UnreadableState {
     /// The absolute path of the file.
     pub path: Arc<Path>,

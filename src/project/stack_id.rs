@@ -2,13 +2,14 @@
 
 use std::cmp::Ordering;
 use std::fmt;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash, Hasher};
 
 use internment::Intern;
 use serde::{Deserialize, Serialize};
 
 /// Identifies a stack. It stays the same when other stacks are added or removed, and in another
 /// process. Ids are ordered by name.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StackId(Intern<NumberedName>);
 
 #[derive(PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -16,6 +17,8 @@ struct NumberedName {
     name: Box<str>,
     /// Keeps stacks with one name apart, such as the directory `a` and the file `a.tfstate`.
     number: u32,
+    /// Stands for both.
+    hash: u64,
 }
 
 impl StackId {
@@ -30,12 +33,20 @@ impl StackId {
     }
 
     fn numbered(name: &str, number: u32) -> Self {
+        let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one((name, number));
         let name = name.into();
-        Self(Intern::new(NumberedName { name, number }))
+        Self(Intern::new(NumberedName { name, number, hash }))
     }
 
     pub fn name(self) -> &'static str {
         &self.0.as_ref().name
+    }
+}
+
+/// The hash is the same in every process, so that it can be part of a cache's key.
+impl Hash for StackId {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        hasher.write_u64(self.0.hash);
     }
 }
 

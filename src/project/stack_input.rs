@@ -120,6 +120,11 @@ impl StackInput {
         records.unwrap_or_default().iter()
     }
 
+    /// The number of recorded rows. It does not load the rows of a cached state.
+    pub(crate) fn record_count(&self) -> usize {
+        self.state.as_ref().map_or(0, |state| state.file.rows.len())
+    }
+
     /// Whether the stack has a root module, and all files of it were read.
     pub(super) fn has_all_files(&self) -> bool {
         self.tree.is_some() && !self.completeness.files.is_partial()

@@ -4,6 +4,8 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use rayon::prelude::*;
+
 use crate::config::Module;
 use crate::settings::Tool;
 
@@ -52,6 +54,17 @@ impl<'a> StackTrees<'a> {
         if nodes.all(is_current) {
             self.reuse(stack);
         }
+    }
+
+    /// Builds trees in parallel, so that [`Self::get`] finds them.
+    pub(crate) fn build_missing(&mut self, stacks: &[StackDefinition]) {
+        let keyed = stacks.iter().filter_map(|it| Some((tree_key(it)?, it)));
+        let missing: HashMap<_, _> = keyed.filter(|it| !self.trees.contains_key(&it.0)).collect();
+        let built: Vec<_> = missing
+            .into_par_iter()
+            .filter_map(|(key, stack)| Some((key, self.build(stack, Tool::Tofu)?)))
+            .collect();
+        self.trees.extend(built);
     }
 
     /// The tree of a stack, without `.tofu` files if Terraform applies it. `None` for a stack

@@ -15,7 +15,7 @@ use crate::github::workflows::SelectedWorkspace;
 use super::{DEFAULT_WORKSPACE, StackDefinition, StackInput, StateAddress, Workspace};
 
 /// The choices of a state that are made outside of the configuration.
-#[derive(Clone, PartialEq, Eq, Default, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub(crate) struct StateSelection {
     /// The Terraform workspaces that `.terraform/environment` and workflows select.
     workspaces: BTreeSet<Box<str>>,

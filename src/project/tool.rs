@@ -24,7 +24,7 @@ const VERSION_FILES: [(&str, Tool, &str); 2] = [
 ];
 
 /// The tool that applies a stack.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct StackTool {
     pub tool: Tool,
     /// The major and minor version, if a version file names them.

@@ -5,6 +5,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rustc_hash::FxHashMap;
+
 use crate::config::{
     BlockRef, MergedBlock, Module, PassedProviders, ProviderInstance, ProviderRef, passed_providers,
 };
@@ -112,6 +114,8 @@ impl ModuleTree {
                 continue;
             }
             let first_child = tree.nodes.len();
+            // Many calls usually share a source.
+            let mut by_local_source = FxHashMap::default();
             for (name, call) in module.calls.iter() {
                 let Some(mut request) = tree.read_call(at, name, evaluator) else {
                     continue;
@@ -124,10 +128,17 @@ impl ModuleTree {
                     path.push(name.clone());
                     manifest?.find(&path.join("."))
                 };
-                let Some((directory, is_outdated)) = locate(&module, &request, installed) else {
-                    continue;
+                let find = || {
+                    let (directory, is_outdated) = locate(&module, &request, installed)?;
+                    Some((modules.get(&*directory)?, is_outdated))
                 };
-                let Some(called) = modules.get(&*directory) else {
+                let found = match module.call_source(name) {
+                    Some(source) if is_local(source) && !request.is_guess => {
+                        *by_local_source.entry(source).or_insert_with(find)
+                    }
+                    _ => find(),
+                };
+                let Some((called, is_outdated)) = found else {
                     continue;
                 };
                 tree.has_tofu_files |= called.without_tofu_files.is_some();

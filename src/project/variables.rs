@@ -1,7 +1,8 @@
 //! Values of root variables from outside of the configuration, as an ordered list of layers.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use crate::cache::Digest;
 use crate::config::{ConfigFile, Module};
 use crate::eval::{Value, ValueData, constant};
 
@@ -103,6 +104,11 @@ impl InputVariables {
             !self.values.contains_key(*name) && variable.attribute("default").is_none()
         });
         unset.map(|(name, _)| &**name)
+    }
+
+    pub(super) fn digest(&self) -> Digest {
+        let values = BTreeMap::from_iter(&self.values);
+        Digest::new((values, self.is_complete, &self.overridable))
     }
 
     pub(super) fn has_overridable_values(&self) -> bool {

@@ -61,7 +61,7 @@ impl Workspace {
         }
         let on_disk = path
             .is_file()
-            .then(|| load_config_file(&path, &TrackedConfigFile::default()));
+            .then(|| load_config_file(&path, None, &TrackedConfigFile::default()));
         self.workspace_file = self.workspace_file.updated(path, on_disk.as_ref());
     }
 

@@ -5,6 +5,7 @@
 
 use std::time::UNIX_EPOCH;
 
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
@@ -12,28 +13,59 @@ use crate::claims::{RowOrStack, StackDependency};
 use crate::eval::Location;
 use crate::project::StackState;
 use crate::state::{identity_json, merge_objects};
-use crate::text::{Encoding, Source, Span};
+use crate::text::{Encoding, Position, Source, Span};
 
 /// The version of the output format.
 pub const FORMAT_VERSION: u32 = 1;
 
-/// A path and a range. The range of a state is its start.
-pub fn location_json(snapshot: &Snapshot, location: &Location) -> Value {
-    let location = &snapshot.written_location(location.clone());
-    json!({
-        "path": snapshot.relative(&location.path),
-        "range": range_json(snapshot.source(&location.path), location.span),
-    })
+/// A path and a range. The fields of such types are sorted, like the keys of a [`Value`].
+#[derive(Serialize)]
+pub(crate) struct JsonLocation {
+    pub(crate) path: Box<str>,
+    pub(crate) range: JsonRange,
 }
 
-/// The range of a span. Without a text, it is the start of the file.
+#[derive(Serialize)]
+pub(crate) struct JsonRange {
+    end: JsonPosition,
+    start: JsonPosition,
+}
+
+#[derive(Serialize)]
+struct JsonPosition {
+    character: u32,
+    line: u32,
+}
+
+impl JsonLocation {
+    /// The range of a state is its start.
+    pub(crate) fn new(snapshot: &Snapshot, location: &Location) -> Self {
+        let location = snapshot.written_location(location.clone());
+        Self {
+            path: snapshot.relative(&location.path),
+            range: JsonRange::new(snapshot.source(&location.path), location.span),
+        }
+    }
+}
+
+impl JsonRange {
+    /// Without a text, it is the start of the file.
+    fn new(source: Option<&Source>, span: Span) -> Self {
+        let [start, end] = [span.start, span.end].map(|offset| {
+            let position = source.map(|it| it.position(offset, Encoding::Utf16));
+            let Position { line, character } = position.unwrap_or_default();
+            JsonPosition { character, line }
+        });
+        Self { end, start }
+    }
+}
+
+pub fn location_json(snapshot: &Snapshot, location: &Location) -> Value {
+    json!(JsonLocation::new(snapshot, location))
+}
+
 pub fn range_json(source: Option<&Source>, span: Span) -> Value {
-    let at = |offset| {
-        let position = source.map(|it| it.position(offset, Encoding::Utf16));
-        let position = position.unwrap_or_default();
-        json!({ "line": position.line, "character": position.character })
-    };
-    json!({ "start": at(span.start), "end": at(span.end) })
+    json!(JsonRange::new(source, span))
 }
 
 /// The name of a row. The address of a whole stack is null.

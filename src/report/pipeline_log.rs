@@ -5,8 +5,13 @@
 //! contain a command. One escaped character disarms it.
 
 use std::fmt::Write as _;
+use std::sync::LazyLock;
+
+use memchr::memmem::Finder;
 
 use crate::text::is_control_character;
+
+static COLONS: LazyLock<Finder> = LazyLock::new(|| Finder::new("::"));
 
 /// The format of an output. It decides how a character is escaped.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -23,19 +28,44 @@ pub enum OutputSyntax {
 
 /// Escapes pipeline commands, and control characters that are not part of the layout.
 pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
+    if is_plain(output) {
+        return output.to_owned();
+    }
     let mut escaped = String::with_capacity(output.len());
+    for line in output.split_inclusive('\n') {
+        if is_plain(line) {
+            escaped.push_str(line);
+        } else {
+            escape_line(line, syntax, &mut escaped);
+        }
+    }
+    escaped
+}
+
+/// A fast test for nearly all texts. Without an early exit, it compares many bytes at once.
+fn is_plain(text: &str) -> bool {
+    let is_plain = |byte| matches!(byte, b'\n' | b' '..=b'~') && byte != b'#';
+    let starts_line = |at: usize| {
+        let before = text[..at].trim_end_matches(' ');
+        before.is_empty() || before.ends_with('\n')
+    };
+    text.bytes().fold(true, |all, byte| all & is_plain(byte))
+        && !COLONS.find_iter(text.as_bytes()).any(starts_line)
+}
+
+fn escape_line(line: &str, syntax: OutputSyntax, escaped: &mut String) {
     let mut is_line_start = true;
-    for (at, letter) in output.char_indices() {
+    for (at, letter) in line.char_indices() {
         let needs_escape = match letter {
             ':' if syntax == OutputSyntax::Annotations => false,
-            ':' => is_line_start && output[at..].starts_with("::"),
-            '[' => output[..at]
+            ':' => is_line_start && line[at..].starts_with("::"),
+            '[' => line[..at]
                 .trim_end_matches(|it: char| it.is_ascii_alphabetic())
                 .ends_with("##"),
             '\n' | '\t' | '\u{1b}' => false,
             _ => is_control_character(letter),
         };
-        is_line_start = letter == '\n' || is_line_start && letter.is_whitespace();
+        is_line_start &= letter.is_whitespace();
         let number = u32::from(letter);
         match syntax {
             _ if !needs_escape => escaped.push(letter),
@@ -46,7 +76,6 @@ pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
             }
         }
     }
-    escaped
 }
 
 #[cfg(test)]

@@ -42,7 +42,7 @@ fn declared_addresses(stack: &Stack) -> impl Iterator<Item = String> {
     let modules = stack.module().into_iter();
     let resources = modules.flat_map(|it| it.resources());
     resources.filter_map(|resource| {
-        let (mode, resource_type, name) = resource.base().block().resource()?;
+        let (mode, resource_type, name) = resource.base().resource()?;
         let data = match mode {
             Mode::Data => "data.",
             Mode::Managed => "",

@@ -149,7 +149,7 @@ struct OptionalFeature {
 }
 
 /// A tool that applies stacks.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Tool {
     /// OpenTofu.

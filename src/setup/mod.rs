@@ -77,13 +77,13 @@ impl Proposal {
 
     /// The proposal, if it completes a backend. Reads no file if all backends are complete.
     pub(crate) fn if_helpful(snapshot: &Snapshot) -> Option<Self> {
-        let mut stacks = snapshot.stacks.iter();
+        let mut stacks = snapshot.stacks.iter_lazy();
         let has_gap = stacks.any(|stack| {
             let backend = stack.backend.as_ref().filter(|it| it.takes_files());
             backend.is_some()
                 && stack.unit.is_none()
                 && stack.backend_files.is_empty()
-                && (stack.state_address.is_none() || stack.may_have_partial_backend())
+                && (stack.find_state_address().is_none() || stack.may_have_partial_backend())
         });
         let proposal = has_gap.then(|| Self::new(snapshot))?;
         (proposal.completed_count() > 0).then_some(proposal)

@@ -121,7 +121,7 @@ impl<'a> Advisor<'a> {
 
 /// Names the environment variables of the units whose module or state address is not known.
 pub(crate) fn environment_advice(snapshot: &Snapshot) -> Option<String> {
-    let incomplete = snapshot.stacks.iter().filter_map(|stack| {
+    let incomplete = snapshot.stacks.iter_lazy().filter_map(|stack| {
         let unit = stack.unit.as_ref()?;
         let has_unknown_part = matches!(
             unit.gap,

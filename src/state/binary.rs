@@ -1,97 +1,105 @@
 //! A compact binary form of states, so that a later start need not read them again. It has only the
 //! values of a [`State`], so no secrets.
 //!
-//! Decoding does not detect damage: the caller must compare a checksum and [`BINARY_VERSION`].
+//! Only the build that wrote it can read it. Decoding does not detect damage: the caller must compare
+//! a checksum.
+
+use std::time::SystemTime;
 
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 
 use super::interner::Interner;
-use super::{RecordedRow, State, StateFormat};
+use super::rows::{RecordedRows, RowLoader};
+use super::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat};
 use crate::identity::{
-    Address, InstanceKey, MissingValues, Mode, NamedTexts, RowAttributes, RowTags, StateRow,
+    Address, InstanceKey, MissingValues, Mode, ModulePath, RowAttributes, RowTags, StateRow,
 };
 
-/// Changes with every change of the binary form.
-pub const BINARY_VERSION: u32 = 7;
-
+/// The rows follow it.
 #[derive(Serialize, Deserialize)]
-struct BinaryState<'a> {
+struct BinaryHeader {
     format: StateFormat,
     serial: Option<u64>,
-    lineage: Option<&'a str>,
-    #[serde(borrow)]
-    rows: Vec<BinaryRow<'a>>,
+    lineage: Option<Box<str>>,
+    name: Option<Box<str>>,
+    cached_at: Option<SystemTime>,
+    row_count: usize,
     malformed_rows: usize,
-    #[serde(borrow)]
-    outputs: Option<Vec<&'a str>>,
+    missing_facts: Box<[InventoryFact]>,
+    outputs: Option<Box<[ArcStr]>>,
 }
 
 #[derive(Serialize, Deserialize)]
 struct BinaryRow<'a> {
-    module: String,
-    is_data: bool,
+    /// This and the provider are `None` if the previous row has the same.
+    module: Option<ModulePath>,
+    provider: Option<&'a str>,
+    mode: Mode,
     resource_type: &'a str,
     name: &'a str,
-    #[serde(borrow)]
-    key: Option<BinaryKey<'a>>,
-    provider: &'a str,
+    key: Option<InstanceKey>,
     deposed: Option<&'a str>,
     is_tainted: bool,
     skip_destroy: bool,
     arn: Option<&'a str>,
     #[serde(borrow)]
-    others: Vec<(&'a str, &'a str)>,
+    others: BinaryTexts<'a>,
     #[serde(borrow)]
-    terraform_identity: Option<Vec<(&'a str, &'a str)>>,
+    terraform_identity: Option<BinaryTexts<'a>>,
     #[serde(borrow)]
     tags: Option<BinaryTags<'a>>,
     #[serde(borrow)]
     tags_all: Option<BinaryTags<'a>>,
     is_complete: bool,
     survives_destroy: bool,
+    missing: MissingValues,
+    is_ignored_by_comment: bool,
 }
 
-#[derive(Serialize, Deserialize)]
-enum BinaryKey<'a> {
-    Index(i64),
-    Name(&'a str),
-}
+type BinaryTexts<'a> = SmallVec<[(&'a str, &'a str); 4]>;
 
 /// Identity and realm.
 type BinaryTags<'a> = (Option<&'a str>, Option<&'a str>);
 
-/// Whether a state has a binary form. Inventories have none, because they are small already.
-pub fn is_storable(state: &State) -> bool {
-    state.format != StateFormat::Inventory
-}
-
-/// The binary form of a state.
+/// The binary form of a state. `None` for an inventory without attributes.
 pub fn encode(state: &State) -> Option<Vec<u8>> {
-    let outputs = state.outputs.as_deref();
-    let binary = BinaryState {
+    let header = BinaryHeader {
         format: state.format,
         serial: state.serial,
-        lineage: state.lineage.as_deref(),
-        rows: state.rows.iter().map(|row| encode_row(&row.row)).collect(),
+        lineage: state.lineage.clone(),
+        name: state.name.clone(),
+        cached_at: state.cached_at,
+        row_count: state.rows.len(),
         malformed_rows: state.malformed_rows,
-        outputs: outputs.map(|names| names.iter().map(ArcStr::as_str).collect()),
+        missing_facts: state.missing_facts.clone(),
+        outputs: state.outputs.clone(),
     };
-    is_storable(state).then(|| postcard::to_allocvec(&binary).ok())?
+    let mut bytes = postcard::to_allocvec(&header).ok()?;
+    let mut previous = None;
+    for record in state.rows.iter() {
+        if record.inventory_verdict().is_some() {
+            return None;
+        }
+        bytes = postcard::to_extend(&encode_row(record, previous), bytes).ok()?;
+        previous = Some(&record.row);
+    }
+    Some(bytes)
 }
 
-fn encode_row(row: &StateRow) -> BinaryRow<'_> {
-    let attributes = &row.attributes;
+fn encode_row<'a>(record: &'a RecordedRow, previous: Option<&StateRow>) -> BinaryRow<'a> {
+    let row = &record.row;
+    let (address, attributes) = (&row.address, &row.attributes);
+    let has_new_module = previous.is_none_or(|it| it.address.module != address.module);
+    let has_new_provider = previous.is_none_or(|it| it.provider != row.provider);
     BinaryRow {
-        module: row.address.module.to_string(),
-        is_data: row.address.mode == Mode::Data,
-        resource_type: &row.address.resource_type,
-        name: &row.address.name,
-        key: row.address.key.as_ref().map(|key| match key {
-            InstanceKey::Index(index) => BinaryKey::Index(*index),
-            InstanceKey::Name(name) => BinaryKey::Name(name),
-        }),
-        provider: &row.provider,
+        module: has_new_module.then(|| address.module.clone()),
+        provider: has_new_provider.then_some(&row.provider),
+        mode: address.mode,
+        resource_type: &address.resource_type,
+        name: &address.name,
+        key: address.key.clone(),
         deposed: row.deposed.as_deref(),
         is_tainted: row.is_tainted,
         skip_destroy: row.skip_destroy,
@@ -105,6 +113,8 @@ fn encode_row(row: &StateRow) -> BinaryRow<'_> {
         tags_all: attributes.tags_all.as_deref().map(encode_tags),
         is_complete: attributes.is_complete,
         survives_destroy: attributes.survives_destroy,
+        missing: attributes.missing,
+        is_ignored_by_comment: record.is_ignored_by_comment(),
     }
 }
 
@@ -114,22 +124,47 @@ fn encode_tags(tags: &RowTags) -> BinaryTags<'_> {
 
 /// The state with this binary form.
 pub fn decode(bytes: &[u8]) -> Option<State> {
-    let binary: BinaryState = postcard::from_bytes(bytes).ok()?;
+    let (header, mut rest): (BinaryHeader, _) = postcard::take_from_bytes(bytes).ok()?;
     let mut interner = Interner::default();
-    let rows = binary.rows.into_iter();
-    let rows = rows.map(|row| decode_row(row, &mut interner).map(RecordedRow::from));
-    Some(State {
-        serial: binary.serial,
-        lineage: binary.lineage.map(Into::into),
-        malformed_rows: binary.malformed_rows,
-        outputs: binary
-            .outputs
-            .map(|names| names.into_iter().map(ArcStr::from).collect()),
-        ..State::new(binary.format, rows.collect::<Option<_>>()?)
-    })
+    let mut rows: Vec<RecordedRow> = Vec::with_capacity(header.row_count.min(rest.len()));
+    while rows.len() < header.row_count {
+        let row;
+        (row, rest) = postcard::take_from_bytes(rest).ok()?;
+        let previous = rows.last().map(|it| &it.row);
+        rows.push(decode_row(row, previous, &mut interner)?);
+    }
+    Some(header.into_state(rows.into()))
 }
 
-fn decode_row(row: BinaryRow, interner: &mut Interner) -> Option<StateRow> {
+/// Like [`decode`], but the rows come from `loader` when they are first used.
+pub(crate) fn decode_without_rows(bytes: &[u8], loader: RowLoader) -> Option<State> {
+    let header: BinaryHeader = postcard::from_bytes(bytes).ok()?;
+    let rows = RecordedRows::deferred(header.row_count, loader);
+    Some(header.into_state(rows))
+}
+
+impl BinaryHeader {
+    fn into_state(self, rows: RecordedRows) -> State {
+        State {
+            format: self.format,
+            serial: self.serial,
+            lineage: self.lineage,
+            name: self.name,
+            cached_at: self.cached_at,
+            rows,
+            malformed_rows: self.malformed_rows,
+            missing_facts: self.missing_facts,
+            outputs: self.outputs,
+            digest: None,
+        }
+    }
+}
+
+fn decode_row(
+    row: BinaryRow,
+    previous: Option<&StateRow>,
+    interner: &mut Interner,
+) -> Option<RecordedRow> {
     let decode_tags = |(identity, realm): BinaryTags| {
         let tags = RowTags {
             identity: identity.map(ArcStr::from),
@@ -139,35 +174,39 @@ fn decode_row(row: BinaryRow, interner: &mut Interner) -> Option<StateRow> {
     };
     let mut attributes = RowAttributes {
         arn: row.arn.map(ArcStr::from),
-        others: NamedTexts::from_iter(row.others),
-        terraform_identity: row.terraform_identity.map(NamedTexts::from_iter),
+        others: row.others.into_iter().collect(),
+        terraform_identity: row.terraform_identity.map(FromIterator::from_iter),
         tags: row.tags.map(decode_tags),
         tags_all: row.tags_all.map(decode_tags),
         is_complete: row.is_complete,
         survives_destroy: row.survives_destroy,
-        missing: MissingValues::default(),
+        missing: row.missing,
     };
     interner.intern_attributes(&mut attributes);
-    Some(StateRow {
+    let verdict = row.is_ignored_by_comment.then(RowVerdict::by_comment);
+    let row = StateRow {
         address: Address {
-            module: interner.intern_module(&row.module)?,
-            mode: if row.is_data {
-                Mode::Data
-            } else {
-                Mode::Managed
+            module: match row.module {
+                Some(module) => module,
+                None => previous?.address.module.clone(),
             },
+            mode: row.mode,
             resource_type: interner.intern_text(row.resource_type),
             name: interner.intern_text(row.name),
-            key: row.key.map(|key| match key {
-                BinaryKey::Index(index) => InstanceKey::Index(index),
-                BinaryKey::Name(name) => InstanceKey::Name(name.into()),
-            }),
+            key: row.key,
         },
-        provider: interner.intern_text(row.provider),
+        provider: match row.provider {
+            Some(provider) => interner.intern_text(provider),
+            None => previous?.provider.clone(),
+        },
         deposed: row.deposed.map(ArcStr::from),
         is_tainted: row.is_tainted,
         skip_destroy: row.skip_destroy,
         attributes,
+    };
+    Some(RecordedRow {
+        row,
+        inventory_verdict: verdict.map(Box::new),
     })
 }
 
@@ -197,14 +236,25 @@ mod tests {
 
     #[test]
     fn decoding_restores_the_state() {
-        let state = read(STATE.as_bytes()).unwrap();
-        let bytes = encode(&state).unwrap();
-        assert_eq!(
-            format!("{:?}", decode(&bytes).unwrap()),
-            format!("{state:?}")
-        );
-        let inventory = read(br#"{"version": 1, "resources": []}"#).unwrap();
-        assert!(encode(&inventory).is_none());
+        let inventory = r#"{"version": 1, "name": "a", "cached_at": 7, "facts": ["ids"], "resources": [
+            {"address": "aws_vpc.a", "attributes": {"arn": "arn:a"}},
+            {"address": "aws_vpc.b", "attributes": {}, "no_identity": {"reason": "opted-out-by-comment"}}]}"#;
+        for text in [STATE, inventory] {
+            let state = read(text.as_bytes()).unwrap();
+            let (bytes, expected) = (encode(&state).unwrap(), format!("{state:?}"));
+            assert_eq!(format!("{:?}", decode(&bytes).unwrap()), expected);
+            let loader = std::sync::Arc::new(move || state.rows.clone());
+            let deferred = decode_without_rows(&bytes, loader).unwrap();
+            assert_eq!(format!("{deferred:?}"), expected);
+        }
+    }
+
+    #[test]
+    fn verdicts_without_attributes_have_no_binary_form() {
+        let text =
+            r#"{"version": 1, "resources": [{"address": "aws_vpc.a", "cloud_identity_id": "x"}]}"#;
+        let inventory = read(text.as_bytes()).unwrap();
+        assert_eq!((inventory.rows.len(), encode(&inventory)), (1, None));
     }
 
     #[test]

@@ -33,6 +33,16 @@ pub struct RowVerdict {
     pub is_by_comment: bool,
 }
 
+impl RowVerdict {
+    pub(super) fn by_comment() -> Self {
+        Self {
+            identity: Err(NoIdentity::OptedOutByComment),
+            looks_up: None,
+            is_by_comment: true,
+        }
+    }
+}
+
 json_object! {
     pub(super) struct Inventory {
         name: Field<Box<str>> = "name",
@@ -178,11 +188,7 @@ impl InventoryRow {
             let reason = reason.and_then(|reason| reason.reason.get());
             let is_by_comment =
                 reason.is_some_and(|name| *name == *NoIdentity::OptedOutByComment.name());
-            let verdict = is_by_comment.then(|| RowVerdict {
-                identity: Err(NoIdentity::OptedOutByComment),
-                looks_up: None,
-                is_by_comment,
-            });
+            let verdict = is_by_comment.then(RowVerdict::by_comment);
             return Some(RecordedRow {
                 row,
                 inventory_verdict: verdict.map(Box::new),

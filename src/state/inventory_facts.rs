@@ -1,10 +1,12 @@
 //! The kinds of facts that an inventory can have. Each release may add one. A fact that the writer of
 //! an inventory did not know is unknown, not false.
 
+use serde::{Deserialize, Serialize};
+
 use crate::identity::{IdSource, MissingValues, StateRow};
 
 /// A kind of fact that not every inventory has.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum InventoryFact {
     /// Ids other than ARNs: those of Google and Azure, and Terraform identities.
     Ids,

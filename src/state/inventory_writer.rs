@@ -235,7 +235,7 @@ mod tests {
         let state = read(STATE.as_bytes()).unwrap();
         let address = "aws_glue_connection.g";
         let again = read(&inventory_bytes(&state, &[address])).unwrap();
-        for record in &again.rows {
+        for record in again.rows.iter() {
             let is_ignored = record.row.address.to_string() == address;
             assert_eq!(record.is_ignored_by_comment(), is_ignored);
             assert!(record.inventory_verdict().is_none());

@@ -39,8 +39,10 @@ pub use inventory_writer::{
 };
 
 pub(crate) use recognise::may_be_show_output;
+pub use rows::RecordedRows;
 pub use saved_plan::read_whole_plan;
 
+use crate::cache::Digest;
 use crate::identity::StateRow;
 use crate::{files, text};
 use inventory::Inventory;
@@ -62,28 +64,30 @@ pub struct State {
     /// When the state was fetched. Only inventories have it.
     pub cached_at: Option<SystemTime>,
     /// In the order of the file.
-    pub rows: Vec<RecordedRow>,
+    pub rows: RecordedRows,
     /// The number of entries that are missing in `rows`, because they could not be read.
     pub malformed_rows: usize,
     /// The facts that the writer of an inventory did not know.
     pub missing_facts: Box<[InventoryFact]>,
     /// The sorted names of the root module's outputs. `None` if the file does not list them.
     pub outputs: Option<Box<[ArcStr]>>,
+    /// Stands for the path and the stamp of its file. `None` without a cache, and for a new file.
+    pub(crate) digest: Option<Digest>,
 }
 
 impl State {
-    fn new(format: StateFormat, mut rows: Vec<RecordedRow>) -> Self {
-        rows.shrink_to_fit();
+    fn new(format: StateFormat, rows: Vec<RecordedRow>) -> Self {
         Self {
             format,
             serial: None,
             lineage: None,
             name: None,
             cached_at: None,
-            rows,
+            rows: rows.into(),
             malformed_rows: 0,
             missing_facts: Box::default(),
             outputs: None,
+            digest: None,
         }
     }
 

@@ -140,6 +140,35 @@ impl ChunkIndex {
         ))
     }
 
+    /// The keyword, the labels and the whole header of a block. `None` if its form is unusual.
+    #[inline]
+    pub(super) fn plain_header(&self, index: usize) -> Option<(Span, Labels, Span)> {
+        let item = self.items.get(index)?;
+        Some(item.header?.spans(item.span.start as usize))
+    }
+
+    /// The keyword and the texts of the two labels, if the header has this plain form.
+    #[inline]
+    pub(super) fn plain_words(&self, index: usize) -> Option<[Span; 3]> {
+        let item = self.items.get(index)?;
+        let PlainHeader {
+            keyword,
+            labels: [Some(first), Some(second)],
+        } = item.header?
+        else {
+            return None;
+        };
+        let keyword_end = item.span.start + u32::from(keyword.get());
+        let first_end = keyword_end + u32::from(first.get());
+        let second_end = first_end + 1 + u32::from(second.get());
+        let words = [
+            item.span.start..keyword_end,
+            keyword_end + 2..first_end,
+            first_end + 3..second_end,
+        ];
+        Some(words.map(Span::from))
+    }
+
     pub(super) fn span(&self, index: usize) -> Span {
         self.items[index].span
     }

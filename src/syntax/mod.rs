@@ -274,6 +274,27 @@ impl HclFile {
         }
     }
 
+    /// The keyword, the labels and the whole header of a block. Faster than [`Self::block`].
+    #[inline]
+    pub(crate) fn header(&self, id: BlockId) -> (Span, Labels, Span) {
+        self.index.plain_header(id.index()).unwrap_or_else(|| {
+            let block = self.block(id);
+            (block.keyword, block.labels, block.header)
+        })
+    }
+
+    /// The keyword and the two labels of a block. `None` if its header has another or an unusual form.
+    #[inline]
+    pub(crate) fn plain_words(&self, id: BlockId) -> Option<[&str; 3]> {
+        let [keyword, first, second] = self.index.plain_words(id.index())?;
+        let source = &self.source;
+        Some([
+            source.slice(keyword),
+            source.slice(first),
+            source.slice(second),
+        ])
+    }
+
     /// From the keyword of a block to its closing brace.
     pub fn block_span(&self, id: BlockId) -> Span {
         self.index.span(id.index())

@@ -58,6 +58,14 @@ impl HclFile {
         body
     }
 
+    /// The value of an argument of a block. Parses only the items up to that argument.
+    pub(crate) fn parse_argument(&self, id: BlockId, name: &str) -> Option<Arc<Expression>> {
+        let (_, span, error) = self.index.block(id.index())?;
+        let mut parser = Parser::new(&self.source, span?).with_split_error(error);
+        let body = parser.parse_items_until(true, Some(name));
+        body.attribute(name).cloned()
+    }
+
     /// The attributes outside of blocks, as in a `.tfvars` file, and the errors of all text outside
     /// of blocks.
     pub fn top_level(&self) -> Body {
@@ -222,8 +230,11 @@ impl<'a> Parser<'a> {
 
     fn peek_after_space(&mut self) -> Option<u8> {
         loop {
-            match self.text.get(self.pos..)? {
-                [b' ' | b'\t', ..] => self.pos += 1,
+            let rest = self.text.get(self.pos..)?;
+            let spaces = rest.iter().take_while(|byte| **byte == b' ').count();
+            self.pos += spaces;
+            match &rest[spaces..] {
+                [b'\t', ..] => self.pos += 1,
                 [b'\n', ..] | [b'\r', b'\n', ..] => {
                     if self.newline_is_token {
                         return Some(b'\n');

@@ -2,6 +2,7 @@
 
 use std::ffi::{OsStr, OsString};
 use std::fs;
+use std::mem;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -9,6 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use dashmap::DashMap;
 use rustc_hash::FxBuildHasher;
 
+use crate::cache::{Cache, Digest, DigestBuilder};
 use crate::config::ConfigFile;
 use crate::files::FileStamp;
 
@@ -59,6 +61,26 @@ impl PathEntry {
 
     pub(super) fn is_file(&self) -> bool {
         matches!(self.kind, PathKind::TrackedFile(_) | PathKind::File(_))
+    }
+
+    /// `None` if the file or the directory is too new.
+    pub(super) fn digest(&self, cache: &Cache) -> Option<Digest> {
+        let content = |file: &Option<Arc<ConfigFile>>| file.as_ref().map(|it| it.digest());
+        let mut builder = DigestBuilder::default();
+        builder.add((self.path.as_os_str(), mem::discriminant(&self.kind)));
+        match &self.kind {
+            PathKind::TrackedFile(file) => builder.add(content(file)),
+            PathKind::TrackedDirectory(files) => {
+                for file in files.iter() {
+                    builder.add((file.path.as_os_str(), content(&file.content)));
+                }
+            }
+            PathKind::File(stamp) | PathKind::Directory(stamp) => {
+                builder.add(cache.trusts(stamp).then_some(stamp)?);
+            }
+            PathKind::Missing => {}
+        }
+        Some(builder.build())
     }
 
     fn has_changed_on_disk(&self) -> bool {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::cache::{Cache, Digest};
 use crate::config::{BackendConfig, ConfigFile, Module};
 use crate::eval::{Location, Value};
 use crate::text::{Source, Span};
@@ -200,6 +201,14 @@ impl Unit {
     /// The paths that its evaluation has looked at, also those where nothing was.
     pub(crate) fn read_paths(&self) -> impl Iterator<Item = &Arc<Path>> {
         self.reads.iter().map(|entry| &entry.path)
+    }
+
+    /// Stands for everything that its evaluation has read. `None` if a file is too new.
+    pub(crate) fn digest(&self, cache: &Cache) -> Option<Digest> {
+        let reads = self.reads.iter().map(|entry| entry.digest(cache));
+        let mut reads: Vec<_> = reads.collect::<Option<_>>()?;
+        reads.sort_unstable();
+        Some(Digest::new((&self.directory, &self.location, reads)))
     }
 
     /// The files among these paths.

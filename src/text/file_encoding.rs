@@ -5,7 +5,7 @@ use std::borrow::Cow;
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// The encoding of a file.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum FileEncoding {
     Utf8,
     /// UTF-8 after a byte order mark.

@@ -252,7 +252,9 @@ fn dump(snapshot: &Snapshot) -> String {
     for edge in snapshot.dependencies() {
         _ = writeln!(out, "{edge:?}");
     }
-    for file in snapshot.editable_files() {
+    let mut files = Vec::from_iter(snapshot.editable_files());
+    files.sort_by_key(|file| &file.path);
+    for file in files {
         _ = writeln!(
             out,
             "{} {:?}",

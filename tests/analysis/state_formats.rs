@@ -85,9 +85,9 @@ fn bucket(instance: Value) -> Value {
 /// The row of a state with one instance.
 #[track_caller]
 fn row(instance: Value) -> RecordedRow {
-    let mut records = state(&v4(json!([bucket(instance)]))).rows;
+    let records = state(&v4(json!([bucket(instance)]))).rows;
     assert_eq!(records.len(), 1);
-    records.remove(0)
+    records[0].clone()
 }
 
 fn show(resource: Value) -> Value {

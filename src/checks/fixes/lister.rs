@@ -7,8 +7,11 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use rayon::prelude::*;
+
 use crate::analysis::Snapshot;
 use crate::checks::Finding;
+use crate::checks::finding_cache::{FindingCache, cached};
 use crate::eval::Location;
 
 use super::Fix;
@@ -55,6 +58,29 @@ impl<'a> FixLister<'a> {
         self.repeated.insert(source, small.cloned().collect());
         fixes
     }
+}
+
+/// The fixes of each finding, computed in parallel. The findings must be sorted by location.
+pub(crate) fn list_fixes(
+    snapshot: &Snapshot,
+    findings: &[Finding],
+    cache: Option<&FindingCache>,
+) -> Vec<Vec<Fix>> {
+    let by_file = findings.par_chunk_by(|a, b| a.location.path == b.location.path);
+    let fixes = by_file.flat_map_iter(|findings| {
+        let path = &findings[0].location.path;
+        let file = cache.and_then(|it| it.file_digest(path));
+        let by_location = findings.chunk_by(|a, b| a.location.span == b.location.span);
+        let fixes = by_location.flat_map(|findings| {
+            let mut lister = FixLister::new(snapshot);
+            let list = || Vec::from_iter(findings.iter().map(|it| lister.fixes(it)));
+            cached(cache, |it| it.fixes_key(file?, findings), list)
+        });
+        let fixes = Vec::from_iter(fixes);
+        snapshot.file(path).inspect(|file| file.drop_bodies());
+        fixes
+    });
+    fixes.collect()
 }
 
 fn size(fix: &Fix) -> usize {

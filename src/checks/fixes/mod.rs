@@ -11,6 +11,8 @@ pub(super) mod tag_fix;
 use std::path::Path;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use crate::analysis::Snapshot;
 use crate::config::{BlockRef, is_override};
 use crate::eval::Location;
@@ -23,10 +25,10 @@ use crate::text::{Source, Span};
 
 use super::Finding;
 
-pub(crate) use lister::FixLister;
+pub(crate) use lister::{FixLister, list_fixes};
 
 /// A change that a user can apply.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Fix {
     /// What the fix does.
     pub title: String,
@@ -69,7 +71,7 @@ impl Fix {
 }
 
 /// Replaces one piece of text.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Edit {
     /// The old text. An empty span inserts.
     pub location: Location,

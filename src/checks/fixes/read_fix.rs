@@ -57,7 +57,7 @@ struct ReadableResource<'a> {
 impl<'a> ReadableResource<'a> {
     fn at(snapshot: &'a Snapshot, location: &Location) -> Option<Self> {
         let block = snapshot.block_at(location)?;
-        let (_, resource_type, _) = block.block().resource()?;
+        let (_, resource_type, _) = block.resource()?;
         let data_source = ProviderRules::for_type(resource_type)
             .behavior
             .data_source(resource_type)?;
@@ -125,7 +125,7 @@ impl<'a> ReadableResource<'a> {
 
     fn edits(&self) -> Option<Vec<Edit>> {
         let (snapshot, module, block) = (self.snapshot, self.module, self.resource.base());
-        let (_, resource_type, name) = block.block().resource()?;
+        let (_, resource_type, name) = block.resource()?;
         let nodes = snapshot.nodes_of_file(&block.file);
         if !takes_blocks(snapshot, &block.file)
             || self.resource.has_overrides()

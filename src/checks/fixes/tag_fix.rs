@@ -140,7 +140,7 @@ impl<'a> TaggableResource<'a> {
         tag: impl Fn(&SectionTags) -> &Tag,
     ) -> Option<Self> {
         let block = snapshot.block_at(&finding.location)?;
-        let (Mode::Managed, resource_type, name) = block.block().resource()? else {
+        let (Mode::Managed, resource_type, name) = block.resource()? else {
             return None;
         };
         let file_name = block.file.path.file_name()?.to_str()?;

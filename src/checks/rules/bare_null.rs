@@ -102,7 +102,7 @@ fn finding(
     } else {
         (
             format!("write the name of a realm in quotes, or remove the {noun}"),
-            FixData::RealmKey(scheme.realm_key),
+            FixData::RealmKey(scheme.realm_key.into()),
         )
     };
     let location = Location::new(&key_location.path, value.span);
@@ -120,7 +120,7 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let path = &finding.location.path;
     let file = snapshot.file(path)?;
     let found = file.entry_at(finding.location.span)?;
-    if let FixData::RealmKey(name) = finding.fix_data {
+    if let FixData::RealmKey(name) = &finding.fix_data {
         return Some(Fix {
             title: format!("Remove {name} = null"),
             edits: ObjectEditor::new(file, &found.object)?.remove(found.index)?,

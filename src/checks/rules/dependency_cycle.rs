@@ -201,15 +201,15 @@ fn stack_pair(dependency: &StackDependency) -> StackPair {
 }
 
 /// `an object of STACK` or `the state of STACK`.
-fn describe_owner(snapshot: &Snapshot, dependency: &StackDependency) -> String {
+fn describe_owner(dependency: &StackDependency) -> String {
     let part = dependency.owner.row().map_or("the state", |_| "an object");
-    format!("{part} of {}", snapshot.stacks[dependency.owner.stack].name)
+    format!("{part} of {}", dependency.owner.stack)
 }
 
 /// The stacks of a cycle in order, from the reader back to it.
-fn describe_path(snapshot: &Snapshot, reader: StackId, return_path: &[StackId]) -> String {
+fn describe_path(reader: StackId, return_path: &[StackId]) -> String {
     let stacks = std::iter::once(&reader).chain(return_path);
-    let mut names: Vec<_> = stacks.map(|it| &*snapshot.stacks[*it].name).collect();
+    let mut names: Vec<_> = stacks.map(|it| it.name()).collect();
     let omitted = format!("{} more", names.len().saturating_sub(MAX_NAMED));
     if names.len() > MAX_NAMED {
         names.splice(MAX_NAMED - 1..names.len() - 1, [&*omitted]);
@@ -225,7 +225,7 @@ fn finding(
     cycles: &Cycles,
     timing: Timing,
 ) -> Finding {
-    let name = |stack: StackId| &*snapshot.stacks[stack].name;
+    let name = StackId::name;
     let reader = dependency.reader.stack;
     let return_path = cycles.return_path(stack_pair(dependency));
     let steps = return_path.iter().flat_map(|path| path.windows(2));
@@ -250,7 +250,7 @@ fn finding(
             .with_severity(Severity::Information)
     };
     let cycle = match &return_path {
-        Some(path) => describe_path(snapshot, reader, path),
+        Some(path) => describe_path(reader, path),
         None => format!(
             "{} stacks depend on each other",
             cycles.members[&reader].len()
@@ -259,7 +259,7 @@ fn finding(
     finding.label = Some(format!(
         "{} reads {}, which depends on {}: {cycle}",
         snapshot.reader_name(dependency),
-        describe_owner(snapshot, dependency),
+        describe_owner(dependency),
         name(reader),
     ));
     let related = steps.iter().take(MAX_RELATED).filter_map(|step| {
@@ -267,7 +267,7 @@ fn finding(
             "{} of {} reads {}",
             snapshot.reader_name(step),
             name(step.reader.stack),
-            describe_owner(snapshot, step)
+            describe_owner(step)
         );
         let location = snapshot.reader_location(step)?;
         Some(RelatedLocation { message, location })

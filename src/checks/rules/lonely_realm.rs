@@ -62,11 +62,8 @@ use crate::checks::{
 };
 use crate::claims::RowRef;
 use crate::eval::Location;
-use crate::identity::{Realm, TagScheme};
-use crate::plan::{Stack, Tag};
+use crate::identity::Realm;
 use crate::project::{StackId, is_editable};
-
-use super::tag_keys;
 
 pub(super) const CHECK: Check = Check {
     code: "lonely-realm",
@@ -84,9 +81,10 @@ type RealmUsage = BTreeSet<StackId>;
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut usages: BTreeMap<&str, RealmUsage> = BTreeMap::new();
-    for stack in &snapshot.stacks {
-        let without_row = realms_without_row(snapshot, stack).map(|(realm, _)| realm);
-        for realm in stack.realms.iter().map(Realm::as_str).chain(without_row) {
+    for stack in snapshot.stacks.iter_lazy() {
+        let without_row = stack.outline.realms_without_row.iter().map(|it| &**it);
+        let realms = stack.outline.realms.iter().map(Realm::as_str);
+        for realm in realms.chain(without_row) {
             usages.entry(realm).or_default().insert(stack.id);
         }
     }
@@ -129,7 +127,7 @@ fn finding(
     (stack, realm): (StackId, &str),
     (similar, others): (&str, &RealmUsage),
 ) -> Finding {
-    let name = |stack: StackId| &snapshot.stacks[stack].name;
+    let name = |stack: StackId| &snapshot.stacks.lazy(stack).name;
     let names = others.iter().map(|stack| name(*stack).to_string());
     let names = join_names(others.len(), names);
     let mut finding = CHECK
@@ -165,47 +163,17 @@ fn realm_locations(snapshot: &Snapshot, id: StackId, realm: &str) -> BTreeSet<Lo
             return None;
         }
         let config = resolved.config_index.map(|at| &stack.resource_configs[at]);
-        match config.and_then(|config| realm_of_tag(config.realm_tag(), config.scheme)) {
+        match config.and_then(|config| config.realm_tag().as_realm(config.scheme)) {
             Some((written, Some(location))) if written == realm => Some(location),
             _ => snapshot.location(RowRef { stack: id, row }),
         }
     });
-    let others = realms_without_row(snapshot, stack).filter(|(other, _)| *other == realm);
-    others
+    stack
+        .realms_without_row(&snapshot.registry)
+        .filter(|(other, _)| *other == realm)
         .map(|(_, location)| location)
         .chain(of_rows)
         .collect()
-}
-
-/// The realms of provider blocks, and of resources that have no row.
-fn realms_without_row<'a>(
-    snapshot: &'a Snapshot,
-    stack: &'a Stack,
-) -> impl Iterator<Item = (&'a str, Location)> {
-    let providers = tag_keys::supported_providers(snapshot, stack).filter_map(|provider| {
-        Some((
-            realm_of_tag(&provider.default_tags.realm, provider.scheme)?,
-            &provider.block,
-        ))
-    });
-    let configs = stack.resource_configs.iter().filter(|it| it.row.is_none());
-    let resources = configs.filter_map(|config| {
-        let realm = realm_of_tag(&config.own_tags.realm, config.scheme)?;
-        let block = stack.resource(config.resource_id).base();
-        let is_supported = snapshot.supports(config.provider_source.as_deref());
-        (is_supported && !block.is_opted_out()).then_some((realm, block))
-    });
-    providers
-        .chain(resources)
-        .map(|((realm, location), block)| {
-            (realm, location.unwrap_or_else(|| block.header_location()))
-        })
-}
-
-/// A valid realm, and where it is written.
-fn realm_of_tag<'a>(tag: &'a Tag, scheme: &TagScheme) -> Option<(&'a str, Option<Location>)> {
-    let realm = tag.text().filter(|text| scheme.parse_realm(text).is_ok())?;
-    Some((realm, tag.location().cloned()))
 }
 
 #[cfg(test)]

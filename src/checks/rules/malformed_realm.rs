@@ -46,7 +46,7 @@
 
 mod literals;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 
 use crate::analysis::Snapshot;
 use crate::checks::fixes::tag_fix;
@@ -288,16 +288,15 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
     }
     let scheme = strictest_scheme(snapshot, location)?;
     let suggestion = if is_empty {
-        let mut stacks = snapshot.stacks.iter();
-        let stack = stacks.find(|stack| Some(&stack.name) == finding.stack.as_ref())?;
+        let stack = &snapshot.stacks[snapshot.stack_id(finding.stack.as_ref()?)?];
         Realm::parse(&tag_fix::realm_from_stack_name(stack, scheme)).ok()
     } else {
         tag_fix::sanitize_realm(written, scheme)
     };
     let distance = |realm: &Realm| strsim::damerau_levenshtein(realm.as_str(), written);
-    let in_use: BTreeSet<&Realm> = snapshot.stacks.iter().flat_map(|it| &it.realms).collect();
-    let similar = in_use
-        .into_iter()
+    let similar = snapshot
+        .realms()
+        .into_keys()
         .filter(|realm| distance(realm) <= 2 && scheme.parse_realm(realm.as_str()).is_ok());
     let most_similar = similar.min_by_key(|realm| distance(realm));
     let mut realms: Vec<&Realm> = most_similar.into_iter().chain(&suggestion).collect();

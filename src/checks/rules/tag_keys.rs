@@ -93,7 +93,7 @@ pub(super) fn related_resource(
     let name = match configured.row {
         Some(row) => stack.address(row).to_string(),
         None => {
-            let (_, resource_type, name) = block.block().resource()?;
+            let (_, resource_type, name) = block.resource()?;
             format!("{resource_type}.{name}")
         }
     };

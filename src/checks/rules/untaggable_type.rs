@@ -75,7 +75,7 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
         let id = configured.resource_id;
         let (Err(UnreadTags::Untaggable(tagging, evidence)), Some((_, resource_type, _))) = (
             tag_keys::check_tags_read(snapshot, stack, configured),
-            stack.resource(id).base().block().resource(),
+            stack.resource(id).base().resource(),
         ) else {
             continue;
         };

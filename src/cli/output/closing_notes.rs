@@ -14,9 +14,8 @@ pub(super) fn render(report: &CheckReport) -> String {
     let mut notes = String::new();
     let advisor = Advisor::new(report.snapshot);
     let stacks = &report.snapshot.stacks;
-    if !stacks.is_empty() && stacks.iter().all(|stack| stack.state.is_none()) {
-        let mut rows = stacks.iter().flat_map(|stack| &stack.rows);
-        let compared = if rows.any(|row| row.planned_claim().is_some()) {
+    if !stacks.is_empty() && stacks.iter_lazy().all(|stack| stack.state.is_none()) {
+        let compared = if stacks.iter_lazy().any(|it| it.outline.has_planned_claims) {
             "only planned identities were"
         } else {
             "nothing was"

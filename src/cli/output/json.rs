@@ -1,50 +1,136 @@
 //! Findings as JSON. Its keys and values are stable.
+//!
+//! The document can have many megabytes, so it is written in pieces. The fields of each type are
+//! sorted, as in all other documents.
 
-use serde_json::{Value, json};
+use rayon::prelude::*;
+use serde::Serialize;
+use serde_json::json;
 
 use crate::analysis::Snapshot;
-use crate::checks::{Finding, FixLister};
-use crate::cli::plans::printable_fixes;
-use crate::eval::Location;
-use crate::report::json::{FORMAT_VERSION, location_json};
-use crate::state::merge_objects;
+use crate::checks::{Finding, Fix};
+use crate::claims::Harm;
+use crate::report::json::{FORMAT_VERSION, JsonLocation, format_json};
 
+use super::Writer;
 use super::report::CheckReport;
 
-/// The document of one check.
-pub(super) fn report_json(checked: &CheckReport) -> Value {
-    let mut lister = FixLister::new(checked.snapshot);
-    let findings = checked.findings.iter();
-    let findings = findings.map(|it| finding_json(checked.snapshot, &mut lister, it));
-    json!({
-        "version": FORMAT_VERSION,
-        "findings": findings.collect::<Vec<_>>(),
-        "summary": checked.summary,
-    })
+/// One thread renders this many findings at once.
+const PIECE_LENGTH: usize = 32;
+
+/// This many pieces are in memory at once.
+const PIECES: usize = 16;
+
+#[derive(Serialize)]
+struct JsonFinding<'a> {
+    address: Option<&'a str>,
+    code: &'a str,
+    fixes: Vec<JsonFix<'a>>,
+    harm: Option<Harm>,
+    message: String,
+    #[serde(flatten)]
+    location: JsonLocation,
+    related: Vec<JsonRelated<'a>>,
+    severity: &'a str,
+    stack: Option<&'a str>,
+    title: &'a str,
 }
 
-fn finding_json(snapshot: &Snapshot, lister: &mut FixLister, finding: &Finding) -> Value {
-    let at =
-        |location: &Location, fields| merge_objects([fields, location_json(snapshot, location)]);
-    let related = finding.related.iter();
-    let related = related.map(|it| at(&it.location, json!({ "message": it.message })));
-    let fixes = printable_fixes(snapshot, lister, finding)
-        .into_iter()
-        .map(|fix| {
-            let edits = fix.edits.iter();
-            let edits = edits.map(|it| at(&it.location, json!({ "new_text": it.new_text })));
-            json!({ "title": fix.title, "edits": edits.collect::<Vec<_>>() })
+#[derive(Serialize)]
+struct JsonRelated<'a> {
+    message: &'a str,
+    #[serde(flatten)]
+    location: JsonLocation,
+}
+
+#[derive(Serialize)]
+struct JsonFix<'a> {
+    edits: Vec<JsonEdit<'a>>,
+    title: &'a str,
+}
+
+#[derive(Serialize)]
+struct JsonEdit<'a> {
+    new_text: &'a str,
+    #[serde(flatten)]
+    location: JsonLocation,
+}
+
+/// Writes the document of one check. Each piece passes through `clean`.
+pub(super) fn render(
+    report: &CheckReport,
+    clean: &(dyn Fn(String) -> String + Sync),
+    write: Writer,
+) -> Result<(), String> {
+    let frame = format_json(&json!({
+        "version": FORMAT_VERSION,
+        "findings": [],
+        "summary": report.summary,
+    }));
+    let parts = frame.split_once("[]");
+    let Some((start, end)) = parts.filter(|_| !report.findings.is_empty()) else {
+        return write(&clean(frame));
+    };
+    let (snapshot, fixes) = (report.snapshot, report.list_fixes());
+    let findings = Vec::from_iter(report.findings.iter().zip(&fixes));
+    write(&clean(format!("{start}[")))?;
+    for (number, batch) in findings.chunks(PIECES * PIECE_LENGTH).enumerate() {
+        let pieces = batch.par_chunks(PIECE_LENGTH).enumerate();
+        let pieces = pieces.map(|(position, findings)| {
+            let separator = if number + position == 0 { "" } else { "," };
+            Ok(clean(
+                separator.to_owned() + &render_piece(snapshot, findings)?,
+            ))
         });
-    let fields = json!({
-        "code": finding.code,
-        "severity": finding.severity.as_str(),
-        "harm": finding.harm,
-        "title": finding.title,
-        "message": finding.message(),
-        "stack": finding.stack,
-        "address": finding.address,
-        "related": related.collect::<Vec<_>>(),
-        "fixes": fixes.collect::<Vec<_>>(),
-    });
-    at(&finding.location, fields)
+        let pieces: serde_json::Result<Vec<_>> = pieces.collect();
+        let pieces = pieces.map_err(|error| error.to_string())?;
+        pieces.iter().try_for_each(|piece| write(piece))?;
+    }
+    write(&clean(format!("\n  ]{end}")))
+}
+
+/// Some elements of the list, from the line break before the first one.
+fn render_piece(
+    snapshot: &Snapshot,
+    findings: &[(&Finding, &Vec<Fix>)],
+) -> serde_json::Result<String> {
+    let findings = findings.iter();
+    let findings = findings.map(|(finding, fixes)| JsonFinding::new(snapshot, finding, fixes));
+    // Two lists give the elements the indentation that they have in the document.
+    let text = serde_json::to_string_pretty(&[Vec::from_iter(findings)])?;
+    Ok(text["[\n  [".len()..text.len() - "\n  ]\n]".len()].to_owned())
+}
+
+impl<'a> JsonFinding<'a> {
+    fn new(snapshot: &Snapshot, finding: &'a Finding, fixes: &'a [Fix]) -> Self {
+        let related = finding.related.iter().map(|related| JsonRelated {
+            message: &related.message,
+            location: JsonLocation::new(snapshot, &related.location),
+        });
+        Self {
+            address: finding.address.as_deref(),
+            code: finding.code,
+            fixes: fixes.iter().map(|it| JsonFix::new(snapshot, it)).collect(),
+            harm: finding.harm,
+            message: finding.message(),
+            location: JsonLocation::new(snapshot, &finding.location),
+            related: related.collect(),
+            severity: finding.severity.as_str(),
+            stack: finding.stack.as_deref(),
+            title: &finding.title,
+        }
+    }
+}
+
+impl<'a> JsonFix<'a> {
+    fn new(snapshot: &Snapshot, fix: &'a Fix) -> Self {
+        let edits = fix.edits.iter().map(|edit| JsonEdit {
+            new_text: &edit.new_text,
+            location: JsonLocation::new(snapshot, &edit.location),
+        });
+        Self {
+            edits: edits.collect(),
+            title: &fix.title,
+        }
+    }
 }

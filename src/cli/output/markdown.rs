@@ -160,7 +160,10 @@ impl SummaryPage<'_> {
     fn not_compared(&self) -> String {
         let snapshot = self.report.snapshot;
         let mut lines = Vec::new();
-        let stateless = snapshot.stacks.iter().filter(|stack| stack.state.is_none());
+        let stateless = snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|stack| stack.state.is_none());
         let stateless: Vec<_> = stateless.map(|stack| &stack.name).collect();
         if !stateless.is_empty() {
             lines.push(format!(

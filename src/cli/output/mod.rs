@@ -17,10 +17,11 @@ mod text;
 
 use clap::ValueEnum;
 
-use super::plans::Redaction;
 use crate::checks::Severity;
-use crate::report::OutputSyntax;
 use crate::report::json::format_json;
+use crate::report::{OutputSyntax, escape_output};
+
+use super::plans::Redaction;
 
 pub(super) use report::CheckReport;
 pub(super) use report_file::ReportFile;
@@ -66,24 +67,29 @@ pub(super) struct OutputOptions {
 
 /// Prints the report on standard output.
 pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(), String> {
-    super::print_as(options.format.syntax(), &render(report, options)?)
+    render(report, options, &mut super::print_verbatim)
 }
 
-/// The report without sensitive names. Pipeline commands in it are not escaped yet.
-fn render(report: &CheckReport, options: &OutputOptions) -> Result<String, String> {
+/// Takes the output, piece by piece.
+type Writer<'a> = &'a mut dyn FnMut(&str) -> Result<(), String>;
+
+/// Writes the report without sensitive names, and without commands for a pipeline.
+fn render(report: &CheckReport, options: &OutputOptions, write: Writer) -> Result<(), String> {
     let redaction = Redaction::new(report.snapshot).map_err(|it| it.to_string())?;
+    let escape = |text: String| escape_output(&text, options.format.syntax());
+    let clean = |text: String| escape(redaction.apply(text));
     let output = match options.format {
         CheckFormat::Text if options.is_quiet => text::render_summary(report),
         CheckFormat::Text => {
             text::render(report, options.is_coloured) + &closing_notes::render(report)
         }
         CheckFormat::Concise => concise::render(report) + &closing_notes::render(report),
-        CheckFormat::Json => format_json(&json::report_json(report)),
+        CheckFormat::Json => return json::render(report, &clean, write),
         CheckFormat::Sarif => format_json(&sarif::log(report)),
         CheckFormat::Github => github_annotations::render(report),
         CheckFormat::Gitlab => format_json(&gitlab::issues(report)),
-        CheckFormat::Markdown => return Ok(markdown::render(report, &redaction)),
+        CheckFormat::Markdown => return write(&escape(markdown::render(report, &redaction))),
         CheckFormat::Junit => junit::render(report, options.failing)?,
     };
-    Ok(redaction.apply(output))
+    write(&clean(output))
 }

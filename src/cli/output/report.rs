@@ -3,14 +3,16 @@
 use serde::Serialize;
 
 use crate::analysis::Snapshot;
-use crate::checks::{Finding, Severity};
+use crate::checks::{Finding, Fix, Severity, list_fixes};
 use crate::cli::LoadedWorkspace;
-use crate::cli::coverage::{count_rows_not_compared, find_unpredicted_units};
+use crate::cli::coverage::find_unpredicted_units;
+use crate::cli::plans::remove_sensitive_fixes;
 
 use super::finding_group::{FindingGroup, count_problems, group_findings};
 
 /// The result of a check.
 pub(in crate::cli) struct CheckReport<'a> {
+    workspace: &'a LoadedWorkspace,
     pub(super) snapshot: &'a Snapshot,
     pub(super) findings: &'a [Finding],
     /// The same findings, joined by object.
@@ -23,12 +25,23 @@ impl<'a> CheckReport<'a> {
     pub(in crate::cli) fn new(workspace: &'a LoadedWorkspace, findings: &'a [Finding]) -> Self {
         let problems = group_findings(findings);
         Self {
+            workspace,
             snapshot: &workspace.snapshot,
             findings,
             summary: CheckSummary::new(workspace, &problems),
             problems,
             encrypted_files: workspace.encrypted_files,
         }
+    }
+
+    /// The fixes of each finding that may be printed.
+    pub(super) fn list_fixes(&self) -> Vec<Vec<Fix>> {
+        let cache = self.workspace.finding_cache();
+        let mut all = list_fixes(self.snapshot, self.findings, cache.as_ref());
+        for (finding, fixes) in self.findings.iter().zip(&mut all) {
+            remove_sensitive_fixes(self.snapshot, finding, fixes);
+        }
+        all
     }
 
     pub(in crate::cli) fn problem_count(&self) -> usize {
@@ -53,18 +66,17 @@ pub(super) struct CheckSummary {
 
 impl CheckSummary {
     fn new(read: &LoadedWorkspace, problems: &[FindingGroup]) -> Self {
-        let stacks = &read.snapshot.stacks;
+        let stacks = || read.snapshot.stacks.iter_lazy();
         Self {
-            stacks: stacks.len(),
+            stacks: stacks().len(),
             files: read.files,
-            rows: stacks.iter().map(|stack| stack.records().len()).sum(),
-            stacks_without_state: stacks.iter().filter(|stack| stack.state.is_none()).count(),
-            stacks_with_older_inventory: stacks
-                .iter()
+            rows: stacks().map(|stack| stack.record_count()).sum(),
+            stacks_without_state: stacks().filter(|stack| stack.state.is_none()).count(),
+            stacks_with_older_inventory: stacks()
                 .filter_map(|stack| stack.state.as_ref())
                 .filter(|state| state.file.is_from_older_release())
                 .count(),
-            rows_not_compared: count_rows_not_compared(&read.snapshot),
+            rows_not_compared: stacks().map(|it| it.outline.rows_not_compared).sum(),
             units_not_predicted: find_unpredicted_units(&read.snapshot).count(),
             unread_stack_files: read.snapshot.unread_stack_files().len(),
             errors: count_problems(problems, Severity::Error),

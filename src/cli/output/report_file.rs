@@ -6,7 +6,6 @@ use std::str::FromStr;
 use clap::ValueEnum;
 
 use crate::checks::Severity;
-use crate::report::escape_output;
 
 use super::{CheckFormat, CheckReport, OutputOptions};
 
@@ -49,7 +48,11 @@ impl ReportFile {
             is_coloured: false,
             failing,
         };
-        let text = escape_output(&super::render(report, &options)?, self.format.syntax());
+        let mut text = String::new();
+        super::render(report, &options, &mut |piece| {
+            text.push_str(piece);
+            Ok(())
+        })?;
         crate::files::write(&self.path, text.as_bytes())
             .map_err(|error| format!("cannot write the report {}: {error}", self.path.display()))
     }

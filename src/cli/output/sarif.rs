@@ -8,10 +8,8 @@ use std::path::{Component, Path};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::{Value, json};
 
-use crate::analysis::Snapshot;
-use crate::checks::{self, Check, Finding, Fix, FixLister, Severity};
+use crate::checks::{self, Check, Finding, Fix, Severity};
 use crate::cli::baseline::{fingerprints, with_harm};
-use crate::cli::plans::printable_fixes;
 use crate::eval::Location;
 
 use super::report::CheckReport;
@@ -34,14 +32,10 @@ const URI_CHARACTERS: &AsciiSet = &NON_ALPHANUMERIC
 pub(super) fn log(checked: &CheckReport) -> Value {
     let paths = RepositoryPaths::new(checked.snapshot);
     let fingerprints = fingerprints(checked.snapshot, checked.findings);
-    let mut lister = FixLister::new(checked.snapshot);
-    let results = checked
-        .findings
-        .iter()
+    let findings = checked.findings.iter().zip(checked.list_fixes());
+    let results = findings
         .zip(fingerprints)
-        .map(|(finding, fingerprint)| {
-            result(checked.snapshot, &paths, &mut lister, finding, &fingerprint)
-        });
+        .map(|((finding, fixes), fingerprint)| result(&paths, finding, &fixes, &fingerprint));
     let driver = json!({
         "name": "gantrycd-ls",
         "version": env!("CARGO_PKG_VERSION"),
@@ -102,13 +96,7 @@ fn level(severity: Severity) -> &'static str {
     }
 }
 
-fn result(
-    snapshot: &Snapshot,
-    paths: &RepositoryPaths,
-    lister: &mut FixLister,
-    finding: &Finding,
-    fingerprint: &str,
-) -> Value {
+fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint: &str) -> Value {
     let mut location = json!({ "physicalLocation": physical_location(paths, &finding.location) });
     if let Some(stack) = &finding.stack {
         location["logicalLocations"] = json!([match &finding.address {
@@ -127,7 +115,6 @@ fn result(
             "physicalLocation": physical_location(paths, &related.location),
         })
     });
-    let fixes = printable_fixes(snapshot, lister, finding);
     let rule = checks::ALL
         .iter()
         .position(|check| check.code == finding.code);

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
+use rayon::prelude::*;
 
 use crate::analysis::Snapshot;
 use crate::checks::Severity;
@@ -26,13 +27,11 @@ pub(super) fn render(checked: &CheckReport, coloured: bool) -> String {
     } else {
         Renderer::plain()
     };
-    let mut out = String::new();
     let problems = group_findings_and_cycles(checked.findings);
-    for problem in &problems {
-        out += &renderer.render(&snippet_groups(checked.snapshot, problem));
-        out += "\n\n";
-    }
-    out + &summary_line(checked, &problems)
+    let rendered = problems
+        .par_iter()
+        .map(|problem| renderer.render(&snippet_groups(checked.snapshot, problem)) + "\n\n");
+    rendered.collect::<String>() + &summary_line(checked, &problems)
 }
 
 /// Renders only the last line; without findings, the text is empty.
@@ -166,6 +165,14 @@ fn problem_locations<'a>(snapshot: &'a Snapshot, problem: &FindingGroup) -> Stac
     // a claim has no finding if it has no block, or is outside of the reported paths
     let object = problem.main.object.as_ref();
     let duplicate = object.and_then(|it| snapshot.duplicate_group(it));
+    // If each claim has its finding, no stack needs a plan to find the locations.
+    let duplicate = duplicate.filter(|group| {
+        !group.causes.is_empty()
+            || group.claimants().rows.len() != locations.len()
+            || locations
+                .keys()
+                .any(|it| snapshot.has_other_names(&it.path))
+    });
     for row in duplicate.iter().flat_map(|it| &it.claimants().rows) {
         if let Some(location) = snapshot.target_location(*row) {
             locations

@@ -16,10 +16,11 @@ const MAX_ADDRESSES: usize = 3;
 
 pub(in crate::cli) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
     let mut notes = Vec::new();
-    for stack in &snapshot.stacks {
+    for stack in snapshot.stacks.iter_lazy() {
         let Some(plan) = stack.saved_plan() else {
             continue;
         };
+        let stack = stack.force();
         let name = &stack.name;
         let mismatch = compare_states(stack, plan).or_else(|| compare_blocks(stack, plan));
         notes.extend(mismatch.map(|reason| {
@@ -143,7 +144,7 @@ fn declared_blocks(root: &Module) -> BTreeSet<String> {
     let resources = root
         .resources()
         .iter()
-        .filter_map(|block| block.base().block().resource());
+        .filter_map(|block| block.base().resource());
     let resources = resources.map(|(mode, resource_type, name)| match mode {
         Mode::Managed => format!("{resource_type}.{name}"),
         Mode::Data => format!("data.{resource_type}.{name}"),

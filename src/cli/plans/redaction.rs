@@ -11,9 +11,9 @@ use aho_corasick::{AhoCorasick, BuildError, MatchKind};
 use percent_encoding::percent_decode_str;
 
 use crate::analysis::Snapshot;
-use crate::checks::{Finding, Fix, FixLister};
+use crate::checks::{Finding, Fix};
 use crate::identity::SENSITIVE;
-use crate::plan::Stack;
+use crate::plan::{LazyStack, Stack};
 use crate::text::escape_control_characters;
 
 /// Finds the texts to hide. `None` if there are none.
@@ -21,7 +21,7 @@ pub(in crate::cli) struct Redaction(Option<AhoCorasick>);
 
 impl Redaction {
     pub(in crate::cli) fn new(snapshot: &Snapshot) -> Result<Self, BuildError> {
-        let names: Vec<_> = sensitive_names(snapshot.stacks.iter()).collect();
+        let names: Vec<_> = sensitive_names(snapshot.stacks.iter_lazy()).collect();
         if names.is_empty() {
             return Ok(Self(None));
         }
@@ -48,14 +48,16 @@ impl Redaction {
     }
 }
 
-/// The fixes without a sensitive name. A fix can write the bare name of an object.
-pub(in crate::cli) fn printable_fixes(
+/// Removes the fixes with a sensitive name. A fix can write the bare name of an object.
+pub(in crate::cli) fn remove_sensitive_fixes(
     snapshot: &Snapshot,
-    lister: &mut FixLister,
     finding: &Finding,
-) -> Vec<Fix> {
-    let mut fixes = lister.fixes(finding);
-    let stacks = finding.source_stacks.iter().map(|id| &snapshot.stacks[*id]);
+    fixes: &mut Vec<Fix>,
+) {
+    let stacks = finding
+        .source_stacks
+        .iter()
+        .map(|id| snapshot.stacks.lazy(*id));
     for name in sensitive_names(stacks) {
         fixes.retain(|fix| {
             !fix.edits
@@ -63,11 +65,10 @@ pub(in crate::cli) fn printable_fixes(
                 .any(|edit| edit.new_text.to_lowercase().contains(name))
         });
     }
-    fixes
 }
 
 fn sensitive_names<'a>(
-    stacks: impl Iterator<Item = &'a Arc<Stack>>,
+    stacks: impl Iterator<Item = &'a Arc<LazyStack>>,
 ) -> impl Iterator<Item = &'a String> {
     stacks
         .filter_map(|stack| stack.saved_plan())

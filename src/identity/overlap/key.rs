@@ -39,7 +39,7 @@ pub(crate) type KeySource<'s, 'a> = &'s dyn Fn(KeyInput) -> KeyValues<'a>;
 pub struct OverlapKey(u64);
 
 /// The hashes of the parts of an entry. 0 stands for an unknown part.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct ListEntry([u32; MAX_ENTRY_PARTS]);
 
 /// The origin of a value.

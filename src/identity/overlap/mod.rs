@@ -42,7 +42,7 @@ pub enum OverlapRelation {
 }
 
 /// The result if an apply meets the resource of another stack.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum OverlapEffect {
     /// The cloud refuses to fill the slot again, or to delete the parent of this content.

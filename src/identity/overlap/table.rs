@@ -56,7 +56,7 @@ pub(crate) struct OverlapTable {
 }
 
 /// The position of a rule in the tables.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct RuleId {
     table: u8,
     rule: u16,

@@ -25,7 +25,7 @@ impl Evaluation<'_> {
         if let Some(value) = self.referenced_attribute(resource, name) {
             return Some(value);
         }
-        let (mode, resource_type, _) = resource.block.base().block().resource()?;
+        let (mode, resource_type, _) = resource.block.base().resource()?;
         if mode == Mode::Managed {
             let scheme = TagScheme::for_type(resource_type);
             let is_known = scheme.all == Some(name) && scheme.is_merge_known;

@@ -55,7 +55,7 @@ impl<'a> Evaluation<'a> {
         name: &str,
     ) -> Option<Value> {
         let objects = self.lasting_objects.as_ref()?;
-        let (mode, resource_type, _) = resource.block.base().block().resource()?;
+        let (mode, resource_type, _) = resource.block.base().resource()?;
         let mut references = OverlapType::find(resource_type)?.references();
         match references.find(|(attribute, _)| *attribute == name)? {
             (_, Some(keyword)) if resource.block.has_blocks(&[keyword]) => {
@@ -87,7 +87,7 @@ impl<'a> Evaluation<'a> {
             steps.push((name, known_key(&call.repetition)?));
             instance = call.module_instance;
         }
-        let (mode, resource_type, name) = resource.block.base().block().resource()?;
+        let (mode, resource_type, name) = resource.block.base().resource()?;
         Some(Address {
             module: steps.into_iter().rev().collect(),
             mode,

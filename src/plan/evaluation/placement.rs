@@ -119,7 +119,7 @@ impl<'a> Evaluation<'a> {
 
     /// The attributes with the id of a new object, if its arguments and its provider decide that id.
     pub(in crate::plan) fn predict_id(&self, resource: &BlockInstance) -> Option<RowAttributes> {
-        let (_, resource_type, _) = resource.block.base().block().resource()?;
+        let (_, resource_type, _) = resource.block.base().resource()?;
         let provider = self
             .placed_provider(resource)
             .filter(|it| !it.has_endpoints)?;

@@ -77,10 +77,10 @@ impl Evaluation<'_> {
         resource: &MergedBlock,
     ) -> Value {
         let mut names = resource.attribute_names();
-        if let Some((Mode::Data, data_type, _)) = resource.base().block().resource() {
+        if let Some((Mode::Data, data_type, _)) = resource.base().resource() {
             names.extend(computed_attributes(data_type).iter().map(|it| (*it).into()));
         }
-        if let Some((_, resource_type, _)) = resource.base().block().resource() {
+        if let Some((_, resource_type, _)) = resource.base().resource() {
             names.extend(
                 self.referenced_attributes(resource_type)
                     .into_iter()
@@ -117,7 +117,7 @@ impl Evaluation<'_> {
             let computed = self.computed_attribute(&resource, attribute);
             return computed.unwrap_or_else(Value::unknown);
         };
-        let mode = resource.base().block().resource().map(|it| it.0);
+        let mode = resource.base().resource().map(|it| it.0);
         // With `ignore_changes`, the value in the state counts.
         if resource.may_ignore_changes(&|name, _| name == attribute) {
             return Value::unknown();

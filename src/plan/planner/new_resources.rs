@@ -85,7 +85,7 @@ impl Planner<'_> {
     ) -> (Vec<ResourceInstance>, bool) {
         let mut instances = Vec::new();
         let mut are_all_known = module_instances.is_some();
-        let Some((mode, resource_type, name)) = resource.base().block().resource() else {
+        let Some((mode, resource_type, name)) = resource.base().resource() else {
             return (instances, are_all_known);
         };
         for (module_instance, path) in module_instances.into_iter().flatten() {
@@ -161,8 +161,7 @@ impl Planner<'_> {
             }
             let module_instances = self.evaluation.module_instances(node);
             for (at, resource) in module.resources().iter().enumerate() {
-                let Some((Mode::Managed, resource_type, _)) = resource.base().block().resource()
-                else {
+                let Some((Mode::Managed, resource_type, _)) = resource.base().resource() else {
                     continue;
                 };
                 if !self.mentions_gantrycd && !has_predictable_id(resource_type) {

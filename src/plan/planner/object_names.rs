@@ -90,7 +90,7 @@ impl Planner<'_> {
         let mut successors = Vec::new();
         for (module_node, node) in self.tree.current_nodes() {
             for (resource, block) in node.module.resources().iter().enumerate() {
-                if let Some((Mode::Managed, resource_type, _)) = block.base().block().resource()
+                if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
                     && types.contains(resource_type)
                 {
                     let names = self.new_names(

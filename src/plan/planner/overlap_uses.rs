@@ -126,8 +126,7 @@ impl Planner<'_> {
             }
             let modules = self.evaluation.module_instances(module_node);
             for (resource, block) in node.module.resources().iter().enumerate() {
-                let Some((Mode::Managed, resource_type, _)) = block.base().block().resource()
-                else {
+                let Some((Mode::Managed, resource_type, _)) = block.base().resource() else {
                     continue;
                 };
                 let id = ResourceId {

@@ -12,6 +12,11 @@ impl Parser<'_> {
     /// `has_braces`: the items are between braces. Then they must be on lines of their own, unless
     /// there is only one attribute and both braces are on its line.
     pub(super) fn parse_items(&mut self, has_braces: bool) -> Body {
+        self.parse_items_until(has_braces, None)
+    }
+
+    /// Like [`Self::parse_items`], but it stops after the attribute with the name `last`.
+    pub(super) fn parse_items_until(&mut self, has_braces: bool, last: Option<&str>) -> Body {
         let outer_errors = std::mem::take(&mut self.errors);
         let mut body = Body::default();
         let mut is_one_line = has_braces && !matches!(self.peek(), None | Some(b'\n' | b'}'));
@@ -60,6 +65,9 @@ impl Parser<'_> {
                         }
                     }
                     self.indent_limit = outer_limit;
+                    if last.is_some() && body.attributes.last().map(|it| &*it.name.text) == last {
+                        break;
+                    }
                 }
             }
         }

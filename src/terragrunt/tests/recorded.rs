@@ -147,8 +147,8 @@ fn compare_render(
     let shared = SharedContext::new([root, root], snapshot.settings(), &files);
     let directory = crate::files::normalize(&root.join(name));
     let stack_files = snapshot
-        .files
-        .keys()
+        .editable_files()
+        .map(|it| &it.path)
         .filter(|it| file_name(it) == STACK_FILE);
     let mut placements = stack_files.flat_map(|it| StackContents::read(&shared, it).units);
     let placement = placements.find(|it| it.directory == directory);

@@ -87,20 +87,20 @@ fn broken_arguments(
 ) -> Vec<BrokenUse> {
     let mention = IdMention::new(&object.id);
     let mut uses = Vec::new();
-    for stack in &snapshot.stacks {
+    for stack in snapshot.stacks.iter_lazy() {
+        let realms = &stack.outline.realms;
         // An id in an argument has no realm of its own.
         let is_in_realm = object
             .realm
             .as_ref()
-            .map_or(stack.realms.is_empty(), |realm| {
-                stack.realms.contains(realm)
-            });
+            .map_or(realms.is_empty(), |realm| realms.contains(realm));
         if !is_in_realm
             || !stack.id_mentions().contains(&mention)
             || !removal.breaks(stack.id, &object.id)
         {
             continue;
         }
+        let stack = stack.force();
         for argument in stack.arguments_with_id(&object.id) {
             let row = RowRef {
                 stack: stack.id,

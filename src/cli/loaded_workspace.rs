@@ -1,0 +1,85 @@
+//! A workspace and its first snapshot, as a command uses them.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Instant;
+
+use crate::analysis::{Snapshot, analyze};
+use crate::cache::Cache;
+use crate::checks::{self, Finding, FindingCache, Findings};
+use crate::identity::IdentityRegistry;
+use crate::project::{GivenPlan, Workspace};
+use crate::settings::Settings;
+
+use super::progress::with_progress_bar;
+use super::stats::Stats;
+
+pub(super) struct LoadedWorkspace {
+    pub(super) snapshot: Snapshot,
+    /// The number of configuration files.
+    pub(super) files: usize,
+    /// The number of files that git-crypt has locked.
+    pub(super) encrypted_files: usize,
+    /// Counts and timings, for `--stats`.
+    pub(super) stats: Stats,
+    pub(super) cache: Option<UnsavedCache>,
+}
+
+/// Dropping it saves the cache.
+pub(super) struct UnsavedCache {
+    cache: Arc<Cache>,
+    snapshot: Snapshot,
+}
+
+impl Drop for UnsavedCache {
+    fn drop(&mut self) {
+        self.snapshot.save_cache(&self.cache);
+    }
+}
+
+impl LoadedWorkspace {
+    pub(super) fn new(workspace: &mut Workspace) -> Self {
+        let start = Instant::now();
+        let snapshot = analyze(workspace);
+        Self {
+            stats: Stats::new(workspace, &snapshot, start.elapsed()),
+            files: workspace.file_count(),
+            encrypted_files: workspace.encrypted_count(),
+            cache: workspace.cache.take().map(|cache| UnsavedCache {
+                cache,
+                snapshot: snapshot.clone(),
+            }),
+            snapshot,
+        }
+    }
+
+    /// Reads the workspace again, without warnings.
+    pub(super) fn reload(&self) -> Self {
+        Self::new(&mut open_workspace(&self.snapshot.root, &[]))
+    }
+
+    /// The findings of the whole workspace.
+    pub(super) fn find_all(&self) -> Vec<Finding> {
+        let (settings, cache) = (Settings::default(), self.finding_cache());
+        let mut findings =
+            Findings::with_cache(&self.snapshot, &settings, cache.as_ref()).into_vec();
+        checks::dedup_symlinks(&self.snapshot, &mut findings);
+        findings
+    }
+
+    pub(super) fn finding_cache(&self) -> Option<FindingCache<'_>> {
+        let cache = &self.cache.as_ref()?.cache;
+        FindingCache::new(cache, &self.snapshot, &Settings::default())
+    }
+}
+
+pub(super) fn open_workspace(root: &Path, plans: &[Arc<GivenPlan>]) -> Workspace {
+    let registry = Arc::new(IdentityRegistry::built_in());
+    with_progress_bar(|progress| {
+        let mut workspace = Workspace::open_without_states(root, registry, progress);
+        workspace.use_plans(plans);
+        workspace.use_cache();
+        workspace.load_all();
+        workspace
+    })
+}
