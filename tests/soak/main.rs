@@ -11,6 +11,7 @@
 //! failure prints its seed and step. To find the step that caused it, set `GANTRYCD_SOAK_STEPS` to
 //! this step, and `GANTRYCD_SOAK_EVERY` to a smaller number.
 
+mod cached_check;
 mod changes;
 mod disk;
 mod edits;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use crate::cached_check::{check, wait_until_cacheable};
 use crate::disk::{Disk, FOLDERS};
 use crate::generate::Random;
 use crate::support::editor::{CHANGED, Editor, EditorOptions};
@@ -32,6 +33,7 @@ impl Script {
             watches_files: !seed.is_multiple_of(2),
             requests_diagnostics: seed.is_multiple_of(3),
         };
+        fill_cache(&disk);
         Self {
             random: Random::new(seed),
             editor: start(&disk, &folders, "cache", options),
@@ -224,6 +226,14 @@ impl Script {
 
 pub fn is_state(file: &str) -> bool {
     file.ends_with(".tfstate")
+}
+
+/// The session then begins with stacks that are planned only when they are needed.
+fn fill_cache(disk: &Disk) {
+    wait_until_cacheable();
+    for folder in ["one", "two"] {
+        check(&disk.path(folder), Some(&disk.cache("cache")), "json");
+    }
 }
 
 fn start(
