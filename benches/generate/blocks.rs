@@ -87,7 +87,8 @@ pub fn bare_resource(
         kind.name
     );
     for attribute in attributes() {
-        if random.below(16) > 0 {
+        // Another value for these arguments would replace the object.
+        if random.below(16) > 0 || matches!(attribute, "region" | "path" | "name_prefix") {
             continue;
         }
         let value = random.below(900);

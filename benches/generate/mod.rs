@@ -20,7 +20,7 @@ mod writer;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
-use std::{fs, io};
+use std::{fmt, fs, io};
 
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
 use serde::{Deserialize, Serialize};
@@ -89,6 +89,20 @@ pub struct Answers {
     pub across: Vec<Vec<FileLine>>,
     /// The path of the largest file.
     pub largest: String,
+}
+
+impl fmt::Display for Answers {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} files with {:.0} MB, {} rows in {:.0} MB of states, {} findings",
+            self.files,
+            self.file_bytes as f64 / 1e6,
+            self.rows,
+            self.state_bytes as f64 / 1e6,
+            self.findings.len()
+        )
+    }
 }
 
 /// A line of a file.

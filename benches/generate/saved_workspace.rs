@@ -1,6 +1,8 @@
 //! Writes a generated workspace to the disk, and removes it or keeps it for the next run.
 
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use super::{Answers, Shape, generate};
@@ -49,6 +51,8 @@ impl SavedWorkspace {
                 fs::create_dir_all(&root)?;
                 let answers = generate(&root, shape)?;
                 fs::write(notes, serde_json::to_vec(&answers)?)?;
+                // The product does not cache files that are newer than this.
+                std::thread::sleep(Duration::from_secs(2));
                 answers
             }
         };
@@ -62,6 +66,36 @@ impl SavedWorkspace {
 
     pub fn root(&self) -> &Path {
         &self.root
+    }
+
+    /// The time that the program `cat` needs for all files.
+    ///
+    /// # Errors
+    /// It cannot be started.
+    pub fn time_cat(&self) -> io::Result<Duration> {
+        let (mut files, mut directories) = (Vec::new(), vec![self.root.clone()]);
+        while let Some(directory) = directories.pop() {
+            for entry in fs::read_dir(directory)? {
+                let entry = entry?;
+                let is_directory = entry.file_type()?.is_dir();
+                let list = if is_directory {
+                    &mut directories
+                } else {
+                    &mut files
+                };
+                list.push(entry.path());
+            }
+        }
+        let start = Instant::now();
+        // The arguments of one process have a limit.
+        for files in files.chunks(5000) {
+            let status = Command::new("cat")
+                .args(files)
+                .stdout(Stdio::null())
+                .status()?;
+            assert!(status.success(), "cat failed");
+        }
+        Ok(start.elapsed())
     }
 
     /// Creates an empty directory beside the workspace.
@@ -81,6 +115,25 @@ impl Drop for SavedWorkspace {
         if let Some(directory) = self.root.parent().filter(|_| !self.is_kept) {
             _ = fs::remove_dir_all(directory);
         }
+    }
+}
+
+/// Restores the text of a file when it is dropped.
+pub struct Restored {
+    path: PathBuf,
+    text: String,
+}
+
+impl Restored {
+    pub fn new(path: PathBuf) -> Self {
+        let text = std::fs::read_to_string(&path).unwrap();
+        Self { path, text }
+    }
+}
+
+impl Drop for Restored {
+    fn drop(&mut self) {
+        _ = std::fs::write(&self.path, &self.text);
     }
 }
 

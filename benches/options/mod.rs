@@ -15,6 +15,8 @@ pub struct Options {
     pub typing: Duration,
     /// How long the server waits after an edit before it checks other stacks.
     pub quiet: Duration,
+    /// The build to measure. By default, Cargo builds it.
+    pub binary: PathBuf,
     /// Another build of the binary to compare with.
     pub against: Option<PathBuf>,
 }
@@ -23,10 +25,11 @@ impl Options {
     /// Reads the command line. Cargo adds `--bench`.
     pub fn read() -> Self {
         let mut options = Self {
-            stacks: vec![100],
+            stacks: vec![100, 1000],
             keep: false,
             typing: Duration::from_secs(10),
             quiet: Duration::ZERO,
+            binary: env!("CARGO_BIN_EXE_gantrycd-ls").into(),
             against: None,
         };
         let mut arguments = std::env::args().skip(1);
@@ -41,12 +44,13 @@ impl Options {
                 "--against" => {
                     options.against = Some(arguments.next().expect("a binary follows").into())
                 }
+                "--binary" => options.binary = arguments.next().expect("a binary follows").into(),
                 "--keep" => options.keep = true,
                 "--stacks" => options.stacks = numbers(),
                 "--seconds" => options.typing = Duration::from_secs(numbers()[0] as u64),
                 "--quiet" => options.quiet = Duration::from_millis(numbers()[0] as u64),
                 other => {
-                    panic!("{other} is none of --stacks, --keep, --against, --seconds and --quiet")
+                    panic!("{other} is no option; see benches/options/mod.rs")
                 }
             }
         }

@@ -1,58 +1,33 @@
-//! Compares this build with another binary. They take turns, so a busy machine slows both alike.
+//! Compares the key presses of two builds. They take turns, so a busy machine slows both alike.
 
 use std::io;
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use crate::client::Client;
-use crate::editor::{Editor, EditorOptions};
 use crate::generate::saved_workspace::SavedWorkspace;
 use crate::keys::Typed;
+use crate::start::connect;
 use crate::table::{Column, Times};
 use crate::{BLOCK, SHARED_MODULE, location_with, process};
 
-const CHECKS: usize = 25;
 const KEYS: usize = 200;
 
-pub fn measure(workspace: &SavedWorkspace, other: &Path, column: &mut Column) -> io::Result<()> {
-    let programs = [Path::new(env!("CARGO_BIN_EXE_gantrycd-ls")), other];
+pub fn measure(
+    workspace: &SavedWorkspace,
+    programs: [&Path; 2],
+    column: &mut Column,
+) -> io::Result<()> {
     let caches = [
         workspace.beside("own-cache")?,
         workspace.beside("other-cache")?,
     ];
-    for (name, has_cache) in [
-        ("check without a cache", false),
-        ("check with a cache", true),
-    ] {
-        let ratio = take_turns(CHECKS, |side| {
-            time_check(
-                programs[side],
-                workspace.root(),
-                has_cache.then_some(&*caches[side]),
-            )
-        });
-        column.add(name, "≤ 1", ratio);
-    }
-
-    let options = EditorOptions {
-        watches_files: true,
-        requests_diagnostics: false,
-    };
-    let mut editors = [0, 1].map(|side| {
-        let mut server = Command::new(programs[side]);
-        let client = Client::run(
-            server.env("XDG_CACHE_HOME", &caches[side]),
-            workspace.root(),
-        );
-        Editor::connect(client, workspace.root(), &[""], options)
-    });
+    let mut editors = [0, 1].map(|side| connect(workspace, programs[side], &caches[side]));
     for (what, file) in [
         (
             "a stack's file",
             &*location_with("malformed-realm", &workspace.answers).path,
         ),
-        ("a module of 50 stacks", SHARED_MODULE),
+        ("a shared module", SHARED_MODULE),
         ("the largest file", &workspace.answers.largest),
     ] {
         let mut texts = editors.each_mut().map(|editor| {
@@ -95,17 +70,4 @@ fn take_turns(rounds: usize, mut measure: impl FnMut(usize) -> Duration) -> Stri
         "{:.2} × ({own:.2?} and {other:.2?})",
         own.div_duration_f64(other)
     )
-}
-
-fn time_check(program: &Path, root: &Path, cache: Option<&Path>) -> Duration {
-    let mut command = Command::new(program);
-    command.arg("check").arg(root).stdout(Stdio::null());
-    match cache {
-        Some(cache) => command.env("XDG_CACHE_HOME", cache),
-        None => command.env("GANTRYCD_LS_NO_CACHE", "1"),
-    };
-    let start = Instant::now();
-    let status = command.status().expect("the binary starts");
-    assert_eq!(status.code(), Some(1), "the workspace has errors");
-    start.elapsed()
 }

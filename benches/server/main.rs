@@ -5,7 +5,8 @@
 //! other stacks. `--keep` keeps the workspaces for the next run. The benchmark fails if an answer is
 //! wrong.
 //!
-//! `--against BINARY` compares `check` and key presses with those of another build instead.
+//! If terraform-ls is on the `PATH`, it runs beside the server. `--against BINARY` compares key presses
+//! with those of another build instead.
 
 #[path = "../../tests/support/client.rs"]
 #[allow(dead_code)]
@@ -20,6 +21,7 @@ mod keys;
 mod navigation;
 #[path = "../options/mod.rs"]
 mod options;
+mod peer;
 #[path = "../../tests/support/process.rs"]
 #[allow(dead_code)]
 mod process;
@@ -29,13 +31,13 @@ mod typing;
 
 use std::time::Duration;
 
-use generate::saved_workspace::SavedWorkspace;
+use generate::saved_workspace::{Restored, SavedWorkspace};
 use generate::{Answers, FileLine, Shape};
 use keys::Typed;
 use options::Options;
-use start::start;
+use peer::Peer;
+use start::Start;
 use table::{Column, Table};
-use typing::Restored;
 
 /// The longest time to wait for an answer.
 const MAX_WAIT: Duration = Duration::from_secs(600);
@@ -43,12 +45,17 @@ const MAX_WAIT: Duration = Duration::from_secs(600);
 fn main() -> std::io::Result<()> {
     let options = Options::read();
     let mut table = Table::default();
+    let mut smallest = None;
     for stacks in &options.stacks {
         let workspace = SavedWorkspace::new(Shape::with_stacks(*stacks), options.keep)?;
         let mut column = Column::new(*stacks);
         match &options.against {
-            Some(other) => compare::measure(&workspace, other, &mut column)?,
-            None => measure(&workspace, &options, &mut column)?,
+            Some(other) => compare::measure(&workspace, [&options.binary, other], &mut column)?,
+            None => {
+                let key = measure(&workspace, &options, &mut column)?;
+                let name = "key, 99th percentile ÷ that in the first workspace";
+                column.add_ratio(name, "≤ 1.2", key, Some(*smallest.get_or_insert(key)));
+            }
         }
         table.columns.push(column);
     }
@@ -62,29 +69,44 @@ const SHARED_MODULE: &str = "modules/v0/queue/main.tf";
 const BLOCK: &str = "\n\nresource \"aws_sqs_queue\" \"typed\" {\n  name = \"typed\"\n\n  tags = {\n    \
     \"gantrycd:resource-identity-realm\" = \"a b|\"\n  }\n}\n";
 
+/// Returns the 99th percentile of a key in a stack's file.
 fn measure(
     workspace: &SavedWorkspace,
     options: &Options,
     column: &mut Column,
-) -> std::io::Result<()> {
+) -> std::io::Result<Duration> {
     let answers = &workspace.answers;
     let opened = location_with("malformed-realm", answers);
     let cache = workspace.beside("cache")?;
-    let first = start(workspace, &cache, &opened.path, "first start", column);
-    first.finish();
-    let mut editor = start(workspace, &cache, &opened.path, "second start", column);
-    let server = editor.client.process();
-    let megabytes = |bytes: u64| format!("{:.0} MB", bytes as f64 / 1e6);
+    let peer = Peer::measure(workspace.root(), &opened.path)?;
+    let cat = workspace.time_cat()?.min(workspace.time_cat()?);
+    let mut first = Start::new(workspace, &options.binary, &cache, opened);
+    first.add_to(column, "first start");
+    let name = "first start: the opened file's findings ÷ terraform-ls";
+    column.add_ratio(name, "≤ 1", first.opened_file, peer.map(|it| it.start));
+    // The server saves its cache in the background.
+    first.editor.read_until_silent(Duration::from_secs(2));
+    let memory = process::memory(first.editor.client.process());
     column.add(
-        "memory after the start",
-        "",
-        megabytes(process::memory(server)),
+        "memory after the first start",
+        "≤ 135 MB",
+        megabytes(memory),
     );
+    first.editor.finish();
+    let second = Start::new(workspace, &options.binary, &cache, opened);
+    second.add_to(column, "second start");
+    let name = "second start: all findings ÷ cat";
+    column.add_ratio(name, "≤ 1", second.all_files, Some(cat));
+    let mut editor = second.editor;
+    let server = editor.client.process();
+    let memory = megabytes(process::memory(server));
+    column.add("memory after the second start", "≤ 135 MB", memory);
 
+    let mut key_times = Vec::new();
     let settings = "gantrycd.hcl";
     for (what, file) in [
         ("a stack's file", &*opened.path),
-        ("a module of 50 stacks", SHARED_MODULE),
+        ("a shared module", SHARED_MODULE),
         ("the largest file", &answers.largest),
         ("gantrycd.hcl", settings),
     ] {
@@ -105,7 +127,8 @@ fn measure(
         let keys = typed.keys(&mut editor);
         // processor time does not depend on other processes
         let spent = (process::processor_time(server) - before) / keys.len() as u32;
-        column.add(format!("key to its list, {what}"), "p99 ≤ 10 ms", keys);
+        column.add(format!("key to its list, {what}"), "", &keys);
+        key_times.push(keys);
         column.add_one(format!("processor time a key, {what}"), "", spent);
         let hovers = typed.hovers(&mut editor);
         column.add(format!("key and hover, {what}"), "", hovers);
@@ -121,6 +144,13 @@ fn measure(
             editor.close(file);
         }
     }
+
+    let key = key_times[0].percentile(99);
+    let name = "key, 99th percentile ÷ terraform-ls";
+    column.add_ratio(name, "≤ 0.1", key, peer.map(|it| it.key));
+    let [ordinary, in_module] = [0, 1].map(|file| key_times[file].percentile(50));
+    let name = "key in a shared module ÷ in a stack's file";
+    column.add_ratio(name, "≤ 2", in_module, Some(ordinary));
 
     let [here, there] = two_sides(answers);
     let [ended, begun] = keys::across(&mut editor, here, there);
@@ -154,7 +184,11 @@ fn measure(
     column.add("memory at the end", "", megabytes(process::memory(server)));
     column.add("peak memory", "", megabytes(process::peak_memory(server)));
     editor.finish();
-    Ok(())
+    Ok(key)
+}
+
+fn megabytes(bytes: u64) -> String {
+    format!("{:.0} MB", bytes as f64 / 1e6)
 }
 
 /// The location of a finding with this code.

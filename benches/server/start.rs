@@ -2,60 +2,89 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::time::Instant;
+use std::process::Command;
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
 use crate::MAX_WAIT;
+use crate::client::Client;
 use crate::editor::{Editor, EditorOptions};
-use crate::generate::Answers;
 use crate::generate::saved_workspace::SavedWorkspace;
+use crate::generate::{Answers, FileLine};
 use crate::table::Column;
 
-/// Starts a server, opens one file and waits for all diagnostics. They must be the expected ones.
-pub fn start(
-    workspace: &SavedWorkspace,
-    cache: &Path,
-    opened: &str,
-    name: &str,
-    column: &mut Column,
-) -> Editor {
-    let begin = Instant::now();
+/// A server that has sent all diagnostics, and the times until then.
+pub struct Start {
+    pub editor: Editor,
+    pub opened_file: Duration,
+    pub all_files: Duration,
+}
+
+impl Start {
+    /// Starts a server, opens the file with a finding, and waits for all diagnostics. They must be
+    /// the expected ones.
+    pub fn new(
+        workspace: &SavedWorkspace,
+        program: &Path,
+        cache: &Path,
+        opened: &FileLine,
+    ) -> Self {
+        let begin = Instant::now();
+        let mut editor = connect(workspace, program, cache);
+        editor.open_from_disk(&opened.path);
+        let has_finding = editor.read_until(MAX_WAIT, |it| {
+            let mut list = it
+                .diagnostics(&opened.path)
+                .into_iter()
+                .flat_map(|it| &it.list);
+            list.any(|it| it["range"]["start"]["line"] == opened.line)
+        });
+        assert!(has_finding, "no finding at {opened:?}");
+        let opened_file = begin.elapsed();
+        let wanted = wanted(&workspace.answers);
+        // Files arrive one by one. Those that are complete need no second look.
+        let mut missing = Vec::from_iter(&wanted);
+        editor.read_until(MAX_WAIT, |it| {
+            let is_complete = |(file, list): &mut (&String, &Vec<_>)| {
+                it.diagnostics(file)
+                    .is_some_and(|it| it.list.len() == list.len())
+            };
+            while missing.pop_if(is_complete).is_some() {}
+            missing.is_empty()
+        });
+        let all_files = begin.elapsed();
+        let found = found(&editor);
+        for (file, list) in &wanted {
+            assert_eq!(found.get(file), Some(list), "{file}");
+        }
+        assert_eq!(found.len(), wanted.len(), "other files have diagnostics");
+        Self {
+            editor,
+            opened_file,
+            all_files,
+        }
+    }
+
+    pub fn add_to(&self, column: &mut Column, name: &str) {
+        column.add_one(
+            format!("{name}: the opened file's findings"),
+            "",
+            self.opened_file,
+        );
+        column.add_one(format!("{name}: all findings"), "", self.all_files);
+    }
+}
+
+/// Starts and initializes a server.
+pub fn connect(workspace: &SavedWorkspace, program: &Path, cache: &Path) -> Editor {
     let options = EditorOptions {
         watches_files: true,
         requests_diagnostics: false,
     };
-    let mut editor = Editor::start(workspace.root(), &[""], cache, options);
-    column.add_one(format!("{name}: initialized"), "", begin.elapsed());
-    editor.open_from_disk(opened);
-    let has_diagnostics = editor.read_until(MAX_WAIT, |it| {
-        it.diagnostics(opened)
-            .is_some_and(|it| it.version.is_some())
-    });
-    assert!(has_diagnostics, "no diagnostics of {opened}");
-    column.add_one(
-        format!("{name}: the opened file's list"),
-        "",
-        begin.elapsed(),
-    );
-    let wanted = wanted(&workspace.answers);
-    let is_complete = editor.read_until(MAX_WAIT, |it| {
-        let diagnostics = it.all_diagnostics();
-        diagnostics.len() == wanted.len()
-            && *diagnostics.values().map(|it| it.len()).collect::<Vec<_>>()
-                == *wanted.values().map(Vec::len).collect::<Vec<_>>()
-    });
-    column.add_one(format!("{name}: the last list"), "", begin.elapsed());
-    let diagnostics = found(&editor);
-    for (file, list) in &wanted {
-        assert_eq!(diagnostics.get(file), Some(list), "{file}");
-    }
-    assert!(
-        is_complete,
-        "unexpected diagnostics: {:#?}",
-        diagnostics.keys()
-    );
-    editor
+    let mut server = Command::new(program);
+    let client = Client::run(server.env("XDG_CACHE_HOME", cache), workspace.root());
+    Editor::connect(client, workspace.root(), &[""], options)
 }
 
 /// Lines and codes by file.

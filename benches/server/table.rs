@@ -75,6 +75,21 @@ impl Column {
         self.rows.push((name, goal, value.to_string()));
     }
 
+    /// `reference` is `None` if it could not be measured.
+    pub fn add_ratio(
+        &mut self,
+        name: &str,
+        goal: &'static str,
+        time: Duration,
+        reference: Option<Duration>,
+    ) {
+        let ratio = reference.map(|reference| {
+            let ratio = time.div_duration_f64(reference);
+            format!("{ratio:.2} × {} ms", milliseconds(reference))
+        });
+        self.add(name, goal, ratio.as_deref().unwrap_or("not measured"));
+    }
+
     pub fn add_one(&mut self, name: String, goal: &'static str, time: Duration) {
         self.add(name, goal, format!("{} ms", milliseconds(time)));
     }

@@ -1,10 +1,11 @@
 //! Measures fast typing that does not wait for the server.
 
 use std::collections::VecDeque;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use crate::editor::Editor;
+use crate::generate::saved_workspace::Restored;
 use crate::process::processor_time;
 use crate::table::{Column, Times};
 use crate::{BLOCK, MAX_WAIT};
@@ -90,24 +91,5 @@ fn answered(
     {
         behind.add(editor.received - *sent);
         waiting.pop_front();
-    }
-}
-
-/// Restores the text of a file when it is dropped.
-pub struct Restored {
-    path: PathBuf,
-    text: String,
-}
-
-impl Restored {
-    pub fn new(path: PathBuf) -> Self {
-        let text = std::fs::read_to_string(&path).unwrap();
-        Self { path, text }
-    }
-}
-
-impl Drop for Restored {
-    fn drop(&mut self) {
-        _ = std::fs::write(&self.path, &self.text);
     }
 }
