@@ -167,14 +167,14 @@ impl PlanOption {
 fn check_attached(snapshot: &Snapshot, plan: &Arc<GivenPlan>) -> Result<(), PlanOptionError> {
     let mut attached = snapshot
         .stacks
-        .iter()
+        .iter_lazy()
         .filter_map(|stack| stack.plan.as_ref());
     if attached.any(|it| Arc::ptr_eq(&it.given, plan)) {
         return Ok(());
     }
     if snapshot
         .stacks
-        .iter()
+        .iter_lazy()
         .any(|stack| plan.stack_names.contains(&stack.name))
     {
         return Err(PlanOptionError::RepeatedStack);

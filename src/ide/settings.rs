@@ -155,7 +155,7 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
                 .filter_map(|block| block.labels.first().copied());
             let others = labels.filter(|label| label.span != word.span);
             let used: Vec<_> = others.map(|label| label.text).collect();
-            let names = snapshot.stacks.iter().map(|stack| &*stack.name);
+            let names = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
             let free = names.filter(|name| !used.contains(name));
             free.map(|name| (CompletionKind::Stack, name, "")).collect()
         }

@@ -107,7 +107,7 @@ pub fn find_resources(
     if let Some(wanted) = stack
         && snapshot.stack_id(wanted).is_none()
     {
-        let names = snapshot.stacks.iter().map(|it| it.name.to_string());
+        let names = snapshot.stacks.iter_lazy().map(|it| it.name.to_string());
         return Err(match find_nearest(wanted, None, names) {
             Some((name, _)) => format!("there is no stack {wanted}; did you mean {name}?"),
             None => format!("there is no stack {wanted}"),

@@ -114,8 +114,9 @@ impl<'a> Advisor<'a> {
     }
 
     fn steps_without_state(&self) -> impl Iterator<Item = NextStep> {
-        let stacks = self.snapshot.stacks.iter().filter(|it| it.state.is_none());
-        stacks.filter_map(|it| self.next_step(it))
+        let stacks = self.snapshot.stacks.iter_lazy();
+        let without_state = stacks.filter(|it| it.state.is_none());
+        without_state.filter_map(|it| self.next_step(it.force()))
     }
 }
 

@@ -14,7 +14,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use crate::generate::Random;
 use crate::number_from_environment;
-use versions::{FIXED_FILES, Version, changing_files};
+use versions::{EMPTY_STACKS, FIXED_FILES, Version, changing_files, state};
 
 struct Workspace(tempfile::TempDir);
 
@@ -91,6 +91,9 @@ fn the_output_is_the_same_with_and_without_the_cache() {
     let (workspace, files) = (Workspace(tempfile::tempdir().unwrap()), changing_files());
     for (file, text) in FIXED_FILES {
         workspace.write(file, &Version::Text((*text).into()));
+    }
+    for stack in EMPTY_STACKS {
+        workspace.write(&format!("{stack}/terraform.tfstate"), &state(stack, &[]));
     }
     for (file, versions) in &files {
         workspace.write(file, &versions[0]);

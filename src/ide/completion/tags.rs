@@ -169,9 +169,13 @@ impl TagCompleter<'_> {
         let readers = snapshot.stacks_affected_by(self.path);
         let is_only_typed = |realm: &str| {
             realm == typed && {
-                snapshot.stacks.iter().all(|stack| {
+                snapshot.stacks.iter_lazy().all(|stack| {
                     readers.contains(&stack.id)
-                        || !stack.realms.iter().any(|known| known.as_str() == realm)
+                        || !stack
+                            .outline
+                            .realms
+                            .iter()
+                            .any(|known| known.as_str() == realm)
                 })
             }
         };

@@ -54,6 +54,16 @@ pub const FIXED_FILES: &[(&str, &str)] = &[
     ),
 ];
 
+/// Only a stack with a state gets a prediction.
+pub const EMPTY_STACKS: &[&str] = &[
+    "linked",
+    "reader",
+    "reads-file",
+    "realms",
+    "units/one",
+    "variables",
+];
+
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"logs\" {\n  bucket = \"logs\"\n}\n";
 const POLICY: &str = "resource \"aws_s3_bucket_policy\" \"logs\" {\n  bucket = \"logs\"\n}\n";
 const CALL: &str = "module \"m\" {\n  source = \"../module\"\n}\n";
@@ -78,11 +88,6 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
         json!({ "arn": "arn:aws:sqs:eu-west-1:111122223333:jobs" }),
     );
     queue["module"] = json!("module.m");
-    let state = |lineage: &str, rows: &[&Value]| {
-        let outputs = json!({ "url": { "value": 1 } });
-        let state = json!({ "version": 4, "serial": 1, "lineage": lineage, "outputs": outputs, "resources": rows });
-        Version::Text(state.to_string())
-    };
     let logs = bucket("logs");
     vec![
         (
@@ -180,6 +185,12 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
             ],
         ),
     ]
+}
+
+pub fn state(lineage: &str, rows: &[&Value]) -> Version {
+    let outputs = json!({ "url": { "value": 1 } });
+    let state = json!({ "version": 4, "serial": 1, "lineage": lineage, "outputs": outputs, "resources": rows });
+    Version::Text(state.to_string())
 }
 
 fn text(parts: &[&str]) -> Version {
