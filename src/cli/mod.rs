@@ -73,7 +73,7 @@ enum Command {
     /// Draw the dependency graph of the stacks, with duplicates. Exit code: 0 done, 1 no such stack, 2
     /// could not run
     Graph(graph::GraphArgs),
-    /// Download remote states with your own `tofu` or `terraform`. Exit code: 0 done, 1 a stack failed,
+    /// Fetch remote states with your own login. Exit code: 0 done, 1 a stack failed,
     /// 2 could not run
     Refresh(refresh::RefreshArgs),
     /// Import a state file for a stack

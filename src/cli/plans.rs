@@ -17,6 +17,7 @@ use crate::checks::Finding;
 use crate::claims::Harm;
 use crate::plan::is_needed_argument;
 use crate::project::{GivenPlan, normalize};
+use crate::report::suggest_stacks_in;
 use crate::state::saved_plan::{PlanFileError, read_plan};
 use crate::text::nearest::nearest;
 
@@ -54,6 +55,8 @@ enum PlanOptionError {
     RepeatedStack,
     #[error("there is no such stack. {0}`gantrycd-ls status` lists all stacks")]
     UnknownStack(String),
+    #[error("this directory has a stack for each environment: {0}")]
+    Directory(String),
 }
 
 impl PlanOptions {
@@ -178,6 +181,10 @@ fn check_attached(snapshot: &Snapshot, plan: &Arc<GivenPlan>) -> Result<(), Plan
         .any(|stack| plan.stack_names.contains(&stack.name))
     {
         return Err(PlanOptionError::RepeatedStack);
+    }
+    let mut names = plan.stack_names.iter();
+    if let Some(help) = names.find_map(|name| suggest_stacks_in(snapshot, name)) {
+        return Err(PlanOptionError::Directory(help));
     }
     let similar = nearest(
         &plan.stack_names[0],

@@ -11,6 +11,7 @@ use crate::analysis::Snapshot;
 use crate::config::BackendConfig;
 use crate::plan::Stack;
 use crate::project::{DEFAULT_WORKSPACE, StackOrigin, is_editable, normalize, relative};
+use crate::report::suggest_stacks_in;
 use crate::settings::{StackName, StateSettings, Tool, compile_glob};
 use crate::state::StateFormat;
 
@@ -234,10 +235,10 @@ fn unknown_stack_message(snapshot: &Snapshot, name: &str) -> String {
     let nearest = names
         .map(|other| (strsim::damerau_levenshtein(other, name), other))
         .min();
-    let hint = match nearest {
+    let hint = suggest_stacks_in(snapshot, name).unwrap_or_else(|| match nearest {
         Some((..=2, nearest)) => format!("did you mean {nearest}?"),
         _ => "`gantrycd-ls status` lists them".to_owned(),
-    };
+    });
     format!("no stack of this workspace is called {name}: {hint}")
 }
 

@@ -145,6 +145,14 @@ pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
     format!("{subject} {}", Vec::from_iter(parts).join(", and "))
 }
 
+/// The help for a name that is a directory with several stacks, and no stack itself.
+pub(crate) fn suggest_stacks_in(snapshot: &Snapshot, directory: &str) -> Option<String> {
+    let stacks = snapshot.stacks.iter_lazy();
+    let stacks = stacks.filter(|stack| stack.origin.directory() == Some(directory));
+    let names: Vec<_> = stacks.map(|stack| stack.name.to_string()).collect();
+    (!names.is_empty()).then(|| format!("choose one of {}", join_names(names.into_iter(), ", ")))
+}
+
 /// `a, b and c`.
 fn join_with_and(names: impl IntoIterator<Item = String>) -> String {
     match &Vec::from_iter(names)[..] {

@@ -159,3 +159,29 @@ fn affected_prints_a_matrix_and_the_files_that_it_cannot_assign() {
         json!({ "version": 1, "stacks": [], "unused_files": ["other/prod.tfvars"] })
     );
 }
+
+#[test]
+fn a_directory_in_place_of_an_environment_gets_the_names_of_its_stacks() {
+    let workspace = Example::with_backend_file();
+    workspace.write("a/dev.tfbackend", "key = \"dev\"\n");
+    workspace.write("b/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    workspace.write(
+        "a/plan.txt",
+        include_str!("../cases/plans/no-changes/plan.json"),
+    );
+    for (directory, command) in [
+        ("", "check --plan a=a/plan.txt"),
+        ("a", "check --plan .=plan.txt"),
+        ("", "import-state a a/plan.txt"),
+    ] {
+        let refused = run(
+            &workspace.path(directory),
+            &Vec::from_iter(command.split(' ')),
+        );
+        assert_eq!(refused.code, Some(2));
+        assert!(
+            refused.err.ends_with(": choose one of a@dev, a@prod\n"),
+            "{refused:?}"
+        );
+    }
+}

@@ -43,10 +43,7 @@ impl ReportPrinter<'_> {
         self.write_field("state", status);
         if stack.state.is_some() {
             let (rows, claims) = (stack.records().len(), report.claim_count());
-            self.write_field(
-                "resources",
-                &format!("{rows}, of which {claims} have an identity"),
-            );
+            self.write_field("resources", &format!("{rows}, {claims} with an identity"));
         }
         self.write_dependencies("Reads from", &report.reads, |read| read.owner);
         self.write_dependencies("Is read by", &report.read_by, |read| read.reader);
