@@ -10,20 +10,25 @@
 //! other attribute, `@KEY=…` a key of the Terraform identity, and `␣` a space in a value.
 //! A line `output.NAME` is an output.
 //!
+//! Files below `github.com/acme/payments/` are not in the workspace. They are a repository that has
+//! published its stacks to the organization index.
+//!
 //! After `#- path (UTF-16)`, the file is saved in this encoding, and marks stand for the whole file.
 //!
 //! A `main.tf` with a `provider` block and no resources gets a lock file, so that it is a stack.
 
+mod elsewhere;
 mod wording;
 
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use serde_json::{Map, Value, json};
 
-use crate::analysis::{Snapshot, analyze};
+use crate::analysis::{Analyzer, Snapshot};
 use crate::checks::{self, Finding};
+use crate::elsewhere::IndexFacts;
 use crate::eval::Location;
 use crate::ide;
 use crate::identity::{Address, IdentityRegistry, Mode, PROVIDERS, TagScheme};
@@ -49,6 +54,7 @@ pub(crate) const UTF16_SUFFIX: &str = " (UTF-16)";
 /// A workspace in a temporary directory.
 pub(crate) struct Fixture {
     directory: tempfile::TempDir,
+    other_repository: OnceLock<tempfile::TempDir>,
     expected: Vec<ExpectedFinding>,
     /// The file with the cursor, and the byte offset.
     cursor: Option<(String, u32)>,
@@ -106,6 +112,7 @@ impl Fixture {
     fn with_line_endings(text: &str, lines: LineEndings) -> Self {
         let mut fixture = Self {
             directory: tempfile::tempdir().unwrap(),
+            other_repository: OnceLock::new(),
             expected: Vec::new(),
             cursor: None,
         };
@@ -180,7 +187,15 @@ impl Fixture {
     }
 
     pub(crate) fn path(&self, path: &str) -> std::path::PathBuf {
-        self.directory.path().join(path)
+        match path.strip_prefix(elsewhere::OTHER_REPOSITORY) {
+            Some(rest) => {
+                let other = self
+                    .other_repository
+                    .get_or_init(|| tempfile::tempdir().unwrap());
+                other.path().join(rest.trim_start_matches('/'))
+            }
+            None => self.directory.path().join(path),
+        }
     }
 
     /// The file with the cursor, and the byte offset.
@@ -196,7 +211,23 @@ impl Fixture {
     }
 
     pub(crate) fn snapshot(&self) -> Snapshot {
-        analyze(&mut self.workspace())
+        self.analyze(&mut self.workspace())
+    }
+
+    fn analyze(&self, workspace: &mut Workspace) -> Snapshot {
+        let mut analyzer = Analyzer::default();
+        let (snapshot, _) = analyzer.update(workspace);
+        let Some(facts) = self.index_facts(&snapshot) else {
+            return snapshot;
+        };
+        facts.apply(workspace, &mut analyzer);
+        analyzer.update(workspace).0
+    }
+
+    /// `None` unless the fixture has a second repository.
+    pub(crate) fn index_facts(&self, snapshot: &Snapshot) -> Option<IndexFacts> {
+        let root = self.other_repository.get()?.path();
+        Some(elsewhere::index_facts(snapshot, root))
     }
 }
 
@@ -323,7 +354,7 @@ pub(crate) fn check_with_syntax_errors(text: &str) {
 fn assert_findings(fixture: Fixture, editor: &Settings, is_counted: impl Fn(&Finding) -> bool) {
     let mut workspace = fixture.workspace();
     workspace.set_variables(&editor.variables);
-    let snapshot = analyze(&mut workspace);
+    let snapshot = fixture.analyze(&mut workspace);
     let mut findings = checks::run(&snapshot, editor);
     for finding in &findings {
         wording::assert_well_worded(&snapshot, finding);

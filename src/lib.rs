@@ -23,6 +23,8 @@ pub mod identity;
 
 pub mod state;
 
+pub mod organization_index;
+
 pub mod config;
 
 pub mod settings;
@@ -48,6 +50,8 @@ mod setup;
 mod fetch;
 
 mod github_sync;
+
+mod elsewhere;
 
 pub mod ide;
 

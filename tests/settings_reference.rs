@@ -164,7 +164,9 @@ fn configuration() -> Value {
     for (name, key) in keys.iter() {
         let inner = keys.within(key);
         // VS Code shows a checkbox for each flag
-        let is_flag = |key: &SettingsKey| matches!(key.value, SettingsValue::Bool(_));
+        // and a field for each text
+        let is_flag =
+            |key: &SettingsKey| matches!(key.value, SettingsValue::Bool(_) | SettingsValue::Text);
         if inner.iter().count() > 0 && inner.iter().all(|(_, key)| is_flag(key)) {
             for (flag, key) in inner.iter() {
                 properties[format!("gantrycd.{name}.{flag}")] = schema(inner, key, key.about);
@@ -176,7 +178,10 @@ fn configuration() -> Value {
         properties[format!("gantrycd.{name}")] = schema;
     }
     for (name, property) in properties.as_object_mut().expect("it is one") {
-        if !name.starts_with("gantrycd.server.") {
+        if name == "gantrycd.index.server" {
+            // a repository must not choose where the user's password is sent
+            property["scope"] = json!("machine");
+        } else if !name.starts_with("gantrycd.server.") {
             property["scope"] = json!("window");
         }
     }
@@ -211,6 +216,7 @@ fn schema(keys: SettingsKeys, key: &SettingsKey, about: &str) -> Value {
         SettingsValue::Globs => json!({ "type": "array", "items": { "type": "string" } }),
         SettingsValue::Variables | SettingsValue::Environment => json!({ "type": "object" }),
         SettingsValue::Bool(default) => json!({ "type": "boolean", "default": default }),
+        SettingsValue::Text => json!({ "type": ["string", "null"], "default": null }),
         SettingsValue::Number(range) => json!({ "type": "integer", "minimum": range.start() }),
         _ => panic!("an editor cannot set {}", key.name),
     };

@@ -4,6 +4,7 @@
 mod configuration_digest;
 mod deleted_blocks;
 mod diff;
+mod elsewhere;
 mod indexes;
 mod module_nodes;
 mod skipped_files;

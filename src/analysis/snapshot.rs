@@ -24,6 +24,7 @@ use crate::terragrunt::DeclaredDependency;
 use crate::text::{Source, Span};
 
 use super::deleted_blocks::DeletedBlocks;
+use super::elsewhere::Elsewhere;
 use super::units::UnitIndex;
 
 /// Cheap to clone. Paths are slow to compare, so it has no order.
@@ -47,6 +48,7 @@ pub struct Snapshot {
     /// All stacks, sorted by name.
     pub stacks: Stacks,
     pub(crate) claims: ClaimIndex,
+    pub(super) elsewhere: Option<Arc<Elsewhere>>,
     pub(super) files: PathMap<Arc<ConfigFile>>,
     pub(super) deleted_blocks: DeletedBlocks,
     /// The data files of all stacks.
@@ -80,16 +82,6 @@ impl Snapshot {
 
     pub(crate) fn duplicate_group(&self, key: &ObjectKey) -> Option<&DuplicateGroup> {
         self.claims.duplicates.get(key).map(|it| &**it)
-    }
-
-    /// The duplicates that the finding of `parent` lists as settings, such as a bucket's policy.
-    pub(crate) fn listed_settings(&self, parent: &DuplicateGroup) -> Vec<&DuplicateGroup> {
-        self.claims.listed_settings(parent)
-    }
-
-    /// Whether the finding of another duplicate lists this one as a setting.
-    pub(crate) fn is_listed_setting(&self, setting: &DuplicateGroup) -> bool {
-        self.claims.is_listed_setting(setting)
     }
 
     /// All dependencies between stacks, sorted by reader.
@@ -162,11 +154,12 @@ impl Snapshot {
     /// The identity that a dependency is about: the recorded one, or the planned one if the
     /// dependency does not exist yet. `None` if a whole state is read.
     pub(crate) fn object_of(&self, dependency: &StackDependency) -> Option<&Identity> {
-        let owner = self.row(dependency.owner.row()?);
-        if dependency.timing.is_recorded() {
-            owner.recorded_claim()
-        } else {
-            owner.planned_claim()
+        let (owner, is_recorded) = (dependency.owner.row()?, dependency.timing.is_recorded());
+        match (owner.stack.is_elsewhere(), is_recorded) {
+            (false, true) => self.row(owner).recorded_claim(),
+            (false, false) => self.row(owner).planned_claim(),
+            (true, true) => self.row(dependency.reader.row()?).lookup.as_deref(),
+            (true, false) => self.row(dependency.reader.row()?).planned_lookup(),
         }
     }
 
@@ -300,7 +293,7 @@ impl Snapshot {
     }
 
     /// The stacks that have a file among their `var_files` or backend files.
-    pub(super) fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = StackId> {
+    pub(crate) fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = StackId> {
         let is_passed = self.sources.is_passed(path) || self.file(path).is_none();
         let stacks = self.stacks.iter_lazy().take_while(move |_| is_passed);
         stacks.filter(|stack| stack.is_passed(path)).map(|it| it.id)
@@ -504,15 +497,20 @@ impl Snapshot {
     pub(crate) fn target_location(&self, target: impl Into<RowOrStack>) -> Option<Location> {
         let target = target.into();
         match target.row() {
+            _ if target.stack.is_elsewhere() => None,
             Some(row) => self.location(row).or_else(|| self.state_location(row)),
             None => self.stacks[target.stack].location(),
         }
     }
 
-    /// The start of the state file that contains a row.
+    /// The start of the state file that contains a row. A published state has no file.
     pub(crate) fn state_location(&self, row: RowRef) -> Option<Location> {
+        let stack = self.stack(row);
+        if stack.published.is_some() && stack.plan.is_none() {
+            return stack.backend_location();
+        }
         Some(Location::new(
-            &self.stack(row).state.as_ref()?.path,
+            &stack.state.as_ref()?.path,
             Span::empty_at(0),
         ))
     }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::claims::{ClaimIndex, StackFacts};
+use crate::claims::{ClaimIndex, OtherStacks, StackFacts};
 use crate::config::{MissingFiles, Module};
 use crate::github::paths::owning_directory;
 use crate::plan::{DataFiles, LazyStack, Stacks, plan_stack};
@@ -39,9 +39,16 @@ pub fn analyze(workspace: &mut Workspace) -> Snapshot {
 #[derive(Default)]
 pub struct Analyzer {
     cache: Option<AnalysisCache>,
+    other_stacks: Arc<OtherStacks>,
 }
 
 impl Analyzer {
+    /// Sets the stacks of other repositories for the next update.
+    pub(crate) fn set_other_stacks(&mut self, workspace: &mut Workspace, new: &Arc<OtherStacks>) {
+        workspace.pending_changes.other_stacks |= !Arc::ptr_eq(&self.other_stacks, new);
+        self.other_stacks = new.clone();
+    }
+
     /// Analyses what changed since the last call. Returns the new snapshot, and how it differs from
     /// the last one.
     pub fn update(&mut self, workspace: &mut Workspace) -> (Snapshot, SnapshotDiff) {
@@ -85,6 +92,9 @@ impl Analyzer {
         }
         cache.is_new = false;
         let mut diff = cache.snapshot.update_indexes(&previous, facts);
+        cache
+            .snapshot
+            .update_elsewhere(&self.other_stacks, &mut diff);
         diff.files = changes.files;
         cache.update_data_files(&previous, &mut diff);
         cache.update_skipped_files(&mut diff);
@@ -166,6 +176,7 @@ impl AnalysisCache {
                 registry: workspace.registry.clone(),
                 stacks: Stacks::default(),
                 claims: ClaimIndex::default(),
+                elsewhere: None,
                 files: Default::default(),
                 deleted_blocks: Default::default(),
                 data_files: Arc::default(),

@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::analysis::Snapshot;
 use crate::claims::{Harm, ObjectKey, RowRef};
 use crate::eval::Location;
+use crate::organization_index::IndexRow;
 use crate::project::StackId;
 use crate::text::end_sentence;
 
@@ -76,6 +77,9 @@ pub struct Finding {
     pub(crate) cycle: Option<Arc<[StackId]>>,
     /// Other locations that explain the problem.
     pub related: Vec<RelatedLocation>,
+    /// The resources of other repositories that explain the problem.
+    #[serde(skip)]
+    pub(crate) elsewhere: Box<[Arc<IndexRow>]>,
     /// The stacks whose states prove the problem.
     pub(crate) source_stacks: Vec<StackId>,
     /// Whether the underlined text has no effect, so that editors may fade it.
@@ -143,6 +147,7 @@ impl Check {
             object: None,
             cycle: None,
             related: Vec::new(),
+            elsewhere: Box::default(),
             source_stacks: Vec::new(),
             is_unnecessary: false,
             has_custom_severity: false,

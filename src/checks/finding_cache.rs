@@ -37,7 +37,7 @@ pub(crate) struct FindingCache<'a> {
 impl<'a> FindingCache<'a> {
     /// `editor` are the settings of an editor. `None` if no finding can be cached.
     pub(crate) fn new(cache: &'a Cache, snapshot: &'a Snapshot, editor: &Settings) -> Option<Self> {
-        if snapshot.has_deleted_blocks() {
+        if snapshot.has_deleted_blocks() || snapshot.claims_elsewhere().is_some() {
             return None;
         }
         let settings = Settings::merged(snapshot, editor);

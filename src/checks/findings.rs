@@ -10,7 +10,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use crate::analysis::{MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff};
-use crate::claims::SharedKey;
+use crate::claims::{ClaimIndex, SharedKey};
 use crate::project::{StackId, is_editable};
 use crate::settings::Settings;
 
@@ -49,7 +49,9 @@ impl Findings {
         };
         findings.check_all_files(snapshot);
         findings.check_stacks(snapshot, snapshot.stacks.ids().collect(), cache);
-        findings.check_shared(snapshot, snapshot.claims.shared_keys().collect(), cache);
+        let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
+        let keys = Vec::from_iter(BTreeSet::from_iter(keys));
+        findings.check_shared(snapshot, keys, cache);
         findings.update_cross_stack(snapshot);
         findings
     }
@@ -271,6 +273,7 @@ impl Findings {
         for finding in &mut findings {
             self.settings.apply_severity(finding);
             state_age::append_state_age(snapshot, &self.settings.states, finding);
+            state_age::append_published_age(&self.settings.states, finding);
             if let Some(generator) = snapshot.generator(&finding.location.path) {
                 finding.notes.push(generator.describe());
             }

@@ -4,6 +4,7 @@
 //! checks, and update their findings after an edit.
 
 mod allow;
+mod elsewhere;
 mod finding;
 mod finding_cache;
 mod finding_store;
@@ -22,14 +23,17 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
+pub(crate) use elsewhere::published_age;
 pub use finding::{Finding, RelatedLocation, Severity};
 pub(crate) use finding_cache::FindingCache;
 pub use finding_store::FindingsByFile;
 pub use findings::Findings;
 pub use fixes::{Edit, Fix, ignore_comment_fix};
 pub(crate) use fixes::{FixLister, list_fixes};
+pub(crate) use rules::emulator_without_realm::uses_emulator;
 pub use rules::{ALL, UnreachedTag, find_cycles, unreached_tag};
 pub use settings::CHECK_CODES;
+pub(crate) use settings::has_settings_errors;
 pub use state_age::format_age;
 
 use crate::analysis::Snapshot;

@@ -1,8 +1,10 @@
 //! Applies settings to checks and their findings.
 
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use crate::analysis::Snapshot;
+use crate::config::ConfigFile;
 use crate::project::StackDefinition;
 use crate::settings::{Settings, SettingsProblem, SeveritySetting, StateSettings};
 
@@ -30,6 +32,15 @@ pub(super) fn settings_problems(snapshot: &Snapshot) -> Vec<SettingsProblem> {
     file.map_or_else(Vec::new, |file| {
         Settings::find_problems(file, CHECK_CODES, &stacks)
     })
+}
+
+/// Whether `gantrycd.hcl` cannot be read, or has a mistake. The name of a stack that this checkout
+/// does not know is none.
+pub(crate) fn has_settings_errors(snapshot: &Snapshot) -> bool {
+    let has_errors = |file: &Arc<ConfigFile>| {
+        !file.syntax_errors().is_empty() || Settings::has_problems(file, CHECK_CODES)
+    };
+    snapshot.unread_workspace_file().is_some() || snapshot.workspace_file().is_some_and(has_errors)
 }
 
 impl Settings {
@@ -93,8 +104,12 @@ impl SeveritySetting {
 impl StateSettings {
     /// The maximum age in days, if the cached state of a stack is older.
     pub fn is_old(&self, stack: &StackDefinition, now: SystemTime) -> Option<u64> {
+        self.exceeded_days(now.duration_since(stack.state.as_ref()?.modified?).ok()?)
+    }
+
+    /// The maximum age in days, if `age` is more.
+    pub(super) fn exceeded_days(&self, age: Duration) -> Option<u64> {
         let days = self.max_age_days?;
-        let age = now.duration_since(stack.state.as_ref()?.modified?).ok()?;
         (age > Duration::from_secs(days.saturating_mul(24 * 60 * 60))).then_some(days)
     }
 }

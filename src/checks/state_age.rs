@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 use crate::analysis::Snapshot;
 use crate::settings::StateSettings;
 
-use super::{Finding, join_names};
+use super::{Finding, join_names, published_age};
 
 /// Formats an age: `less than a minute`, `one hour`, `3 days`.
 pub fn format_age(age: Duration) -> String {
@@ -55,6 +55,15 @@ pub(super) fn append_state_age(
     } else {
         format!("the cached states of {names} are up to {age} old")
     });
+}
+
+/// Adds a note if a stack of another repository was published longer ago than the settings allow.
+pub(super) fn append_published_age(settings: &StateSettings, finding: &mut Finding) {
+    let oldest = finding.elsewhere.iter().map(|row| published_age(row)).max();
+    if let Some(days) = oldest.and_then(|age| settings.exceeded_days(age)) {
+        let note = format!("a published state is older than `states.max_age_days` ({days})");
+        finding.notes.push(note);
+    }
 }
 
 #[cfg(test)]

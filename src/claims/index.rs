@@ -36,6 +36,8 @@ pub(crate) struct ClaimIndex {
     watched_objects: OrdMap<StackId, OrdSet<ObjectKey>>,
     /// By the stack of the reader, sorted by address.
     pub(super) dependencies: OrdMap<StackId, Arc<[StackDependency]>>,
+    /// Whether it can also have stacks of other repositories. See [`Self::compares`].
+    is_between_repositories: bool,
 }
 
 /// The changes of an index update.
@@ -56,6 +58,24 @@ pub(super) struct FactsChange {
 impl ClaimIndex {
     pub(crate) fn facts(&self, stack: StackId) -> &StackFacts {
         &self.stacks[&stack]
+    }
+
+    pub(crate) fn shared_facts(&self, stack: StackId) -> Option<Arc<StackFacts>> {
+        self.stacks.get(&stack).cloned()
+    }
+
+    /// A copy to which the stacks of other repositories can be added.
+    pub(crate) fn for_other_repositories(&self) -> Self {
+        Self {
+            is_between_repositories: true,
+            ..self.clone()
+        }
+    }
+
+    /// Whether this index reports the harm between two stacks. The index with other repositories
+    /// leaves the harm within the workspace to the index without them.
+    pub(crate) fn compares(&self, a: StackId, b: StackId) -> bool {
+        !self.is_between_repositories || a.is_elsewhere() != b.is_elsewhere()
     }
 
     pub(crate) fn has_stack(&self, stack: StackId) -> bool {

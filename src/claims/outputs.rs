@@ -15,10 +15,10 @@ use super::{ClaimIndex, Harm, Usage, harm};
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(super) struct OutputUse {
     pub state: Arc<StateAddress>,
-    name: ArcStr,
+    pub name: ArcStr,
     /// Whether the stack's plan certainly fails without the output.
-    is_required: bool,
-    is_mocked_without_outputs: bool,
+    pub is_required: bool,
+    pub is_mocked_without_outputs: bool,
 }
 
 /// An output that other stacks need, and that its state lacks after the owner's next apply.
@@ -65,7 +65,7 @@ impl ClaimIndex {
             for (reader, used) in self.uses_of_outputs(state) {
                 let is_mocked =
                     used.is_mocked_without_outputs && outputs.planned().next().is_none();
-                let is_required = used.is_required && !is_mocked;
+                let is_required = used.is_required && !is_mocked && self.compares(owner, reader);
                 if is_required && outputs.will_lack(&used.name) && *used.state == *state {
                     readers.entry(&used.name).or_default().push(reader);
                 }
@@ -98,7 +98,9 @@ impl ClaimIndex {
         let usage = Usage::Reads {
             may_find_successor: false,
         };
+        // Nothing is known about the next apply in another repository.
         let action = self.facts(owner).outputs.actions.get(name);
+        let action = action.filter(|_| !owner.is_elsewhere());
         MissingOutput {
             state,
             name,

@@ -10,9 +10,13 @@ use super::{ClaimIndex, Overlap, RowRef};
 
 impl ClaimIndex {
     /// The overlaps that have a finding of their own.
-    pub(crate) fn reported_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = &Overlap> {
-        self.distinct_overlaps(key)
-            .filter(|overlap| !self.is_listed(overlap))
+    pub(crate) fn reported_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = Overlap> {
+        let unlisted = self.distinct_overlaps(key).filter(|it| !self.is_listed(it));
+        unlisted.cloned().filter_map(|mut overlap| {
+            let cause = overlap.cause.stack;
+            overlap.others.retain(|row| self.compares(cause, row.stack));
+            (!overlap.others.is_empty()).then_some(overlap)
+        })
     }
 
     /// All overlaps, in no useful order.

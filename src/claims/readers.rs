@@ -69,7 +69,8 @@ impl<'a> ObjectRemoval<'a> {
                 successor.resource_type == object.address.resource_type
                     && successor.name.may_match(wanted)
             });
-        !self.index.facts(reader).state.is_same(&stack.state)
+        self.index.compares(stack.id, reader)
+            && !self.index.facts(reader).state.is_same(&stack.state)
             && harm(role.action, Usage::Reads { may_find_successor }).is_some()
     }
 }

@@ -323,7 +323,7 @@ mod tests {
     const NEAR_MISS: &str = "# gantrycd.resource-identity: ignore=true\nlocals {}\n";
 
     fn read(fixture: &Fixture) -> LoadedWorkspace {
-        LoadedWorkspace::new(&mut fixture.workspace())
+        LoadedWorkspace::new(fixture.workspace())
     }
 
     fn find_all(read: &LoadedWorkspace) -> Vec<Finding> {

@@ -133,12 +133,12 @@ fn fingerprint(
     let path = snapshot.relative(&finding.location.path);
     let mut hash = Sha256::new();
     // A further reader or victim has no finding of its own, but it is new harm.
-    let readers = finding
-        .related
-        .iter()
-        .filter(|_| finding.harm == Some(Harm::Breaks) || finding.lists_victims);
-    let readers: Vec<_> = readers
-        .map(|reader| snapshot.relative(&reader.location.path))
+    let here = finding.related.iter();
+    let here = here.map(|reader| snapshot.relative(&reader.location.path));
+    let elsewhere = finding.elsewhere.iter();
+    let readers: Vec<_> = here
+        .chain(elsewhere.map(|reader| reader.stack.stack_key.to_string().into()))
+        .filter(|_| finding.harm == Some(Harm::Breaks) || finding.lists_victims)
         .collect();
     let underlined = normalize(source.map_or("", |it| it.slice(finding.location.span)));
     let parts = [

@@ -14,6 +14,7 @@ use crate::report::count_noun;
 
 use super::baseline::Baseline;
 use super::coverage::{require_inventories, require_states};
+use super::index::lookup::{IndexLookup, is_checked};
 use super::output::{self, CheckFormat, CheckReport, OutputOptions, ReportFile};
 use super::plans::{PlanOptions, is_harm_of_plan};
 use super::{LoadedWorkspace, apply};
@@ -58,6 +59,9 @@ pub(super) struct CheckArgs {
     /// Exit with 2 if a stack has no readable state, or one older than `states.max_age_days`
     #[arg(long)]
     require_states: bool,
+    /// Exit with 2 if the organization index is not configured or does not answer
+    #[arg(long)]
+    require_index: bool,
     /// When to print colours: `auto` means on a terminal, unless NO_COLOR is set
     #[arg(long, value_name = "WHEN", value_enum, default_value_t)]
     color: ColorChoice,
@@ -133,6 +137,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         duration.set(start.elapsed());
         findings
     };
+    let index = IndexLookup::start(arguments.require_index)?;
     let mut read = arguments.plans.load_workspace(&arguments.paths[0])?;
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
     // The findings of other stacks are not printed, but the check needs their states.
@@ -140,7 +145,8 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         !parts.iter().any(|part| stack.directory.starts_with(part))
     });
     let mut has_write_errors = false;
-    let findings = if arguments.fix {
+    let mut findings = None;
+    if arguments.fix {
         let applied = apply::apply(read, find);
         for change in applied.changes.iter().filter(|_| !arguments.quiet) {
             super::print_message(format!("fixed: {change}"));
@@ -150,10 +156,12 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         }
         has_write_errors = !applied.errors.is_empty();
         read = applied.workspace;
-        applied.findings
-    } else {
-        find(&read)
-    };
+        findings = Some(applied.findings).filter(|_| index.is_none());
+    }
+    if let Some(index) = index {
+        index.add_to(&mut read, |stack| is_checked(stack, &parts))?;
+    }
+    let findings = findings.unwrap_or_else(|| find(&read));
     read.stats.add_phase("checks", duration.get());
     let start_of_output = Instant::now();
     arguments.write_reports(&CheckReport::new(&read, &findings))?;
@@ -182,7 +190,11 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
 }
 
 fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String> {
-    let read = super::load_workspace(&arguments.paths[0])?;
+    let index = IndexLookup::start(arguments.require_index)?;
+    let mut read = super::load_workspace(&arguments.paths[0])?;
+    if let Some(index) = index {
+        index.add_to(&mut read, |stack| !stack.origin.is_external())?;
+    }
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
     arguments.check_states(&read.snapshot)?;
     let findings = read.find_all();

@@ -10,10 +10,11 @@ use crate::analysis::Snapshot;
 use crate::checks::{self, Check};
 use crate::fetch::stack_states_json;
 use crate::plan::Stack;
+use crate::project::StackId;
 use crate::report::json::{FORMAT_VERSION, format_json};
 use crate::report::{
     Explanation, OutputSyntax, QueryKind, ResourceMatches, StackReport, explanation_json,
-    find_resources, render_stacks, render_text,
+    find_resources, relations_elsewhere, render_stacks, render_text,
 };
 use crate::settings::Settings;
 use crate::setup::Advisor;
@@ -21,6 +22,8 @@ use crate::state::merge_objects;
 use crate::text::nearest::nearest;
 
 use super::affected::invocation_json;
+use super::index::lookup::IndexLookup;
+use super::index::owners;
 use super::plans::{PlanOptions, Redaction};
 use super::stack_argument::possible_names;
 use super::status::{describe_status, next_step_json};
@@ -49,16 +52,34 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
         super::print_as(arguments.syntax(), &arguments.render_check(check))?;
         return Ok(ExitCode::SUCCESS);
     }
-    let loaded = arguments.plans.load_workspace(&arguments.workspace.path)?;
+    let mut index = IndexLookup::start(false)?;
+    let mut loaded = match arguments.plans.load_workspace(&arguments.workspace.path) {
+        Ok(loaded) => loaded,
+        // The organization index knows an id outside of any workspace too.
+        Err(error) if arguments.plans.is_empty() => {
+            return arguments.print_users(index)?.ok_or(error);
+        }
+        Err(error) => return Err(error),
+    };
+    let directory = std::env::current_dir().map_err(|it| it.to_string())?;
+    let matching = index
+        .as_ref()
+        .map(|_| matching_stacks(&loaded.snapshot, arguments, &directory));
+    let matching = matching.unwrap_or_default();
+    if let Some(index) = index.take_if(|_| !matching.is_empty()) {
+        index.add_to(&mut loaded, |stack| matching.contains(&stack.id))?;
+    }
     let snapshot = &loaded.snapshot;
     let redaction = Redaction::new(snapshot).map_err(|it| it.to_string())?;
     super::warn_unreadable_states(snapshot);
-    let directory = std::env::current_dir().map_err(|it| it.to_string())?;
     let output = match find_resources(snapshot, subject, &directory, stack) {
         Ok(found) => arguments.render_resources(snapshot, &found),
         Err(message) if stack.is_some() => return arguments.fail(&redaction.apply(message)),
         Err(message) => match &find_stacks(snapshot, subject, &directory)[..] {
             [] => {
+                if let Some(code) = arguments.print_users(index)? {
+                    return Ok(code);
+                }
                 let message = suggest_name(snapshot, subject).unwrap_or(message);
                 return arguments.fail(&redaction.apply(message));
             }
@@ -67,6 +88,19 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
     };
     super::print_as(arguments.syntax(), &redaction.apply(output))?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// The stacks of the resources that match the subject, else the stacks that it names.
+fn matching_stacks(snapshot: &Snapshot, arguments: &ExplainArgs, current: &Path) -> Vec<StackId> {
+    let subject = &arguments.subject;
+    match find_resources(snapshot, subject, current, arguments.stack.as_deref()) {
+        Ok(found) => found.matches.iter().map(|it| it.stack).collect(),
+        Err(_) => Vec::from_iter(
+            find_stacks(snapshot, subject, current)
+                .iter()
+                .map(|it| it.id),
+        ),
+    }
 }
 
 /// The stack that a name or a path means. Without one, all stacks of that directory.
@@ -114,6 +148,7 @@ impl ExplainArgs {
             "not_found": null,
             "resources": [],
             "more": 0,
+            "elsewhere": [],
         });
         format_json(&merge_objects([empty, fields]))
     }
@@ -127,6 +162,24 @@ impl ExplainArgs {
             )?;
         }
         Ok(ExitCode::from(1))
+    }
+
+    /// Prints the stacks of the organization index that use the subject as an id. `None` if there are
+    /// none.
+    fn print_users(&self, index: Option<IndexLookup>) -> Result<Option<ExitCode>, String> {
+        let users = owners::find_users(index, &self.subject)?;
+        if users.is_empty() {
+            return Ok(None);
+        }
+        let output = if self.is_json() {
+            self.document(
+                json!({ "asked": "identity", "elsewhere": owners::relations_json(&users) }),
+            )
+        } else {
+            owners::render_text(&users)
+        };
+        super::print_as(self.syntax(), &output)?;
+        Ok(Some(ExitCode::SUCCESS))
     }
 
     fn render_check(&self, check: &Check) -> String {
@@ -144,9 +197,13 @@ impl ExplainArgs {
         let explanations: Vec<_> = matches
             .map(|it| Explanation::new(snapshot, &findings, it))
             .collect();
+        let rows: Vec<_> = found.matches.iter().filter_map(|it| it.row).collect();
+        let elsewhere = relations_elsewhere(snapshot, &rows);
         if !self.is_json() {
             let coloured = super::is_stdout_coloured();
-            return render_text(snapshot, &self.subject, found, &explanations, coloured);
+            let text = render_text(snapshot, &self.subject, found, &explanations, coloured);
+            let separator = if elsewhere.is_empty() { "" } else { "\n" };
+            return text + separator + &owners::render_text(&elsewhere);
         }
         let resources = explanations.iter();
         self.document(json!({
@@ -157,6 +214,7 @@ impl ExplainArgs {
             },
             "resources": resources.map(|it| explanation_json(snapshot, it)).collect::<Vec<_>>(),
             "more": found.omitted,
+            "elsewhere": owners::relations_json(&elsewhere),
         }))
     }
 

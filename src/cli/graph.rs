@@ -8,6 +8,8 @@ use clap::ValueEnum;
 use crate::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
 use crate::report::count_noun;
 
+use super::index::lookup::IndexLookup;
+
 /// Arguments of `graph`.
 #[derive(clap::Args)]
 pub(super) struct GraphArgs {
@@ -30,6 +32,9 @@ pub(super) struct GraphArgs {
     /// root, {line} and {column} count from 1
     #[arg(long, value_name = "TEMPLATE", default_value = DEFAULT_LINKS, value_parser = parse_links)]
     links: String,
+    /// Add the direct neighbours in other repositories, from the organization index
+    #[arg(long)]
+    index: bool,
     /// Write the graph to FILE
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -65,9 +70,17 @@ fn parse_links(text: &str) -> Result<String, String> {
 /// Draws the graph. The exit code is 1 if no stack or realm matches.
 pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
     let realm = arguments.realm.as_deref();
-    let selection =
+    let mut selection =
         Selection::new(&arguments.stacks, arguments.depth, realm).map_err(|it| it.to_string())?;
-    let read = super::load_workspace(&arguments.path)?;
+    selection.has_neighbours = arguments.index;
+    let index = arguments
+        .index
+        .then(|| IndexLookup::start(true))
+        .transpose()?;
+    let mut read = super::load_workspace(&arguments.path)?;
+    if let Some(index) = index.flatten() {
+        index.add_to(&mut read, |stack| !stack.origin.is_external())?;
+    }
     super::warn_unreadable_states(&read.snapshot);
     let graph = match Graph::new(&read.snapshot, &selection) {
         Ok(graph) => graph,

@@ -4,13 +4,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
-use crate::analysis::{Snapshot, analyze};
+use crate::analysis::{Analyzer, Snapshot};
 use crate::cache::Cache;
 use crate::checks::{self, Finding, FindingCache, Findings};
 use crate::identity::IdentityRegistry;
 use crate::project::{GivenPlan, Workspace};
 use crate::settings::Settings;
 
+use super::index::lookup::IndexSummary;
 use super::progress::with_progress_bar;
 use super::stats::Stats;
 
@@ -23,6 +24,10 @@ pub(super) struct LoadedWorkspace {
     /// Counts and timings, for `--stats`.
     pub(super) stats: Stats,
     pub(super) cache: Option<UnsavedCache>,
+    /// These two update the snapshot with the answers of the organization index.
+    pub(super) workspace: Workspace,
+    pub(super) analyzer: Analyzer,
+    pub(super) index: IndexSummary,
 }
 
 /// Dropping it saves the cache.
@@ -38,11 +43,11 @@ impl Drop for UnsavedCache {
 }
 
 impl LoadedWorkspace {
-    pub(super) fn new(workspace: &mut Workspace) -> Self {
-        let start = Instant::now();
-        let snapshot = analyze(workspace);
+    pub(super) fn new(mut workspace: Workspace) -> Self {
+        let (start, mut analyzer) = (Instant::now(), Analyzer::default());
+        let (snapshot, _) = analyzer.update(&mut workspace);
         Self {
-            stats: Stats::new(workspace, &snapshot, start.elapsed()),
+            stats: Stats::new(&workspace, &snapshot, start.elapsed()),
             files: workspace.file_count(),
             encrypted_files: workspace.encrypted_count(),
             cache: workspace.cache.take().map(|cache| UnsavedCache {
@@ -50,12 +55,15 @@ impl LoadedWorkspace {
                 snapshot: snapshot.clone(),
             }),
             snapshot,
+            workspace,
+            analyzer,
+            index: IndexSummary::OFF,
         }
     }
 
     /// Reads the workspace again, without warnings.
     pub(super) fn reload(&self) -> Self {
-        Self::new(&mut open_workspace(&self.snapshot.root, &[]))
+        Self::new(open_workspace(&self.snapshot.root, &[]))
     }
 
     /// The findings of the whole workspace.

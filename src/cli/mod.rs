@@ -10,6 +10,7 @@ mod explain;
 mod export;
 mod github;
 mod graph;
+mod index;
 mod init;
 mod loaded_workspace;
 mod messages;
@@ -83,6 +84,11 @@ enum Command {
     /// Manage the environments and Actions variables of a GitHub repository from
     /// .github/settings.hcl
     Github(github::GithubArgs),
+    /// Publish the stacks whose state is known to the organization index. Exit code: 0 done, 1 a stack
+    /// was refused or has no state, 2 could not run
+    Publish(index::publish::PublishArgs),
+    /// Set up and inspect the organization index, which compares all repositories
+    Index(index::IndexArgs),
     /// Print the stacks that a change of these files can affect, one on each line
     Affected(affected::AffectedArgs),
     /// Print the script that completes commands and options in a shell
@@ -163,6 +169,8 @@ pub fn run(run_server: impl FnOnce(ServerMode) -> ExitCode) -> ExitCode {
         Some(Command::ImportState(arguments)) => refresh::import_state(&arguments),
         Some(Command::Affected(arguments)) => affected::run(&arguments),
         Some(Command::Completions(arguments)) => completions::run(&arguments),
+        Some(Command::Publish(arguments)) => index::publish::run(&arguments),
+        Some(Command::Index(arguments)) => index::run(&arguments),
         Some(Command::Status(args)) => status::run(&args),
         Some(Command::Github(arguments)) => github::run(&arguments),
         Some(Command::Replay(ReplayArgs {
@@ -223,12 +231,12 @@ fn load_workspace_with_plans(
     plans: &[Arc<GivenPlan>],
 ) -> Result<LoadedWorkspace, String> {
     let root = workspace_root(&resolve(path)?);
-    let mut workspace = open_workspace(&root, plans);
+    let workspace = open_workspace(&root, plans);
     for warning in workspace.warnings() {
         print_message(format!("warning: {warning}"));
     }
-    let read = LoadedWorkspace::new(&mut workspace);
-    let unread = workspace
+    let read = LoadedWorkspace::new(workspace);
+    let unread = (read.workspace)
         .problems()
         .filter(|(file, _)| read.snapshot.file(file).is_none())
         .count();

@@ -60,6 +60,10 @@ enum PlanOptionError {
 }
 
 impl PlanOptions {
+    pub(super) fn is_empty(&self) -> bool {
+        self.plan.is_empty()
+    }
+
     /// Reads the plans and the workspace that contains `path`. Prints the notes about the plans.
     pub(super) fn load_workspace(&self, path: &Path) -> Result<LoadedWorkspace, String> {
         if let Some(second) = self

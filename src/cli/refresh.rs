@@ -143,7 +143,7 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
 
 /// Makes an argument absolute if it is a directory and not the name of a stack. `.` is always the
 /// current directory.
-fn resolve_argument(snapshot: &Snapshot, current: &Path, argument: &str) -> String {
+pub(super) fn resolve_argument(snapshot: &Snapshot, current: &Path, argument: &str) -> String {
     let is_name = argument != "." && snapshot.stack_id(argument).is_some();
     match current.join(argument).canonicalize() {
         Ok(path) if !is_name && path.is_dir() => path.to_string_lossy().into_owned(),

@@ -14,6 +14,8 @@ use tokio::process::Command;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until, timeout};
 
+use crate::organization_index::SECRET_VARIABLES;
+
 use super::CancelToken;
 
 /// All commands that are ever run. None of them changes an existing state. Only Terragrunt
@@ -190,6 +192,9 @@ impl ToolProcess {
                 {
                     command.env_remove(&name);
                 }
+            }
+            for name in SECRET_VARIABLES {
+                command.env_remove(name);
             }
             if let ToolCommand::Terragrunt { environment, .. } = &tool_command {
                 command.envs(environment.iter().cloned());

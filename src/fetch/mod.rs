@@ -29,5 +29,5 @@ pub(crate) use store::write_private;
 pub use targets::{FetchTarget, StackFilter, TargetSelection, WorkspaceFilter, select_targets};
 /// Cancels a fetch. All programs that it has started end.
 pub use tokio_util::sync::CancellationToken as CancelToken;
-pub(crate) use tool::find_program;
+pub(crate) use tool::{find_program, program_output};
 pub(crate) use workspaces::is_missing_default;

@@ -18,7 +18,7 @@ pub fn stack_states_json(
     now: SystemTime,
 ) -> Vec<Value> {
     let stacks = snapshot.stacks.iter().map(|stack| {
-        let state = stack.state.as_ref().map(|state| {
+        let state = stack.local_state().map(|state| {
             let is_old = settings.is_old(stack, now).is_some();
             let missing: Vec<_> = state
                 .file

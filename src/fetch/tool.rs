@@ -6,7 +6,9 @@
 use std::env::consts::EXE_SUFFIX;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
+use crate::organization_index::SECRET_VARIABLES;
 use crate::project::{lock_file_tool, version_file_tool};
 use crate::settings::Tool;
 
@@ -226,4 +228,20 @@ mod tests {
         }
         drop(disk);
     }
+}
+
+/// Runs a helper such as `git`, and returns its trimmed output. `None` if it fails or prints nothing.
+pub(crate) fn program_output(
+    directory: &Path,
+    program: &str,
+    arguments: &[&str],
+) -> Option<String> {
+    let mut command = Command::new(find_program(program)?);
+    command.args(arguments).current_dir(directory);
+    for name in SECRET_VARIABLES {
+        command.env_remove(name);
+    }
+    let output = command.stdin(Stdio::null()).output().ok()?;
+    let text = str::from_utf8(&output.stdout).ok()?.trim();
+    (output.status.success() && !text.is_empty()).then(|| text.to_owned())
 }

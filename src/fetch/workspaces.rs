@@ -150,7 +150,7 @@ pub(super) fn discard_missing_default(
     default: &FetchTarget,
     results: &mut [StackResult],
 ) {
-    let cached = default.stack.state.as_ref();
+    let cached = default.stack.local_state();
     let cached = cached.and_then(|state| state.file.lineage.as_deref());
     let prefix = format!("{}@", default.name);
     let mut own = results.iter_mut().filter(|it| it.name.starts_with(&prefix));
@@ -365,7 +365,7 @@ fn needs_list(target: &FetchTarget) -> bool {
 /// Whether the user asked for the default workspace, or a cached state shows that it exists. The
 /// output of `show -json` has no lineage, and can come from any workspace.
 pub(super) fn may_read_default(target: &FetchTarget) -> bool {
-    let state = target.stack.state.as_ref().map(|state| &state.file);
+    let state = target.stack.local_state().map(|state| &state.file);
     let is_cached =
         state.is_some_and(|it| it.format == StateFormat::Inventory && it.lineage.is_some());
     target.is_requested || is_cached && *target.stack.workspace == *DEFAULT_WORKSPACE

@@ -20,6 +20,15 @@ pub(super) fn render(graph: &Graph) -> String {
         |cycle: Option<usize>| cycle.map_or("", |_| ", color=\"#c2410c\", penwidth=2");
     for (at, node) in graph.stacks.iter().enumerate() {
         let (id, label) = (quote(graph.name(at)), escape(graph.name(at)));
+        if graph.is_elsewhere(at) {
+            let link = graph.url(at).map(|url| format!(", URL={}", quote(&url)));
+            let link = link.unwrap_or_default();
+            _ = writeln!(
+                out,
+                "  {id} [label=\"{label}\", color=gray, fontcolor=gray40{link}]"
+            );
+            continue;
+        }
         let (claims, style) = (count_noun(node.claims, "claim"), cycle_style(node.cycle));
         _ = writeln!(out, "  {id} [label=\"{label}\\n{claims}\"{style}]");
     }

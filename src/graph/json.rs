@@ -2,21 +2,22 @@
 
 use serde_json::{Value, json};
 
-use crate::claims::{DuplicateGroup, RowOrStack};
+use crate::claims::{DuplicateGroup, RowOrStack, RowRef};
 use crate::report::MissingOwner;
 use crate::report::json::{
     FORMAT_VERSION, dependency_object_json, location_json, timed_state_json,
 };
 use crate::state::merge_objects;
 
+use super::neighbours::node_id;
 use super::overlaps::overlap_json;
 use super::unowned_readers::UnownedReader;
-use super::{DuplicateLine, Graph, GraphDependency, GraphNode, timing_name};
+use super::{DuplicateLine, Graph, GraphDependency, timing_name};
 
 /// The graph. `cycle` is an index in `cycles`, and the `duplicates` of a line are indices in
 /// `duplicates`.
 pub(super) fn graph_json(graph: &Graph) -> Value {
-    let stacks = graph.stacks.iter().map(|node| stack_json(graph, node));
+    let stacks = (0..graph.stacks.len()).map(|at| stack_json(graph, at));
     let dependencies = graph.dependencies.iter();
     let dependencies = dependencies.map(|it| dependency_json(graph, it));
     let duplicates = graph.duplicates.iter().map(|it| duplicate_json(graph, it));
@@ -60,9 +61,11 @@ fn reader_json(graph: &Graph, reader: &UnownedReader) -> Value {
     })
 }
 
-fn stack_json(graph: &Graph, node: &GraphNode) -> Value {
-    let snapshot = graph.snapshot;
-    let stack = &snapshot.stacks[node.stack];
+fn stack_json(graph: &Graph, at: usize) -> Value {
+    let (snapshot, node) = (graph.snapshot, &graph.stacks[at]);
+    let Some(stack) = graph.stack(at) else {
+        return graph.neighbour_json(at);
+    };
     let state = stack.state.as_ref();
     let unreadable = stack.unreadable.iter();
     let unreadable =
@@ -98,20 +101,32 @@ fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
 }
 
 /// A row or a whole stack, located at its block or at its state.
-pub(super) fn row_json(graph: &Graph, row: impl Into<RowOrStack>) -> Value {
+fn row_json(graph: &Graph, row: impl Into<RowOrStack>) -> Value {
     let (snapshot, row) = (graph.snapshot, row.into());
     let location = snapshot.target_location(row);
-    json!({
-        "address": row.row().map(|row| snapshot.address(row).to_string()),
+    let fields = json!({
+        "address": row.row().and_then(|row| snapshot.address_text(row)),
         "source": location.map(|it| location_json(snapshot, &it)),
-    })
+    });
+    let published = row
+        .stack
+        .is_elsewhere()
+        .then(|| snapshot.published_target(row));
+    let published = published
+        .flatten()
+        .and_then(|row| snapshot.row_elsewhere(row));
+    let url = published.map(|row| json!({ "url": row.url() }));
+    merge_objects([fields, url.unwrap_or_default()])
+}
+
+pub(super) fn stack_and_row_json(graph: &Graph, row: RowRef) -> Value {
+    let stack = json!({ "stack": node_id(graph.snapshot, row.stack).name() });
+    merge_objects([stack, row_json(graph, row)])
 }
 
 fn duplicate_json(graph: &Graph, group: &DuplicateGroup) -> Value {
-    let claims = group.claimants().rows.iter().map(|claim| {
-        let stack = json!({ "stack": graph.snapshot.stack(*claim).name });
-        merge_objects([stack, row_json(graph, *claim)])
-    });
+    let claims = group.claimants().rows.iter();
+    let claims = claims.map(|claim| stack_and_row_json(graph, *claim));
     json!({
         "cloud_identity_id": *group.id,
         "cloud_identity_realm": group.realm.as_ref().map(|realm| realm.as_str()),

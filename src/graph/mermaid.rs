@@ -12,6 +12,18 @@ pub(super) fn render(graph: &Graph) -> String {
     let mut out = String::from("flowchart RL\n");
     for (at, node) in graph.stacks.iter().enumerate() {
         let name = escape(graph.name(at));
+        if graph.is_elsewhere(at) {
+            _ = writeln!(
+                out,
+                "  n{at}[\"{name}\"]\n  style n{at} fill:#eee,stroke:#aaa,color:#666"
+            );
+            out.extend(
+                graph
+                    .url(at)
+                    .map(|url| format!("  click n{at} href \"{url}\"\n")),
+            );
+            continue;
+        }
         let claims = count_noun(node.claims, "claim");
         let class = node.cycle.map_or("", |_| ":::cycle");
         _ = writeln!(out, "  n{at}[\"{name}<br>{claims}\"]{class}");

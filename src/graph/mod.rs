@@ -4,6 +4,7 @@ mod dot;
 mod json;
 mod layout;
 mod mermaid;
+mod neighbours;
 mod overlaps;
 mod page;
 mod selection;
@@ -118,29 +119,45 @@ impl<'a> Graph<'a> {
     /// If the selection matches nothing.
     pub fn new(snapshot: &'a Snapshot, selection: &Selection) -> Result<Self, SelectionError> {
         let mut reads: BTreeMap<(StackId, StackId), Vec<StackDependency>> = BTreeMap::new();
-        for read in snapshot.dependencies() {
+        let elsewhere = snapshot
+            .claims_elsewhere()
+            .filter(|_| selection.has_neighbours);
+        let claims = elsewhere.unwrap_or(&snapshot.claims);
+        let node_id = |stack| neighbours::node_id(snapshot, stack);
+        for read in claims.dependencies() {
+            let (reader, owner) = stacks_of(read);
+            if reader.is_elsewhere() && owner.is_elsewhere() {
+                continue;
+            }
             let realm = snapshot
                 .object_of(read)
                 .and_then(|object| object.realm.as_ref());
             if selection.includes_realm(realm) {
-                reads.entry(stacks_of(read)).or_default().push(*read);
+                reads
+                    .entry((node_id(reader), node_id(owner)))
+                    .or_default()
+                    .push(*read);
             }
         }
-        let groups = snapshot.duplicates().filter(|group| {
+        let groups = claims.duplicates.values().map(|it| &**it).filter(|group| {
             group.claimants().across_stacks && selection.includes_realm(group.realm.as_ref())
         });
         let groups: Vec<_> = groups.map(|group| (group, member_stacks(group))).collect();
-        let overlaps = overlaps::find_overlaps(snapshot, selection);
+        let overlaps = overlaps::find_overlaps(snapshot, claims, selection);
         let lines = reads.keys().map(|(reader, owner)| vec![*reader, *owner]);
         let lines: Vec<_> = lines
             .chain(groups.iter().map(|(_, stacks)| stacks.clone()))
             .chain(overlaps.iter().map(|it| overlaps::overlap_stacks(it)))
             .collect();
-        let selected = selection.select_stacks(snapshot, &lines)?;
+        let own_lines = neighbours::lines_within_workspace(&lines);
+        let mut selected = selection.select_stacks(snapshot, &own_lines)?;
+        let left_out = snapshot.stacks.len() - selected.len();
+        let neighbours = neighbours::find_neighbours(&lines, &selected);
+        selected.extend(neighbours.into_iter().map(node_id));
 
         let mut graph = Self {
             snapshot,
-            left_out: snapshot.stacks.len() - selected.len(),
+            left_out,
             stacks: selected
                 .iter()
                 .map(|stack| node(snapshot, *stack))
@@ -176,7 +193,9 @@ impl<'a> Graph<'a> {
 
     fn position(&self, stack: StackId) -> Option<usize> {
         self.stacks
-            .binary_search_by_key(&stack, |node| node.stack)
+            .binary_search_by_key(&neighbours::node_id(self.snapshot, stack), |node| {
+                node.stack
+            })
             .ok()
     }
 
@@ -201,8 +220,10 @@ impl<'a> Graph<'a> {
     fn add_duplicates(&mut self, groups: Vec<(&'a DuplicateGroup, Vec<StackId>)>) {
         let mut lines: BTreeMap<[usize; 2], Vec<usize>> = BTreeMap::new();
         for (group, stacks) in groups {
-            let stacks: Vec<_> = stacks.iter().filter_map(|it| self.position(*it)).collect();
-            if stacks.len() < 2 {
+            let mut stacks: Vec<_> = stacks.iter().filter_map(|it| self.position(*it)).collect();
+            stacks.sort_unstable();
+            stacks.dedup();
+            if stacks.len() < 2 || stacks.iter().all(|at| self.is_elsewhere(*at)) {
                 continue;
             }
             for pair in joined_pairs(&stacks) {
@@ -238,14 +259,17 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// A stack by its index in [`Graph::stacks`].
-    pub fn stack(&self, at: usize) -> &'a Stack {
-        &self.snapshot.stacks[self.stacks[at].stack]
+    /// A stack by its index in [`Graph::stacks`]. `None` for one of another repository.
+    pub fn stack(&self, at: usize) -> Option<&'a Stack> {
+        self.snapshot
+            .stacks
+            .get(self.stacks[at].stack)
+            .map(|it| &**it)
     }
 
     /// The name of a stack by its index in [`Graph::stacks`].
     pub fn name(&self, at: usize) -> &'a str {
-        &self.stack(at).name
+        self.stacks[at].stack.name()
     }
 }
 
@@ -303,8 +327,8 @@ fn joined_pairs(stacks: &[usize]) -> Vec<[usize; 2]> {
 }
 
 fn node(snapshot: &Snapshot, at: StackId) -> GraphNode {
-    let stack = &snapshot.stacks[at];
-    let recorded = stack.rows.iter().take(stack.records().len());
+    let stack = snapshot.stacks.get(at).into_iter();
+    let recorded = stack.flat_map(|stack| &stack.rows[..stack.records().len()]);
     GraphNode {
         stack: at,
         claims: recorded

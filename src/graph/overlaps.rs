@@ -5,21 +5,29 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
-use crate::claims::{Overlap, RowRef};
+use crate::claims::{ClaimIndex, Overlap, RowRef};
 use crate::project::StackId;
 use crate::report::count_noun;
-use crate::state::merge_objects;
 
-use super::json::row_json;
+use super::json::stack_and_row_json;
 use super::{DuplicateLine, Graph, Selection};
 
 /// The overlaps that a selection may show, sorted by their cause.
-pub(super) fn find_overlaps<'a>(snapshot: &'a Snapshot, selection: &Selection) -> Vec<&'a Overlap> {
+pub(super) fn find_overlaps<'a>(
+    snapshot: &Snapshot,
+    claims: &'a ClaimIndex,
+    selection: &Selection,
+) -> Vec<&'a Overlap> {
     let is_in_realm = |overlap: &&Overlap| {
-        let realms = &snapshot.stack(overlap.cause).realms;
-        selection.includes_realm(None) || realms.iter().any(|it| selection.includes_realm(Some(it)))
+        let stack = overlap
+            .rows()
+            .find_map(|row| snapshot.stacks.get(row.stack));
+        stack.is_some_and(|stack| {
+            let mut realms = stack.realms.iter();
+            selection.includes_realm(None) || realms.any(|it| selection.includes_realm(Some(it)))
+        })
     };
-    let mut overlaps: Vec<_> = snapshot.claims.all_overlaps().filter(is_in_realm).collect();
+    let mut overlaps: Vec<_> = claims.all_overlaps().filter(is_in_realm).collect();
     overlaps.sort_by_key(|overlap| (overlap.cause, overlap.relation().as_str(), &overlap.others));
     overlaps
 }
@@ -66,8 +74,9 @@ impl<'a> Graph<'a> {
         let overlap = self.overlaps[index];
         let (relation, address) = (
             overlap.relation().as_str(),
-            self.snapshot.address(overlap.cause),
+            self.snapshot.address_text(overlap.cause),
         );
+        let address = address.as_deref().unwrap_or("a resource");
         format!("{relation} of {address} in {}", overlap.cause.stack)
     }
 }
@@ -85,8 +94,7 @@ impl DuplicateLine {
 }
 
 pub(super) fn overlap_json(graph: &Graph, overlap: &Overlap) -> Value {
-    let row =
-        |row: RowRef| merge_objects([json!({ "stack": row.stack.name() }), row_json(graph, row)]);
+    let row = |row: RowRef| stack_and_row_json(graph, row);
     json!({
         "relation": overlap.relation().as_str(),
         "harm": overlap.harm,

@@ -58,7 +58,7 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
         summary = summary(graph),
         width = layout.size.x,
         height = layout.size.y,
-        drawing = drawing(graph, &layout),
+        drawing = drawing(graph, &layout, false),
         // a name could otherwise close the script element
         data = escape_output(&data.to_string(), OutputSyntax::Json).replace('<', "\\u003c"),
         script = SCRIPT,

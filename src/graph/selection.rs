@@ -22,6 +22,8 @@ pub struct Selection {
     depth: usize,
     /// Only lines about objects of this realm. An empty text stands for objects without a realm.
     realm: Option<Box<str>>,
+    /// Whether the direct neighbours in other repositories are selected too.
+    pub(crate) has_neighbours: bool,
 }
 
 /// Why nothing can be selected.
@@ -62,6 +64,7 @@ impl Selection {
                 .map_err(SelectionError::InvalidGlob)?,
             depth,
             realm: realm.map(Into::into),
+            has_neighbours: false,
         })
     }
 

@@ -37,7 +37,7 @@ pub(super) fn render(graph: &Graph) -> String {
          aria-label=\"{}\" viewBox=\"0 0 {x:.0} {y:.0}\" width=\"{x:.0}\" height=\"{y:.0}\">\n\
          <style>\n{STYLE}</style>\n{}</svg>\n",
         summary(graph),
-        drawing(graph, &layout)
+        drawing(graph, &layout, true)
     )
 }
 
@@ -67,8 +67,8 @@ pub(super) fn summary(graph: &Graph) -> String {
 }
 
 /// The content of the picture. Each element of a stack or line has its index in the graph as
-/// `data-at`.
-pub(super) fn drawing(graph: &Graph, layout: &Layout) -> String {
+/// `data-at`. With `has_links`, a stack of another repository is a link.
+pub(super) fn drawing(graph: &Graph, layout: &Layout, has_links: bool) -> String {
     let mut out = String::from(MARKERS);
     out.push_str("<g id=\"lines\" fill=\"none\" stroke=\"#818b98\" stroke-width=\"1.4\">\n");
     for (at, it) in graph.dependencies.iter().enumerate() {
@@ -88,7 +88,13 @@ pub(super) fn drawing(graph: &Graph, layout: &Layout) -> String {
     }
     out.push_str("<g id=\"stacks\" fill=\"#f6f8fa\" stroke=\"#8c959f\">\n");
     for at in 0..graph.stacks.len() {
+        let link = graph.url(at).filter(|_| has_links);
+        out.extend(
+            link.iter()
+                .map(|url| format!("<a href=\"{}\">", escape(url))),
+        );
         draw_stack(&mut out, graph, at, layout);
+        out.extend(link.map(|_| "</a>\n"));
     }
     out.push_str("</g>\n");
     out
@@ -149,19 +155,19 @@ fn draw_duplicate(out: &mut String, graph: &Graph, at: usize, line: &DuplicateLi
 }
 
 fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
-    let stack = graph.stack(at);
+    let (stack, name) = (graph.stack(at), graph.name(at));
     let cycle = graph.stacks[at].cycle.map_or("", |_| " cycle");
-    let unread = if stack.unreadable.is_empty() {
-        ""
-    } else {
-        " unread"
+    let kind = match stack {
+        None => " elsewhere",
+        Some(stack) if stack.unreadable.is_empty() => "",
+        Some(_) => " unread",
     };
     let (width, Point { x, y }) = (layout.box_width, layout.stacks[at]);
     _ = write!(
         out,
-        "<g class=\"stack{cycle}{unread}\" data-at=\"{at}\" transform=\"translate({x:.1} {y:.1})\">\
+        "<g class=\"stack{cycle}{kind}\" data-at=\"{at}\" transform=\"translate({x:.1} {y:.1})\">\
          <title>{}</title><rect width=\"{width:.1}\" height=\"{BOX_HEIGHT}\" rx=\"5\"/>",
-        escape(&stack.name)
+        escape(name)
     );
     let mut draw_text = |class: &str, y: f64, text: &str, letter_width: f64| {
         let max_letters = ((width - 12.0) / letter_width) as usize;
@@ -171,7 +177,9 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
             "<text class=\"{class}\" x=\"{middle:.1}\" y=\"{y}\" text-anchor=\"middle\">{text}</text>"
         );
     };
-    match split_name(&stack.name) {
+    // The repository stands above the name of its stack.
+    let parts = name.rsplit_once(" in ").filter(|_| stack.is_none());
+    match parts.map_or_else(|| split_name(name), |(name, repository)| (repository, name)) {
         ("", name) => draw_text("name", 24.5, name, LETTER_WIDTHS.0),
         (directory, name) => {
             draw_text("above", 15.0, directory, LETTER_WIDTHS.1);

@@ -3,7 +3,8 @@
 use rayon::prelude::*;
 
 use crate::eval::Location;
-use crate::project::StackId;
+use crate::plan::Stack;
+use crate::project::{ResourceId, StackId};
 use crate::report::MissingOwner;
 
 use super::Graph;
@@ -19,11 +20,14 @@ pub(crate) struct UnownedReader {
 impl Graph<'_> {
     /// Sorted by stack. This evaluates each block again.
     pub(crate) fn unowned_readers(&self) -> Vec<UnownedReader> {
-        let readers = self.stacks.par_iter().flat_map_iter(|node| {
-            let stack = &self.snapshot.stacks[node.stack];
+        let stacks = (0..self.stacks.len())
+            .into_par_iter()
+            .filter_map(|at| self.stack(at));
+        let readers = stacks.flat_map_iter(|stack| {
             let blocks = stack.state_readers().filter_map(|block| {
                 let reasons = MissingOwner::find(self.snapshot, stack, block, None);
-                (!reasons.is_empty()).then(|| UnownedReader {
+                let is_owned = reasons.is_empty() || self.has_owner_elsewhere(stack, block);
+                (!is_owned).then(|| UnownedReader {
                     stack: stack.id,
                     location: stack.resource(block).base().header_location(),
                     reasons: Vec::from_iter(reasons),
@@ -38,5 +42,17 @@ impl Graph<'_> {
             }))
         });
         readers.collect()
+    }
+
+    fn has_owner_elsewhere(&self, stack: &Stack, block: ResourceId) -> bool {
+        let mut reads = self
+            .dependencies
+            .iter()
+            .filter(|it| self.is_elsewhere(it.owner))
+            .flat_map(|it| &it.reads);
+        reads.any(|read| {
+            let row = read.reader.row().filter(|row| row.stack == stack.id);
+            row.is_some_and(|row| stack.rows[row.row].resource_id == Some(block))
+        })
     }
 }

@@ -18,12 +18,12 @@ use crate::identity::{DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
 use crate::plan::{OutputSource, ProviderConfig, Tag};
 use crate::project::StackId;
 use crate::report::markdown::{self, code, prose};
-use crate::report::{count_noun, join_names};
+use crate::report::{block_relations_elsewhere, count_noun, join_names};
 use crate::settings::{Settings, StateSettings};
 use crate::syntax::BlockId;
 use crate::text::{Span, capitalize};
 
-use super::settings;
+use super::{elsewhere, settings};
 
 /// A hover text.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -110,7 +110,15 @@ fn find_hover(
     if let Some(block) = block.as_ref().filter(|block| block.resource().is_some()) {
         let header = Some(block.header).filter(|it| it.touches(offset));
         let span = header.or(tag)?;
-        let markdown = printer.resource(file, block)?;
+        let here = printer.resource(file, block).into_iter();
+        let paragraphs: Vec<_> = here.chain(printer.elsewhere(file, block)).collect();
+        let markdown = (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))?;
+        return Some(Hover { markdown, span });
+    }
+    if let Some(block) = block.as_ref().filter(|block| block.header.touches(offset))
+        && let Some(markdown) = printer.elsewhere(file, block)
+    {
+        let span = block.header;
         return Some(Hover { markdown, span });
     }
     let is_at_cursor_block = |provider: &&ProviderConfig| {
@@ -192,6 +200,12 @@ impl HoverPrinter<'_> {
             "gantrycd gives {} no identity, for duplicates and for dependencies. {instances}",
             code(format!("{resource_type}.{name}"))
         )
+    }
+
+    /// The stacks of other repositories that are related to a block.
+    fn elsewhere(&self, file: &ConfigFile, block: &BlockHeader) -> Option<String> {
+        let related = block_relations_elsewhere(self.snapshot, file, block);
+        elsewhere::hover_text(&related, self.snapshot.index_outdated_by())
     }
 
     fn resource(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {

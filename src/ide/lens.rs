@@ -1,18 +1,20 @@
 //! Code lenses: the resources elsewhere that read, claim or own the objects of a block.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
 
 use crate::analysis::Snapshot;
 use crate::claims::RowRef;
+use crate::config::{BlockHeader, ConfigFile};
 use crate::project::StackId;
 use crate::report::{
-    ReadStates, RelatedRow, RowRelation, count_noun, lasting_relations, timing_prefix,
+    ReadStates, RelatedRow, RowRelation, block_relations_elsewhere, count_noun, lasting_relations,
+    timing_prefix,
 };
 use crate::text::Span;
 
-use super::output_readers;
 use super::target::{NavigationTarget, targets};
+use super::{elsewhere, output_readers};
 
 /// One lens above a block.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -25,6 +27,8 @@ pub struct Lens {
     pub title: String,
     /// The related resources, sorted.
     pub targets: Vec<NavigationTarget>,
+    /// The link to the first related resource in another repository.
+    pub link: Option<String>,
 }
 
 /// The lenses of a file, without their texts, which are costly.
@@ -41,9 +45,18 @@ pub fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRelation)> 
         relations.map(move |relation| (block.header, relation))
     });
     let outputs = output_readers::lens_spans(snapshot, file).into_iter();
-    spans
+    let mut spans: Vec<_> = spans
         .chain(outputs.map(|span| (span, RowRelation::Reader)))
-        .collect()
+        .collect();
+    if snapshot.claims_elsewhere().is_some() {
+        let mut known: HashSet<_> = spans.iter().copied().collect();
+        let elsewhere = file.blocks().flat_map(|block| {
+            let related = block_relations_elsewhere(snapshot, file, &block).into_iter();
+            related.map(move |related| (block.header, related.relation))
+        });
+        spans.extend(elsewhere.filter(|lens| known.insert(*lens)));
+    }
+    spans
 }
 
 /// The lens at the block header that starts at byte `start`. `None` if it does not exist any more.
@@ -52,9 +65,51 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
     let block = file
         .block_at(start)
         .filter(|block| block.header.start == start)?;
+    let here = lens_within_workspace(snapshot, file, &block, relation);
+    let mut related = block_relations_elsewhere(snapshot, file, &block);
+    related.retain(|it| it.relation == relation);
+    if related.is_empty() {
+        return here;
+    }
+    Some(Lens {
+        span: block.header,
+        relation,
+        title: elsewhere::lens_title(&related, count_stacks(snapshot, file, &block, relation)),
+        targets: here.map(|lens| lens.targets).unwrap_or_default(),
+        link: related.iter().find_map(|it| it.row.url()),
+    })
+}
+
+/// The number of stacks of the workspace that have a relation to a block.
+fn count_stacks(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    block: &BlockHeader,
+    relation: RowRelation,
+) -> usize {
+    if let Some(name) = block.label().filter(|_| block.keyword == "output") {
+        return output_readers::count_stacks(snapshot, file, name);
+    }
+    let own = snapshot.rows_of(file, block.id);
+    let related = lasting_relations(snapshot, &own).into_iter();
+    let stacks = related
+        .filter(|it| it.relation == relation)
+        .map(|it| it.row.stack);
+    let states = ReadStates::new(snapshot, &own)
+        .into_iter()
+        .flat_map(|it| it.0.into_keys());
+    BTreeSet::from_iter(stacks.chain(states.map(|owner| owner.stack))).len()
+}
+
+fn lens_within_workspace(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    block: &BlockHeader,
+    relation: RowRelation,
+) -> Option<Lens> {
     let own = snapshot.rows_of(file, block.id);
     let (title, targets) = if block.keyword == "output" {
-        output_readers::lens(snapshot, file, &block)?
+        output_readers::lens(snapshot, file, block)?
     } else if let Some(states) = ReadStates::new(snapshot, &own) {
         let title = states.describe(|owner| snapshot.stacks[owner.stack].name.to_string());
         (title, targets(snapshot, states.0.into_keys()))
@@ -69,6 +124,7 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
         relation,
         title,
         targets,
+        link: None,
     })
 }
 

@@ -4,6 +4,7 @@
 mod action;
 mod completion;
 mod definition;
+mod elsewhere;
 mod github;
 mod hierarchy;
 mod hints;

@@ -30,6 +30,12 @@ pub(super) fn lens_spans(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Span> {
     outputs.map(|block| block.header).collect()
 }
 
+/// The number of stacks that read an `output` block.
+pub(super) fn count_stacks(snapshot: &Snapshot, file: &ConfigFile, name: &str) -> usize {
+    let reads = find_reads(snapshot, file, name).into_iter();
+    BTreeSet::from_iter(reads.map(|(stack, _)| stack)).len()
+}
+
 /// The title and the targets of the lens of an `output` block.
 pub(super) fn lens(
     snapshot: &Snapshot,

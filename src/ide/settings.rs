@@ -231,7 +231,7 @@ mod tests {
         line.clone()
     }
 
-    const SECTIONS: [&str; 7] = [
+    const SECTIONS: [&str; 8] = [
         "checks",
         "exclude",
         "states",
@@ -239,6 +239,7 @@ mod tests {
         "variables",
         "environment",
         "stack",
+        "index",
     ];
     const SEVERITIES: [&str; 5] = ["off", "hint", "information", "warning", "error"];
 
@@ -259,7 +260,10 @@ mod tests {
             SECTIONS[1..],
             "what is set is set"
         );
-        assert_eq!(names("variables = {}\n$0")[4..], ["environment", "stack"]);
+        assert_eq!(
+            names("variables = {}\n$0")[4..],
+            ["environment", "stack", "index"]
+        );
         assert_eq!(chosen("che$0", "checks"), "checks");
         assert_eq!(chosen("  st$0at {", "states"), "  states {");
     }

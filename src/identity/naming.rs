@@ -1,5 +1,7 @@
 //! The conventions by which arguments name an object, in all supported providers.
 
+use sha2::{Digest, Sha256};
+
 /// Arguments that name the object of their own block.
 const NAME_ARGUMENTS: [&str; 5] = ["name", "identifier", "id", "arn", "self_link"];
 
@@ -75,6 +77,16 @@ pub(crate) fn id_has_name(id: &str, name: &str) -> bool {
             && end.eq_ignore_ascii_case(name)
             && (before.is_empty() || before.ends_with([':', '/']))
     })
+}
+
+/// Stands for a name in the organization index. Names that [`id_has_name`] takes as equal have one hash.
+pub(crate) fn hash_name(name: &str) -> String {
+    let name = name.trim_end_matches('.').trim_start_matches('/');
+    let hash = Sha256::digest(name.to_ascii_lowercase());
+    hash[..16]
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }
 
 /// Whether an id in an argument is the id of an identity.

@@ -16,6 +16,7 @@ use crate::text::{Source, Span};
 use super::convert;
 use super::session::Session;
 use super::view::{AnalysisView, OpenFile};
+use super::web_links::open_command;
 
 /// Applies all safe fixes of a file. Only offered if the client requests this kind.
 pub(super) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
@@ -66,7 +67,34 @@ pub(super) fn code_actions(
             ..Default::default()
         }))
     };
-    Some(actions.filter_map(to_action).collect())
+    let links = link_action(session, &file, params);
+    Some(actions.filter_map(to_action).chain(links).collect())
+}
+
+/// Opens the other repository of the first finding at the cursor that has one.
+fn link_action(
+    session: &Session,
+    file: &OpenFile,
+    params: &lsp::CodeActionParams,
+) -> Option<lsp::CodeActionOrCommand> {
+    let (span, kind) = (file.span(params.range), CodeActionKind::QUICKFIX);
+    let only = params.context.only.as_ref();
+    let is_requested = only.is_none_or(|only| only.iter().any(|it| includes_kind(it, &kind)));
+    if !is_requested || !session.capabilities().shows_documents {
+        return None;
+    }
+    let findings = file.workspace.findings.in_file(&file.path).iter();
+    let (finding, url) = findings
+        .filter(|it| it.location.span.start <= span.end && span.start <= it.location.span.end)
+        .find_map(|finding| Some((finding, finding.link_elsewhere()?)))?;
+    let title = "Open the other stack in the browser".to_owned();
+    Some(lsp::CodeActionOrCommand::CodeAction(lsp::CodeAction {
+        command: Some(open_command(title.clone(), &url)),
+        title,
+        kind: Some(kind),
+        diagnostics: matching_diagnostics(file, finding, &params.context.diagnostics),
+        ..Default::default()
+    }))
 }
 
 /// Adds the edit of an action. `None` if the file changed or the problem is solved.

@@ -13,6 +13,7 @@ use super::actions::text_hash;
 use super::convert::location;
 use super::session::Session;
 use super::view::{AnalysisView, OpenFile};
+use super::web_links::open_command;
 
 /// A command of the client that lists locations. Its arguments are a URI, a position and locations.
 const SHOW_REFERENCES: &str = "gantrycd.showReferences";
@@ -68,9 +69,13 @@ fn harm_lens(
     let locations: Vec<_> = related
         .filter_map(|related| location(session, file.snapshot, &related.location))
         .collect();
+    let command = match finding.link_elsewhere() {
+        Some(url) => open_command(escape_control_characters(&title), &url),
+        None => show_references(&title, uri, range.start, &locations),
+    };
     Some(lsp::CodeLens {
         range,
-        command: Some(show_references(&title, uri, range.start, &locations)),
+        command: Some(command),
         data: None,
     })
 }
@@ -108,12 +113,10 @@ pub(super) fn resolve_lens(
         .filter_map(|target| location(session, file.snapshot, &target.location))
         .collect();
     let position = file.range(content.span).start;
-    lens.command = Some(show_references(
-        &content.title,
-        &data.uri,
-        position,
-        &locations,
-    ));
+    lens.command = Some(match content.link.filter(|_| locations.is_empty()) {
+        Some(url) => open_command(escape_control_characters(&content.title), &url),
+        None => show_references(&content.title, &data.uri, position, &locations),
+    });
     Some(lens)
 }
 

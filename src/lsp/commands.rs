@@ -9,13 +9,14 @@ use tower_lsp::ls_types::ExecuteCommandParams;
 
 use super::notice::notice_text;
 use super::session::Session;
-use super::{explain, graph, state_fetch};
+use super::{explain, graph, state_fetch, web_links};
 
 pub(super) const ALL: &[&str] = &[
     explain::COMMAND,
     graph::COMMAND,
     state_fetch::REFRESH_COMMAND,
     state_fetch::STATUS_COMMAND,
+    web_links::COMMAND,
 ];
 
 /// Editors show the error of a command in a notification.
@@ -41,6 +42,7 @@ async fn run_command(session: Arc<Session>, params: ExecuteCommandParams) -> Res
             result.map_err(Error::invalid_params)
         }
         state_fetch::STATUS_COMMAND => Ok(state_fetch::execute_status(session).await),
+        web_links::COMMAND => web_links::execute(session, parse(argument)?),
         other => Err(Error::invalid_params(format!(
             "there is no command {other}"
         ))),

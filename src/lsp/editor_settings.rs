@@ -101,6 +101,7 @@ impl Session {
             settings.clone_from(&received.initial);
         }
         self.state_fetcher.take_trust(&mut settings);
+        self.index.take_server(&mut settings);
         if received.current == settings {
             return;
         }

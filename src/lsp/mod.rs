@@ -29,6 +29,7 @@ mod loading;
 mod navigation;
 mod notice;
 mod open_workspaces;
+mod organization_index;
 mod parent_process;
 mod publish;
 mod pull_diagnostics;
@@ -43,6 +44,7 @@ mod transport;
 mod tree;
 mod uri;
 mod view;
+mod web_links;
 
 use std::io::Write as _;
 use std::panic::resume_unwind;
@@ -149,6 +151,7 @@ impl LanguageServer for LspHandler {
         tokio::spawn(file_watcher::deliver_file_events(self.session.clone()));
         tokio::spawn(loading::report_progress(self.session.clone()));
         tokio::spawn(state_fetch::run_periodic_fetch(self.session.clone()));
+        tokio::spawn(organization_index::run(self.session.clone()));
         tokio::spawn(analysis_loop::run(self.session.clone()));
     }
 
@@ -325,7 +328,7 @@ impl LanguageServer for LspHandler {
     }
 
     async fn code_action_resolve(&self, action: lsp::CodeAction) -> Result<lsp::CodeAction> {
-        if action.edit.is_some() {
+        if action.edit.is_some() || action.command.is_some() {
             return Ok(action);
         }
         let resolved =

@@ -11,8 +11,9 @@ use tokio::time::Instant;
 use crate::analysis::{Analyzer, Snapshot, SnapshotDiff};
 use crate::cache::Cache;
 use crate::checks::{FindingCache, Findings};
+use crate::elsewhere::IndexFacts;
 use crate::identity::IdentityRegistry;
-use crate::project::{Workspace, find_root};
+use crate::project::{Workspace, find_root, is_same_arc};
 use crate::settings::Settings;
 
 use super::decorations::{SentHeadlines, StaleDecorations, UnsentChanges};
@@ -58,6 +59,8 @@ pub(super) struct OpenWorkspaces {
 struct OpenWorkspace {
     workspace: Workspace,
     analyzer: Analyzer,
+    /// The facts from the organization index that the analyzer has.
+    index_facts: Option<Arc<IndexFacts>>,
     /// `None` until all states are loaded.
     findings: Option<Findings>,
     view: Option<Arc<WorkspaceView>>,
@@ -92,6 +95,7 @@ impl OpenWorkspaces {
         for workspace in &mut self.workspaces {
             // An unsaved edit of gantrycd.hcl can add directories.
             directories_changed |= workspace.workspace.pending_changes.layout;
+            workspace.update_index_facts(session);
             workspace.update(&mut self.view, &mut self.deferred_since, &mut result);
         }
         result.deferred_since = self.deferred_since;
@@ -248,10 +252,20 @@ impl OpenWorkspace {
         Self {
             workspace,
             analyzer: Analyzer::default(),
+            index_facts: None,
             findings: None,
             view: None,
             unsent_changes: UnsentChanges::default(),
             sent_headlines: SentHeadlines::default(),
+        }
+    }
+
+    fn update_index_facts(&mut self, session: &Session) {
+        let facts = session.index.facts(self.workspace.root());
+        if !is_same_arc(facts.as_ref(), self.index_facts.as_ref()) {
+            let applied = facts.clone().unwrap_or_default();
+            applied.apply(&mut self.workspace, &mut self.analyzer);
+            self.index_facts = facts;
         }
     }
 

@@ -25,6 +25,7 @@ use super::document::Document;
 use super::editor_settings::ReceivedSettings;
 use super::file_watcher::{FileChanges, FileEventDebouncer};
 use super::loading::LoadingStatus;
+use super::organization_index::IndexChannel;
 use super::state_fetch::StateFetcher;
 use super::uri::{path_of, uri_of};
 use super::view::AnalysisView;
@@ -50,6 +51,7 @@ pub(super) struct Session {
     pub(super) view: watch::Sender<Arc<AnalysisView>>,
     pub(super) loading: LoadingStatus,
     pub(super) state_fetcher: StateFetcher,
+    pub(super) index: IndexChannel,
     log_lines: mpsc::Sender<(MessageType, String)>,
     is_started: AtomicBool,
     is_shut_down: AtomicBool,
@@ -92,6 +94,7 @@ impl Session {
             view: watch::Sender::new(Arc::default()),
             loading: LoadingStatus::new(),
             state_fetcher: StateFetcher::new(),
+            index: IndexChannel::new(),
             log_lines,
             is_started: AtomicBool::new(false),
             is_shut_down: AtomicBool::new(false),

@@ -1,7 +1,8 @@
 //! The files of `--log` and `--record`: a log of messages and their durations, and a recording that
 //! can be replayed.
 //!
-//! The log contains no file contents, values or paths.
+//! The log contains no file contents, values or paths. A recording never has the URL of the
+//! organization index.
 
 use std::fmt;
 use std::fs::File;
@@ -13,6 +14,8 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tower_lsp::jsonrpc::Response;
+
+use crate::organization_index::hide_server_urls;
 
 use super::codec::InvalidMessage;
 use super::redact;
@@ -107,7 +110,9 @@ impl SessionLog {
     fn recorded_content(&self, message: &Result<Value, InvalidMessage>) -> RecordedContent {
         match message {
             Ok(message) => {
-                let mut message = message.clone();
+                let text = message.to_string();
+                let mut message =
+                    serde_json::from_str(&hide_server_urls(&text)).unwrap_or_default();
                 if self.redact {
                     redact::redact_message(&mut message);
                 }
@@ -115,6 +120,7 @@ impl SessionLog {
             }
             Err(invalid) => {
                 let body = String::from_utf8_lossy(&invalid.body);
+                let body = hide_server_urls(&body);
                 RecordedContent::Undecodable(if self.redact {
                     redact::redact_text(&body)
                 } else {

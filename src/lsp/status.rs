@@ -8,6 +8,7 @@ use tower_lsp::ls_types::notification::Notification;
 use crate::checks::Severity;
 
 use super::open_workspaces::AnalysisResult;
+use super::organization_index::IndexStatus;
 use super::session::Session;
 use super::view::AnalysisView;
 
@@ -19,7 +20,7 @@ impl Notification for StatusNotification {
     const METHOD: &'static str = "gantrycd/status";
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, Debug)]
+#[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize, Debug)]
 #[serde(rename_all = "camelCase")]
 struct WorkspaceStatus {
     stacks: usize,
@@ -35,6 +36,7 @@ struct WorkspaceStatus {
     /// Changes when the tree of stacks may have changed.
     #[serde(rename = "tree")]
     tree_revision: u64,
+    index: IndexStatus,
 }
 
 #[derive(Default)]
@@ -50,8 +52,11 @@ impl StatusReporter {
             return;
         }
         self.tree_revision += u64::from(result.stacks_changed);
-        let status = WorkspaceStatus::new(&result.view, self.tree_revision);
-        if self.sent.replace(status) != Some(status) {
+        let status = WorkspaceStatus {
+            index: session.index.status(),
+            ..WorkspaceStatus::new(&result.view, self.tree_revision)
+        };
+        if self.sent.replace(status.clone()).as_ref() != Some(&status) {
             session
                 .client
                 .send_notification::<StatusNotification>(status)
@@ -80,7 +85,7 @@ impl WorkspaceStatus {
             let states = snapshot
                 .stacks
                 .iter_lazy()
-                .filter_map(|stack| stack.state.as_ref());
+                .filter_map(|stack| stack.local_state());
             oldest = states
                 .filter_map(|state| state.modified)
                 .chain(oldest)

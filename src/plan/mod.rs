@@ -53,5 +53,6 @@ pub use search_index::{IndexedName, IndexedNameKind, SearchIndex};
 pub use stack::Stack;
 pub use stacks::Stacks;
 pub(crate) use successor::{Successor, SuccessorName};
+pub(crate) use tag_support::known_resource_types;
 pub use tag_support::{Evidence, find_support, missing_support, takes_tags};
 pub use tags::{ResolvedTagValue, SectionTags, Tag, UnrecognizedKey};

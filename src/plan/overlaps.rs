@@ -13,6 +13,7 @@ use crate::identity::IdentityRegistry;
 use crate::identity::overlap::{
     ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule, RuleId,
 };
+use crate::organization_index::PublishedOverlap;
 
 use super::{Action, Stack};
 
@@ -42,6 +43,22 @@ pub(crate) struct UseDetails {
 }
 
 impl OverlapUse {
+    /// A use from the organization index, which stays. `None` if this release lacks its rule.
+    pub(crate) fn from_published(row: u32, published: &PublishedOverlap) -> Option<Self> {
+        let details = (!published.entries.is_empty()).then(|| UseDetails {
+            entries: published.entries[..].into(),
+            description: Box::default(),
+        });
+        Some(Self {
+            row,
+            key: published.key,
+            rule: RuleId::from_stable_id(published.rule)?,
+            action: Action::Keep,
+            effect: published.effect,
+            details: details.map(Arc::new),
+        })
+    }
+
     pub(crate) fn rule(&self) -> &'static OverlapRule {
         self.rule.rule()
     }

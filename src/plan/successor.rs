@@ -7,7 +7,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::identity::Address;
-use crate::identity::naming::id_has_name;
+use crate::identity::naming::{hash_name, id_has_name};
 
 use super::{IdMention, Stack};
 
@@ -58,10 +58,11 @@ impl Stack {
 }
 
 impl SuccessorName {
-    /// Whether a reader that asks for this name or id may find the successor.
+    /// Whether a reader that asks for this name or id may find the successor. Of a reader in another
+    /// repository, only the hash of the name may be known.
     pub(crate) fn may_match(&self, wanted: &str) -> bool {
         match self {
-            SuccessorName::Known(name) => id_has_name(wanted, name),
+            SuccessorName::Known(name) => id_has_name(wanted, name) || wanted == hash_name(name),
             SuccessorName::New => false,
             SuccessorName::Unknown => true,
         }

@@ -29,6 +29,15 @@ fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
     }))
 }
 
+/// The resource types of all supported providers.
+pub(crate) fn known_resource_types() -> impl Iterator<Item = &'static str> {
+    let sources = PROVIDERS
+        .iter()
+        .map(|it| format!("registry.terraform.io/hashicorp/{}", it.name));
+    let tables = sources.filter_map(|source| bundled_table(&source));
+    tables.flat_map(|table| table.resources.keys().map(|name| &**name))
+}
+
 #[derive(Deserialize)]
 struct TagSupportTable {
     provider: String,

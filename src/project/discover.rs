@@ -11,6 +11,7 @@ use super::given_plans::{add_planned_workspaces, attach_plans};
 use super::layout::BackendFiles;
 use super::module_sources::{local_directories, source_patterns};
 use super::paths::{is_editable, normalize, relative};
+use super::published_states::attach_published_states;
 use super::root_modules::RootModules;
 use super::same_state::remove_copies;
 use super::state_files::{DirectoryStates, default_state, states_by_directory, to_stack_state};
@@ -76,6 +77,7 @@ impl<'a> FoundStack<'a> {
             state: self.state,
             unreadable,
             plan: None,
+            published: None,
         }
     }
 }
@@ -142,6 +144,7 @@ pub(crate) fn discover(
     external::use_inventory_names(&mut stacks);
     add_planned_workspaces(workspace, &mut stacks);
     let mut stacks = define_stacks(workspace, stacks);
+    attach_published_states(workspace, &mut stacks);
     attach_plans(workspace, &mut stacks);
     stacks
 }

@@ -20,7 +20,7 @@ impl Workspace {
 
 impl StackInput {
     /// Leaves out the tool, the settings, and the files that expressions read. `None` if the stack
-    /// has a real plan, or if a file is too new.
+    /// has a real plan or rows from the index, or if a file is too new.
     pub(crate) fn digest(&self, cache: &Cache) -> Option<Digest> {
         let Self {
             definition,
@@ -66,6 +66,7 @@ impl StackDefinition {
             state,
             unreadable,
             plan: None,
+            published: None,
         } = self
         else {
             return None;

@@ -19,6 +19,7 @@ mod module_sources;
 mod paths;
 mod pending_changes;
 mod progress;
+mod published_states;
 mod reload;
 mod root_modules;
 mod same_state;
@@ -69,6 +70,7 @@ pub(crate) use paths::is_module_file;
 pub use paths::{is_editable, normalize, relative};
 pub(crate) use pending_changes::PendingChanges;
 pub use progress::{Phase, Progress};
+pub(crate) use published_states::PublishedRows;
 pub(crate) use root_modules::RootEvidence;
 pub(crate) use same_state::CheckoutPosition;
 pub(crate) use same_state::{OtherClaim, StateIdentity};
@@ -96,6 +98,7 @@ use disk::Listing;
 use external::ExternalFiles;
 use layout::WorkspaceLayout;
 use manifest::Manifest;
+use published_states::PublishedState;
 use schemas::SchemaCache;
 use workspace_file::WorkspaceFile;
 
@@ -138,6 +141,7 @@ pub struct Workspace {
     pub(crate) units: Option<Units>,
     external_files: ExternalFiles,
     plans: Vec<Arc<GivenPlan>>,
+    published_states: BTreeMap<Box<str>, Arc<PublishedState>>,
     /// Values of root variables from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
     progress: Arc<Progress>,
@@ -216,6 +220,7 @@ impl Workspace {
             units: None,
             external_files: ExternalFiles::default(),
             plans: Vec::new(),
+            published_states: BTreeMap::new(),
             editor_variables: Arc::default(),
             progress,
             cache: None,

@@ -25,6 +25,8 @@ pub(crate) struct PendingChanges {
     pub(crate) file_dependencies: bool,
     /// The editor's settings give variables other values.
     pub(crate) editor_variables: bool,
+    /// The organization index has other stacks.
+    pub(crate) other_stacks: bool,
 }
 
 impl PendingChanges {

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::BackendConfig;
 use crate::github::paths::find_repository_root;
+use crate::organization_index::IndexKey;
 
 use super::discover::FoundStack;
 use super::{StackId, StackInput, StackOrigin, StateAddress};
@@ -96,6 +97,32 @@ impl StateIdentity {
             is_applied: stack.records().len() > 0 || stack.plan.is_some(),
             modules: nodes.map(|node| node.module.directory.clone()).collect(),
             origin: stack.origin.clone(),
+        }
+    }
+
+    /// The state of a stack of another repository. `may_be_own` if a stack of this workspace may be
+    /// that stack under another name.
+    pub(crate) fn elsewhere(stack: StackId, state: IndexKey, may_be_own: bool) -> Self {
+        let name: Box<str> = state.to_string().into();
+        let path: Arc<Path> = Path::new(&*name).into();
+        Self {
+            stack,
+            directory: path.clone(),
+            workspace: Box::default(),
+            address: None,
+            workspace_pattern: None,
+            unit_address: None,
+            backend: None,
+            file: Some(path),
+            lineage: None,
+            is_applied: true,
+            modules: Box::default(),
+            origin: if may_be_own {
+                StackOrigin::StateOnly(name)
+            } else {
+                let block = Box::default();
+                StackOrigin::External { block, name }
+            },
         }
     }
 

@@ -10,6 +10,7 @@ use crate::state::State;
 use crate::terragrunt::Unit;
 
 use super::given_plans::AttachedPlan;
+use super::published_states::PublishedState;
 use super::{StackId, StackOrigin};
 
 /// A stack as it was discovered. Most edits of its configuration leave this valid.
@@ -39,6 +40,8 @@ pub struct StackDefinition {
     pub unreadable: Vec<UnreadableState>,
     /// The real plan that replaces the prediction. `state` is then its prior state.
     pub(crate) plan: Option<AttachedPlan>,
+    /// The rows from the organization index that stand in for a missing state.
+    pub(crate) published: Option<Arc<PublishedState>>,
 }
 
 impl StackDefinition {

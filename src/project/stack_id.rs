@@ -21,10 +21,23 @@ struct NumberedName {
     hash: u64,
 }
 
+/// Marks the number of a stack of another repository.
+const ELSEWHERE: u32 = 1 << 31;
+
 impl StackId {
     /// The id of the first stack with this name.
     pub fn new(name: &str) -> Self {
         Self::numbered(name, 0)
+    }
+
+    /// The id of a stack of another repository. `number` keeps equal names apart.
+    pub(crate) fn elsewhere(name: &str, number: u32) -> Self {
+        Self::numbered(name, number | ELSEWHERE)
+    }
+
+    /// Whether the stack is in another repository. Only its facts are known, and no snapshot lists it.
+    pub(crate) fn is_elsewhere(self) -> bool {
+        self.0.number & ELSEWHERE != 0
     }
 
     /// The id of the next stack with the same name.

@@ -77,10 +77,16 @@ pub fn row_name_json(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> Value {
 
 /// The kind of a dependency, and the identity and type of its object. A state has neither.
 pub fn dependency_object_json(snapshot: &Snapshot, dependency: &StackDependency) -> Value {
-    let resource_type = dependency
-        .owner
-        .row()
-        .map(|row| &*snapshot.address(row).resource_type);
+    // The reader has the type of the owner, and only one of them can be in another repository.
+    let rows = dependency.owner.row().zip(dependency.reader.row());
+    let row = rows.map(|(owner, reader)| {
+        if owner.stack.is_elsewhere() {
+            reader
+        } else {
+            owner
+        }
+    });
+    let resource_type = row.map(|row| &*snapshot.address(row).resource_type);
     let fields = json!({ "kind": dependency.kind(), "type": resource_type });
     merge_objects([fields, identity_json(snapshot.object_of(dependency))])
 }

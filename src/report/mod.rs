@@ -4,6 +4,7 @@
 //! once. A [`ResourceReport`] only looks things up and is cheap enough for long lists; an
 //! [`Explanation`] evaluates the configuration again, for one resource that a user asks about.
 
+mod elsewhere;
 mod explanation;
 mod explanation_json;
 pub mod json;
@@ -18,6 +19,7 @@ mod stack_report;
 mod suggestions;
 mod text;
 
+pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
 pub use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
 pub use explanation_json::explanation_json;
 pub(crate) use lasting::lasting_relations;

@@ -106,7 +106,7 @@ pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) ->
 /// `ADDRESS`, or `the state` for a whole stack.
 pub fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
     match row.row() {
-        Some(row) => snapshot.address(row).to_string(),
+        Some(row) => (snapshot.address_text(row)).unwrap_or_else(|| "a resource".to_owned()),
         None => "the state".to_owned(),
     }
 }
@@ -122,7 +122,8 @@ pub fn describe_state(stack: &Stack, settings: Option<&StateSettings>) -> String
         .modified
         .and_then(|time| now.duration_since(time).ok());
     let serial = state.file.serial.map(|it| format!(", serial {it}"));
-    let cached = age.map(|age| format!(", cached {} ago", format_age(age)));
+    let verb = stack.published.as_ref().map_or("cached", |_| "published");
+    let cached = age.map(|age| format!(", {verb} {} ago", format_age(age)));
     let max_days = settings.and_then(|it| it.is_old(stack, now));
     let old = max_days.map(|days| format!(", older than {}", count_noun(days as usize, "day")));
     [serial, cached, old].into_iter().flatten().collect()

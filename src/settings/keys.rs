@@ -194,6 +194,22 @@ static TABLE: &[SettingsKey] = &[
             key("environment", "The values that `get_env` returns in this Terragrunt unit. They win \
                 over those of the whole workspace, key by key.", Environment),
         ])).only_in(File),
+    key("index", "The organization index, which compares this repository with all others.",
+        Block(None, &[
+        key("server", "The URL of the database, such as `postgres://reader@db.acme.example/gantrycd`. \
+            It wins over the environment variable `GANTRYCD_LS_INDEX`. An empty text turns the index \
+            off.", Text).only_in(Editor),
+        key("repository", "The name of this repository in the index. The default is the Git remote \
+            `origin`, as in `github.com/acme/payments`.", Text).only_in(File),
+        key("contact", "Whom other teams should ask about this repository.", Text).only_in(File),
+        key("hidden", "Whether readers of the index see neither names nor paths of this repository.",
+            Bool(false)).only_in(File),
+        key("links", "The link to a line of this repository, with `{commit}`, `{relative}` and \
+            `{line}`. Repositories on github.com, gitlab.com and bitbucket.org need none.",
+            Text).only_in(File),
+        key("exclude", "Globs of the stacks that are not published, relative to the workspace root.",
+            Globs).only_in(File),
+    ])),
     key("codeLens", "The lines above a block.", Block(None, &[
         key("enable", "Whether lines above a block show which stacks read its resources, which \
             other stacks manage them, and which stacks own what it reads.", Bool(CODE_LENS)),

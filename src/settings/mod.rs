@@ -39,6 +39,7 @@ pub struct Settings {
     environment: BTreeMap<String, String>,
     /// Which providers are turned off.
     pub identity: IdentitySettings,
+    pub(crate) index: IndexSettings,
     #[serde(rename = "codeLens")]
     code_lens: OptionalFeature,
     #[serde(rename = "inlayHints")]
@@ -118,6 +119,18 @@ impl IdentitySettings {
     pub fn is_off(&self, provider: &str) -> bool {
         self.0.get(provider).is_some_and(|value| value == "off")
     }
+}
+
+/// Describes the repository in the organization index. It has no server: the language server takes
+/// that out of the editor's settings first, because the URL can have a password.
+#[derive(Clone, Default, Debug, Deserialize)]
+#[serde(default)]
+pub(crate) struct IndexSettings {
+    pub repository: Option<String>,
+    pub contact: Option<String>,
+    pub hidden: bool,
+    pub links: Option<String>,
+    pub exclude: Globs,
 }
 
 /// Settings of one check.

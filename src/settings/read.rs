@@ -72,6 +72,11 @@ impl Settings {
         Self::validate_file(file, check_codes, Some(stacks)).1
     }
 
+    /// Like [`Self::find_problems`], but accepts the names of all stacks.
+    pub(crate) fn has_problems(file: &ConfigFile, check_codes: &'static [&'static str]) -> bool {
+        !Self::validate_file(file, check_codes, None).1.is_empty()
+    }
+
     fn validate_file(
         file: &ConfigFile,
         check_codes: &'static [&'static str],

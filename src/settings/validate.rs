@@ -192,7 +192,11 @@ impl SettingsValidator<'_> {
         if keys.is_only_elsewhere(name) {
             let allowed_source = self.file.map_or("gantrycd.hcl", |_| "an editor's settings");
             let what = format!("`{name}` can only be set in {allowed_source}");
-            self.report(item.span, &what, IGNORED);
+            let consequence = match (path, name) {
+                ("index", "server") => "it is ignored; set `GANTRYCD_LS_INDEX` instead",
+                _ => IGNORED,
+            };
+            self.report(item.span, &what, consequence);
             return;
         }
         let what = match last_key(path) {
@@ -331,6 +335,7 @@ impl SettingsValidator<'_> {
                     .filter(|number| range.contains(number));
                 number.map(Value::from)
             }
+            (SettingsValue::Text, Expression::String(text)) => Some(Value::from(text.as_str())),
             (Bool(_), Expression::Bool(flag)) => Some(Value::from(**flag)),
             (Environment, Expression::Object(object)) => {
                 let entries = self.object_items(object).into_iter().map(|item| {

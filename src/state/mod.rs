@@ -76,7 +76,7 @@ pub struct State {
 }
 
 impl State {
-    fn new(format: StateFormat, rows: Vec<RecordedRow>) -> Self {
+    pub(crate) fn new(format: StateFormat, rows: Vec<RecordedRow>) -> Self {
         Self {
             format,
             serial: None,

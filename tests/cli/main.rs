@@ -109,6 +109,7 @@ fn check_prints_findings_as_json() {
         "stacks": 8, "files": 43, "rows": 63, "errors": 3, "warnings": 0,
         "stacks_without_state": 0, "stacks_with_older_inventory": 0, "rows_not_compared": 4,
         "units_not_predicted": 0, "unread_stack_files": 0,
+        "index": { "state": "off", "answered_at": null },
     });
     assert_eq!(report["summary"], summary);
     let findings = report["findings"].as_array().unwrap();

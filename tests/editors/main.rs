@@ -73,7 +73,7 @@ fn run_editor(
 ) -> String {
     home.write("configuration", configuration);
     // editors look for it to find the root of a workspace
-    fs::create_dir(workspace.path(".git")).unwrap();
+    fs::create_dir_all(workspace.path(".git")).unwrap();
     let output = |name| File::create(home.path(name)).unwrap();
     let mut editor = editor
         .current_dir(workspace.root())

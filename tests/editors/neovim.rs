@@ -7,6 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::support::example::Example;
+use crate::support::organization::Index;
 use crate::support::programs::Tool;
 use crate::support::states::{StateServer, bucket};
 use crate::support::terragrunt::AppliedUnits;
@@ -139,6 +140,20 @@ fn a_quick_fix_changes_the_text_once() {
 #[test]
 fn accidents_are_reported_before_the_apply() {
     run_without_plugin("before_apply", &Example::copy());
+}
+
+#[test]
+fn a_reader_in_another_repository_is_named_with_and_without_states() {
+    let Some((neovim, (index, events, orders))) = neovim().zip(Index::with_two_repositories())
+    else {
+        return;
+    };
+    let link = orders.link("orders", "live/orders/main.tf", 7);
+    let expected = serde_json::json!({ "server": index.url("reader"), "link": link });
+    for checkout in [&events.fresh_clone(), &events] {
+        checkout.write(".git/expected.json", expected.to_string());
+        run_with_plugin_in(checkout, "elsewhere", &neovim, &[]);
+    }
 }
 
 #[test]

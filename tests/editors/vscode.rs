@@ -8,9 +8,10 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::support::example::Example;
+use crate::support::organization::{Index, Repository};
 use crate::support::terragrunt::AppliedUnits;
 use crate::support::tools;
 
@@ -253,7 +254,21 @@ fn terragrunt_units_have_findings_after_a_refresh() {
 
 #[test]
 fn accidents_are_reported_before_the_apply() {
-    run_suite("accidents", &Example::copy(), "");
+    let Some(index) = Index::new() else {
+        return run_suite("accidents", &Example::copy(), "");
+    };
+    let (events, orders) = (Repository::events(Example::copy()), Repository::orders());
+    index.publish(&events, &["live/alerts", "live/sales"]);
+    index.publish(&orders, &[]);
+    events.remove("live/alerts/terraform.tfstate");
+    let link = |line| orders.link("orders", "live/orders/main.tf", line);
+    let links = json!({ "sales": link(7), "alerts": link(10) });
+    let expected = json!({ "server": index.url("reader"), "links": links });
+    events.write(".git/expected.json", expected.to_string());
+    // These must not replace the user's setting.
+    let own = json!({ "gantrycd.index.server": "", "gantrycd.index": { "server": "" } });
+    events.write(".vscode/settings.json", own.to_string());
+    run_suite("accidentsWithIndex", &events, "");
 }
 
 #[test]

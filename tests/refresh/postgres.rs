@@ -1,127 +1,14 @@
 //! The `pg` backend, with a real PostgreSQL that the test starts.
 
-use std::fs;
-use std::net::TcpListener;
-use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::path::Path;
+use std::process::Command;
 
 use crate::support::example::Example;
+use crate::support::postgres::Postgres;
 use crate::support::programs::{Tool, with_each_tool};
 use crate::support::states::{SECRET, bucket};
 use crate::support::tools;
 use crate::{run_binary, search_secrets};
-
-/// A server that is stopped when it is dropped.
-struct Postgres {
-    programs: PathBuf,
-    data: Example,
-    port: u16,
-}
-
-impl Postgres {
-    fn start() -> Self {
-        let programs = tools::postgresql().unwrap();
-        let data = Example::empty();
-        let port = TcpListener::bind("127.0.0.1:0")
-            .unwrap()
-            .local_addr()
-            .unwrap()
-            .port();
-        let postgres = Self {
-            programs,
-            data,
-            port,
-        };
-        fs::create_dir(postgres.data.path("data")).unwrap();
-        postgres.data.write("password", SECRET);
-        if is_root() {
-            // the server refuses to run as root
-            let all = fs::Permissions::from_mode(0o755);
-            fs::set_permissions(postgres.data.root(), all).unwrap();
-            done(
-                Command::new("chown")
-                    .args(["-R", "nobody"])
-                    .arg(postgres.data.root()),
-            );
-        }
-        let (password, data) = (postgres.data.path("password"), postgres.data.path("data"));
-        let arguments = [
-            "-U",
-            "tester",
-            "-A",
-            "scram-sha-256",
-            "--no-sync",
-            "--pwfile",
-        ];
-        done(
-            postgres
-                .command("initdb")
-                .args(arguments)
-                .arg(password)
-                .arg("-D")
-                .arg(&data),
-        );
-        let options = format!(
-            "-p {port} -h 127.0.0.1 -k {} -c fsync=off",
-            postgres.data.root().display()
-        );
-        let log = postgres.data.path("log");
-        let mut start = postgres.command("pg_ctl");
-        start
-            .args(["-w", "-o", &options, "-l"])
-            .arg(log)
-            .arg("-D")
-            .arg(&data)
-            .arg("start");
-        done(&mut start);
-        postgres
-    }
-
-    fn command(&self, program: &str) -> Command {
-        let program = self.programs.join(program);
-        let mut command = if is_root() {
-            let mut command = Command::new("setpriv");
-            command
-                .args(["--reuid=nobody", "--regid=nogroup", "--clear-groups"])
-                .arg(program);
-            command
-        } else {
-            Command::new(program)
-        };
-        command.current_dir(self.data.root()).stdin(Stdio::null());
-        command.stdout(Stdio::null()).stderr(Stdio::null());
-        command
-    }
-
-    /// The connection string with a password.
-    fn address(&self, password: &str) -> String {
-        let port = self.port;
-        format!("postgres://tester:{password}@127.0.0.1:{port}/postgres?sslmode=disable")
-    }
-}
-
-impl Drop for Postgres {
-    fn drop(&mut self) {
-        let data = self.data.path("data");
-        let mut stop = self.command("pg_ctl");
-        _ = stop
-            .args(["-m", "immediate", "-D"])
-            .arg(data)
-            .arg("stop")
-            .status();
-    }
-}
-
-fn is_root() -> bool {
-    let id = Command::new("id").arg("-u").output().unwrap();
-    id.stdout == b"0\n"
-}
-
-fn done(command: &mut Command) {
-    let status = command.status().unwrap();
-    assert!(status.success(), "{command:?}: {status}");
-}
 
 fn push(tool: Tool, directory: &Path, environment: &[(&str, &str)], state: &serde_json::Value) {
     let file = Example::empty();
@@ -139,13 +26,18 @@ fn a_pg_backend_with_workspaces() {
 }
 
 fn refresh_pg_backend(tool: Tool) {
-    let postgres = Postgres::start();
+    let postgres = Postgres::started();
+    postgres.sql(
+        "postgres",
+        &format!("create role tester login superuser password '{SECRET}'"),
+    );
+    let login = |password| postgres.url(&format!("tester:{password}"), "postgres?sslmode=disable");
     let world = Example::empty();
     world.write("gantrycd.hcl", "");
     let backend = |stack: &str| {
         format!("terraform {{\n  backend \"pg\" {{\n    schema_name = \"{stack}\"\n  }}\n}}\n")
     };
-    let address = postgres.address(SECRET);
+    let address = login(SECRET);
     let environment = [("PG_CONN_STR", &*address)];
     for stack in ["a", "b"] {
         let main = format!("{stack}/main.tf");
@@ -197,7 +89,7 @@ fn refresh_pg_backend(tool: Tool) {
     let duplicate = "manages the same object as aws_s3_bucket.b of b: \
                      arn:aws:s3:::shared";
     assert!(checked.out.contains(duplicate), "{}", checked.out);
-    let refused = run(&["refresh", "b"], &postgres.address("wrong-password"));
+    let refused = run(&["refresh", "b"], &login("wrong-password"));
     assert!(
         refused.stack_messages()[0].starts_with("b: no credentials: "),
         "{refused:?}"

@@ -75,6 +75,7 @@ fn the_status_has_the_number_of_stacks_and_findings() {
         json!({
             "stacks": 8, "duplicates": 2, "oldestState": null, "unreadable": 0, "loading": false,
             "errors": 5, "warnings": 0, "tree": null,
+            "index": { "state": "off", "since": null, "answered_at": null },
         })
     );
     client.finish();

@@ -5,7 +5,11 @@
 pub mod client;
 pub mod editor;
 pub mod example;
+pub mod index_client;
 pub mod names;
+pub mod organization;
+pub mod postgres;
+pub mod postgres_proxy;
 pub mod process;
 pub mod programs;
 pub mod random;

@@ -17,6 +17,12 @@ export interface Status {
   warnings: number;
   /** Version of the tree: a new number means that the tree may have changed. */
   tree: number;
+  /** The organization index. Times are in seconds since 1970. Older servers do not send it. */
+  index?: {
+    state: 'off' | 'waiting' | 'answered' | 'unreachable' | 'denied';
+    since: number | null;
+    answered_at: number | null;
+  };
 }
 
 export const status = new NotificationType<Status>('gantrycd/status');

@@ -218,5 +218,7 @@ function toServerSettings(settings: LSPAny): LSPAny {
     return settings;
   }
   const { server: _, trace: __, ...rest } = settings as Record<string, LSPAny>;
-  return { ...rest, trusted: vscode.workspace.isTrusted };
+  // The scope of the setting does not keep a workspace from setting its parent, `gantrycd.index`.
+  const server = vscode.workspace.getConfiguration('gantrycd').inspect('index.server')?.globalValue;
+  return { ...rest, index: { server: server ?? null }, trusted: vscode.workspace.isTrusted };
 }

@@ -69,6 +69,9 @@ export function formatText(state: ServerState, status: Status | undefined, now: 
   if (status.oldestState !== null) {
     parts.push(`$(history) ${formatAge(status.oldestState, now)}`);
   }
+  if (status.index?.state === 'unreachable' || status.index?.state === 'denied') {
+    parts.push(`$(debug-disconnect) ${formatIndex(status.index, now)}`);
+  }
   return parts.join('  ');
 }
 
@@ -91,6 +94,9 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     if (status.oldestState !== null) {
       lines.push(`oldest cached state: ${formatAge(status.oldestState, now)}`);
     }
+    if (status.index !== undefined && status.index.state !== 'off') {
+      lines.push(formatIndex(status.index, now));
+    }
   }
   page.appendMarkdown(lines.join('  \n'));
   return appendLinks(page, {
@@ -99,6 +105,11 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     Graph: 'gantrycd.openGraph',
     Log: 'gantrycd.showLog',
   });
+}
+
+function formatIndex(index: NonNullable<Status['index']>, now: number): string {
+  const age = index.answered_at === null ? '' : `, last answer ${formatAge(index.answered_at, now)} ago`;
+  return `index ${index.state}${age}`;
 }
 
 function appendLinks(page: vscode.MarkdownString, commands: Record<string, string>): vscode.MarkdownString {

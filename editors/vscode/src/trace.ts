@@ -2,6 +2,9 @@
 
 import * as vscode from 'vscode';
 
+/** The setting `index.server` in a traced message. Its URL can have a password. */
+const INDEX_SERVER = /("server": ")(?:[^"\\]|\\.)*/g;
+
 /**
  * Wraps the log so that only the setting `gantrycd.trace.server` decides what is traced. Without it,
  * the client traces nothing unless the user also lowers the level of the whole log.
@@ -20,7 +23,7 @@ export function createTraceChannel(log: vscode.LogOutputChannel): vscode.LogOutp
   return Object.create(log, {
     logLevel: { get: level },
     onDidChangeLogLevel: { value: levelChanged.event },
-    trace: { value: (message: string) => log.info(message) },
+    trace: { value: (message: string) => log.info(message.replace(INDEX_SERVER, '$1…')) },
     dispose: { value: () => vscode.Disposable.from(listener, levelChanged).dispose() },
   });
 }

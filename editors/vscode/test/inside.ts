@@ -6,6 +6,7 @@ import { accidents } from './suite/accidents';
 import { across } from './suite/across';
 import { backend } from './suite/backend';
 import { beside } from './suite/beside';
+import { elsewhere } from './suite/elsewhere';
 import { findings } from './suite/findings';
 import { folders } from './suite/folders';
 import { github } from './suite/github';
@@ -18,6 +19,7 @@ const SUITES: Record<string, Test[]> = {
   one: [...findings, ...views, ...server],
   folders,
   accidents,
+  accidentsWithIndex: [...accidents, ...elsewhere],
   across,
   backend,
   beside,

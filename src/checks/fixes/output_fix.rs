@@ -20,7 +20,7 @@ pub(in crate::checks) fn output_address(output: &MissingOutput) -> String {
 
 /// The line of an open file at which the user deleted or renamed the output.
 fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
-    let root = snapshot.stacks[output.owner].module()?;
+    let root = snapshot.stacks.get(output.owner)?.module()?;
     snapshot.deleted_block_location(&root.directory, &["output", output.name])
 }
 
@@ -44,7 +44,7 @@ pub(in crate::checks) fn find_new_name<'a>(
     snapshot: &'a Snapshot,
     output: &MissingOutput,
 ) -> Option<&'a str> {
-    let unrecorded = &snapshot.claims.facts(output.owner).outputs.unrecorded;
+    let unrecorded = &snapshot.stacks.get(output.owner)?.outputs.unrecorded;
     let names: Vec<_> = unrecorded.iter().map(|name| name.as_str()).collect();
     let in_place = deletion_location(snapshot, output).and_then(|line| snapshot.block_at(&line));
     let in_place = in_place.and_then(|block| {
@@ -74,7 +74,7 @@ pub(in crate::checks) fn suggest_name<'a>(
     snapshot: &'a Snapshot,
     output: &MissingOutput,
 ) -> Option<&'a str> {
-    let planned = snapshot.claims.facts(output.owner).outputs.planned();
+    let planned = snapshot.stacks.get(output.owner)?.outputs.planned();
     find_new_name(snapshot, output).or_else(|| Some(nearest(output.name, planned)?.word))
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::analysis::Snapshot;
 use crate::checks::{Edit, Finding, Fix, unreached_tag};
-use crate::claims::{ObjectKey, RowRef};
+use crate::claims::{ClaimIndex, ObjectKey, RowRef};
 use crate::config::{BlockRef, MergedBlock, Module, ReferencedPart};
 use crate::eval::Location;
 use crate::identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ProviderRules};
@@ -30,12 +30,12 @@ pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let Some(resource) = ReadableResource::at(snapshot, &finding.location) else {
         return Vec::new();
     };
-    let owners = resource.owners();
+    let owners = resource.owners(finding.claim_index(snapshot));
     let Some(edits) = owners.first().and_then(|_| resource.edits()) else {
         return Vec::new();
     };
     let fixes = owners.into_iter().take(MAX_OWNERS).map(|owner| Fix {
-        title: format!("Read it here, manage it in {}", snapshot.stacks[owner].name),
+        title: format!("Read it here, manage it in {owner}"),
         edits: edits.clone(),
         is_safe: false,
     });
@@ -80,21 +80,21 @@ impl<'a> ReadableResource<'a> {
     }
 
     /// The stacks that manage the objects of all rows, and that the fix does not change.
-    fn owners(&self) -> BTreeSet<StackId> {
+    fn owners(&self, claims: &ClaimIndex) -> BTreeSet<StackId> {
         let users = self.snapshot.stacks_of(&self.resource.base().file);
-        let mut owners = &self.owners_of(self.rows[0]).unwrap_or_default() - &users;
+        let mut owners = &self.owners_of(claims, self.rows[0]).unwrap_or_default() - &users;
         for row in &self.rows[1..] {
             if !owners.is_empty() {
-                owners = &owners & &self.owners_of(*row).unwrap_or_default();
+                owners = &owners & &self.owners_of(claims, *row).unwrap_or_default();
             }
         }
         owners
     }
 
-    fn owners_of(&self, at: RowRef) -> Option<BTreeSet<StackId>> {
+    fn owners_of(&self, claims: &ClaimIndex, at: RowRef) -> Option<BTreeSet<StackId>> {
         let snapshot = self.snapshot;
         let claim = snapshot.row(at).planned_claim()?;
-        let group = snapshot.duplicate_group(&ObjectKey {
+        let group = claims.duplicates.get(&ObjectKey {
             id: claim.id.clone(),
             realm: claim.realm.clone(),
             resource_type: snapshot.address(at).resource_type.clone(),
@@ -104,19 +104,22 @@ impl<'a> ReadableResource<'a> {
             .planned
             .rows
             .iter()
-            .any(|row| unreached_tag(snapshot, *row).is_some())
+            .any(|row| !row.stack.is_elsewhere() && unreached_tag(snapshot, *row).is_some())
         {
             return None;
         }
         // A stack that wants to create an existing object does not manage it.
         let manages = |row: &&RowRef| {
-            group.recorded.rows.is_empty() || snapshot.row(**row).change.on_conflict.is_none()
+            row.stack.is_elsewhere()
+                || group.recorded.rows.is_empty()
+                || snapshot.row(**row).change.on_conflict.is_none()
         };
         Some(
             group
                 .planned
                 .rows
                 .iter()
+                .filter(|row| claims.compares(at.stack, row.stack))
                 .filter(manages)
                 .map(|row| row.stack)
                 .collect(),

@@ -1,4 +1,4 @@
-//! Reports a group of duplicates. Used by the two checks for duplicates.
+//! Reports a group of duplicates. Used by the checks for duplicates.
 
 #[cfg(test)]
 mod tests;
@@ -8,11 +8,12 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use crate::analysis::Snapshot;
+use crate::checks::elsewhere::ProblemOrigin;
 use crate::checks::fixes::keep_fix::keep_fix;
 use crate::checks::{
     Check, Finding, Fix, MAX_RELATED, RelatedLocation, append_omitted_count, join_names,
 };
-use crate::claims::{DuplicateGroup, Harm, RowRef, Timing};
+use crate::claims::{ClaimIndex, DuplicateGroup, Harm, RowRef, Timing};
 use crate::eval::Location;
 use crate::identity::Identity;
 use crate::plan::{Action, ResolvedRow};
@@ -22,7 +23,7 @@ use crate::settings::Tool;
 use super::harm_wording::describe_change;
 use wording::DuplicateWording;
 
-/// The words in which the two checks for duplicates differ.
+/// The words in which the checks for duplicates differ.
 pub(super) struct DuplicateTexts {
     /// Stands between the addresses of the claims.
     pub(super) relation: &'static str,
@@ -33,20 +34,22 @@ pub(super) struct DuplicateTexts {
 /// Reports one finding at every block of the group. The other blocks are its related locations.
 ///
 /// A row without a block is shown at its state file, but only has a finding there if no row of the
-/// group has a block.
+/// group has a block. If the group has rows of other repositories, the texts name only these.
 pub(super) fn findings(
     snapshot: &Snapshot,
+    index: &ClaimIndex,
     group: &DuplicateGroup,
     check: &Check,
     texts: &DuplicateTexts,
 ) -> Vec<Finding> {
-    if is_reported_in_planned_realm(snapshot, group) || snapshot.is_listed_setting(group) {
+    if is_reported_in_planned_realm(snapshot, group) || index.is_listed_setting(group) {
         return Vec::new();
     }
 
     let rows = &group.claimants().rows;
-    let settings = describe_settings(snapshot, group);
-    let claims: Vec<_> = rows
+    let settings = describe_settings(snapshot, index, group);
+    let (elsewhere, here): (Vec<_>, Vec<_>) = rows.iter().partition(|it| it.stack.is_elsewhere());
+    let claims: Vec<_> = here
         .iter()
         .map(|it| Claim::new(snapshot, group, *it))
         .collect();
@@ -60,21 +63,22 @@ pub(super) fn findings(
             }
         }
     }
-    if claims_by_location.is_empty() {
-        let first = &claims[0];
+    if let Some(first) = claims.first().filter(|_| claims_by_location.is_empty()) {
         claims_by_location.extend(first.location.iter().map(|location| (location, first)));
     }
     let located_count = claims.iter().filter(|it| it.location.is_some()).count();
-    let uninstalled = describe_uninstalled_module(snapshot, rows);
+    let uninstalled = describe_uninstalled_module(snapshot, &here);
     let harmed_stacks = find_harmed_stacks(group);
     let to_finding = |(location, claim): (&Location, &Claim)| {
         let others = || claims.iter().filter(|other| other.row != claim.row);
-        let names = others().map(|it| it.describe(snapshot));
+        let names = match elsewhere.len() {
+            0 => join_names(claims.len() - 1, others().map(|it| it.describe(snapshot))),
+            count => join_names(count, elsewhere.iter().map(|it| snapshot.describe_row(*it))),
+        };
         let facts = format!(
-            "{} {} {}: {}",
+            "{} {} {names}: {}",
             claim.describe(snapshot),
             texts.relation,
-            join_names(claims.len() - 1, names),
             describe_object(group)
         );
         let wording = DuplicateWording {
@@ -104,7 +108,13 @@ pub(super) fn findings(
         finding.source_stacks.dedup();
         finding.harmed_stacks = harmed_stacks.clone();
         finding.object = Some(group.key());
-        finding.with_row(snapshot, claim.row)
+        let is_planned = finding.is_cause || !group.recorded.rows.contains(&claim.row);
+        let origin = ProblemOrigin::planned_if(is_planned);
+        finding.with_row(snapshot, claim.row).with_rows_elsewhere(
+            snapshot,
+            elsewhere.iter().copied(),
+            origin,
+        )
     };
     claims_by_location.into_iter().map(to_finding).collect()
 }
@@ -133,6 +143,9 @@ fn have_one_identity(
     identity: fn(&ResolvedRow) -> Option<&Identity>,
 ) -> bool {
     let mut realms = group.claimants().rows.iter().map(|row| {
+        if row.stack.is_elsewhere() {
+            return Some(&group.realm);
+        }
         let identity = identity(snapshot.row(*row))?;
         (identity.id == group.id).then_some(&identity.realm)
     });
@@ -149,10 +162,7 @@ pub(super) fn fixes(
     finding: &Finding,
     usual: impl FnOnce() -> Vec<Fix>,
 ) -> Vec<Fix> {
-    let group = finding
-        .object
-        .as_ref()
-        .and_then(|it| snapshot.duplicate_group(it));
+    let group = finding.duplicate_group(snapshot);
     let Some(group) = group.filter(|group| group.is_loss()) else {
         return usual();
     };
@@ -255,12 +265,16 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<S
 }
 
 /// A note with the settings of the object that are duplicates too.
-fn describe_settings(snapshot: &Snapshot, group: &DuplicateGroup) -> Option<String> {
+fn describe_settings(
+    snapshot: &Snapshot,
+    index: &ClaimIndex,
+    group: &DuplicateGroup,
+) -> Option<String> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for setting in snapshot.listed_settings(group) {
+    for setting in index.listed_settings(group) {
         *counts.entry(&setting.resource_type).or_default() += 1;
     }
-    for setting in listed_slots(snapshot, group) {
+    for setting in listed_slots(index, group) {
         *counts
             .entry(&snapshot.address(setting).resource_type)
             .or_default() += 1;
@@ -279,12 +293,12 @@ fn describe_settings(snapshot: &Snapshot, group: &DuplicateGroup) -> Option<Stri
 }
 
 /// The object's overlapping settings without an identity, from the stack that has the most.
-fn listed_slots(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<RowRef> {
-    let claims = &snapshot.claims;
+fn listed_slots(claims: &ClaimIndex, group: &DuplicateGroup) -> Vec<RowRef> {
     if claims.overlaps.is_empty() {
         return Vec::new();
     }
-    let by_stack = group.claimants().rows.iter().map(|parent| {
+    let parents = group.claimants().rows.iter();
+    let by_stack = parents.filter(|it| !it.stack.is_elsewhere()).map(|parent| {
         let is_listed = |row: &RowRef| claims.slot_overlaps(*row).any(|it| claims.is_listed(it));
         Vec::from_iter(claims.own_contents(*parent).into_iter().filter(is_listed))
     });

@@ -72,16 +72,17 @@ pub(super) const CHECK: Check = Check {
     fixes,
 };
 
+pub(super) const TEXTS: duplicate::DuplicateTexts = duplicate::DuplicateTexts {
+    relation: "manages the same object as",
+    consequence: "each apply in one stack overwrites the changes of the other",
+    help: "replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
+};
+
 fn check(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<Finding> {
     if !group.claimants().across_stacks {
         return Vec::new();
     }
-    let texts = duplicate::DuplicateTexts {
-        relation: "manages the same object as",
-        consequence: "each apply in one stack overwrites the changes of the other",
-        help: "replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
-    };
-    duplicate::findings(snapshot, group, &CHECK, &texts)
+    duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &TEXTS)
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {

@@ -60,7 +60,7 @@ fn check(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<Finding> {
         consequence: "gantrycd cannot tell which of them manages it",
         help: "give each its own id, or replace one by a `removed` block; a plain deletion would destroy the object",
     };
-    duplicate::findings(snapshot, group, &CHECK, &texts)
+    duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &texts)
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {

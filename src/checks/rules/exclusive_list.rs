@@ -8,7 +8,7 @@
 //! argument into `ignore_changes`.
 //!
 //! It is not reported if the configuration does not set the list, or if an unknown entry may be the
-//! child.
+//! child. If the list is in another repository, the finding is at the child.
 //!
 //! # Example
 //!
@@ -49,10 +49,14 @@
 //! }
 //! ```
 
+use crate::analysis::Snapshot;
+use crate::checks::elsewhere::ProblemOrigin;
 use crate::checks::fixes::keep_fix::describe_keep_fix;
 use crate::checks::{Check, CheckScope, Finding, Severity};
+use crate::claims::{Overlap, RowRef, SharedKey};
 use crate::identity::TagScheme;
 use crate::identity::overlap::OverlapRelation;
+use crate::plan::object_noun;
 
 use super::harm_wording::with_article;
 use super::overlap::{self, OverlapWording};
@@ -61,11 +65,44 @@ pub(super) const CHECK: Check = Check {
     code: "exclusive-list",
     page: include_str!("../../../docs/checks/exclusive-list.md"),
     severity: Severity::Error,
-    scope: CheckScope::Shared(|snapshot, key| {
-        overlap::findings(snapshot, key, OverlapRelation::List, finding)
-    }),
+    scope: CheckScope::Shared(check),
     fixes: overlap::fixes,
 };
+
+fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
+    let mut findings = overlap::findings(snapshot, key, OverlapRelation::List, finding);
+    if snapshot.claims_elsewhere().is_some() {
+        let overlaps = overlap::reported_overlaps(snapshot, key, OverlapRelation::List);
+        for overlap in overlaps.iter().filter(|it| it.cause.stack.is_elsewhere()) {
+            let children = overlap.others.iter();
+            findings.extend(children.filter_map(|row| child_finding(snapshot, overlap, *row)));
+        }
+    }
+    findings
+}
+
+/// The list is in another repository, so the finding is at the child.
+fn child_finding(snapshot: &Snapshot, overlap: &Overlap, child: RowRef) -> Option<Finding> {
+    let (list, rule) = (overlap.cause, overlap.used.rule());
+    let address = snapshot.address(child);
+    let noun = rule
+        .noun
+        .unwrap_or_else(|| object_noun(&address.resource_type));
+    let title = format!("Each apply of {} removes this {noun}", list.stack);
+    let origin = ProblemOrigin::planned_if(snapshot.stack(child).record(child.row).is_none());
+    let mut finding = CHECK
+        .finding(snapshot.location(child)?, title)
+        .with_harm(overlap.harm)
+        .with_row(snapshot, child)
+        .with_note(format!(
+            "`{}` of {} owns each {noun}, and lacks {address}",
+            rule.list?,
+            snapshot.describe_row(list)
+        ))
+        .with_help(format!("add the {noun} to that list instead"));
+    finding.harmed_stacks = [child.stack].into();
+    Some(finding.with_rows_elsewhere(snapshot, [list], origin))
+}
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
     let (overlap, noun) = (wording.overlap, wording.noun());

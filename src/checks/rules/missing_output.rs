@@ -55,11 +55,12 @@
 use std::collections::BTreeMap;
 
 use crate::analysis::Snapshot;
+use crate::checks::elsewhere::ProblemOrigin;
 use crate::checks::fixes::output_fix::{edit_location, output_address, reader_fixes, suggest_name};
 use crate::checks::{Check, CheckScope, Finding, Severity};
-use crate::claims::{MissingOutput, SharedKey};
+use crate::claims::{ClaimIndex, IndexSubject, MissingOutput, SharedKey};
 use crate::eval::Location;
-use crate::project::StackId;
+use crate::project::{StackId, StateAddress};
 
 use super::breaks_reader::outputs::{name_stacks, owner_finding};
 
@@ -75,18 +76,24 @@ fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
     let SharedKey::State(state) = key else {
         return Vec::new();
     };
-    let owners = snapshot.claims.states.owners(state);
+    let indexes = snapshot.claim_indexes();
+    let findings = indexes.flat_map(|claims| check_state(snapshot, claims, state));
+    findings.collect()
+}
+
+fn check_state(snapshot: &Snapshot, claims: &ClaimIndex, state: &StateAddress) -> Vec<Finding> {
+    let owners = claims.states.owners(state);
     let mut findings = Vec::new();
-    for output in &snapshot.claims.missing_outputs(state) {
+    for output in &claims.missing_outputs(state) {
         // If several directories write the state, one declaration may be enough.
         if !owners
             .iter()
-            .all(|owner| snapshot.claims.facts(*owner).outputs.will_lack(output.name))
+            .all(|owner| claims.facts(*owner).outputs.will_lack(output.name))
         {
             continue;
         }
         if output.owner == owners[0] {
-            findings.extend(reader_findings(snapshot, output));
+            findings.extend(reader_findings(snapshot, claims, output));
         }
         if output.harm.is_none()
             && let Some(line) = edit_location(snapshot, output)
@@ -97,13 +104,17 @@ fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
     findings
 }
 
-fn reader_findings(snapshot: &Snapshot, output: &MissingOutput) -> Vec<Finding> {
-    let (owner, name) = (&snapshot.stacks[output.owner].name, output.name);
+fn reader_findings(
+    snapshot: &Snapshot,
+    claims: &ClaimIndex,
+    output: &MissingOutput,
+) -> Vec<Finding> {
+    let (owner, name) = (output.owner, output.name);
     let title = match output.harm {
         Some(_) => format!("The next apply of {owner} removes the output {name}"),
         None => format!("{owner} declares no output {name}"),
     };
-    let outputs = &snapshot.claims.facts(output.owner).outputs;
+    let outputs = &claims.facts(output.owner).outputs;
     let timing = if outputs.are_recorded && output.harm.is_none() {
         String::new()
     } else {
@@ -113,6 +124,8 @@ fn reader_findings(snapshot: &Snapshot, output: &MissingOutput) -> Vec<Finding> 
         Some(similar) => format!("did you mean {similar}?"),
         None => format!("declare the output in {owner}, or read another one"),
     };
+    let state = IndexSubject::state(output.state);
+    let backend = state.and_then(|state| snapshot.use_elsewhere(owner, &state));
     let locations = readers_by_location(snapshot, output).into_iter();
     let findings = locations.map(|(location, readers)| Finding {
         stack: Some(snapshot.stacks[readers[0]].name.clone()),
@@ -122,9 +135,10 @@ fn reader_findings(snapshot: &Snapshot, output: &MissingOutput) -> Vec<Finding> 
             .with_label(format!(
                 "each {} of {} fails here{timing}",
                 output.failing_command(),
-                name_stacks(snapshot, &readers)
+                name_stacks(&readers)
             ))
             .with_help(&help)
+            .with_rows_elsewhere(snapshot, backend, ProblemOrigin::Planned)
     });
     findings.collect()
 }
@@ -135,7 +149,7 @@ fn readers_by_location<'a>(
     output: &'a MissingOutput,
 ) -> BTreeMap<&'a Location, Vec<StackId>> {
     let mut readers: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for &reader in &output.readers {
+    for &reader in output.readers.iter().filter(|id| !id.is_elsewhere()) {
         let reads = snapshot.stacks[reader].reads_of_output(output.state, output.name);
         for read in reads.filter(|read| read.is_required) {
             let stacks = readers.entry(&read.location).or_default();

@@ -9,6 +9,7 @@ mod declaration_does_not_reach;
 mod dependency_cycle;
 mod destroys_parent;
 mod duplicate;
+mod duplicate_elsewhere;
 mod duplicate_identity;
 mod duplicate_in_stack;
 pub(super) mod emulator_without_realm;
@@ -47,6 +48,7 @@ pub const ALL: &[Check] = &[
     malformed_realm::CHECK,
     duplicate_identity::CHECK,
     duplicate_in_stack::CHECK,
+    duplicate_elsewhere::CHECK,
     same_slot::CHECK,
     exclusive_list::CHECK,
     destroys_parent::CHECK,

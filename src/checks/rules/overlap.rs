@@ -5,10 +5,11 @@ mod tests;
 
 use crate::analysis::Snapshot;
 use crate::checks::allow::allow_fix;
+use crate::checks::elsewhere::ProblemOrigin;
 use crate::checks::fixes::keep_fix::keep_fix;
 use crate::checks::{Check, Finding, Fix, MAX_RELATED, RelatedLocation};
 use crate::checks::{append_omitted_count, join_names};
-use crate::claims::{Overlap, RowRef, SharedKey};
+use crate::claims::{Harm, Overlap, SharedKey};
 use crate::identity::overlap::OverlapRelation;
 use crate::plan::{Action, object_noun};
 use crate::project::StackId;
@@ -28,14 +29,28 @@ pub(super) fn findings(
     relation: OverlapRelation,
     describe: fn(&OverlapWording) -> Option<Finding>,
 ) -> Vec<Finding> {
+    let overlaps = reported_overlaps(snapshot, key, relation);
+    let caused_here = overlaps.iter().filter(|it| !it.cause.stack.is_elsewhere());
+    let findings = caused_here.filter_map(|overlap| {
+        let finding = describe(&OverlapWording { snapshot, overlap })?;
+        let origin = ProblemOrigin::planned_if(overlap.harm != Harm::Overwrites);
+        Some(finding.with_rows_elsewhere(snapshot, overlap.others.iter().copied(), origin))
+    });
+    findings.collect()
+}
+
+/// The overlaps of one key, within the workspace and with other repositories.
+pub(super) fn reported_overlaps(
+    snapshot: &Snapshot,
+    key: &SharedKey,
+    relation: OverlapRelation,
+) -> Vec<Overlap> {
     let SharedKey::Overlap(key) = key else {
         return Vec::new();
     };
-    let overlaps = snapshot.claims.reported_overlaps(*key);
-    overlaps
-        .filter(|overlap| overlap.relation() == relation)
-        .filter_map(|overlap| describe(&OverlapWording { snapshot, overlap }))
-        .collect()
+    let indexes = snapshot.claim_indexes();
+    let overlaps = indexes.flat_map(|claims| claims.reported_overlaps(*key));
+    overlaps.filter(|it| it.relation() == relation).collect()
 }
 
 /// Offers only the allow comment. Each check attaches its other fix to the finding.
@@ -55,7 +70,7 @@ impl OverlapWording<'_> {
             .with_harm(overlap.harm)
             .with_row(snapshot, overlap.cause);
         let related = overlap.others.iter().take(MAX_RELATED).filter_map(|&row| {
-            let message = format!("{} {verb}", self.describe_row(row));
+            let message = format!("{} {verb}", snapshot.describe_row(row));
             Some(RelatedLocation::new(
                 message,
                 snapshot.target_location(row)?,
@@ -119,12 +134,8 @@ impl OverlapWording<'_> {
         let others = &self.overlap.others;
         join_names(
             others.len(),
-            others.iter().map(|row| self.describe_row(*row)),
+            others.iter().map(|row| self.snapshot.describe_row(*row)),
         )
-    }
-
-    fn describe_row(&self, row: RowRef) -> String {
-        format!("{} of {}", self.snapshot.address(row), row.stack)
     }
 
     fn stacks(&self) -> Vec<StackId> {

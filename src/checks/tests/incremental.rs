@@ -13,7 +13,8 @@ use crate::project::Workspace;
 use crate::settings::Settings;
 use crate::text::{FileEncoding, Source};
 
-/// Seven stacks. Three share a module, two a state, and three depend on each other in a cycle.
+/// Seven stacks. Three share a module, two a state, and three depend on each other in a cycle. One
+/// more is in another repository.
 const STACKS: &str = r#"
 #- gantrycd.hcl
 #- .github/settings.hcl
@@ -81,6 +82,24 @@ data "terraform_remote_state" "a" {
   backend = "local"
   config  = { path = "../a/terraform.tfstate" }
 }
+#- github.com/acme/payments/p/main.tf
+data "aws_sqs_queue" "r" {
+  name = "r"
+}
+resource "google_folder_iam_binding" "g" {
+  folder  = "1"
+  role    = "r"
+  members = []
+}
+resource "aws_vpc" "v" {}
+resource "aws_s3_bucket_policy" "p" {}
+resource "aws_subnet" "s" {}
+#- github.com/acme/payments/p/terraform.tfstate
+aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
+aws_s3_bucket_policy.p .bucket=one
+aws_subnet.s .vpc_id=a
+google_folder_iam_binding.g .folder=1 .role=r
+data.aws_sqs_queue.r arn=arn:aws:sqs:eu-west-1:111122223333:r
 #- m/main.tf
 resource "aws_s3_bucket" "b" {
   tags = local.tags
@@ -284,15 +303,26 @@ fn incremental_findings_equal_a_full_run() {
         random: SeededRandom(7),
         editor: Settings::default(),
     };
-    let (first, _) = edited.analyzer.update(&mut edited.workspace);
-    let mut findings = Findings::new(&first, &edited.editor);
+    let (mut previous, _) = edited.analyzer.update(&mut edited.workspace);
+    let mut findings = Findings::new(&previous, &edited.editor);
     findings.take_changed();
     let mut seen = BTreeSet::new();
     for step in 0..400 {
         let lists = findings.by_file().clone();
         edited.apply_random_change();
+        // The organization index answers late, and is sometimes turned off.
+        if step % 25 == 0 {
+            let facts = edited
+                .fixture
+                .index_facts(&previous)
+                .filter(|_| step % 100 != 75);
+            facts
+                .unwrap_or_default()
+                .apply(&mut edited.workspace, &mut edited.analyzer);
+        }
         let (after, change) = edited.analyzer.update(&mut edited.workspace);
         let all = run(&after, &edited.editor);
+        previous = after.clone();
 
         findings.update_single_stack(&after, &change, &edited.editor);
         let own = findings.by_file().all().filter(|it| !is_cross_stack(it));

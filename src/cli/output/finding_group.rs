@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::hash::Hash;
 
 use crate::checks::{Finding, Severity};
+use crate::claims::ObjectKey;
 
 /// One problem: all findings about one duplicate object or one cycle, or any other finding alone.
 pub(super) struct FindingGroup<'a> {
@@ -17,9 +18,14 @@ fn rank(finding: &Finding) -> impl Ord {
     (finding.severity, finding.harm, finding.is_cause)
 }
 
+/// The duplicate of an object in another repository is a problem of its own.
+fn object_key(finding: &Finding) -> Option<(&ObjectKey, bool)> {
+    Some((finding.object.as_ref()?, finding.elsewhere.is_empty()))
+}
+
 /// Groups findings by object.
 pub(super) fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
-    group_by(findings, |finding| finding.object.as_ref())
+    group_by(findings, object_key)
 }
 
 /// Groups findings by object and by cycle. A cycle that the next apply resolves stays apart.
@@ -29,7 +35,7 @@ pub(super) fn group_findings_and_cycles(findings: &[Finding]) -> Vec<FindingGrou
             .cycle
             .as_ref()
             .map(|it| (it[0], finding.severity.as_str()));
-        Some((finding.object.as_ref(), cycle)).filter(|key| *key != (None, None))
+        Some((object_key(finding), cycle)).filter(|key| *key != (None, None))
     })
 }
 

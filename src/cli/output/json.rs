@@ -5,7 +5,7 @@
 
 use rayon::prelude::*;
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::analysis::Snapshot;
 use crate::checks::{Finding, Fix};
@@ -25,6 +25,7 @@ const PIECES: usize = 16;
 struct JsonFinding<'a> {
     address: Option<&'a str>,
     code: &'a str,
+    elsewhere: Vec<Value>,
     fixes: Vec<JsonFix<'a>>,
     harm: Option<Harm>,
     message: String,
@@ -110,6 +111,7 @@ impl<'a> JsonFinding<'a> {
         Self {
             address: finding.address.as_deref(),
             code: finding.code,
+            elsewhere: finding.elsewhere.iter().map(|row| row.to_json()).collect(),
             fixes: fixes.iter().map(|it| JsonFix::new(snapshot, it)).collect(),
             harm: finding.harm,
             message: finding.message(),

@@ -148,6 +148,14 @@ impl SummaryPage<'_> {
         if finding.related.len() > MAX_NAMES {
             add_detail("and more locations", None);
         }
+        for row in finding.elsewhere.iter().take(MAX_NAMES) {
+            if let Some((position, url)) = row.position().zip(row.url()) {
+                add_detail(
+                    &markdown::link(&self.code(&position), &url),
+                    Some(&row.describe()),
+                );
+            }
+        }
         for note in &finding.notes {
             add_detail("note", Some(note));
         }
@@ -177,6 +185,9 @@ impl SummaryPage<'_> {
                 "{} without an identity. `gantrycd-ls export` says why.",
                 count_noun(count, "resource")
             ));
+        }
+        if self.report.summary.index.has_failed() {
+            lines.push("Other repositories: the organization index did not answer.".to_owned());
         }
         lines.extend(find_notes(snapshot).iter().map(|note| self.prose(note)));
         let notes = closing_notes::render(self.report);

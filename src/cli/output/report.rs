@@ -6,6 +6,7 @@ use crate::analysis::Snapshot;
 use crate::checks::{Finding, Fix, Severity, list_fixes};
 use crate::cli::LoadedWorkspace;
 use crate::cli::coverage::find_unpredicted_units;
+use crate::cli::index::lookup::IndexSummary;
 use crate::cli::plans::remove_sensitive_fixes;
 
 use super::finding_group::{FindingGroup, count_problems, group_findings};
@@ -62,6 +63,7 @@ pub(super) struct CheckSummary {
     pub(super) unread_stack_files: usize,
     pub(super) errors: usize,
     pub(super) warnings: usize,
+    pub(super) index: IndexSummary,
 }
 
 impl CheckSummary {
@@ -81,6 +83,7 @@ impl CheckSummary {
             unread_stack_files: read.snapshot.unread_stack_files().len(),
             errors: count_problems(problems, Severity::Error),
             warnings: count_problems(problems, Severity::Warning),
+            index: read.index,
         }
     }
 }

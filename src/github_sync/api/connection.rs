@@ -1,12 +1,11 @@
 //! Finds the repository, the address of the API, and the token for that address.
 
 use std::path::Path;
-use std::process::{Command, Stdio};
 
 use ureq::http::Uri;
 
-use crate::fetch::find_program;
 use crate::fetch::https::is_confidential;
+use crate::fetch::program_output;
 
 /// The target and the credentials of all requests. It has no `Debug`, so that no code prints the
 /// token by accident.
@@ -33,12 +32,7 @@ impl GithubConnection {
     /// The connection for the Git repository in `directory`. `repository` is the value of `--repo`.
     pub fn find(directory: &Path, repository: Option<&str>) -> Result<Self, String> {
         let non_empty = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
-        let run = |program: &str, arguments: &[&str]| {
-            let mut command = Command::new(find_program(program)?);
-            command.args(arguments).current_dir(directory);
-            let output = command.stdin(Stdio::null()).output().ok()?;
-            non_empty(str::from_utf8(&output.stdout).ok()?).filter(|_| output.status.success())
-        };
+        let run = |program: &str, arguments: &[&str]| program_output(directory, program, arguments);
         let variable = &|name: &str| non_empty(&std::env::var(name).ok()?);
         ConnectionSources {
             variable,

@@ -33,7 +33,7 @@ nodes.forEach((node, stack) => {
   const it = graph.stacks[stack];
   const label = [
     it.name,
-    counted(it.claims, 'claim'),
+    it.elsewhere ? 'in another repository' : counted(it.claims, 'claim'),
     `reads from ${counted(owners.length, 'stack')}`,
     `read by ${counted(readers.length, 'stack')}`,
   ];

@@ -66,6 +66,15 @@ const link = (text, source) => {
   const attributes = { href, title, target: '_blank', rel: 'noopener noreferrer', onclick: open };
   return element('a', attributes, shown);
 };
+// A link to a page of another repository. Without a URL, only the text.
+const webLink = (text, url) => {
+  const shown = element('code', {}, text);
+  return url ? element('a', { href: url, target: '_blank', rel: 'noopener noreferrer' }, shown) : shown;
+};
+// A row of another repository has `url`, and no address if that repository is hidden.
+const rowLink = (row, fallback) => (
+  'url' in row ? webLink(row.address ?? fallback, row.url) : link(row.address ?? fallback, row.source)
+);
 const other = (name) => {
   const stack = numbers.get(name);
   if (stack === undefined) return element('span', {}, `${name} (not shown)`);
@@ -97,7 +106,7 @@ const dependency = (at, name) => {
     list(objects, (it) => [
       ...(it.kind === 'inferred' ? [identity(it)] : []),
       ...(WHEN[it.when] ? [element('div', { class: 'shared' }, WHEN[it.when])] : []),
-      element('div', {}, link(it.reader.address ?? 'a declared dependency', it.reader.source), ' reads ', link(it.owner.address ?? 'the state', it.owner.source)),
+      element('div', {}, rowLink(it.reader, it.kind === 'declared' ? 'a declared dependency' : 'a resource'), ' reads ', rowLink(it.owner, it.kind === 'inferred' ? 'a resource' : 'the state')),
     ]),
   ];
 };
@@ -114,6 +123,10 @@ const ago = (seconds) => {
   return counted(Math.floor(minutes / 1440), 'day');
 };
 const facts = (it) => {
+  if (it.elsewhere) {
+    const { repository, url } = it.elsewhere;
+    return [element('p', { class: 'faint' }, 'In another repository', ...(repository ? [': ', webLink(repository, url)] : []))];
+  }
   const parts = [element('p', {}, `${counted(it.claims, 'claim')} in ${counted(it.rows, 'row')}`)];
   if (!it.state) parts.push(element('p', { class: 'faint' }, 'No state was read.'));
   else if (it.state.modified !== null) {
@@ -155,14 +168,14 @@ const details = (stack) => {
     duplicates.length ? [list(duplicates.map((at) => graph.duplicates[at]), (group) => [
       identity(group),
       ...(WHEN[group.when] ? [element('div', { class: 'shared' }, WHEN[group.when])] : []),
-      list(group.claims, (claim) => [other(claim.stack), ' ', link(claim.address, claim.source)]),
+      list(group.claims, (claim) => [other(claim.stack), ' ', rowLink(claim, 'a resource')]),
     ])] : [],
   );
   section(
     `Has ${counted(overlaps.length, 'overlap')} with others`,
     overlaps.length ? [list(overlaps, (overlap) => [
       element('div', { class: 'shared' }, `${overlap.relation}: ${overlap.harm}`),
-      list(rowsOf(overlap), (row) => [other(row.stack), ' ', link(row.address, row.source)]),
+      list(rowsOf(overlap), (row) => [other(row.stack), ' ', rowLink(row, 'a resource')]),
     ])] : [],
   );
   return parts;

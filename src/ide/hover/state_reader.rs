@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::claims::RowRef;
 use crate::config::{BlockHeader, ConfigFile};
+use crate::ide::elsewhere::has_owner;
 use crate::project::ResourceId;
 use crate::report::markdown::{code, prose};
-use crate::report::{MAX_NAMES, MissingOwner, ReadStates, join_names};
+use crate::report::{MAX_NAMES, MissingOwner, ReadStates, join_names, relations_elsewhere};
 use crate::text::capitalize;
 
 use super::HoverPrinter;
@@ -24,7 +25,9 @@ impl HoverPrinter<'_> {
     ) -> Option<String> {
         let owners = ReadStates::new(self.snapshot, rows);
         let owners = owners.map(|it| capitalize(&it.describe(|owner| self.stack_link(owner))));
-        let reasons = self.missing_owners(file, block).into_iter().take(MAX_NAMES);
+        let is_owned_elsewhere = has_owner(&relations_elsewhere(self.snapshot, rows));
+        let reasons = self.missing_owners(file, block).into_iter();
+        let reasons = reasons.filter(|_| !is_owned_elsewhere).take(MAX_NAMES);
         let reasons = reasons.map(|(reason, stacks)| {
             let stacks = join_names(stacks.into_iter().map(code), ", ");
             format!("No owner in {stacks}: {}.", prose(&reason.message))

@@ -6,11 +6,12 @@
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{Hash, Hasher};
 
 use serde::de::IntoDeserializer;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use siphasher::sip::SipHasher13;
 use smallvec::{SmallVec, smallvec};
 
 use crate::identity::{PlacementPart, Realm};
@@ -140,8 +141,21 @@ impl ListEntry {
     }
 }
 
-fn hash_all(value: impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
+impl From<u64> for OverlapKey {
+    fn from(bits: u64) -> Self {
+        Self(bits)
+    }
+}
+
+impl From<OverlapKey> for u64 {
+    fn from(key: OverlapKey) -> Self {
+        key.0
+    }
+}
+
+/// The organization index stores these hashes, so they must be equal in all releases.
+pub(super) fn hash_all(value: impl Hash) -> u64 {
+    let mut hasher = SipHasher13::new();
     value.hash(&mut hasher);
     hasher.finish()
 }

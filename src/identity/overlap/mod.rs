@@ -7,6 +7,7 @@
 mod key;
 #[cfg(test)]
 mod page;
+mod stable_id;
 mod table;
 
 use std::collections::BTreeMap;
@@ -18,7 +19,7 @@ pub use table::overlap_attributes;
 pub(crate) use table::{OverlapTable, OverlapType, RuleId};
 
 /// The part that a resource has in one of the three relations.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum OverlapRole {
     /// It fills a place that holds one thing: a unique name, or a setting.
@@ -125,6 +126,17 @@ pub(crate) struct OverlapRule {
 }
 
 impl OverlapRole {
+    /// The name in the tables and in the keys of the organization index.
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::Slot => "slot",
+            Self::List => "list",
+            Self::Child => "child",
+            Self::Parent => "parent",
+            Self::Content => "content",
+        }
+    }
+
     pub(crate) fn relation(self) -> OverlapRelation {
         match self {
             Self::Slot => OverlapRelation::Slot,

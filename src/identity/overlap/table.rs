@@ -121,6 +121,12 @@ impl OverlapTable {
 }
 
 impl RuleId {
+    pub(super) fn all() -> impl Iterator<Item = Self> {
+        TABLES.iter().zip(0..).flat_map(|(rules, table)| {
+            (0..rules.rules.len() as u16).map(move |rule| Self { table, rule })
+        })
+    }
+
     pub(crate) fn rule(self) -> &'static OverlapRule {
         &TABLES[usize::from(self.table)].rules[usize::from(self.rule)]
     }

@@ -10,6 +10,7 @@ use crate::identity::overlap::{
     OverlapType, RuleId,
 };
 use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ProviderRules};
+use crate::organization_index::PublishedOverlap;
 use crate::plan::{Action, IdentityAfter, ResolvedRow, Stack};
 use crate::state::RecordedRow;
 use crate::state::saved_plan::ResourceChange;
@@ -62,15 +63,18 @@ impl<'a> OverlapFinder<'a> {
         let Some(known) = OverlapType::find(&row.address.resource_type) else {
             return;
         };
-        if row.address.mode == Mode::Data || known.rules.is_empty() || !self.is_readable(known, row)
-        {
-            return;
-        }
         let reader = RowReader {
             stack: self.stack,
             configuration: self.configuration,
             row,
         };
+        if let Some(published) = self.stack.published_overlaps(row.position) {
+            return uses.extend(published.iter().filter_map(|it| reader.published_use(it)));
+        }
+        if row.address.mode == Mode::Data || known.rules.is_empty() || !self.is_readable(known, row)
+        {
+            return;
+        }
         let mut found = SmallVec::new();
         known
             .rules
@@ -177,6 +181,30 @@ impl<'a> RowReader<'a, '_> {
                 details: details.map(Arc::new),
             });
         }
+    }
+
+    /// The use of a row from the organization index. Without attributes, an edit of its key is not seen.
+    fn published_use(&self, published: &PublishedOverlap) -> Option<OverlapUse> {
+        let resolved = self.row.resolved;
+        if (resolved.resource_id).is_some_and(|id| self.stack.resource(id).base().is_opted_out()) {
+            return None;
+        }
+        let mut used = OverlapUse::from_published(self.row.position as u32, published)?;
+        let rule = used.rule();
+        let action = match resolved.change.identity_after {
+            IdentityAfter::Gone => self.ending_action(rule),
+            _ => resolved.change.action,
+        };
+        if rule.role == OverlapRole::List {
+            let cleared = (action == Action::Destroy && rule.clears).then(Vec::new);
+            used.details = Some(Arc::new(UseDetails {
+                entries: self.list_entries(rule).or(cleared)?.into(),
+                description: Box::default(),
+            }));
+        }
+        used.action = self.limit_removal(rule, action);
+        used.effect = self.effect(rule, action);
+        Some(used)
     }
 
     /// Whether the planned keys may differ from the recorded ones.

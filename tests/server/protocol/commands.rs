@@ -35,6 +35,7 @@ fn the_server_announces_its_commands() {
         "gantrycd.showGraph",
         "gantrycd.refresh",
         "gantrycd.status",
+        "gantrycd.openLink",
     ];
     assert_eq!(*commands, json!(all));
 }

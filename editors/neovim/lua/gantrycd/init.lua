@@ -42,6 +42,13 @@ function M.status()
   if type(status.oldestState) == 'number' then
     table.insert(parts, 'oldest state ' .. format_age(status.oldestState))
   end
+  local index = status.index or {}
+  if index.state == 'unreachable' or index.state == 'denied' then
+    table.insert(parts, 'index ' .. index.state)
+    if type(index.answered_at) == 'number' then
+      table.insert(parts, 'last answer ' .. format_age(index.answered_at) .. ' ago')
+    end
+  end
   return table.concat(parts, ', ')
 end
 

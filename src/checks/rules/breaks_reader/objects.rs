@@ -1,6 +1,7 @@
 //! Reports the readers of an object that the next apply removes.
 
 use crate::analysis::Snapshot;
+use crate::checks::elsewhere::ProblemOrigin;
 use crate::checks::fixes::keep_fix::keep_fix;
 use crate::checks::rules::harm_wording::{describe_change, with_article};
 use crate::checks::{Finding, RelatedLocation, Severity, join_names, limit_related};
@@ -18,7 +19,8 @@ struct BrokenUse {
 }
 
 pub(super) fn check(snapshot: &Snapshot, object: &ObjectKey) -> Vec<Finding> {
-    let removals = snapshot.claims.removals(object).into_iter();
+    let indexes = snapshot.claim_indexes();
+    let removals = indexes.flat_map(|claims| claims.removals(object));
     removals
         .filter_map(|removal| finding(snapshot, object, &removal))
         .collect()
@@ -28,7 +30,7 @@ fn finding(snapshot: &Snapshot, object: &ObjectKey, removal: &ObjectRemoval) -> 
     let readers = removal.broken_readers.iter().map(|&row| BrokenUse {
         row,
         location: snapshot.target_location(row),
-        description: format!("{} of {} reads it", snapshot.address(row), row.stack),
+        description: format!("{} reads it", snapshot.describe_row(row)),
     });
     let uses: Vec<_> = readers
         .chain(broken_arguments(snapshot, object, removal))
@@ -76,7 +78,8 @@ fn finding(snapshot: &Snapshot, object: &ObjectKey, removal: &ObjectRemoval) -> 
     finding.source_stacks = [&stacks[..], &[owner.stack]].concat();
     finding.harmed_stacks = stacks.into();
     finding.is_cause = true;
-    Some(finding)
+    let readers = removal.broken_readers.iter().copied();
+    Some(finding.with_rows_elsewhere(snapshot, readers, ProblemOrigin::Planned))
 }
 
 /// The arguments of other stacks whose value is the id of the object.

@@ -1,19 +1,21 @@
 //! The next apply removes a recorded output that another stack reads.
 
 use crate::analysis::Snapshot;
+use crate::checks::elsewhere::ProblemOrigin;
 use crate::checks::fixes::output_fix::{edit_location, find_new_name, output_address};
 use crate::checks::{Check, Finding, join_names, limit_related};
-use crate::claims::MissingOutput;
+use crate::claims::{IndexSubject, MissingOutput};
 use crate::eval::Location;
 use crate::project::{StackId, StateAddress};
 
 use super::CHECK;
 
 pub(super) fn check(snapshot: &Snapshot, state: &StateAddress) -> Vec<Finding> {
-    let missing = snapshot.claims.missing_outputs(state);
-    let removed = missing.iter().filter(|output| output.harm.is_some());
+    let indexes = snapshot.claim_indexes();
+    let missing = indexes.flat_map(|claims| claims.missing_outputs(state));
+    let removed = missing.filter(|output| output.harm.is_some());
     removed
-        .filter_map(|output| report(snapshot, output))
+        .filter_map(|output| report(snapshot, &output))
         .collect()
 }
 
@@ -46,7 +48,7 @@ pub(in crate::checks) fn owner_finding(
     location: Location,
 ) -> Finding {
     let (owner, name) = (&snapshot.stacks[output.owner].name, output.name);
-    let readers = name_stacks(snapshot, &output.readers);
+    let readers = name_stacks(&output.readers);
     let title = match output.harm {
         Some(_) => format!("The next apply breaks {readers}: it removes the output {name}"),
         None => format!("This edit breaks {readers}: it removes the output {name}"),
@@ -70,8 +72,11 @@ pub(in crate::checks) fn owner_finding(
             )
         ))
         .with_help(help);
-    for reader in &output.readers {
-        let reader = &snapshot.stacks[*reader];
+    for reader in output
+        .readers
+        .iter()
+        .filter_map(|id| snapshot.stacks.get(*id))
+    {
         if let Some(read) = reader
             .reads_of_output(output.state, name)
             .find(|read| read.is_required)
@@ -80,6 +85,10 @@ pub(in crate::checks) fn owner_finding(
                 finding.with_related(format!("{} reads it", reader.name), read.location.clone());
         }
     }
+    let subject = IndexSubject::output(output.state, name);
+    let readers = output.readers.iter();
+    let elsewhere = readers.filter_map(|id| snapshot.use_elsewhere(*id, subject.as_ref()?));
+    let finding = finding.with_rows_elsewhere(snapshot, elsewhere, ProblemOrigin::Planned);
     Finding {
         stack: Some(owner.clone()),
         address: Some(output_address(output)),
@@ -91,8 +100,8 @@ pub(in crate::checks) fn owner_finding(
 }
 
 /// Names the first of some stacks, and counts the others.
-pub(in crate::checks) fn name_stacks(snapshot: &Snapshot, stacks: &[StackId]) -> String {
-    let first = &snapshot.stacks[stacks[0]].name;
+pub(in crate::checks) fn name_stacks(stacks: &[StackId]) -> String {
+    let first = stacks[0];
     match stacks.len() - 1 {
         0 => first.to_string(),
         others => format!("{first} and {others} more"),

@@ -61,13 +61,17 @@ impl DuplicateWording<'_> {
         let (noun, apply, fails) = (self.noun(), self.apply_of(cause), harm == Harm::Fails);
         let rows = &self.group.claimants().rows;
         let has_object = |row: &&RowRef| {
+            if row.stack.is_elsewhere() {
+                return true;
+            }
             let row = self.snapshot.row(**row);
             row.change.action == Action::Import
                 || row
                     .recorded_claim()
                     .is_some_and(|claim| claim.id == self.group.id)
         };
-        let owner = rows.iter().filter(|row| **row != cause).find(has_object);
+        let owners = rows.iter().filter(|row| **row != cause).filter(has_object);
+        let owner = owners.min_by_key(|row| !row.stack.is_elsewhere());
         let title = match owner.map(|owner| self.name(*owner, cause)) {
             Some(owner) if fails => format!("{apply} fails, because {owner} has this {noun}"),
             Some(owner) => format!("{apply} takes over this {noun} from {owner}"),
@@ -113,7 +117,8 @@ impl DuplicateWording<'_> {
     /// The configuration ends the duplicate, and no stack loses the object.
     fn ending(&self) -> Finding {
         let protected = ChangeEvidence::Prediction(PlanReason::PreventDestroy);
-        let mut rows = self.group.claimants().rows.iter();
+        let rows = self.group.claimants().rows.iter();
+        let mut rows = rows.filter(|row| !row.stack.is_elsewhere());
         match rows.find(|row| self.snapshot.row(**row).change.evidence == protected) {
             Some(row) => self
                 .titled(self.also_managed())
@@ -153,6 +158,9 @@ impl DuplicateWording<'_> {
     /// The number and the list of the names of `rows`, as `viewer` sees them.
     fn names(&self, rows: &[RowRef], viewer: RowRef) -> (usize, String) {
         let mut others: Vec<_> = rows.iter().copied().filter(|row| *row != viewer).collect();
+        if others.iter().any(|row| row.stack.is_elsewhere()) {
+            others.retain(|row| row.stack.is_elsewhere());
+        }
         if others.iter().any(|row| row.stack != viewer.stack) {
             others.retain(|row| row.stack != viewer.stack);
             others.dedup_by_key(|row| row.stack);

@@ -1,0 +1,100 @@
+//! `index status` and `index duplicates`.
+
+use std::collections::BTreeMap;
+use std::time::SystemTime;
+
+use serde_json::{Value, json};
+
+use crate::checks::format_age;
+use crate::cli::{OutputFormat, print, print_json};
+use crate::organization_index::{IndexRow, IndexServer, ListedStack};
+use crate::report::count_noun;
+use crate::report::json::FORMAT_VERSION;
+use crate::text::escape_control_characters;
+
+use super::owners::describe_with_link;
+use super::with_connection;
+
+pub(super) fn print_status(server: &IndexServer) -> Result<(), String> {
+    let (version, stacks) = with_connection(server, async |index| {
+        Ok((index.schema_version().await?, index.list_stacks().await?))
+    })?;
+    let repositories = Vec::from_iter(stacks.chunk_by(|a, b| a.repository == b.repository));
+    let mut out = format!(
+        "{server}: version {version}, {} in {} {}\n",
+        count_noun(stacks.len(), "stack"),
+        repositories.len(),
+        if repositories.len() == 1 {
+            "repository"
+        } else {
+            "repositories"
+        },
+    );
+    for stacks in repositories {
+        let hidden = if stacks[0].is_hidden { " (hidden)" } else { "" };
+        out += &format!("\n{}{hidden}\n", stacks[0].repository);
+        let width = stacks.iter().map(|it| it.name.chars().count()).max();
+        for stack in stacks {
+            let age = SystemTime::now().duration_since(stack.published_at);
+            let (age, width) = (format_age(age.unwrap_or_default()), width.unwrap_or(0));
+            out += &format!("  {:width$}  published {age} ago\n", stack.name);
+        }
+    }
+    print(&(out + &describe_shared_states(&stacks)))
+}
+
+/// Lists the states that are published under several names.
+fn describe_shared_states(stacks: &[ListedStack]) -> String {
+    let mut by_state: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for stack in stacks {
+        let name = format!("{} in {}", stack.name, stack.repository);
+        by_state.entry(stack.state_key).or_default().push(name);
+    }
+    let shared = by_state.into_values().filter(|names| names.len() > 1);
+    let mut lines: Vec<_> = shared.map(|it| format!("  {}\n", it.join(", "))).collect();
+    if lines.is_empty() {
+        return String::new();
+    }
+    lines.sort();
+    format!(
+        "\nOne state has several names. Remove the old ones with `gantrycd-ls index forget`:\n{}",
+        lines.concat()
+    )
+}
+
+pub(super) fn print_duplicates(server: &IndexServer, format: OutputFormat) -> Result<(), String> {
+    let duplicates = with_connection(server, async |index| index.list_duplicates().await)?;
+    if format == OutputFormat::Json {
+        let duplicates: Vec<_> = duplicates.iter().map(|it| duplicate_json(it)).collect();
+        return print_json(&json!({ "version": FORMAT_VERSION, "duplicates": duplicates }));
+    }
+    let mut out = String::new();
+    for claims in &duplicates {
+        if let Some(object) = &claims[0].object {
+            let realm = object.realm.as_ref().map(|realm| format!("realm {realm}"));
+            let realm = realm.unwrap_or_else(|| "no realm".to_owned());
+            let line = format!("{} ({}, {realm})", object.id, object.resource_type);
+            out += &(escape_control_characters(&line) + "\n");
+        }
+        out.extend(
+            claims
+                .iter()
+                .map(|it| format!("  {}\n", describe_with_link(it))),
+        );
+        out += "\n";
+    }
+    print(&format!(
+        "{out}{}\n",
+        count_noun(duplicates.len(), "duplicate")
+    ))
+}
+
+fn duplicate_json(claims: &[IndexRow]) -> Value {
+    let object = claims[0].object.as_ref();
+    json!({
+        "cloud_identity_id": object.map(|it| &it.id),
+        "cloud_identity_realm": object.map(|it| &it.realm),
+        "type": object.map(|it| &it.resource_type),
+        "claims": Vec::from_iter(claims.iter().map(IndexRow::to_json)),
+    })
+}

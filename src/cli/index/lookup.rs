@@ -1,0 +1,191 @@
+//! Asks the organization index for the stacks that a command looks at. It uses no stored answers.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use futures::future::try_join_all;
+use serde::Serialize;
+use tokio::runtime::Runtime;
+use tokio::task::JoinHandle;
+
+use crate::cli::{LoadedWorkspace, print_message};
+use crate::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
+use crate::organization_index::{
+    IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
+};
+use crate::project::StackInput;
+
+use super::{find_server, new_runtime, require_server};
+
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
+const MAX_CONNECTIONS: usize = 4;
+
+/// The use of the index by a command, as JSON output has it.
+#[derive(Clone, Copy, Serialize)]
+pub(in crate::cli) struct IndexSummary {
+    state: &'static str,
+    /// In seconds since 1970.
+    answered_at: Option<u64>,
+}
+
+impl IndexSummary {
+    pub(in crate::cli) const OFF: Self = Self {
+        state: "off",
+        answered_at: None,
+    };
+
+    pub(in crate::cli) fn has_failed(self) -> bool {
+        self.state != Self::OFF.state && self.answered_at.is_none()
+    }
+}
+
+/// A connection that opens while the command reads its files.
+pub(in crate::cli) struct IndexLookup {
+    server: IndexServer,
+    is_required: bool,
+    runtime: Runtime,
+    opening: Option<JoinHandle<Result<IndexConnection, IndexError>>>,
+    connections: Vec<IndexConnection>,
+}
+
+impl IndexLookup {
+    /// `None` if no index is configured. With `is_required`, a missing answer is an error.
+    pub(in crate::cli) fn start(is_required: bool) -> Result<Option<Self>, String> {
+        let server = if is_required {
+            Some(require_server()?)
+        } else {
+            find_server()?
+        };
+        let Some(server) = server else {
+            return Ok(None);
+        };
+        let (runtime, address) = (new_runtime()?, server.clone());
+        let open = async move { IndexConnection::open(&address, ANSWER_TIMEOUT).await };
+        Ok(Some(Self {
+            opening: Some(runtime.spawn(open)),
+            server,
+            is_required,
+            runtime,
+            connections: Vec::new(),
+        }))
+    }
+
+    /// Adds what the index knows about the selected stacks to the snapshot.
+    pub(in crate::cli) fn add_to(
+        mut self,
+        loaded: &mut LoadedWorkspace,
+        is_selected: impl Fn(&StackInput) -> bool,
+    ) -> Result<(), String> {
+        let result = self.complete_snapshot(loaded, is_selected);
+        let now = SystemTime::now().duration_since(UNIX_EPOCH);
+        loaded.index = IndexSummary {
+            state: result
+                .as_ref()
+                .map_or_else(IndexError::state, |()| "answered"),
+            answered_at: now.ok().filter(|_| result.is_ok()).map(|it| it.as_secs()),
+        };
+        self.finish(result).map(drop)
+    }
+
+    /// Asks one query. `None` if the index does not answer.
+    pub(super) fn ask_once(mut self, query: IndexQuery) -> Result<Option<IndexAnswers>, String> {
+        let result = self.ask(query);
+        self.finish(result)
+    }
+
+    fn complete_snapshot(
+        &mut self,
+        loaded: &mut LoadedWorkspace,
+        is_selected: impl Fn(&StackInput) -> bool,
+    ) -> Result<(), IndexError> {
+        let checkout = IndexedCheckout::find(&loaded.snapshot.root);
+        let stacks = loaded
+            .snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|it| is_selected(it));
+        let selected: BTreeSet<_> = stacks.map(|stack| stack.id).collect();
+        let mut own = selected.iter().map(|id| loaded.snapshot.stacks.lazy(*id));
+        if checkout.repository(&loaded.snapshot).is_none() && own.any(|it| it.state.is_none()) {
+            print_message(
+                "note: `git` names no remote `origin`, so stacks without a state get no published \
+                 rows. Set `index.repository` in gantrycd.hcl",
+            );
+        }
+        let (mut answers, mut applied) = (self.ask(IndexQuery::default())?, IndexFacts::default());
+        // A stack that gets its published rows has more keys, so it asks again.
+        loop {
+            let question = IndexQuestion::new(&loaded.snapshot, &checkout, &selected);
+            let mut query = question.open_query(&answers, UNIX_EPOCH);
+            while !query.is_empty() {
+                answers.merge(self.ask(query)?);
+                query = question.open_query(&answers, UNIX_EPOCH);
+            }
+            let facts = question.facts(&answers, None);
+            facts.apply(&mut loaded.workspace, &mut loaded.analyzer);
+            loaded.snapshot = loaded.analyzer.update(&mut loaded.workspace).0;
+            if facts.own_rows == applied.own_rows {
+                return Ok(());
+            }
+            applied = facts;
+        }
+    }
+
+    fn ask(&mut self, query: IndexQuery) -> Result<IndexAnswers, IndexError> {
+        let queries = query.split(MAX_CONNECTIONS);
+        self.runtime.block_on(async {
+            if let Some(opening) = self.opening.take() {
+                let opened = opening.await;
+                let opened = opened.map_err(|error| IndexError::Failed(error.to_string().into()));
+                self.connections.push(opened??);
+            }
+            while self.connections.len() < queries.len() {
+                let connection = IndexConnection::open(&self.server, ANSWER_TIMEOUT).await?;
+                self.connections.push(connection);
+            }
+            let pairs = self.connections.iter().zip(&queries);
+            let parts = try_join_all(pairs.map(|(index, query)| index.look_up(query))).await?;
+            let mut answers = IndexAnswers::default();
+            parts.into_iter().for_each(|part| answers.merge(part));
+            Ok(answers)
+        })
+    }
+
+    /// Closes the connections, and reports a failure.
+    fn finish<T>(self, result: Result<T, IndexError>) -> Result<Option<T>, String> {
+        for connection in self.connections {
+            self.runtime.block_on(connection.close());
+        }
+        // The lookup of a host name cannot be cancelled.
+        self.runtime.shutdown_background();
+        let error = match result {
+            Ok(result) => return Ok(Some(result)),
+            Err(error) => error,
+        };
+        let advice = match error {
+            IndexError::Denied(_) => "Check the user and the password.",
+            _ => "Run the command again.",
+        };
+        let host = self.server.host();
+        let message = format!("{host} {error}, so other repositories were not compared. {advice}");
+        if self.is_required {
+            return Err(message);
+        }
+        print_message(format!("warning: {message}"));
+        Ok(None)
+    }
+}
+
+/// Whether `check` can report a finding of a stack for these absolute paths.
+pub(in crate::cli) fn is_checked(stack: &StackInput, paths: &[PathBuf]) -> bool {
+    let is_touched = |directory: &Path| {
+        let mut paths = paths.iter();
+        paths.any(|path| directory.starts_with(path) || path.parent() == Some(directory))
+    };
+    let mut nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    !stack.origin.is_external()
+        && (stack.plan.is_some()
+            || is_touched(&stack.directory)
+            || nodes.any(|node| is_touched(&node.module.directory)))
+}

@@ -1,0 +1,124 @@
+//! `index`: sets up and inspects the organization index. The other files here connect `publish`,
+//! `check`, `explain` and `graph` to it.
+
+mod lists;
+pub(super) mod lookup;
+pub(super) mod owners;
+pub(super) mod publish;
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Subcommand;
+
+use crate::elsewhere::normalize_repository_name;
+use crate::organization_index::{
+    IndexConnection, IndexError, IndexServer, SCHEMA_VERSION, SERVER_VARIABLE, ServerUrlError,
+    setup_script,
+};
+
+use super::OutputFormat;
+
+/// A list of the whole organization can take minutes, and a publisher may wait for another one.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(60 * 60);
+
+/// Arguments of `index`.
+#[derive(clap::Args)]
+pub(super) struct IndexArgs {
+    #[command(subcommand)]
+    command: IndexCommand,
+}
+
+#[derive(Subcommand)]
+enum IndexCommand {
+    /// Create or migrate the schema and the roles, as the owner of the database
+    Init {
+        /// Print the SQL for an administrator, and do not connect
+        #[arg(long)]
+        print: bool,
+    },
+    /// List the repositories and their stacks, as an auditor
+    Status,
+    /// List all objects that several states manage, as an auditor
+    Duplicates {
+        /// The output format
+        #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+        format: OutputFormat,
+    },
+    /// Remove a repository or one of its stacks from the index, as a publisher
+    Forget {
+        /// The name of the repository, such as github.com/acme/payments
+        repository: String,
+        /// The name of the stack, relative to the root of the repository
+        stack: Option<String>,
+    },
+}
+
+pub(super) fn run(arguments: &IndexArgs) -> Result<ExitCode, String> {
+    match &arguments.command {
+        IndexCommand::Init { print: true } => super::print(&setup_script()),
+        IndexCommand::Init { print: false } => init(&require_server()?),
+        IndexCommand::Status => lists::print_status(&require_server()?),
+        IndexCommand::Duplicates { format } => lists::print_duplicates(&require_server()?, *format),
+        IndexCommand::Forget { repository, stack } => {
+            let repository = normalize_repository_name(repository);
+            forget(&require_server()?, &repository, stack.as_deref())
+        }
+    }?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn init(server: &IndexServer) -> Result<(), String> {
+    let result = match with_connection(server, async |index| index.migrate().await)? {
+        0 => "now has",
+        SCHEMA_VERSION => "already has",
+        _ => "was migrated to",
+    };
+    super::print(&format!(
+        "{server} {result} version {SCHEMA_VERSION} of the index\n"
+    ))
+}
+
+fn forget(server: &IndexServer, repository: &str, stack: Option<&str>) -> Result<(), String> {
+    let name = stack.map_or(repository.to_owned(), |it| format!("{it} in {repository}"));
+    if !with_connection(server, async |index| index.forget(repository, stack).await)? {
+        return Err(format!(
+            "the index does not have {name}. `gantrycd-ls index status` lists what it has"
+        ));
+    }
+    super::print(&format!("removed {name}\n"))
+}
+
+/// The server of the environment. `None` if no index is configured.
+fn find_server() -> Result<Option<IndexServer>, String> {
+    IndexServer::from_environment()
+        .map_err(|error: ServerUrlError| format!("{SERVER_VARIABLE} is not valid: {error}"))
+}
+
+fn require_server() -> Result<IndexServer, String> {
+    find_server()?.ok_or_else(|| {
+        format!("no index is configured. Set {SERVER_VARIABLE} to postgres://USER@HOST/DATABASE")
+    })
+}
+
+fn new_runtime() -> Result<tokio::runtime::Runtime, String> {
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    let runtime = builder.worker_threads(1).enable_all().build();
+    runtime.map_err(|error| error.to_string())
+}
+
+fn with_connection<T>(
+    server: &IndexServer,
+    action: impl AsyncFnOnce(&IndexConnection) -> Result<T, IndexError>,
+) -> Result<T, String> {
+    let runtime = new_runtime()?;
+    let result = runtime.block_on(async {
+        let connection = IndexConnection::open(server, ANSWER_TIMEOUT).await?;
+        let result = action(&connection).await;
+        connection.close().await;
+        result
+    });
+    // The lookup of a host name cannot be cancelled.
+    runtime.shutdown_background();
+    result.map_err(|error| format!("{} {error}", server.host()))
+}

@@ -1,0 +1,76 @@
+//! The part of `explain` that comes from the organization index.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+
+use crate::checks::{format_age, published_age};
+use crate::identity::normalize_azure_id;
+use crate::organization_index::{IndexKey, IndexQuery, IndexRow, IndexUsage};
+use crate::plan::known_resource_types;
+use crate::report::{RelationElsewhere, RowRelation};
+use crate::state::merge_objects;
+
+use super::lookup::IndexLookup;
+
+/// The stacks that manage or read an id without a realm, whatever its type is.
+pub(in crate::cli) fn find_users(
+    lookup: Option<IndexLookup>,
+    id: &str,
+) -> Result<Vec<RelationElsewhere>, String> {
+    let Some(lookup) = lookup else {
+        return Ok(Vec::new());
+    };
+    let id = normalize_azure_id(id).unwrap_or_else(|_| id.into());
+    let keys = known_resource_types().map(|name| IndexKey::for_object(name, None, &id));
+    let query = IndexQuery {
+        keys: Vec::from_iter(BTreeSet::from_iter(keys)),
+        ..IndexQuery::default()
+    };
+    let answers = lookup.ask_once(query)?.unwrap_or_default();
+    let rows = answers.by_key.values().flat_map(|answer| &*answer.rows);
+    let users = rows.map(|row| RelationElsewhere {
+        relation: match row.details.usage {
+            IndexUsage::Manages { .. } => RowRelation::Owner,
+            _ => RowRelation::Reader,
+        },
+        row: Arc::new(row.clone()),
+    });
+    let mut users: Vec<_> = users.collect();
+    users.sort_by_key(|user| user.relation != RowRelation::Owner);
+    Ok(users)
+}
+
+/// Nothing if there are no relations.
+pub(in crate::cli) fn render_text(relations: &[RelationElsewhere]) -> String {
+    let lines = relations.iter().map(|related| {
+        let (phrase, row) = (related.relation.phrase(), describe_with_link(&related.row));
+        format!("  {phrase} {row}\n")
+    });
+    let title = (!relations.is_empty()).then(|| "In the organization index:\n".to_owned());
+    title.into_iter().chain(lines).collect()
+}
+
+pub(in crate::cli) fn relations_json(relations: &[RelationElsewhere]) -> Value {
+    let relations = relations.iter().map(|related| {
+        let relation = match related.relation {
+            RowRelation::Claimant => "duplicate",
+            RowRelation::Reader => "reader",
+            RowRelation::Owner => "owner",
+            RowRelation::Overlapping => "overlap",
+        };
+        merge_objects([json!({ "relation": relation }), related.row.to_json()])
+    });
+    relations.collect()
+}
+
+/// `aws_sqs_queue.a of live/a in github.com/acme/a (published 3 days ago, ask #team) https://…`
+pub(super) fn describe_with_link(row: &IndexRow) -> String {
+    let age = format_age(published_age(row));
+    let ask = row.stack.person_to_ask().map(|it| format!(", ask {it}"));
+    let link = row.url().or_else(|| row.position());
+    let (ask, link) = (ask.unwrap_or_default(), link.unwrap_or_default());
+    let text = format!("{} (published {age} ago{ask}) {link}", row.describe());
+    text.trim_end().to_owned()
+}

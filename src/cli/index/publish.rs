@@ -1,0 +1,196 @@
+//! `publish`: writes the stacks of this checkout to the organization index.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::process::ExitCode;
+
+use rayon::prelude::*;
+
+use crate::analysis::Snapshot;
+use crate::cli::refresh::{DirectoryArgs, resolve_argument};
+use crate::cli::{load_workspace, print, print_message, warn_unreadable_states};
+use crate::elsewhere::{IndexedCheckout, PruneRule, UnpublishedReason, stack_to_publish};
+use crate::organization_index::{PublishOutcome, PublishSource, StackToPublish};
+use crate::project::{StackId, normalize};
+use crate::report::count_noun;
+use crate::settings::compile_glob;
+use crate::text::escape_control_characters;
+
+use super::{require_server, with_connection};
+
+/// Arguments of `publish`.
+#[derive(clap::Args)]
+pub(in crate::cli) struct PublishArgs {
+    /// Names of stacks as `status` prints them, globs, or directories. Default: all stacks
+    #[arg(value_name = "STACK|PATH")]
+    stacks: Vec<String>,
+    /// Also remove the published stacks whose directory is excluded or no longer a stack
+    #[arg(long)]
+    prune: bool,
+    /// Separates several states of one stack, for example one for each branch
+    #[arg(
+        long,
+        value_name = "NAME",
+        default_value = "",
+        hide_default_value = true
+    )]
+    instance: String,
+    #[command(flatten)]
+    workspace: DirectoryArgs,
+}
+
+/// The line of each stack, by its name in the repository.
+#[derive(Default)]
+struct PublishReport {
+    lines: BTreeMap<String, (&'static str, String)>,
+    has_failures: bool,
+}
+
+/// The exit code is 1 if a stack is refused, or if a stack that an argument selects has no state.
+pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
+    let server = require_server()?;
+    let snapshot = &load_workspace(&arguments.workspace.directory)?.snapshot;
+    warn_unreadable_states(snapshot);
+    let checkout = IndexedCheckout::find(&snapshot.root);
+    let publisher = find_publisher(snapshot, &checkout, &arguments.instance)?;
+    let prune_rule = arguments.prune.then(|| PruneRule::new(snapshot, &checkout));
+    if let Some(Err(reason)) = prune_rule {
+        print_message(format!("note: nothing is pruned, because {reason}"));
+    }
+
+    let mut report = PublishReport::default();
+    let mut stacks = Vec::new();
+    let selected = select_stacks(snapshot, arguments)?.into_par_iter();
+    let selected = selected.map(|id| &snapshot.stacks[id]);
+    let prepared = selected.map(|it| (it, stack_to_publish(snapshot, &checkout, &publisher, it)));
+    for (stack, prepared) in prepared.collect::<Vec<_>>() {
+        match prepared {
+            Ok(prepared) => stacks.push(prepared),
+            Err(reason) => {
+                let is_named = !arguments.stacks.is_empty();
+                report.has_failures |= is_named && reason != UnpublishedReason::Excluded;
+                let line = describe_unpublished(&stack.name, reason);
+                report.lines.insert(checkout.stack_name(stack), line);
+            }
+        }
+    }
+    let result = with_connection(&server, async |index| {
+        let add = |stack: &StackToPublish, outcome| report.add(stack, outcome);
+        index.publish(&publisher, &stacks, add).await?;
+        if let Some(Ok(rule)) = &prune_rule {
+            for name in index.prune(&publisher, |name| rule.is_gone(name)).await? {
+                report.lines.insert(name, ("pruned", String::new()));
+            }
+        }
+        Ok(())
+    });
+    print(&report.render())?;
+    result.map_err(|error| format!("{error}. Stacks that are not listed were not published"))?;
+    Ok(ExitCode::from(u8::from(report.has_failures)))
+}
+
+fn find_publisher(
+    snapshot: &Snapshot,
+    checkout: &IndexedCheckout,
+    instance: &str,
+) -> Result<PublishSource, String> {
+    // An ignored `hidden` or `exclude` would publish what the user wants to keep back.
+    if crate::checks::has_settings_errors(snapshot) {
+        return Err(
+            "gantrycd.hcl has errors, so nothing was published. `gantrycd-ls check` shows them"
+                .into(),
+        );
+    }
+    let settings = &snapshot.settings().index;
+    Ok(PublishSource {
+        repository: checkout.repository(snapshot).ok_or(
+            "the repository has no name, because it has no Git remote `origin`. Set `index.repository` in gantrycd.hcl",
+        )?,
+        commit: checkout
+            .commit()
+            .ok_or("`git` finds no commit here, and links need one. Publish from a Git checkout")?,
+        contact: settings.contact.clone(),
+        links: settings.links.clone(),
+        is_hidden: settings.hidden,
+        instance: instance.to_owned(),
+    })
+}
+
+/// An argument is the name of a stack, else a directory with stacks, else a glob of names.
+fn select_stacks(
+    snapshot: &Snapshot,
+    arguments: &PublishArgs,
+) -> Result<BTreeSet<StackId>, String> {
+    let stacks = || snapshot.stacks.iter().filter(|it| !it.origin.is_external());
+    if arguments.stacks.is_empty() {
+        return Ok(stacks().map(|stack| stack.id).collect());
+    }
+    let mut selected = BTreeSet::new();
+    for argument in &arguments.stacks {
+        let text = resolve_argument(snapshot, &arguments.workspace.directory, argument);
+        let path = normalize(&snapshot.root.join(&text));
+        let mut found: Vec<_> = stacks().filter(|stack| *stack.name == *text).collect();
+        if found.is_empty() {
+            found.extend(stacks().filter(|stack| stack.directory.starts_with(&path)));
+        }
+        if found.is_empty() {
+            let glob = compile_glob(&text)?;
+            found.extend(stacks().filter(|stack| glob.is_match(&*stack.name)));
+        }
+        if found.is_empty() {
+            return Err(format!(
+                "no stack of this workspace is called {argument}: `gantrycd-ls status` lists them"
+            ));
+        }
+        selected.extend(found.iter().map(|stack| stack.id));
+    }
+    Ok(selected)
+}
+
+fn describe_unpublished(name: &str, reason: UnpublishedReason) -> (&'static str, String) {
+    let refresh = format!("Run `gantrycd-ls refresh {name}` first.");
+    match reason {
+        UnpublishedReason::Excluded => ("excluded", String::new()),
+        UnpublishedReason::NoState => ("no state", refresh),
+        UnpublishedReason::IncompleteState => {
+            ("no state", format!("Only a part of it is known. {refresh}"))
+        }
+    }
+}
+
+impl PublishReport {
+    fn add(&mut self, stack: &StackToPublish, outcome: PublishOutcome) {
+        let objects = count_noun(stack.object_count(), "object");
+        let line = match outcome {
+            PublishOutcome::Published { new, removed } => {
+                ("published", format!("{objects}: {new} new, {removed} removed"))
+            }
+            PublishOutcome::Unchanged => ("unchanged", objects),
+            PublishOutcome::KeptSerial(serial) => (
+                "kept",
+                format!("The index has serial {serial}, this state has serial {}.", stack.serial),
+            ),
+            PublishOutcome::KeptCommit => {
+                ("kept", "The index has this serial from a newer commit.".into())
+            }
+            PublishOutcome::KeptState => {
+                ("kept", "The index has another state, which was read later.".into())
+            }
+            PublishOutcome::Refused => (
+                "refused",
+                "Two states take turns under this name, so one would hide the other. Give each an `--instance`.".into(),
+            ),
+        };
+        self.has_failures |= outcome == PublishOutcome::Refused;
+        self.lines.insert(stack.name.clone(), line);
+    }
+
+    fn render(&self) -> String {
+        let width = self.lines.keys().map(|name| name.chars().count()).max();
+        let width = width.unwrap_or(0);
+        let lines = self.lines.iter().map(|(name, (result, details))| {
+            let line = format!("{name:width$}  {result:9}  {details}");
+            escape_control_characters(line.trim_end()) + "\n"
+        });
+        lines.collect()
+    }
+}

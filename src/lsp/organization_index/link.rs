@@ -1,0 +1,168 @@
+//! The connection of the language server to the index: when it opens, closes and tries again.
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep_until};
+use tower_lsp::ls_types::MessageType;
+
+use crate::lsp::session::Session;
+use crate::organization_index::{
+    IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
+};
+
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// An unused connection closes after this time, so that 500 editors do not hold 500 connections.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+
+const FIRST_RETRY: Duration = Duration::from_secs(30);
+const LONGEST_RETRY: Duration = Duration::from_secs(10 * 60);
+
+/// The member `index` of `gantrycd/status`. Times are seconds since 1970.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(in crate::lsp) struct IndexStatus {
+    state: Box<str>,
+    since: Option<u64>,
+    answered_at: Option<u64>,
+}
+
+impl Default for IndexStatus {
+    fn default() -> Self {
+        Self {
+            state: "off".into(),
+            since: None,
+            answered_at: None,
+        }
+    }
+}
+
+pub(super) struct IndexLink<'a> {
+    session: &'a Session,
+    server: IndexServer,
+    /// With the time of its last use.
+    connection: Option<(IndexConnection, Instant)>,
+    /// The number of failures since the last answer, and the time of the next attempt.
+    failures: Option<(u32, Instant)>,
+}
+
+impl<'a> IndexLink<'a> {
+    pub(super) fn new(session: &'a Session, server: IndexServer) -> Self {
+        session.set_index_status(IndexStatus {
+            state: "waiting".into(),
+            since: seconds(SystemTime::now()),
+            answered_at: None,
+        });
+        Self {
+            session,
+            server,
+            connection: None,
+            failures: None,
+        }
+    }
+
+    pub(super) fn server(&self) -> &IndexServer {
+        &self.server
+    }
+
+    pub(super) fn is_failing(&self) -> bool {
+        self.failures.is_some()
+    }
+
+    /// The time of the next attempt, if the last one failed and that time has not come yet.
+    pub(super) fn retry_at(&self) -> Option<Instant> {
+        let (_, time) = self.failures?;
+        (time > Instant::now()).then_some(time)
+    }
+
+    pub(super) fn may_ask(&self) -> bool {
+        self.retry_at().is_none()
+    }
+
+    /// Shows the time of an answer in the status, if it is the latest one.
+    pub(super) fn remember_answer(&self, time: Option<SystemTime>) {
+        let (status, answered_at) = (self.session.index.status(), time.and_then(seconds));
+        if answered_at > status.answered_at {
+            self.session.set_index_status(IndexStatus {
+                answered_at,
+                ..status
+            });
+        }
+    }
+
+    /// `None` if the index does not answer.
+    pub(super) async fn ask(&mut self, query: &IndexQuery) -> Option<IndexAnswers> {
+        let result = self.look_up(query).await;
+        let server = &self.server;
+        match &result {
+            Ok(_) => {
+                self.failures = None;
+                self.enter_state("answered", MessageType::INFO, "answers");
+                self.remember_answer(Some(SystemTime::now()));
+            }
+            Err(error) => {
+                let count = self.failures.map_or(1, |(count, _)| count + 1);
+                let message = format!("at {server} {error}, so its last answers stay");
+                self.failures = Some((count, Instant::now() + retry_delay(count)));
+                self.enter_state(error.state(), MessageType::WARNING, &message);
+            }
+        }
+        result.ok()
+    }
+
+    /// After an error, the connection is dropped: it may still wait for an answer.
+    async fn look_up(&mut self, query: &IndexQuery) -> Result<IndexAnswers, IndexError> {
+        let connection = match self.connection.take() {
+            Some((connection, _)) if !connection.is_closed() => connection,
+            _ => IndexConnection::open(&self.server, ANSWER_TIMEOUT).await?,
+        };
+        let answers = connection.look_up(query).await?;
+        self.connection = Some((connection, Instant::now()));
+        Ok(answers)
+    }
+
+    /// Logs one line if the state changes.
+    fn enter_state(&self, state: &str, kind: MessageType, message: &str) {
+        let status = self.session.index.status();
+        if *status.state != *state {
+            let message = format!("The organization index {message}.");
+            self.session.log_to_client(kind, message);
+            self.session.set_index_status(IndexStatus {
+                state: state.into(),
+                since: seconds(SystemTime::now()),
+                ..status
+            });
+        }
+    }
+
+    /// Never returns without a connection.
+    pub(super) async fn close_when_idle(&mut self) {
+        match &self.connection {
+            Some((_, used_at)) => sleep_until(*used_at + IDLE_TIMEOUT).await,
+            None => std::future::pending().await,
+        }
+        if let Some((connection, _)) = self.connection.take() {
+            connection.close().await;
+        }
+    }
+}
+
+fn retry_delay(failures: u32) -> Duration {
+    let factor = 2_u32.saturating_pow(failures - 1);
+    FIRST_RETRY.saturating_mul(factor).min(LONGEST_RETRY)
+}
+
+fn seconds(time: SystemTime) -> Option<u64> {
+    Some(time.duration_since(UNIX_EPOCH).ok()?.as_secs())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_failure_doubles_the_delay_up_to_ten_minutes() {
+        let delays = [1, 2, 3, 5, 6, 1000].map(|failures| retry_delay(failures).as_secs());
+        assert_eq!(delays, [30, 60, 120, 480, 600, 600]);
+    }
+}

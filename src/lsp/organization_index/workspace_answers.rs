@@ -1,0 +1,87 @@
+//! The answers of the index for one workspace. Its slow steps run on threads for blocking work, and
+//! return `None` if the server is shutting down.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use crate::analysis::{MAX_ACTIVE_STACKS, Snapshot};
+use crate::checks::format_age;
+use crate::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
+use crate::lsp::run_blocking;
+use crate::organization_index::{AnswerFile, IndexAnswers, IndexQuery, IndexServer};
+
+pub(super) struct WorkspaceAnswers {
+    checkout: IndexedCheckout,
+    answers: Arc<IndexAnswers>,
+    file: Option<AnswerFile>,
+}
+
+impl WorkspaceAnswers {
+    /// Starts with the answers of the last session.
+    pub(super) async fn load(server: &IndexServer, root: &Arc<Path>) -> Option<Self> {
+        let (file, root) = (AnswerFile::new(server, root), root.clone());
+        run_blocking(move || {
+            let mut answers = file.as_ref().and_then(AnswerFile::read).unwrap_or_default();
+            answers.drop_old();
+            Some(Self {
+                checkout: IndexedCheckout::find(&root),
+                answers: answers.into(),
+                file,
+            })
+        })
+        .await
+    }
+
+    pub(super) fn answered_at(&self) -> Option<SystemTime> {
+        self.answers.answered_at()
+    }
+
+    /// The question of the stacks that use the open files. Of a module with very many stacks, only the
+    /// first ones ask.
+    pub(super) async fn question(
+        &self,
+        snapshot: Snapshot,
+        open_paths: BTreeSet<Arc<Path>>,
+    ) -> Option<Arc<IndexQuestion>> {
+        let checkout = self.checkout.clone();
+        run_blocking(move || {
+            let files = open_paths.iter().filter_map(|path| snapshot.file(path));
+            let stacks = files.flat_map(|file| {
+                let stacks = snapshot.stacks_of(file).into_iter();
+                stacks
+                    .chain(snapshot.stacks_passed(&file.path))
+                    .take(MAX_ACTIVE_STACKS)
+            });
+            Some(IndexQuestion::new(&snapshot, &checkout, &stacks.collect()).into())
+        })
+        .await
+    }
+
+    pub(super) fn open_query(&self, question: &IndexQuestion, since: SystemTime) -> IndexQuery {
+        question.open_query(&self.answers, since)
+    }
+
+    pub(super) async fn facts(
+        &self,
+        question: &Arc<IndexQuestion>,
+        is_outdated: bool,
+    ) -> Option<IndexFacts> {
+        let (question, answers) = (question.clone(), self.answers.clone());
+        run_blocking(move || {
+            let answered_at = question.answered_at(&answers).filter(|_| is_outdated);
+            let age = answered_at.map(|time| format_age(time.elapsed().unwrap_or_default()));
+            Some(question.facts(&answers, age))
+        })
+        .await
+    }
+
+    /// Also stores all answers for the next session.
+    pub(super) async fn add(&mut self, answers: IndexAnswers) {
+        Arc::make_mut(&mut self.answers).merge(answers);
+        let (answers, file) = (self.answers.clone(), self.file.clone());
+        // Without the file, the next session only waits for its first answer.
+        run_blocking(move || file?.write(&answers).ok()).await;
+    }
+}

@@ -1,0 +1,120 @@
+//! The language server while the database is down or silent.
+//!
+//! One test waits 30 seconds for the next attempt. Tests start in the order of their names, so it
+//! runs beside all others.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::thread;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::editor::{IndexEditor, SALES, message};
+use crate::support::example::Example;
+use crate::support::organization::{Index, Repository, set_up};
+use crate::support::postgres::Postgres;
+use crate::support::postgres_proxy::PostgresProxy;
+
+#[test]
+fn answers_outlive_the_database_and_the_session() {
+    let Some(other_index) = Index::new() else {
+        return;
+    };
+    let checkout = Repository::events(Example::empty());
+    let mut idle = IndexEditor::start(&checkout, &other_index.url("reader"), SALES);
+    idle.wait_for_state("answered");
+    let connections = "select count(*) from pg_stat_activity \
+                       where datname = current_database() and usename = 'reader'";
+    assert_eq!(other_index.sql(connections), "1");
+
+    let mut postgres = Postgres::started();
+    set_up(&postgres, "own");
+    let (events, orders) = (Repository::events(Example::empty()), Repository::orders());
+    let (reader, publisher) = (
+        postgres.url("reader", "own"),
+        postgres.url("publisher", "own"),
+    );
+    assert_eq!(orders.run(&publisher, &["publish"]).code, 0);
+    events.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
+    let is_outdated =
+        |it: &[Value]| message(it).contains("its last answer is less than a minute old");
+
+    let mut first = IndexEditor::start(&events, &reader, SALES);
+    assert!(!is_outdated(
+        &first.wait_for_diagnostics(|it| !it.is_empty())
+    ));
+    first.wait_for_state("answered");
+    postgres.stop();
+    first.replace_lines(7, 7, "output \"new\" { value = 1 }\n");
+    assert!(first.wait_for_state("unreachable")["answered_at"].is_u64());
+    first.wait_for_diagnostics(|it| {
+        assert!(!it.is_empty(), "the finding was cleared");
+        is_outdated(it)
+    });
+
+    let mut second = IndexEditor::start(&events, &reader, SALES);
+    second.wait_for_diagnostics(is_outdated);
+    let file = fs::read_dir(events.path(".git/cache/gantrycd-ls/index"))
+        .unwrap()
+        .next();
+    assert_eq!(
+        file.unwrap()
+            .unwrap()
+            .metadata()
+            .unwrap()
+            .permissions()
+            .mode()
+            & 0o777,
+        0o600
+    );
+    drop(second);
+
+    postgres.start();
+    // The next attempt is 30 seconds after the failure.
+    thread::sleep(Duration::from_secs(15));
+    first.wait_for_state("answered");
+    first.wait_for_diagnostics(|it| !it.is_empty() && !is_outdated(it));
+    let mut messages = Vec::from_iter(std::iter::from_fn(|| {
+        first.client.next(Duration::from_millis(100))
+    }));
+    messages.retain(|it| it["method"].as_str().unwrap().starts_with("window/"));
+    assert!(
+        messages.len() == 3
+            && messages
+                .iter()
+                .all(|it| it["method"] == "window/logMessage"),
+        "{messages:#?}"
+    );
+    assert_eq!(
+        other_index.sql(connections),
+        "0",
+        "an idle editor holds no connection"
+    );
+}
+
+#[test]
+fn no_request_waits_for_a_database_that_never_answers() {
+    let Some((index, events, _)) = Index::with_two_repositories() else {
+        return;
+    };
+    let proxy = PostgresProxy::start(index.postgres.port, 0);
+    let url = format!(
+        "postgres://reader@127.0.0.1:{}/{}",
+        proxy.port, index.database
+    );
+    let mut editor = IndexEditor::start(&events, &url, SALES);
+    while proxy.round_trips() == 0 {
+        thread::sleep(Duration::from_millis(5));
+    }
+    editor.replace_lines(6, 6, "}\n");
+    editor.wait_for_diagnostics(|it| !it.is_empty());
+    assert!(editor.hover(7).contains("Identity"));
+    // All these answers came while the query was still waiting.
+    let mut received = std::iter::from_fn(|| editor.client.next(Duration::ZERO));
+    assert!(received.all(|it| it["params"]["index"]["state"] != "unreachable"));
+    assert_eq!(
+        editor.wait_for_state("unreachable")["answered_at"],
+        json!(null)
+    );
+}

@@ -1,0 +1,77 @@
+//! Uses the client of the organization index directly, for thousands of publications in seconds.
+
+use std::time::{Duration, UNIX_EPOCH};
+
+use gantrycd_ls::organization_index::{
+    Commit, IndexConnection, IndexKey, IndexServer, PublishSource, PublishedObject, RowDetails,
+    RowToPublish, StackToPublish,
+};
+use tokio::runtime::{Builder, Runtime};
+
+/// A connection for one thread.
+pub struct IndexClient {
+    pub runtime: Runtime,
+    pub connection: IndexConnection,
+}
+
+impl IndexClient {
+    pub fn open(url: &str) -> Self {
+        let server = IndexServer::parse(url).unwrap().unwrap();
+        let runtime = Builder::new_current_thread().enable_all().build().unwrap();
+        let connection = IndexConnection::open(&server, Duration::from_secs(600));
+        Self {
+            connection: runtime.block_on(connection).unwrap(),
+            runtime,
+        }
+    }
+
+    /// Publishes from a commit whose id is its time.
+    pub fn publish(&self, repository: &str, commit: u64, stacks: &[StackToPublish]) {
+        let publisher = PublishSource {
+            repository: repository.to_owned(),
+            contact: None,
+            links: None,
+            is_hidden: false,
+            instance: String::new(),
+            commit: Commit {
+                id: commit.to_string(),
+                time: UNIX_EPOCH + Duration::from_secs(commit),
+            },
+        };
+        let published = self.connection.publish(&publisher, stacks, |_, _| {});
+        self.runtime.block_on(published).unwrap();
+    }
+}
+
+pub fn queue_key(id: &str) -> IndexKey {
+    IndexKey::for_object("aws_sqs_queue", None, id)
+}
+
+/// A stack that manages queues with these ids. Each row has the serial as its line.
+pub fn stack_with_queues(
+    name: &str,
+    serial: u32,
+    ids: impl IntoIterator<Item = String>,
+) -> StackToPublish {
+    let rows = ids
+        .into_iter()
+        .enumerate()
+        .map(|(number, id)| RowToPublish {
+            key: queue_key(&id),
+            details: RowDetails::plain(false),
+            object: Some(PublishedObject {
+                id: id.into(),
+                realm: None,
+                resource_type: "aws_sqs_queue".into(),
+            }),
+            address: format!("aws_sqs_queue.this[{number}]"),
+            position: Some((format!("{name}/main.tf"), serial)),
+        });
+    StackToPublish {
+        name: name.to_owned(),
+        state_key: IndexKey::new([name]),
+        serial: serial.into(),
+        read_at: UNIX_EPOCH,
+        rows: rows.collect(),
+    }
+}

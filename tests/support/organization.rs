@@ -1,0 +1,300 @@
+//! An organization index in a real PostgreSQL, and Git repositories that publish to it.
+
+use std::ops::Deref;
+use std::process::Command;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, LazyLock};
+
+use serde_json::{Value, json};
+
+use super::example::Example;
+use super::postgres::Postgres;
+use super::{client, tools};
+
+/// One database with the schema. Its users are `publisher`, `reader` and `auditor`.
+pub struct Index {
+    pub postgres: Arc<Postgres>,
+    pub database: String,
+}
+
+/// Whether PostgreSQL is installed. If not, the test must return.
+pub fn can_test_index() -> bool {
+    tools::can_test("the organization index", &["git", "postgresql"])
+}
+
+/// Creates the index and its users in a database.
+pub fn set_up(postgres: &Postgres, database: &str) {
+    postgres.sql("postgres", &format!("create database {database}"));
+    let mut init = client::server();
+    init.env("GANTRYCD_LS_INDEX", postgres.url("postgres", database));
+    tools::run(init.args(["index", "init"]));
+    let users = ["publisher", "reader", "auditor"];
+    let users = users.map(|user| format!("create role {user} login in role gantrycd_{user};"));
+    postgres.sql(database, &users.concat());
+}
+
+impl Index {
+    /// An empty index. `None` if the test is skipped.
+    pub fn new() -> Option<Self> {
+        static COUNT: AtomicUsize = AtomicUsize::new(0);
+        static POSTGRES: LazyLock<Arc<Postgres>> = LazyLock::new(|| {
+            let postgres = Postgres::started();
+            set_up(&postgres, "empty_index");
+            Arc::new(postgres)
+        });
+        let postgres = can_test_index().then(|| POSTGRES.clone())?;
+        let database = format!("index_{}", COUNT.fetch_add(1, Ordering::SeqCst));
+        postgres.sql(
+            "postgres",
+            &format!("create database {database} template empty_index"),
+        );
+        Some(Self { postgres, database })
+    }
+
+    /// An index to which [`Repository::events`] and [`Repository::orders`] have published.
+    pub fn with_two_repositories() -> Option<(Self, Repository, Repository)> {
+        let index = Self::new()?;
+        let (events, orders) = (Repository::events(Example::empty()), Repository::orders());
+        index.publish(&events, &[]);
+        index.publish(&orders, &[]);
+        Some((index, events, orders))
+    }
+
+    pub fn url(&self, login: &str) -> String {
+        self.postgres.url(login, &self.database)
+    }
+
+    /// Runs statements as the superuser, in the schema of the index.
+    pub fn sql(&self, statements: &str) -> String {
+        let statements = format!("set search_path = gantrycd_index; {statements}");
+        self.postgres.sql(&self.database, &statements)
+    }
+
+    /// The output of a `publish` that succeeds.
+    #[track_caller]
+    pub fn publish(&self, repository: &Repository, arguments: &[&str]) -> String {
+        let outcome = repository.run(&self.url("publisher"), &[&["publish"], arguments].concat());
+        assert_eq!(
+            (outcome.code, &*outcome.stderr),
+            (0, ""),
+            "{}",
+            outcome.stdout
+        );
+        outcome.stdout
+    }
+
+    /// The JSON of `check` for a reader.
+    #[track_caller]
+    pub fn check(&self, repository: &Repository, arguments: &[&str]) -> Value {
+        let arguments = [&["check", "--require-index", "--format", "json"], arguments].concat();
+        repository.run(&self.url("reader"), &arguments).json()
+    }
+}
+
+/// The result of a command.
+#[derive(Debug)]
+pub struct Outcome {
+    pub code: i32,
+    pub stdout: String,
+    pub stderr: String,
+}
+
+impl Outcome {
+    pub fn new(command: &mut Command) -> Self {
+        let output = command.output().unwrap();
+        Self {
+            code: output.status.code().unwrap(),
+            stdout: String::from_utf8(output.stdout).unwrap(),
+            stderr: String::from_utf8(output.stderr).unwrap(),
+        }
+    }
+
+    #[track_caller]
+    pub fn json(&self) -> Value {
+        serde_json::from_str(&self.stdout).unwrap_or_else(|_| panic!("{self:?}"))
+    }
+}
+
+/// A Git checkout. Its states are not committed.
+pub struct Repository(Example);
+
+impl Deref for Repository {
+    type Target = Example;
+
+    fn deref(&self) -> &Example {
+        &self.0
+    }
+}
+
+/// The time of the first commit, in seconds since 1970.
+pub const FIRST_COMMIT: u64 = 1_700_000_000;
+
+impl Repository {
+    /// `github.com/acme/NAME`, without a commit.
+    pub fn new(name: &str, files: Example) -> Self {
+        let repository = Self(files);
+        repository.write(".gitignore", "*.tfstate\n");
+        repository.git(&["init", "-q"]);
+        repository.git(&[
+            "remote",
+            "add",
+            "origin",
+            &format!("git@github.com:Acme/{name}.git"),
+        ]);
+        repository
+    }
+
+    /// A repository with one committed stack `live/NAME`.
+    pub fn with_stack(name: &str, blocks: &str, rows: &[(&str, Value)]) -> Self {
+        let repository = Self::new(name, Example::empty());
+        repository.write_stack(&format!("live/{name}"), blocks, rows);
+        repository.commit(FIRST_COMMIT);
+        repository
+    }
+
+    /// Adds `live/alerts` and `live/sales` to some files. Each has a topic in lines 7 to 9, and an
+    /// output in line 10.
+    pub fn events(files: Example) -> Self {
+        let repository = Self::new("events", files);
+        for name in ["alerts", "sales"] {
+            let blocks = format!(
+                "{}output \"arn\" {{ value = 1 }}\n",
+                topic("resource", name)
+            );
+            let rows = [
+                (&*format!("aws_sns_topic.{name}"), topic_attributes(name)),
+                ("output.arn", json!(1)),
+            ];
+            repository.write_stack(&format!("live/{name}"), &blocks, &rows);
+        }
+        repository.commit(FIRST_COMMIT);
+        repository
+    }
+
+    /// `live/orders` reads the topic `sales` in line 7, `alerts` in line 10, and the output of
+    /// `live/sales` in line 17.
+    pub fn orders() -> Self {
+        let blocks = [
+            &topic("data", "sales"),
+            &topic("data", "alerts"),
+            "data \"terraform_remote_state\" \"sales\" {\n  backend = \"s3\"\n  \
+             config  = { bucket = \"states\", key = \"live/sales\", region = \"eu-west-1\" }\n}\n\
+             output \"topic\" { value = data.terraform_remote_state.sales.outputs.arn }\n",
+        ];
+        let rows = [
+            ("data.aws_sns_topic.sales", topic_attributes("sales")),
+            ("data.aws_sns_topic.alerts", topic_attributes("alerts")),
+            ("data.terraform_remote_state.sales", json!({})),
+        ];
+        Self::with_stack("orders", &blocks.concat(), &rows)
+    }
+
+    /// Writes `main.tf` and the state. The blocks start in line 7, after a backend.
+    pub fn write_stack(&self, stack: &str, blocks: &str, rows: &[(&str, Value)]) {
+        self.write_blocks(stack, blocks);
+        self.write_state(stack, stack, 1, rows);
+    }
+
+    pub fn write_blocks(&self, stack: &str, blocks: &str) {
+        let backend = format!(
+            "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key    = \"{stack}\"\n  }}\n}}\n"
+        );
+        self.write(&format!("{stack}/main.tf"), backend + blocks);
+    }
+
+    /// A row is an address with its attributes, or `output.NAME` with its value.
+    pub fn write_state(&self, stack: &str, lineage: &str, serial: u64, rows: &[(&str, Value)]) {
+        let outputs = rows.iter().filter_map(|(address, value)| {
+            Some((address.strip_prefix("output.")?, json!({ "value": value })))
+        });
+        let resources = rows
+            .iter()
+            .filter(|(address, _)| !address.starts_with("output."));
+        let state = json!({
+            "version": 4,
+            "serial": serial,
+            "lineage": lineage,
+            "outputs": outputs.collect::<Value>(),
+            "resources": resources.map(|(address, it)| resource(address, it)).collect::<Value>(),
+        });
+        self.write(&format!("{stack}/terraform.tfstate"), state.to_string());
+    }
+
+    /// Commits all files at a time in seconds since 1970.
+    pub fn commit(&self, time: u64) {
+        self.git(&["add", "-A"]);
+        let mut git = self.git_command();
+        git.env("GIT_COMMITTER_DATE", format!("{time} +0000"));
+        tools::run(git.args(["commit", "-q", "--allow-empty", "-m", "Change"]));
+    }
+
+    /// The link to a line of the last commit.
+    pub fn link(&self, name: &str, path: &str, line: u32) -> String {
+        let commit = self.git(&["rev-parse", "HEAD"]);
+        format!("https://github.com/acme/{name}/blob/{commit}/{path}#L{line}")
+    }
+
+    /// A clone with the same remote. It has no states.
+    pub fn fresh_clone(&self) -> Self {
+        let clone = Self(Example::empty());
+        clone.git(&["clone", "-q", self.root().to_str().unwrap(), "."]);
+        let origin = self.git(&["remote", "get-url", "origin"]);
+        clone.git(&["remote", "set-url", "origin", &origin]);
+        clone
+    }
+
+    pub fn git(&self, arguments: &[&str]) -> String {
+        tools::run(self.git_command().args(arguments))
+            .trim()
+            .to_owned()
+    }
+
+    fn git_command(&self) -> Command {
+        let mut git = Command::new("git");
+        git.current_dir(self.root())
+            .env("GIT_CONFIG_GLOBAL", "/dev/null");
+        git.args(["-c", "user.name=Test", "-c", "user.email=test@acme.example"]);
+        git
+    }
+
+    /// gantrycd-ls in this checkout, with an index and without a password file.
+    pub fn command(&self, url: &str) -> Command {
+        let mut command = client::server();
+        command
+            .current_dir(self.root())
+            .env("GANTRYCD_LS_INDEX", url);
+        command.env("PGPASSFILE", self.path(".git/pgpass"));
+        command.env("XDG_CACHE_HOME", self.path(".git/cache"));
+        command
+    }
+
+    pub fn run(&self, url: &str, arguments: &[&str]) -> Outcome {
+        Outcome::new(self.command(url).args(arguments))
+    }
+}
+
+fn resource(address: &str, attributes: &Value) -> Value {
+    let data = address.strip_prefix("data.");
+    let (resource_type, name) = data.unwrap_or(address).split_once('.').unwrap();
+    let provider = resource_type.split('_').next().unwrap();
+    json!({
+        "mode": data.map_or("managed", |_| "data"),
+        "type": resource_type,
+        "name": name,
+        "provider": format!("provider[\"registry.terraform.io/hashicorp/{provider}\"]"),
+        "instances": [{ "attributes": attributes }],
+    })
+}
+
+/// A `resource` or `data` block of three lines.
+pub fn topic(keyword: &str, name: &str) -> String {
+    format!("{keyword} \"aws_sns_topic\" \"{name}\" {{\n  name = \"{name}\"\n}}\n")
+}
+
+pub fn topic_arn(name: &str) -> String {
+    format!("arn:aws:sns:eu-west-1:111122223333:{name}")
+}
+
+pub fn topic_attributes(name: &str) -> Value {
+    json!({ "arn": topic_arn(name), "name": name, "tags": {}, "tags_all": {} })
+}

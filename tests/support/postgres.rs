@@ -1,0 +1,174 @@
+//! A real PostgreSQL on loopback, with its own data directory.
+
+use std::fs;
+use std::io::Write as _;
+use std::net::TcpListener;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use super::tools;
+
+/// Ends the server when its standard input closes, so also if the test process is killed. Unless it
+/// gets a line first, it then deletes the directory.
+const WATCHDOG: &str =
+    r#""$@" 2>>log & read -r _ || gone=$PWD; kill -QUIT $!; wait; rm -rf "${gone:-none}""#;
+
+/// These users need no password. All others do.
+const TRUSTED_USERS: &str = "postgres,publisher,reader,auditor";
+
+/// A server that stops when this is dropped, or when the process ends.
+pub struct Postgres {
+    directory: PathBuf,
+    pub port: u16,
+    settings: Vec<String>,
+    watchdog: Option<Child>,
+}
+
+impl Postgres {
+    /// Creates the data directory. The superuser is `postgres`.
+    pub fn create(settings: &[&str]) -> Self {
+        let postgres = Self {
+            directory: tempfile::tempdir().unwrap().keep(),
+            port: 0,
+            settings: settings.iter().map(ToString::to_string).collect(),
+            watchdog: None,
+        };
+        postgres.hand_over();
+        let mut initdb = postgres.command(program("initdb"));
+        tools::run(initdb.args([
+            "-U",
+            "postgres",
+            "-E",
+            "UTF8",
+            "--no-locale",
+            "--no-sync",
+            "data",
+        ]));
+        let rules = format!(
+            "host all {TRUSTED_USERS} 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n"
+        );
+        fs::write(postgres.path("data/pg_hba.conf"), rules).unwrap();
+        postgres
+    }
+
+    pub fn started() -> Self {
+        let mut postgres = Self::create(&[]);
+        postgres.start();
+        postgres
+    }
+
+    /// Takes a free port the first time, and keeps it after a stop.
+    pub fn start(&mut self) {
+        if self.port == 0 {
+            self.port = free_port();
+        }
+        self.hand_over();
+        let mut server = self.command("sh");
+        server.args(["-c", WATCHDOG, "sh"]).arg(program("postgres"));
+        server.args([
+            "-D",
+            "data",
+            "-F",
+            "-h",
+            "127.0.0.1",
+            "-k",
+            "",
+            "-p",
+            &self.port.to_string(),
+        ]);
+        server.args(self.settings.iter().flat_map(|setting| ["-c", setting]));
+        server
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null());
+        _ = fs::remove_file(self.path("log"));
+        self.watchdog = Some(server.spawn().unwrap());
+        let deadline = Instant::now() + Duration::from_secs(60);
+        loop {
+            let log = fs::read_to_string(self.path("log")).unwrap_or_default();
+            if log.contains("ready to accept connections") {
+                return;
+            }
+            assert!(!log.contains("FATAL") && Instant::now() < deadline, "{log}");
+            thread::sleep(Duration::from_millis(10));
+        }
+    }
+
+    /// Stops the server, and keeps its data.
+    pub fn stop(&mut self) {
+        if let Some(mut watchdog) = self.watchdog.take() {
+            _ = watchdog.stdin.take().unwrap().write_all(b"\n");
+            _ = watchdog.wait();
+        }
+    }
+
+    /// A file beside the data directory.
+    pub fn path(&self, file: &str) -> PathBuf {
+        self.directory.join(file)
+    }
+
+    /// `login` is a user, or `USER:PASSWORD`.
+    pub fn url(&self, login: &str, database: &str) -> String {
+        format!("postgres://{login}@127.0.0.1:{}/{database}", self.port)
+    }
+
+    /// Runs statements as the superuser, and returns their rows.
+    pub fn sql(&self, database: &str, statements: &str) -> String {
+        psql(&self.url("postgres", database), statements).unwrap()
+    }
+
+    /// A program that runs in the directory, as the owner of the server.
+    pub fn command(&self, program: impl Into<PathBuf>) -> Command {
+        // the server refuses to run as root
+        let mut command = Command::new(if is_root() { "setpriv" } else { "env" });
+        if is_root() {
+            command.args(["--reuid=nobody", "--regid=nogroup", "--clear-groups"]);
+        }
+        command.arg(program.into()).current_dir(&self.directory);
+        command
+    }
+
+    fn hand_over(&self) {
+        if is_root() {
+            tools::run(
+                Command::new("chown")
+                    .args(["-R", "nobody"])
+                    .arg(&self.directory),
+            );
+        }
+    }
+}
+
+impl Drop for Postgres {
+    fn drop(&mut self) {
+        self.stop();
+        _ = fs::remove_dir_all(&self.directory);
+    }
+}
+
+/// The rows of some statements with `|` between their columns, or the error.
+pub fn psql(url: &str, statements: &str) -> Result<String, String> {
+    let mut script = tempfile::NamedTempFile::new().unwrap();
+    script.write_all(statements.as_bytes()).unwrap();
+    let mut psql = Command::new(program("psql"));
+    psql.args(["-XAtqw", "-v", "ON_ERROR_STOP=1", url, "-f"]);
+    let output = psql.arg(script.path()).output().unwrap();
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim_end().to_owned();
+    let rows = output.status.success().then(|| text(&output.stdout));
+    rows.ok_or_else(|| text(&output.stderr))
+}
+
+pub fn free_port() -> u16 {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.local_addr().unwrap().port()
+}
+
+fn program(name: &str) -> PathBuf {
+    tools::postgresql().unwrap().join(name)
+}
+
+fn is_root() -> bool {
+    tools::run(Command::new("id").arg("-u")) == "0\n"
+}

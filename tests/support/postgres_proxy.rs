@@ -1,0 +1,76 @@
+//! Stands between a client and PostgreSQL. It counts round trips, and can stop passing them on.
+
+use std::io::{self, Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+
+pub struct PostgresProxy {
+    pub port: u16,
+    round_trips: Arc<AtomicUsize>,
+}
+
+impl PostgresProxy {
+    /// Passes on the login and `limit` round trips. The client then waits forever.
+    pub fn start(server_port: u16, limit: usize) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let proxy = Self {
+            port: listener.local_addr().unwrap().port(),
+            round_trips: Arc::default(),
+        };
+        let round_trips = proxy.round_trips.clone();
+        thread::spawn(move || {
+            for client in listener.incoming().flatten() {
+                let round_trips = round_trips.clone();
+                let server = TcpStream::connect(("127.0.0.1", server_port)).unwrap();
+                thread::spawn(move || {
+                    _ = relay(&client, &server, &round_trips, limit);
+                    _ = server.shutdown(Shutdown::Both);
+                });
+            }
+        });
+        proxy
+    }
+
+    /// The number of times that clients have asked for an answer, without their logins.
+    pub fn round_trips(&self) -> usize {
+        self.round_trips.load(Ordering::SeqCst)
+    }
+}
+
+fn relay(
+    mut client: &TcpStream,
+    mut server: &TcpStream,
+    round_trips: &AtomicUsize,
+    limit: usize,
+) -> io::Result<()> {
+    client.set_nodelay(true)?;
+    server.set_nodelay(true)?;
+    let (mut answers, mut receiver) = (server.try_clone()?, client.try_clone()?);
+    thread::spawn(move || io::copy(&mut answers, &mut receiver));
+    server.write_all(&read_with_length(client)?)?;
+    let mut pending = Vec::new();
+    loop {
+        let mut tag = [0];
+        client.read_exact(&mut tag)?;
+        pending.extend(tag.into_iter().chain(read_with_length(client)?));
+        // `Sync` and `Query` end a round trip. `p` is a part of the login.
+        let is_passed = match &tag {
+            b"S" | b"Q" => round_trips.fetch_add(1, Ordering::SeqCst) < limit,
+            tag => tag == b"p",
+        };
+        if is_passed {
+            server.write_all(&std::mem::take(&mut pending))?;
+        }
+    }
+}
+
+fn read_with_length(mut stream: &TcpStream) -> io::Result<Vec<u8>> {
+    let mut length = [0; 4];
+    stream.read_exact(&mut length)?;
+    let mut message = length.to_vec();
+    message.resize(u32::from_be_bytes(length) as usize, 0);
+    stream.read_exact(&mut message[4..])?;
+    Ok(message)
+}
