@@ -34,8 +34,10 @@ impl<'a> StackReport<'a> {
             .iter()
             .partition(|finding| finding.stack.as_ref() == Some(&stack.name));
         let is_related = |finding: &&Finding| {
+            // Stacks that share a block also share the finding of a duplicate or of an overlap.
+            let is_shared = finding.object.is_some() || finding.lists_victims;
             finding.harmed_stacks.contains(&stack.id)
-                || finding.object.is_some() && finding.source_stacks.contains(&stack.id)
+                || is_shared && finding.source_stacks.contains(&stack.id)
         };
         let mut findings = own;
         findings.extend(others.into_iter().filter(is_related));

@@ -89,7 +89,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         .map(|key| format!(" with {key}"))
         .unwrap_or_default();
     let finding = wording
-        .finding(&CHECK, title, &format!("is in the {noun}"))?
+        .finding(&CHECK, title, &format!("is in the {noun}"))
         .with_note(format!("the {noun}{key} contains {}", wording.row_names()))
         .with_note(result)
         .with_help(format!("change {stacks} first, or keep the {noun}"));

@@ -113,7 +113,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         "A later apply"
     };
     let title = format!("{apply} removes {} of {stacks}", with_article(noun));
-    let finding = wording.finding(&CHECK, title, &format!("manages {}", with_article(noun)))?;
+    let finding = wording.finding(&CHECK, title, &format!("manages {}", with_article(noun)));
     let object = wording
         .key()
         .map(|key| format!(" for {key}"))

@@ -3,13 +3,16 @@
 #[cfg(test)]
 mod tests;
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::analysis::Snapshot;
 use crate::checks::allow::allow_fix;
 use crate::checks::elsewhere::ProblemOrigin;
 use crate::checks::fixes::keep_fix::keep_fix;
 use crate::checks::{Check, Finding, Fix, MAX_RELATED, RelatedLocation};
 use crate::checks::{append_omitted_count, join_names};
-use crate::claims::{Harm, Overlap, SharedKey};
+use crate::claims::{Harm, Overlap, RowRef, SharedKey};
+use crate::eval::Location;
 use crate::identity::overlap::OverlapRelation;
 use crate::plan::{Action, object_noun};
 use crate::project::StackId;
@@ -20,6 +23,9 @@ use super::harm_wording::describe_change;
 pub(super) struct OverlapWording<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) overlap: &'a Overlap,
+    location: Location,
+    /// The resources of further stacks that do the same harm from the same block of a module.
+    further_causes: Vec<RowRef>,
 }
 
 /// The findings of one key. `describe` has the words of the check.
@@ -30,13 +36,50 @@ pub(super) fn findings(
     describe: fn(&OverlapWording) -> Option<Finding>,
 ) -> Vec<Finding> {
     let overlaps = reported_overlaps(snapshot, key, relation);
-    let caused_here = overlaps.iter().filter(|it| !it.cause.stack.is_elsewhere());
-    let findings = caused_here.filter_map(|overlap| {
-        let finding = describe(&OverlapWording { snapshot, overlap })?;
+    let wordings = group_by_block(snapshot, &overlaps);
+    let findings = wordings.iter().filter_map(|wording| {
+        let (finding, overlap) = (describe(wording)?, wording.overlap);
         let origin = ProblemOrigin::planned_if(overlap.harm != Harm::Overwrites);
         Some(finding.with_rows_elsewhere(snapshot, overlap.others.iter().copied(), origin))
     });
     findings.collect()
+}
+
+/// Joins the overlaps that stacks of this workspace cause from one block.
+fn group_by_block<'a>(snapshot: &'a Snapshot, overlaps: &'a [Overlap]) -> Vec<OverlapWording<'a>> {
+    let mut wordings: Vec<OverlapWording> = Vec::new();
+    let mut positions = BTreeMap::new();
+    for overlap in overlaps.iter().filter(|it| !it.cause.stack.is_elsewhere()) {
+        let Some(location) = snapshot
+            .change_location(overlap.cause)
+            .or_else(|| snapshot.state_location(overlap.cause))
+        else {
+            continue;
+        };
+        // Each removal has its own reason and its own fix.
+        let is_removal =
+            overlap.relation() == OverlapRelation::Parent || overlap.used.action == Action::Destroy;
+        let own = (
+            location.clone(),
+            overlap.harm,
+            overlap.others[0].stack.is_elsewhere(),
+            is_removal.then_some(overlap.cause),
+        );
+        let first = *positions.entry(own).or_insert(wordings.len());
+        match wordings
+            .get_mut(first)
+            .filter(|first| first.covers(overlap))
+        {
+            Some(first) => first.further_causes.push(overlap.cause),
+            None => wordings.push(OverlapWording {
+                snapshot,
+                overlap,
+                location,
+                further_causes: Vec::new(),
+            }),
+        }
+    }
+    wordings
 }
 
 /// The overlaps of one key, within the workspace and with other repositories.
@@ -59,14 +102,19 @@ pub(super) fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 }
 
 impl OverlapWording<'_> {
+    /// Whether this finding names each resource that another overlap harms.
+    fn covers(&self, other: &Overlap) -> bool {
+        let own = self.overlap;
+        let is_named = |row: &RowRef| *row == own.cause || own.others.binary_search(row).is_ok();
+        other.others.iter().all(is_named)
+    }
+
     /// A finding at the cause, with the other rows as its related locations. `verb` says what they do.
-    pub(super) fn finding(&self, check: &Check, title: String, verb: &str) -> Option<Finding> {
+    pub(super) fn finding(&self, check: &Check, title: String, verb: &str) -> Finding {
         let (snapshot, overlap) = (self.snapshot, self.overlap);
-        let location = snapshot
-            .change_location(overlap.cause)
-            .or_else(|| snapshot.state_location(overlap.cause))?;
         let mut finding = check
-            .finding(location, title)
+            .finding(self.location.clone(), title)
+            .with_notes(self.describe_shared_block())
             .with_harm(overlap.harm)
             .with_row(snapshot, overlap.cause);
         let related = overlap.others.iter().take(MAX_RELATED).filter_map(|&row| {
@@ -81,11 +129,29 @@ impl OverlapWording<'_> {
             &mut finding.related,
             overlap.others.len().saturating_sub(MAX_RELATED),
         );
-        finding.source_stacks = [&self.stacks()[..], &[overlap.cause.stack]].concat();
+        finding.source_stacks = self.stacks();
+        finding.source_stacks.extend(self.causing_stacks());
         finding.harmed_stacks = self.stacks().into();
         finding.is_cause = true;
         finding.lists_victims = true;
-        Some(finding)
+        finding
+    }
+
+    /// A note that names the stacks, if the block of a module does not show them.
+    fn describe_shared_block(&self) -> Option<String> {
+        let (cause, stacks) = (self.overlap.cause, self.causing_stacks());
+        if stacks.len() > 1 {
+            let names = join_names(stacks.len(), stacks.iter().map(ToString::to_string));
+            return Some(format!("{names} share this block"));
+        }
+        let is_in_module = !self.snapshot.address(cause).module.steps().is_empty();
+        (is_in_module && self.snapshot.row(cause).resource_id.is_some())
+            .then(|| format!("the resource is {}", self.snapshot.describe_row(cause)))
+    }
+
+    fn causing_stacks(&self) -> BTreeSet<StackId> {
+        let further = self.further_causes.iter().map(|row| row.stack);
+        further.chain([self.overlap.cause.stack]).collect()
     }
 
     /// Adds the change that destroys the object, and the fix that keeps it.

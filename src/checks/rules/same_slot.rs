@@ -70,7 +70,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         "creates it too"
     };
     let mut finding = wording
-        .finding(&CHECK, title(wording), verb)?
+        .finding(&CHECK, title(wording), verb)
         .with_note(describe_slot(wording));
     finding.is_cause = overlap.harm != Harm::Overwrites;
     Some(match overlap.used.action {

@@ -446,3 +446,57 @@ fn the_hover_of_each_side_names_the_other() {
         assert!(line.replace('\\', "").contains(other), "{text}");
     }
 }
+
+#[test]
+fn stacks_that_share_a_module_get_one_finding() {
+    let list = block(
+        "aws_iam_role_policies_exclusive",
+        "role_name = \"ci\";policy_names = []",
+    );
+    let slot = block("aws_s3_bucket_notification", "bucket = \"logs\"");
+    let child = AWS.to_owned() + &block("aws_iam_role_policy", "");
+    let mut text = format!(
+        "#- m/main.tf\n{slot}{list}#- e/main.tf\n{child}#- e/terraform.tfstate\naws_iam_role_policy.x .role=ci .name=logs\n"
+    );
+    for stack in ["a", "b", "c", "d"] {
+        // The first apply of `d` takes the slot over, which is another harm.
+        let row = if stack == "d" {
+            "output.x".to_owned()
+        } else {
+            format!("module.m.{NOTIFICATION}")
+        };
+        text += &format!(
+            "#- {stack}/main.tf\n{AWS}module \"m\" {{\n  source = \"../m\"\n}}\n#- {stack}/terraform.tfstate\n{row}\n"
+        );
+    }
+    let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    let mut notes: Vec<_> = findings.iter().map(|it| (it.code, &*it.notes[0])).collect();
+    notes.sort_unstable();
+    assert_eq!(
+        notes,
+        [
+            ("exclusive-list", "a, b and 2 more share this block"),
+            ("same-slot", "a, b and c share this block"),
+            (
+                "same-slot",
+                "the resource is module.m.aws_s3_bucket_notification.x of d"
+            ),
+        ]
+    );
+}
+
+#[test]
+fn an_azure_setting_with_the_id_of_its_object_is_no_parent() {
+    let account = format!("{AZURE_GROUP}/providers/Microsoft.NetApp/netAppAccounts/n");
+    let pool = format!("azurerm_netapp_pool.x .id={account}/capacityPools/p");
+    for (deleted, expected) in [
+        ("azurerm_netapp_account", "a destroys-parent destroys"),
+        ("azurerm_netapp_account_encryption", ""),
+    ] {
+        assert_harm(
+            ["", &format!("{deleted}.x .id={account}")],
+            [&block("azurerm_netapp_pool", ""), &pool],
+            expected,
+        );
+    }
+}
