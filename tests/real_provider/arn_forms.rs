@@ -52,10 +52,9 @@ const UNCONFIRMED: &[&str] = &[
 type Arns = BTreeMap<String, String>;
 
 #[test]
-fn recorded_arns_are_those_of_the_real_provider() {
-    if !cloud::can_test(FEATURE) || !Tool::Terraform.can_test(FEATURE) {
-        return;
-    }
+#[ignore = "takes two minutes"]
+fn record_the_arns() {
+    assert!(cloud::can_test(FEATURE) && Tool::Terraform.can_test(FEATURE));
     let workspace = Example::empty();
     workspace.write("main.tf", RESOURCES);
     // moto lacks some later requests, mostly for tags. The state then has the ARN of a tainted object.

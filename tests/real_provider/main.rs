@@ -7,6 +7,7 @@ mod cloud;
 mod edits;
 mod fixes;
 mod overlaps;
+mod packed;
 #[path = "../support/mod.rs"]
 mod support;
 

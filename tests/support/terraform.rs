@@ -38,8 +38,7 @@ where
 {
     let path = recorded_path(name);
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
-        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(&path, lines(&serde_json::to_value(&answer).unwrap())).unwrap();
+        write_recorded(name, &answer);
     }
     let is_recorded = answer == read_recorded(name);
     assert!(
@@ -47,6 +46,12 @@ where
         "{path:?} is outdated: run the test with GANTRYCD_REGENERATE=1"
     );
     answer
+}
+
+/// Replaces the recorded answer with this name.
+pub fn write_recorded(name: &str, answer: &impl Serialize) {
+    let text = lines(&serde_json::to_value(answer).unwrap());
+    std::fs::write(recorded_path(name), text).unwrap();
 }
 
 /// The recorded answer with this name.

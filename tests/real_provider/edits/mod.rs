@@ -1,5 +1,7 @@
 //! Two stacks share objects, and `b` is edited. `check --plan` reports exactly the effects of the
 //! real apply on `a`. Without a plan, `check` may be silent, but it is never wrong.
+//!
+//! The real runs take minutes, so an ignored test records them.
 
 mod edit;
 mod rounds;
@@ -8,13 +10,13 @@ mod stacks;
 mod verdict;
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
-use std::{fs, thread};
+use std::slice;
 
+use self::edit::{Edit, Effects};
+use self::runs::Cases;
 use crate::support::example::Example;
 use crate::support::programs::{Tool, with_each_tool};
-use crate::support::tools;
-use crate::{check, cloud, text};
+use crate::{check, cloud, packed, text};
 
 const FEATURE: &str = "edits with the real provider";
 
@@ -38,60 +40,85 @@ const SILENT: &[&str] = &[
 ];
 
 #[test]
-fn findings_equal_the_effects_of_real_applies() {
-    if !cloud::can_test(FEATURE) {
-        return;
-    }
-    let temporary = Example::empty();
-    let kept = std::env::var_os("GANTRYCD_REAL_RUNS").filter(|_| !tools::is_ci());
-    let directory = kept.map_or(temporary.root().to_owned(), PathBuf::from);
+fn findings_equal_the_effects_of_terraform() {
+    compare_cases(Tool::Terraform);
+}
+
+#[test]
+fn findings_equal_the_effects_of_opentofu() {
+    compare_cases(Tool::OpenTofu);
+}
+
+#[test]
+#[ignore = "takes ten minutes"]
+fn record_the_plans_and_effects() {
+    assert!(cloud::can_test(FEATURE));
     with_each_tool(FEATURE, |tool| {
-        let cases = directory.join(tool.name());
-        save_cases(tool, &cases);
-        compare_cases(&cases);
-        assert!(count_shared_types(&cases) >= SHARED_TYPES);
+        let mut cases = runs::run_everyday_rounds(tool);
+        cases.extend(runs::run_destroy_round(tool));
+        packed::write_recording(&recording_name(tool), &cases);
     });
 }
 
-fn compare_cases(cases: &Path) {
+fn recording_name(tool: Tool) -> String {
+    format!("edits_{}", tool.name())
+}
+
+fn compare_cases(tool: Tool) {
+    let cases: Cases = packed::read_recording(&recording_name(tool));
+    let real_effects = |name: &str| cases[name].effects.as_ref().unwrap();
     let mut mistakes = Vec::new();
-    for case in fs::read_dir(cases).unwrap().map(Result::unwrap) {
-        let name = case.file_name().into_string().unwrap();
-        let verdict = verdict::compare(&case.path());
-        mistakes.extend(
-            verdict
-                .mistakes
-                .iter()
-                .map(|mistake| format!("{name}: {mistake}")),
-        );
-        if verdict.is_silent != SILENT.contains(&&*name) {
+    let mut compare = |name: &str, edits: &[Edit], real: &Effects| {
+        let workspace = restore_workspace(tool, &cases, name, edits);
+        let verdict = verdict::compare(name, workspace.root(), real);
+        mistakes.extend(verdict.mistakes.iter().map(|it| format!("{name}: {it}")));
+        if verdict.is_silent != SILENT.contains(&name) {
             mistakes.push(format!("{name}: is_silent is {}", verdict.is_silent));
         }
+        if name == rounds::REFUSED {
+            assert!(count_shared_types(&workspace) >= SHARED_TYPES);
+        }
+    };
+    for round in rounds::everyday_rounds() {
+        let listed = round.edits.iter().flat_map(|edit| edit.effects.clone());
+        assert_eq!(
+            *real_effects(round.name),
+            listed.collect(),
+            "{}",
+            round.name
+        );
+        compare(round.name, &round.edits, real_effects(round.name));
+        for edit in round.separate_edits(tool) {
+            compare(edit.name, slice::from_ref(edit), &edit.effects);
+        }
     }
+    let round = rounds::destroy_round();
+    assert!(real_effects(round.name).len() > SHARED_TYPES);
+    compare(round.name, &round.edits, real_effects(round.name));
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
 }
 
+/// The workspace of a case as it was before the apply, with the plan of `b` in `plan.json`.
+fn restore_workspace(tool: Tool, cases: &Cases, name: &str, edits: &[Edit]) -> Example {
+    let workspace = stacks::write(tool);
+    let input = stacks::edit(&workspace, edits);
+    let Some(case) = cases.get(name).filter(|case| case.input == input) else {
+        panic!("the recording of {name} is outdated: run the ignored test of this module");
+    };
+    for (stack, state) in ["a", "b"].iter().zip(&case.states) {
+        workspace.write(&format!("{stack}/terraform.tfstate"), state.to_string());
+    }
+    workspace.write("plan.json", case.plan.to_string());
+    workspace
+}
+
 /// The number of types for which the binary finds a duplicate.
-fn count_shared_types(cases: &Path) -> usize {
-    let workspace = cases.join(rounds::REFUSED).join("workspace");
-    let duplicates = check(&workspace, &["--only=duplicate-identity"]);
+fn count_shared_types(workspace: &Example) -> usize {
+    let duplicates = check(workspace.root(), &["--only=duplicate-identity"]);
     let types = duplicates.iter().filter_map(|finding| {
         text(&finding["address"])
             .split('.')
             .find(|part| part.starts_with("aws_"))
     });
     types.collect::<BTreeSet<_>>().len()
-}
-
-/// Runs the real programs, unless the directory has the cases of an earlier run.
-fn save_cases(tool: Tool, cases: &Path) {
-    if cases.exists() {
-        return;
-    }
-    let partial = cases.with_extension("partial");
-    thread::scope(|scope| {
-        scope.spawn(|| runs::save_destroy_case(tool, &partial));
-        runs::save_everyday_cases(tool, &partial);
-    });
-    fs::rename(partial, cases).unwrap();
 }

@@ -2,11 +2,21 @@
 
 use super::edit::Edit;
 use super::edit::Effect::{Breaks, Destroys, Fails, Renames, Resolves, TakesOver};
+use crate::support::programs::Tool;
 
 /// Edits of different objects. One apply confirms the effects of all of them.
 pub struct Round {
     pub name: &'static str,
     pub edits: Vec<Edit>,
+}
+
+impl Round {
+    /// The edits that a tool also plans alone. A plan takes seconds, so the tools take turns.
+    pub fn separate_edits(&self, tool: Tool) -> impl Iterator<Item = &Edit> {
+        let turns = self.edits.iter().zip(Tool::ALL.into_iter().cycle());
+        let own = turns.filter(move |(_, turn)| *turn == tool && self.edits.len() > 1);
+        own.map(|(edit, _)| edit)
+    }
 }
 
 impl From<Edit> for Round {

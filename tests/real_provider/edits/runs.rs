@@ -1,101 +1,89 @@
-//! Runs the real programs, and saves each edit as a case for the binary.
-//!
-//! A case is a directory with `workspace`, as it is before the apply, `plan.json` and `effects.json`.
+//! Runs the real programs, and records the plan and the effects of each edit.
 
-use std::fs;
-use std::path::Path;
+use std::collections::BTreeMap;
 
-use serde_json::json;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
 
 use super::edit::{Edit, Effects};
 use super::rounds::{self, Round};
 use super::stacks;
 use crate::cloud::Cloud;
+use crate::read_state;
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 
+/// Cases by the name of their edit or round.
+pub type Cases = BTreeMap<String, Case>;
+
+/// The results of the real programs for some edits.
+#[derive(Serialize, Deserialize)]
+pub struct Case {
+    /// The hash of the edited configuration, which shows that a recording is outdated.
+    pub input: String,
+    /// The states of `a` and `b` before the apply.
+    pub states: [Json; 2],
+    pub plan: Json,
+    /// `None` if only the round of this edit was applied.
+    pub effects: Option<Effects>,
+}
+
 /// An account in which both stacks are applied.
-struct Run<'a> {
-    tool: Tool,
+struct Run {
     cloud: Cloud,
     applied: Example,
-    cases: &'a Path,
+    cases: Cases,
 }
 
-pub fn save_everyday_cases(tool: Tool, cases: &Path) {
-    let run = Run::start(tool, cases);
+pub fn run_everyday_rounds(tool: Tool) -> Cases {
+    let mut run = Run::start(tool);
     for round in rounds::everyday_rounds() {
-        if round.edits.len() > 1 {
-            run.plan_separately(&round);
+        // Nothing has changed since the last refresh.
+        for edit in round.separate_edits(tool) {
+            run.plan(edit.name, std::slice::from_ref(edit), "-refresh=false");
         }
-        let real = run.apply(&round);
-        let listed = round
-            .edits
-            .into_iter()
-            .flat_map(|edit| edit.effects)
-            .collect();
-        let differences: Vec<_> = real.symmetric_difference(&listed).collect();
-        assert!(
-            differences.is_empty(),
-            "{}: the real apply differs in {differences:?}",
-            round.name
-        );
+        run.apply(&round);
     }
+    run.cases
 }
 
-pub fn save_destroy_case(tool: Tool, cases: &Path) {
-    let effects = Run::start(tool, cases).apply(&rounds::destroy_round());
-    assert!(effects.len() > super::SHARED_TYPES, "{effects:?}");
+pub fn run_destroy_round(tool: Tool) -> Cases {
+    let mut run = Run::start(tool);
+    run.apply(&rounds::destroy_round());
+    run.cases
 }
 
-impl<'a> Run<'a> {
-    fn start(tool: Tool, cases: &'a Path) -> Self {
+impl Run {
+    fn start(tool: Tool) -> Self {
         let cloud = Cloud::start(tool);
         let applied = stacks::create(&cloud, tool);
         Self {
-            tool,
             cloud,
             applied,
-            cases,
+            cases: Cases::new(),
         }
     }
 
-    /// A plan takes seconds, so the tools take turns. Nothing has changed since the last refresh.
-    fn plan_separately(&self, round: &Round) {
-        let turns = round.edits.iter().zip(Tool::ALL.into_iter().cycle());
-        for (edit, _) in turns.filter(|(_, tool)| *tool == self.tool) {
-            self.plan(edit.name, std::slice::from_ref(edit), "-refresh=false");
-            self.save_effects(edit.name, &edit.effects);
-        }
-    }
-
-    fn apply(&self, round: &Round) -> Effects {
+    fn apply(&mut self, round: &Round) {
         let workspace = self.plan(round.name, &round.edits, "-refresh=true");
         let effects = stacks::observe_apply(&self.cloud, &workspace);
-        self.save_effects(round.name, &effects);
-        effects
+        self.cases.get_mut(round.name).unwrap().effects = Some(effects);
     }
 
     /// Edits a copy of the workspace, and plans `b` in it.
-    fn plan(&self, case: &str, edits: &[Edit], refresh: &str) -> Example {
+    fn plan(&mut self, name: &str, edits: &[Edit], refresh: &str) -> Example {
         let workspace = Example::copy_of(self.applied.root());
+        let input = stacks::edit(&workspace, edits);
         let mut options = vec![refresh];
-        for edit in edits {
-            edit.write(&workspace);
-            options.extend(&edit.options);
-        }
-        workspace.copy_to(&self.cases.join(case).join("workspace"));
-        let plan = self.cloud.plan(&workspace.path("b"), &options);
-        assert_eq!(plan["errored"], case == rounds::REFUSED, "{case}");
-        fs::write(self.cases.join(case).join("plan.json"), plan.to_string()).unwrap();
+        options.extend(edits.iter().flat_map(|edit| &edit.options));
+        let case = Case {
+            input,
+            states: ["a", "b"].map(|stack| read_state(&workspace, stack)),
+            plan: self.cloud.plan(&workspace.path("b"), &options),
+            effects: None,
+        };
+        assert_eq!(case.plan["errored"], name == rounds::REFUSED, "{name}");
+        self.cases.insert(name.to_owned(), case);
         workspace
-    }
-
-    fn save_effects(&self, case: &str, effects: &Effects) {
-        fs::write(
-            self.cases.join(case).join("effects.json"),
-            json!(effects).to_string(),
-        )
-        .unwrap();
     }
 }

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
+use sha2::{Digest, Sha256};
 
-use super::edit::{Effect, Effects};
+use super::edit::{Edit, Effect, Effects};
 use crate::cloud::{Cloud, errors};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
@@ -20,8 +21,8 @@ const MODULE: &str = r#"resource "aws_sns_topic" "invoices" { name = "invoices" 
 /// decides whether the creation fails.
 const RACING: &str = "aws_cloudwatch_log_group.new_label";
 
-/// A workspace in which both stacks are applied.
-pub fn create(cloud: &Cloud, tool: Tool) -> Example {
+/// A workspace with the configuration of both stacks.
+pub fn write(tool: Tool) -> Example {
     let workspace = Example::empty();
     let (file, version) = tool.version_file();
     workspace.write(&file, version);
@@ -35,6 +36,33 @@ pub fn create(cloud: &Cloud, tool: Tool) -> Example {
             r#"environment = "prod""#,
         );
     }
+    workspace
+}
+
+/// Edits `b`, and returns the hash of the inputs of the real programs.
+pub fn edit(workspace: &Example, edits: &[Edit]) -> String {
+    let mut hash = Sha256::new();
+    for edit in edits {
+        edit.write(workspace);
+        hash.update(edit.options.concat());
+    }
+    for file in [
+        "a/main.tf",
+        "a/readers.tf",
+        "b/main.tf",
+        "b/terraform.tfvars",
+    ] {
+        hash.update(workspace.read(file));
+    }
+    hash.finalize()[..8]
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
+}
+
+/// A workspace in which both stacks are applied.
+pub fn create(cloud: &Cloud, tool: Tool) -> Example {
+    let workspace = write(tool);
     cloud.apply(&workspace.path("b"));
 
     // As if `a` had imported each shared object: AWS chooses the ids of many of them.

@@ -1,6 +1,5 @@
 //! Compares the findings of the binary with the effects of the real apply.
 
-use std::fs;
 use std::path::Path;
 
 use serde_json::Value as Json;
@@ -15,21 +14,19 @@ pub struct Verdict {
     pub is_silent: bool,
 }
 
-pub fn compare(case: &Path) -> Verdict {
-    let workspace = case.join("workspace");
-    let real: Effects =
-        serde_json::from_slice(&fs::read(case.join("effects.json")).unwrap()).unwrap();
-    let predicted = reported_effects(&check(&workspace, &[]), &real);
-    let mut mistakes = describe("the prediction invents", &(&predicted - &real));
+/// The workspace has the plan of `b` in `plan.json`.
+pub fn compare(name: &str, workspace: &Path, real: &Effects) -> Verdict {
+    let predicted = reported_effects(&check(workspace, &[]), real);
+    let mut mistakes = describe("the prediction invents", &(&predicted - real));
 
-    let option = "--plan=b=../plan.json";
-    if case.ends_with(super::rounds::REFUSED) {
-        let output = binary(&workspace, &["check", option]).output().unwrap();
+    let option = "--plan=b=plan.json";
+    if name == super::rounds::REFUSED {
+        let output = binary(workspace, &["check", option]).output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{output:?}");
     } else {
-        let planned = reported_effects(&check(&workspace, &[option]), &real);
-        mistakes.extend(describe("--plan invents", &(&planned - &real)));
-        mistakes.extend(describe("--plan misses", &(&real - &planned)));
+        let planned = reported_effects(&check(workspace, &[option]), real);
+        mistakes.extend(describe("--plan invents", &(&planned - real)));
+        mistakes.extend(describe("--plan misses", &(real - &planned)));
     }
     Verdict {
         mistakes,
