@@ -11,7 +11,10 @@ use serde_json::Value as Json;
 
 use super::tools;
 
-const VERSIONS: &str = include_str!("../../.ci/versions");
+const VERSIONS: &str = concat!(
+    include_str!("../../.ci/versions"),
+    include_str!("../../.ci/provider-versions")
+);
 
 /// The pinned version of a package.
 pub fn version(package: &str) -> &'static str {

@@ -3,6 +3,9 @@
 //! The real runs take minutes, so they are ignored tests that write recordings. The other tests
 //! compare the tables and the binary with these recordings.
 
+mod evidence;
+mod matrix;
+mod offline_plan;
 mod rules;
 mod second_copy;
 

@@ -1,7 +1,8 @@
 //! Stack `a` has slots, lists and parents. Stack `b` has the same slots, and children and contents.
 //!
 //! The label of a resource names the group of its rule, before an optional `__`. In `b`, a reference
-//! to a resource of `a` is replaced by its value.
+//! to a resource of `a` is replaced by its value. Each batch of types is a directory with its own
+//! account and recording.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -9,6 +10,7 @@ use std::fs;
 use regex::{Captures, Regex};
 use serde_json::Value as Json;
 
+use super::evidence::{Effects, UNCONFIRMED, recording_name, rule_name, table_rules};
 use super::{apply, read_configuration, recorded_attributes};
 use crate::cloud::{self, Cloud};
 use crate::support::example::Example;
@@ -16,59 +18,21 @@ use crate::support::programs::Tool;
 use crate::support::terraform;
 use crate::{check, items, text};
 
-const RECORDING: &str = "overlaps";
-const TABLE: &str = include_str!("../../../src/identity/aws/overlaps.json");
-
-/// The tables say that AWS refuses these, but moto allows them. So their rules are not confirmed.
-const LENIENT: [&str; 11] = [
-    "aws_apigatewayv2_stage slot",
-    "aws_autoscaling_group slot",
-    "aws_cloudwatch_event_connection slot",
-    "aws_cognito_user_pool_domain slot",
-    "aws_ec2_managed_prefix_list_entry slot",
-    "aws_ec2_transit_gateway_route slot",
-    "aws_iam_group_policy content",
-    "aws_iam_group_policy_attachment content aws_iam_group",
-    "aws_launch_configuration slot",
-    "aws_organizations_policy_attachment slot",
-    "aws_route_table_association slot",
-];
-
-/// The run showed no effect. For example, moto creates a second object with a unique name.
-const UNCONFIRMED: &str = "unconfirmed";
-
-/// The effect of each rule, by `TYPE ROLE GROUP`.
-type Effects = BTreeMap<String, String>;
-
 #[test]
-fn a_rule_says_run_if_the_recording_confirms_it() {
-    let recorded: Effects = terraform::read_recorded(RECORDING);
-    for rule in table_rules() {
-        let name = rule_name(&rule);
-        let is_lenient = LENIENT.iter().any(|start| name.starts_with(start));
-        let seen = recorded
-            .get(&name)
-            .filter(|effect| *effect != UNCONFIRMED && !is_lenient);
-        assert_eq!(rule["evidence"] == "run", seen.is_some(), "{name}");
-        let allowed = match rule["effect"].as_str().unwrap_or("deletes") {
-            _ if rule["role"] == "parent" => &["deletes", "fails"][..],
-            "deletes-or-fails" => &["deletes", "fails"],
-            "adopts-if-equal" => &["adopts", "fails"],
-            "shares" => &["adopts"],
-            effect => &[effect],
-        };
-        assert!(
-            seen.is_none_or(|seen| allowed.contains(&&**seen)),
-            "{name}: {seen:?}"
-        );
-    }
+#[ignore = "takes half an hour"]
+fn record_the_effects_of_common_types() {
+    record_effects("common");
 }
 
 #[test]
-#[ignore = "takes half an hour"]
-fn record_the_effects_of_the_rules() {
-    assert!(cloud::can_test(RECORDING));
-    let mut run = Run::start();
+#[ignore = "takes a quarter of an hour"]
+fn record_the_effects_of_rare_types() {
+    record_effects("rare");
+}
+
+fn record_effects(batch: &'static str) {
+    assert!(cloud::can_test("the effects of overlaps"));
+    let mut run = Run::start(batch);
     let in_a = run.apply_first_stack();
     let before = run.plan("a");
     let failed = run.apply_second_stack(&in_a);
@@ -79,8 +43,11 @@ fn record_the_effects_of_the_rules() {
     let refused = run.remove("a", "parents.tf");
     let without_parents = run.plan("b");
 
-    for slot in declared("slots.tf").filter(|slot| in_a.contains_key(slot)) {
-        let has_drift = |plan: &Changes| plan[&slot]["before"] != before[&slot]["before"];
+    for slot in declared(batch, "slots.tf").filter(|slot| in_a.contains_key(slot)) {
+        let has_drift = |plan: &Json| {
+            plan.get(&slot)
+                .is_some_and(|change| change["before"] != before[&slot]["before"])
+        };
         let is_adopted =
             in_b.contains_key(&slot) && (has_drift(&with_b) || has_drift(&without_slots));
         let effect = failed
@@ -89,19 +56,19 @@ fn record_the_effects_of_the_rules() {
             .or(is_adopted.then_some("adopts"));
         run.record(&slot, "slot", effect, &slot);
     }
-    for (child, list) in pairs("children.tf", "lists.tf") {
+    for (child, list) in pairs(batch, "children.tf", &["lists.tf", "slots.tf"]) {
         if in_b.contains_key(&child) && in_a.contains_key(&list) {
-            let is_deleted =
-                before[&list]["actions"][0] == "no-op" && with_b[&list]["actions"][0] != "no-op";
+            let is_deleted = before[&list]["actions"][0] == "no-op"
+                && with_b[&list]["actions"][0]
+                    .as_str()
+                    .is_some_and(|action| action != "no-op");
             run.record(&child, "child", is_deleted.then_some("deletes"), &list);
             run.record(&list, "list", is_deleted.then_some("deletes"), &list);
         }
     }
-    for (content, parent) in pairs("contents.tf", "parents.tf") {
+    for (content, parent) in pairs(batch, "contents.tf", &["parents.tf"]) {
         if in_b.contains_key(&content) && in_a.contains_key(&parent) {
-            let is_deleted = without_parents
-                .get(&content)
-                .is_some_and(|it| it["before"].is_null());
+            let is_deleted = without_parents[&content]["actions"][0] == "create";
             let effect = refused
                 .contains(&parent)
                 .then_some("fails")
@@ -110,14 +77,13 @@ fn record_the_effects_of_the_rules() {
             run.record(&parent, "parent", effect, &parent);
         }
     }
-    terraform::confirm_recording(RECORDING, run.effects);
+    terraform::confirm_recording(&recording_name(batch), run.effects);
     assert_eq!(run.mistakes, BTreeSet::new());
 }
 
-/// The `change` of each resource in a plan, by address.
-type Changes = BTreeMap<String, Json>;
-
 struct Run {
+    /// The directory with the files of both stacks.
+    batch: &'static str,
     cloud: Cloud,
     workspace: Example,
     /// The addresses that had an error of `check` at any step.
@@ -128,8 +94,9 @@ struct Run {
 }
 
 impl Run {
-    fn start() -> Self {
+    fn start(batch: &'static str) -> Self {
         Self {
+            batch,
             cloud: Cloud::start(Tool::Terraform),
             workspace: Example::empty(),
             reported: BTreeSet::new(),
@@ -138,37 +105,43 @@ impl Run {
         }
     }
 
+    fn write_provider(&self, stack: &str, number: u8) {
+        let provider = read_configuration("provider.tf");
+        self.workspace.write(
+            &format!("{stack}/provider.tf"),
+            format!("{provider}\nlocals {{\n  n = {number}\n}}\n"),
+        );
+    }
+
     /// Returns the attributes of the resources that were created.
-    fn apply_first_stack(&self) -> BTreeMap<String, Json> {
-        self.workspace
-            .write("a/number.tf", "locals {\n  n = 1\n}\n");
-        for name in [
-            "provider.tf",
-            "base.tf",
-            "slots.tf",
-            "lists.tf",
-            "parents.tf",
-        ] {
+    fn apply_first_stack(&mut self) -> BTreeMap<String, Json> {
+        self.write_provider("a", 1);
+        for name in ["base.tf", "slots.tf", "lists.tf", "parents.tf"] {
             self.workspace
-                .write(&format!("a/{name}"), read_configuration(name));
+                .write(&format!("a/{name}"), read_batch_file(self.batch, name));
         }
         let failed = apply(&self.cloud, &self.workspace, "a", &[]);
-        assert_eq!(failed, BTreeSet::new(), "moto does not support these");
-        recorded_attributes(&self.workspace, "a")
+        let mut created = recorded_attributes(&self.workspace, "a");
+        created.retain(|address, _| !failed.contains(address));
+        self.mistakes.extend(
+            failed
+                .iter()
+                .map(|address| format!("moto does not support {address}")),
+        );
+        created
     }
 
     /// Returns the addresses that failed.
     fn apply_second_stack(&mut self, in_a: &BTreeMap<String, Json>) -> BTreeSet<String> {
         let reference = Regex::new(r"(aws_\w+\.\w+)\.(\w+)").unwrap();
-        self.workspace
-            .write("b/number.tf", "locals {\n  n = 2\n}\n");
+        self.write_provider("b", 2);
         self.workspace.write(
             "b/terraform.tfstate",
             r#"{"version": 4, "serial": 1, "lineage": "b", "resources": []}"#,
         );
-        for name in ["provider.tf", "slots.tf", "children.tf", "contents.tf"] {
+        for name in ["slots.tf", "children.tf", "contents.tf"] {
             let value = |found: &Captures| in_a[&found[1]][&found[2]].to_string();
-            let configuration = read_configuration(name);
+            let configuration = read_batch_file(self.batch, name);
             self.workspace.write(
                 &format!("b/{name}"),
                 &*reference.replace_all(&configuration, value),
@@ -198,7 +171,7 @@ impl Run {
     fn remove(&mut self, stack: &str, file: &str) -> BTreeSet<String> {
         fs::remove_file(self.workspace.path(&format!("{stack}/{file}"))).unwrap();
         self.check(&[]);
-        let targets: Vec<_> = declared(file)
+        let targets: Vec<_> = declared(self.batch, file)
             .map(|address| format!("-target={address}"))
             .collect();
         apply(
@@ -212,7 +185,8 @@ impl Run {
             .collect()
     }
 
-    fn plan(&self, stack: &str) -> Changes {
+    /// The `change` of each resource in a plan, by address.
+    fn plan(&self, stack: &str) -> Json {
         let plan = self.cloud.plan(&self.workspace.path(stack), &[]);
         let changes = items(&plan["resource_changes"]).iter();
         changes
@@ -263,32 +237,30 @@ impl Run {
     }
 }
 
-fn table_rules() -> Vec<Json> {
-    items(&serde_json::from_str::<Json>(TABLE).unwrap()["rules"]).to_vec()
-}
-
-fn rule_name(rule: &Json) -> String {
-    let group = rule.get("group").unwrap_or(&rule["type"]);
-    [&rule["type"], &rule["role"], group].map(text).join(" ")
+fn read_batch_file(batch: &str, file: &str) -> String {
+    read_configuration(&format!("{batch}/{file}"))
 }
 
 /// The addresses of the resources in a file.
-fn declared(file: &str) -> impl Iterator<Item = String> + use<> {
+fn declared(batch: &str, file: &str) -> impl Iterator<Item = String> + use<> {
     let header = Regex::new(r#"(?m)^resource "(\w+)" "(\w+)""#).unwrap();
-    let configuration = read_configuration(file);
+    let configuration = read_batch_file(batch, file);
     let headers = header.captures_iter(&configuration);
     Vec::from_iter(headers.map(|found| format!("{}.{}", &found[1], &found[2]))).into_iter()
 }
 
-/// Each resource of one file, with each resource of the other file that has the same label.
-fn pairs(file: &str, other_file: &str) -> Vec<(String, String)> {
+/// Each resource of one file, with each resource of the other files that has the same label.
+fn pairs(batch: &str, file: &str, other_files: &[&str]) -> Vec<(String, String)> {
     let label = |address: &str| address.split_once('.').unwrap().1.to_owned();
-    let others: Vec<_> = declared(other_file).collect();
+    let others: Vec<_> = other_files
+        .iter()
+        .flat_map(|file| declared(batch, file))
+        .collect();
     let with_others = |address: String| {
         let matching = others
             .iter()
             .filter(|other| label(other) == label(&address));
         Vec::from_iter(matching.map(|other| (address.clone(), other.clone())))
     };
-    declared(file).flat_map(with_others).collect()
+    declared(batch, file).flat_map(with_others).collect()
 }
