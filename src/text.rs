@@ -1,5 +1,6 @@
 //! Source text, spans in bytes, and positions as lines and characters.
 
+mod change;
 mod file_encoding;
 pub mod nearest;
 
@@ -9,6 +10,7 @@ use std::sync::{Arc, OnceLock};
 use line_index::{LineCol, LineIndex, TextSize, WideEncoding, WideLineCol};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use change::TextChange;
 pub use file_encoding::FileEncoding;
 pub(crate) use file_encoding::{to_utf8, with_unix_line_ends};
 

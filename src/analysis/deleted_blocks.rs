@@ -10,7 +10,7 @@ use crate::claims::RowRef;
 use crate::config::{BlockHeader, ConfigFile};
 use crate::eval::Location;
 use crate::project::TrackedConfigFile;
-use crate::text::Span;
+use crate::text::{Span, TextChange};
 
 use super::Snapshot;
 
@@ -44,7 +44,8 @@ fn header_words<'a>(block: &'a BlockHeader) -> impl Iterator<Item = &'a str> {
 impl DeletedBlocks {
     /// Records an edit of an open file.
     fn record_edit(&mut self, old: &ConfigFile, new: &ConfigFile) {
-        let (old_span, new_span) = changed_spans(old.source().text(), new.source().text());
+        let change = TextChange::new(old.source().text(), new.source().text());
+        let (old_span, new_span) = (change.old, change.new);
         let (old_blocks, new_blocks) = (blocks_in(old, old_span), blocks_in(new, new_span));
         let new_starts: HashMap<Vec<&str>, u32> = new_blocks
             .iter()
@@ -111,32 +112,6 @@ fn blocks_in(file: &ConfigFile, span: Span) -> Vec<BlockHeader<'_>> {
         .take_while(|block| block.start <= span.end)
         .filter_map(|block| file.block_at(block.start))
         .collect()
-}
-
-/// The spans of the old and of the new text between their common start and their common end.
-fn changed_spans(old: &str, new: &str) -> (Span, Span) {
-    // Whole chunks are much faster to compare than single bytes.
-    const CHUNK_SIZES: [usize; 2] = [256, 1];
-    let (mut old, mut new, mut start) = (old.as_bytes(), new.as_bytes(), 0);
-    for size in CHUNK_SIZES {
-        let length = equal_length(old.chunks(size).zip(new.chunks(size)));
-        (old, new, start) = (&old[length..], &new[length..], start + length);
-    }
-    for size in CHUNK_SIZES {
-        let length = equal_length(old.rchunks(size).zip(new.rchunks(size)));
-        (old, new) = (&old[..old.len() - length], &new[..new.len() - length]);
-    }
-    (
-        Span::new(start, start + old.len()),
-        Span::new(start, start + new.len()),
-    )
-}
-
-fn equal_length<'a>(chunks: impl Iterator<Item = (&'a [u8], &'a [u8])>) -> usize {
-    chunks
-        .take_while(|(a, b)| a == b)
-        .map(|(a, _)| a.len())
-        .sum()
 }
 
 impl Snapshot {

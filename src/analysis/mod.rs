@@ -7,6 +7,7 @@ mod diff;
 mod elsewhere;
 mod indexes;
 mod module_nodes;
+mod preview;
 mod skipped_files;
 mod snapshot;
 mod stack_cache;
@@ -17,6 +18,7 @@ mod unread_paths;
 mod update;
 
 pub use diff::SnapshotDiff;
+pub(crate) use preview::Preview;
 pub use snapshot::{ModuleNodeRef, Snapshot};
 pub(crate) use state_conflicts::StateConflict;
 pub use tag_destination::TagDestination;

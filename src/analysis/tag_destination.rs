@@ -16,7 +16,7 @@ use crate::syntax::ExpressionKind;
 use crate::terragrunt::GeneratedFile;
 use crate::text::Span;
 
-use super::snapshot::{ModuleNodeRef, Snapshot};
+use super::snapshot::Snapshot;
 
 /// The number of stacks to evaluate for one file. Nearly always, the first one gives the answer.
 const MAX_STACKS: usize = 8;
@@ -117,7 +117,7 @@ impl Snapshot {
         let Some(first) = self.nodes_of_directory(directory).first() else {
             return false;
         };
-        let module = self.module_with_file(*first, file);
+        let module = self.module_node(*first).module.with_file(file);
         let declared = module.declared_resource(file, block);
         let provider = declared.and_then(|it| module.provider_of(it));
         let source = provider.and_then(|it| module.provider_source(&it.name));
@@ -154,7 +154,8 @@ impl Snapshot {
             let tree = stack.tree.as_ref()?;
             // Each unit has its own root module.
             module.take_if(|_| stack.unit.is_some());
-            let module = module.get_or_insert_with(|| Arc::new(self.module_with_file(at, file)));
+            let module =
+                module.get_or_insert_with(|| Arc::new(self.module_node(at).module.with_file(file)));
             let tree = Arc::new(tree.with_module(module));
             Some(EditedStack::new(
                 stack,
@@ -177,23 +178,6 @@ impl Snapshot {
                 .variables(&definition, &unit.module, unit.backend.as_deref()),
             generated: unit.generated.clone(),
         })
-    }
-
-    /// The module with one file replaced.
-    fn module_with_file(&self, at: ModuleNodeRef, file: &Arc<ConfigFile>) -> Module {
-        let module = &self.module_node(at).module;
-        let files = module.files.iter().map(|old| {
-            if old.path == file.path {
-                file.clone()
-            } else {
-                old.clone()
-            }
-        });
-        Module::new(
-            module.directory.clone(),
-            files.collect(),
-            module.missing_files,
-        )
     }
 
     fn find_destination(

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
-use crate::analysis::{MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff};
+use crate::analysis::{MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff};
 use crate::claims::{ClaimIndex, SharedKey};
 use crate::project::{StackId, is_editable};
 use crate::settings::Settings;
@@ -41,12 +41,7 @@ impl Findings {
         editor: &Settings,
         cache: Option<&FindingCache>,
     ) -> Self {
-        let mut findings = Self {
-            settings: Settings::merged(snapshot, editor),
-            store: FindingStore::default(),
-            merged: MergedFindings::default(),
-            pending_keys: BTreeSet::new(),
-        };
+        let mut findings = Self::empty(snapshot, editor);
         findings.check_all_files(snapshot);
         findings.check_stacks(snapshot, snapshot.stacks.ids().collect(), cache);
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
@@ -54,6 +49,25 @@ impl Findings {
         findings.check_shared(snapshot, keys, cache);
         findings.update_cross_stack(snapshot);
         findings
+    }
+
+    /// Checks only the edited file and the planned stack.
+    pub(super) fn for_preview(preview: &Preview, editor: &Settings) -> Self {
+        let snapshot = &preview.snapshot;
+        let mut findings = Self::empty(snapshot, editor);
+        findings.check_files(snapshot, std::iter::once(preview.path.clone()));
+        findings.check_stacks(snapshot, vec![preview.stack], None);
+        findings.store.commit(snapshot);
+        findings
+    }
+
+    fn empty(snapshot: &Snapshot, editor: &Settings) -> Self {
+        Self {
+            settings: Settings::merged(snapshot, editor),
+            store: FindingStore::default(),
+            merged: MergedFindings::default(),
+            pending_keys: BTreeSet::new(),
+        }
     }
 
     /// All findings, sorted by file and location.

@@ -384,6 +384,14 @@ impl Module {
         self.facts.call_versions.get(name).map(|version| &**version)
     }
 
+    /// The module with another version of one file.
+    pub(crate) fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
+        let files = self.files.iter();
+        let files = files.map(|old| if old.path == file.path { file } else { old });
+        let files = files.cloned().collect();
+        Self::new(self.directory.clone(), files, self.missing_files)
+    }
+
     /// The sources of the calls whose source or version is no literal, by name.
     pub(crate) fn computed_sources(&self) -> &BTreeMap<Box<str>, ComputedSource> {
         &self.facts.computed_sources

@@ -1,8 +1,9 @@
 //! The loop that analyses the workspaces after changes and publishes the results.
 //!
 //! Findings in an edited stack appear at once. Findings that compare stacks appear when the user
-//! stops typing.
+//! stops typing. A module that many stacks share gets a preview while they are planned.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -41,7 +42,8 @@ pub(super) async fn run(session: Arc<Session>) {
     let mut result = AnalysisResult::default();
     loop {
         let event = next_event(&session, &result).await;
-        result = run_in_background(
+        let mut previewed = result.view.revision;
+        let mut step = pin!(run_in_background(
             &session,
             &workspaces,
             move |session, workspaces| match event {
@@ -49,8 +51,15 @@ pub(super) async fn run(session: Arc<Session>) {
                 Event::Loading => workspaces.update(session, SessionChanges::default()),
                 Event::Paused => workspaces.run_cross_stack_checks(session),
             },
-        )
-        .await;
+        ));
+        result = loop {
+            tokio::select! {
+                biased;
+                result = &mut step => break result,
+                () = session.wait_for_change_after(previewed) => previewed = session.revision(),
+            }
+            publisher.publish_previews(&session).await;
+        };
         if let Some((directories, folders)) = result.watch_targets.take() {
             // before the client receives findings, because the user may then edit these files
             watcher.watch(directories, &folders);

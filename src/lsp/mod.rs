@@ -31,6 +31,7 @@ mod notice;
 mod open_workspaces;
 mod organization_index;
 mod parent_process;
+mod preview;
 mod publish;
 mod pull_diagnostics;
 mod redact;
@@ -299,12 +300,7 @@ impl LanguageServer for LspHandler {
         &self,
         params: lsp::DocumentDiagnosticParams,
     ) -> Result<lsp::DocumentDiagnosticReportResult> {
-        let view = self.session.view().await;
-        Ok(pull_diagnostics::document_report(
-            &self.session,
-            &view,
-            &params,
-        ))
+        Ok(pull_diagnostics::document_report(&self.session, &params).await)
     }
 
     async fn workspace_diagnostic(

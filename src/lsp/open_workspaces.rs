@@ -36,6 +36,8 @@ pub(super) struct AnalysisResult {
     pub(super) all_files_changed: bool,
     /// Documents that the client opened, edited or closed.
     pub(super) edited_documents: BTreeSet<Arc<Path>>,
+    /// The client has requested diagnostics and got a preview.
+    pub(super) replaces_preview: bool,
     pub(super) stale_decorations: StaleDecorations,
     /// Stacks, claims or dependencies may have changed.
     pub(super) stacks_changed: bool,
@@ -89,6 +91,7 @@ impl OpenWorkspaces {
         }
         result.changed_files.clone_from(&changes.documents);
         result.edited_documents = changes.documents;
+        result.replaces_preview = changes.has_sent_preview;
         result.all_files_changed = folders_changed;
         result.stacks_changed = folders_changed;
         self.view.is_partial = false;

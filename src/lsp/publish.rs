@@ -11,7 +11,9 @@ use tower_lsp::ls_types::request::{
 };
 use tower_lsp::ls_types::{Diagnostic, MessageType};
 
+use super::document::Document;
 use super::open_workspaces::AnalysisResult;
+use super::preview;
 use super::session::Session;
 use super::status::StatusReporter;
 use super::uri::uri_of;
@@ -61,7 +63,7 @@ impl Publisher {
             for path in &files {
                 self.publish_diagnostics(session, view, path).await;
             }
-        } else if !files.is_subset(&result.edited_documents) {
+        } else if result.replaces_preview || !files.is_subset(&result.edited_documents) {
             // the client itself requests the diagnostics of documents that it edits
             self.diagnostic_refresh.send();
         }
@@ -93,8 +95,33 @@ impl Publisher {
             // the text is newer than the analysis; the next run publishes its diagnostics
             return;
         }
-        let opening_id = document.as_ref().map(|document| document.opening_id);
         let diagnostics = view.diagnostics(session, path);
+        self.send(session, path, document, diagnostics).await;
+    }
+
+    /// Publishes the previews of the shared modules that the analysis has not seen yet.
+    pub(super) async fn publish_previews(&mut self, session: &Session) {
+        if session.capabilities().pull_diagnostics {
+            return;
+        }
+        let open = session.documents.iter();
+        let open = Vec::from_iter(open.map(|it| (it.key().clone(), it.value().clone())));
+        for (path, document) in open {
+            if let Some(list) = preview::diagnostics(session, &path, &document.source).await {
+                self.send(session, &path, Some(document), list).await;
+            }
+        }
+    }
+
+    async fn send(
+        &mut self,
+        session: &Session,
+        path: &Arc<Path>,
+        document: Option<Document>,
+        diagnostics: Vec<Diagnostic>,
+    ) {
+        let version = document.as_ref().map(|document| document.version);
+        let opening_id = document.as_ref().map(|document| document.opening_id);
         let is_known = match self.published.get(path) {
             Some(list) => {
                 list.diagnostics == diagnostics

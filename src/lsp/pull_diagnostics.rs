@@ -3,6 +3,9 @@
 //! Each list has an id, the hash of its content. If the client already has the list, the response
 //! is only that nothing changed.
 
+use std::path::Path;
+use std::sync::Arc;
+
 use tower_lsp::ls_types::{self as lsp, Uri};
 
 use super::actions::hash_text;
@@ -10,12 +13,16 @@ use super::session::Session;
 use super::uri::path_of;
 use super::view::AnalysisView;
 
-pub(super) fn document_report(
+pub(super) async fn document_report(
     session: &Session,
-    view: &AnalysisView,
     params: &lsp::DocumentDiagnosticParams,
 ) -> lsp::DocumentDiagnosticReportResult {
-    let report = match diagnostics(session, view, &params.text_document.uri) {
+    let uri = &params.text_document.uri;
+    let list = match preview(session, uri).await {
+        Some(preview) => with_id(preview),
+        None => diagnostics(session, &*session.view().await, uri),
+    };
+    let report = match list {
         (id, _) if params.previous_result_id.as_ref() == Some(&id) => {
             lsp::RelatedUnchangedDocumentDiagnosticReport {
                 related_documents: None,
@@ -87,7 +94,18 @@ fn diagnostics(
     uri: &Uri,
 ) -> (String, Vec<lsp::Diagnostic>) {
     let path = path_of(uri).unwrap_or_default();
-    let diagnostics = view.diagnostics(session, &path);
+    with_id(view.diagnostics(session, &path))
+}
+
+async fn preview(session: &Session, uri: &Uri) -> Option<Vec<lsp::Diagnostic>> {
+    let path: Arc<Path> = path_of(uri)?.into();
+    let source = session.documents.get(&path)?.source.clone();
+    let diagnostics = super::preview::diagnostics(session, &path, &source).await?;
+    session.record_change(|changes| changes.has_sent_preview = true);
+    Some(diagnostics)
+}
+
+fn with_id(diagnostics: Vec<lsp::Diagnostic>) -> (String, Vec<lsp::Diagnostic>) {
     let id = hash_text(serde_json::to_string(&diagnostics).unwrap_or_default());
     (id, diagnostics)
 }

@@ -69,6 +69,8 @@ pub(super) struct SessionChanges {
     pub(super) added_folders: Vec<PathBuf>,
     pub(super) removed_folders: Vec<PathBuf>,
     pub(super) editor_settings: Option<Arc<Settings>>,
+    /// A request for diagnostics got a preview, so the client must ask again.
+    pub(super) has_sent_preview: bool,
 }
 
 impl Session {

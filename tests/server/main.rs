@@ -7,5 +7,6 @@ mod navigation;
 mod outputs;
 mod overview;
 mod protocol;
+mod shared_module;
 #[path = "../support/mod.rs"]
 mod support;

@@ -1,0 +1,39 @@
+//! The diagnostics of a shared module while the analysis of its stacks is still running.
+
+use std::path::Path;
+use std::sync::{Arc, LazyLock};
+
+use rayon::{ThreadPool, ThreadPoolBuilder};
+use tower_lsp::ls_types::Diagnostic;
+
+use crate::checks::preview_findings;
+use crate::text::Source;
+
+use super::convert;
+use super::session::Session;
+
+/// In the common pool, a preview would wait for that analysis.
+static POOL: LazyLock<Option<ThreadPool>> =
+    LazyLock::new(|| ThreadPoolBuilder::new().num_threads(1).build().ok());
+
+/// `None` if the client should wait for the analysis.
+pub(super) async fn diagnostics(
+    session: &Session,
+    path: &Arc<Path>,
+    source: &Source,
+) -> Option<Vec<Diagnostic>> {
+    let view = session.view.borrow().clone();
+    let mut workspaces = view.workspaces.iter().filter(|_| !view.is_partial);
+    let workspace = workspaces.find(|it| it.snapshot.needs_preview(path, source))?;
+    let (workspace, path, source) = (workspace.clone(), path.clone(), source.clone());
+    let check = move || {
+        let preview = workspace.snapshot.preview(&path, &source)?;
+        let findings = preview_findings(&preview, &workspace.findings, &view.editor_settings);
+        Some((preview.snapshot, findings))
+    };
+    let task = tokio::task::spawn_blocking(|| POOL.as_ref()?.install(check));
+    let (snapshot, findings) = task.await.ok()??;
+    let findings = findings.iter();
+    let diagnostics = findings.filter_map(|it| convert::diagnostic(session, &snapshot, it));
+    Some(diagnostics.collect())
+}

@@ -1,0 +1,68 @@
+//! The difference between two versions of a text.
+
+use super::Span;
+
+/// The text between the common start and the common end of two versions.
+#[derive(Clone, Copy)]
+pub(crate) struct TextChange {
+    pub(crate) old: Span,
+    pub(crate) new: Span,
+}
+
+impl TextChange {
+    pub(crate) fn new(old: &str, new: &str) -> Self {
+        // Whole chunks are much faster to compare than single bytes.
+        const CHUNK_SIZES: [usize; 2] = [256, 1];
+        let (mut old, mut new, mut start) = (old.as_bytes(), new.as_bytes(), 0);
+        for size in CHUNK_SIZES {
+            let length = equal_length(old.chunks(size).zip(new.chunks(size)));
+            (old, new, start) = (&old[length..], &new[length..], start + length);
+        }
+        for size in CHUNK_SIZES {
+            let length = equal_length(old.rchunks(size).zip(new.rchunks(size)));
+            (old, new) = (&old[..old.len() - length], &new[..new.len() - length]);
+        }
+        Self {
+            old: Span::new(start, start + old.len()),
+            new: Span::new(start, start + new.len()),
+        }
+    }
+
+    /// Where a span of the old text is now. `None` if the change is inside of it, or removes it.
+    pub(crate) fn move_span(self, span: Span) -> Option<Span> {
+        let moved = |offset: u32| offset - self.old.end + self.new.end;
+        if span.start >= self.old.end {
+            Some((moved(span.start)..moved(span.end)).into())
+        } else {
+            (span.end <= self.old.start).then_some(span)
+        }
+    }
+
+    /// Whether a span of the new text has changed, or is next to the change.
+    pub(crate) fn touches(self, span: Span) -> bool {
+        span.start <= self.new.end && self.new.start <= span.end
+    }
+}
+
+fn equal_length<'a>(chunks: impl Iterator<Item = (&'a [u8], &'a [u8])>) -> usize {
+    chunks
+        .take_while(|(a, b)| a == b)
+        .map(|(a, _)| a.len())
+        .sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Span, TextChange};
+
+    #[test]
+    fn only_spans_outside_of_the_change_move() {
+        let change = TextChange::new("ab-cd-ef", "ab-xyz-ef");
+        let moved = |start, end| change.move_span(Span::new(start, end));
+        assert_eq!(moved(0, 3), Some(Span::new(0, 3)));
+        assert_eq!(moved(5, 8), Some(Span::new(6, 9)));
+        assert_eq!([moved(0, 4), moved(4, 8), moved(0, 8)], [None; 3]);
+        assert!(change.touches(Span::new(6, 7)));
+        assert!(!change.touches(Span::new(7, 8)));
+    }
+}
