@@ -343,6 +343,11 @@ impl AnalysisCache {
             .iter()
             .flat_map(|it| self.snapshot.nodes_of_directory(it));
         let with_changed_module: FxHashSet<StackId> = nodes.map(|it| it.stack).collect();
+        let with_changed_file = if changes.file_dependencies {
+            self.find_changed_file_dependencies()
+        } else {
+            FxHashSet::default()
+        };
         let github = self.snapshot.github();
         let affects_variables = changes_variables(workspace, changes);
         let mut trees = StackTrees::new(workspace, &self.modules);
@@ -358,7 +363,7 @@ impl AnalysisCache {
                 let may_have_other_inputs = affects_variables
                     && (may_change_variables(changes, stack)
                         || github.passes_any(&stack.directory, &changes.files))
-                    || changes.file_dependencies && !stack.file_dependencies_unchanged();
+                    || with_changed_file.contains(&stack.id);
                 if !may_have_other_inputs {
                     return StackUpdate::Unchanged(stack.clone());
                 }
@@ -367,6 +372,12 @@ impl AnalysisCache {
             StackUpdate::Recompute(stack.definition.clone(), trees.get(stack))
         });
         stacks.collect()
+    }
+
+    fn find_changed_file_dependencies(&self) -> FxHashSet<StackId> {
+        let stacks = self.snapshot.stacks.iter_lazy().as_slice().par_iter();
+        let changed = stacks.filter(|stack| !stack.file_dependencies_unchanged());
+        changed.map(|stack| stack.id).collect()
     }
 
     /// Finds the modules to which Terragrunt may add files. Rebuilds each module that joins or leaves

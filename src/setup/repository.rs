@@ -8,8 +8,9 @@ use rayon::prelude::*;
 use crate::analysis::Snapshot;
 use crate::config::{ConfigFile, Module};
 use crate::eval::constant;
-use crate::plan::Stack;
-use crate::project::{is_module_file, is_variables_file, list_all_files, locating_arguments};
+use crate::project::{
+    StackInput, is_module_file, is_variables_file, list_all_files, locating_arguments,
+};
 use crate::settings::StackSettings;
 use crate::text::Source;
 
@@ -48,8 +49,8 @@ pub(super) struct StackDirectory<'a> {
     pub(super) name: String,
     pub(super) module: &'a Module,
     /// The first of `stacks`.
-    pub(super) stack: &'a Stack,
-    pub(super) stacks: Vec<&'a Stack>,
+    pub(super) stack: &'a StackInput,
+    pub(super) stacks: Vec<&'a StackInput>,
     pub(super) runs: Vec<PipelineRun>,
 }
 
@@ -64,11 +65,11 @@ pub(super) struct ValueFile {
 impl<'a> Repository<'a> {
     pub(super) fn read(snapshot: &'a Snapshot, proposal: &mut Proposal) -> Self {
         let mut runs = find_runs(snapshot, proposal);
-        let mut stacks: BTreeMap<&Path, Vec<&Stack>> = BTreeMap::new();
+        let mut stacks: BTreeMap<&Path, Vec<&StackInput>> = BTreeMap::new();
         let with_configuration = || {
             snapshot
                 .stacks
-                .iter()
+                .iter_lazy()
                 .filter(|it| it.tree.is_some() || it.unit.is_some())
         };
         // Terragrunt gives its units their backends and variables by itself.

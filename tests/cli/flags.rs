@@ -326,6 +326,11 @@ fn statistics_are_printed_to_standard_error() {
     for name in ["listing", "configuration", "states ", "snapshot", "checks"] {
         assert!(value(name) > 0.0, "{name}: {}", text.err);
     }
+    let times = text.err.lines().filter_map(|it| it.strip_suffix(" ms"));
+    let times = times.map(|it| it.rsplit(' ').next().unwrap().parse::<f64>().unwrap());
+    let sum_of_steps = times.sum::<f64>() - value("total");
+    assert!((sum_of_steps - value("total")).abs() < 1.0, "{}", text.err);
+    assert!(value("fixes and output") > 0.0, "{}", text.err);
     assert!(value("blocks parsed") > 0.0 && value("blocks  ") > 0.0);
     let report = json(&run(example.root(), &["check", "--format", "json"]));
     assert_eq!(report["summary"]["files"].as_f64(), Some(value("files")));
