@@ -177,7 +177,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     }
     arguments.check_states(&read.snapshot)?;
     // The process ends now, which frees the memory much faster.
-    std::mem::forget(read.snapshot);
+    std::mem::forget(read);
     let threshold = arguments.fail_on.severity();
     let fails = |finding: &Finding| threshold.is_some_and(|least| finding.severity >= least);
     Ok(if has_write_errors {
