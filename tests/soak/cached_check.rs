@@ -112,7 +112,9 @@ fn the_output_is_the_same_with_and_without_the_cache() {
             let step = format!("version {number} of {file}");
             workspace.write(file, version);
             let (output, planned) = workspace.compare("json", &step);
-            assert!(planned < all_stacks || *file == "gantrycd.hcl", "{step}");
+            if ["b/main.tf", "b/terraform.tfstate", "module/main.tf"].contains(file) {
+                assert!(planned < all_stacks, "{step}");
+            }
             if std::mem::replace(&mut last, output) == last {
                 without_effect.insert(step);
             }

@@ -70,6 +70,9 @@ const CALL: &str = "module \"m\" {\n  source = \"../module\"\n}\n";
 const OUTPUT: &str = "output \"url\" {\n  value = 1\n}\n";
 const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}\n";
 const IN_MODULE: &str = "resource \"aws_sqs_queue\" \"q\" {\n  name = \"jobs\"\n}\n";
+/// The fix of the malformed realm in the module offers it.
+const SIMILAR_REALM: &str = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"realm\"\n  \
+    tags = { \"gantrycd:resource-identity-realm\" = \"twowords\" }\n}\n";
 const NOTIFICATION: &str =
     "resource \"aws_s3_bucket_notification\" \"n\" {\n  bucket = \"logs\"\n}\n";
 
@@ -132,7 +135,7 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
         ),
         (
             "realms/main.tf",
-            vec![text(&[BACKEND]), text(&[BACKEND, &realm("\"two_words\"")])],
+            vec![text(&[BACKEND]), text(&[BACKEND, SIMILAR_REALM])],
         ),
         (
             "linked/link.tf",
@@ -210,7 +213,7 @@ fn realm(value: &str) -> String {
 fn inputs(name: &str) -> Version {
     Version::Text(format!(
         "inputs = {{ name = \"{name}\" }}\n{}",
-        "remote_state {\n  backend = \"local\"\n  config = { path = \"terraform.tfstate\" }\n}\n"
+        "remote_state {\n  backend = \"local\"\n  config = { path = \"${get_terragrunt_dir()}/terraform.tfstate\" }\n}\n"
     ))
 }
 
