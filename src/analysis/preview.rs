@@ -1,4 +1,4 @@
-//! Applies an edit of a shared module to one of its stacks. Planning all of them takes too long for a key.
+//! Applies an edit of a shared module to one of its stacks. Planning all of them takes too long.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use super::{ModuleNodeRef, Snapshot};
 /// With fewer stacks, the whole analysis is fast enough.
 const MIN_STACKS: usize = 16;
 
-/// A snapshot in which one file has a new text, and only one stack has seen it.
+/// A snapshot with one edited file. Only one of the stacks that use the file is planned again.
 pub(crate) struct Preview {
     pub(crate) snapshot: Snapshot,
     pub(crate) path: Arc<Path>,

@@ -1,7 +1,7 @@
 //! Takes findings and fixes from the cache, so that their stacks need no plan.
 //!
-//! The findings of one stack depend only on that stack. Those of a duplicate or an overlap, and all
-//! fixes, also look at its neighbours: the stacks with which it has a duplicate or an overlap. Other
+//! The findings of one stack depend only on that stack. Fixes, duplicates and overlaps also depend
+//! on its neighbours. Two stacks are neighbours if they share a duplicate or an overlap. Other
 //! findings are not cached. Settings, `allow` comments and the clock apply afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,6 @@
 //! The findings of a shared file after an edit, before all its stacks are planned.
 //!
-//! One stack gives the findings at the edit. In the rest of the file, those of all stacks stay.
+//! One stack gives the findings at the edit. The rest of the file keeps its previous findings.
 
 use crate::analysis::Preview;
 use crate::eval::Location;
