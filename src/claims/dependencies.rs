@@ -109,7 +109,7 @@ impl ClaimIndex {
             let UseRole::Reader(role) = &object.role else {
                 continue;
             };
-            for owner in self.object_uses(&object.key()).managers {
+            for owner in self.managers_of(&object.key()) {
                 if !owner.stack.state.is_same(&stack.state)
                     && let Some(timing) = dependency_timing(object.timing, role, owner)
                 {

@@ -15,8 +15,9 @@ use crate::project::StackId;
 
 use super::facts::{ObjectUse, UseRole};
 use super::families::Families;
+use super::object_uses::ObjectUses;
 use super::state_owners::StateUsers;
-use super::table::{ClaimEntry, ClaimTable, id_hash, scope_hash};
+use super::table::{ClaimEntry, ClaimTable, SortedEntries, object_hash};
 use super::{DuplicateGroup, ObjectKey, Overlap, SharedKey, StackDependency, StackFacts};
 
 /// The facts of all stacks, and the duplicates and dependencies between them.
@@ -123,20 +124,12 @@ impl ClaimIndex {
     }
 
     fn apply_changes(&mut self, changes: &[FactsChange], diff: &mut ClaimIndexDiff) {
-        let old_uses = changes
-            .par_iter()
-            .flat_map_iter(|change| differing_uses(&change.old, &change.new));
-        let new_uses = changes
-            .par_iter()
-            .flat_map_iter(|change| differing_uses(&change.new, &change.old));
-        let before = self.clone();
-        self.entries.replace(
-            old_uses.clone().map(|(entry, _)| entry).collect(),
-            new_uses.clone().map(|(entry, _)| entry).collect(),
+        let (old, new) = rayon::join(
+            || DifferingUses::new(changes.iter().map(|change| (&change.old, &change.new))),
+            || DifferingUses::new(changes.iter().map(|change| (&change.new, &change.old))),
         );
-        let mut objects = before.relevant_objects(old_uses);
-        objects.append(&mut self.relevant_objects(new_uses));
-
+        let before = self.clone();
+        self.entries.replace(&old.entries, &new.entries);
         let mut readers = BTreeSet::new();
         for change in changes {
             let stacks = Arc::make_mut(&mut self.stacks);
@@ -147,8 +140,13 @@ impl ClaimIndex {
             readers.insert(change.stack);
             readers.extend(self.states.update(change));
         }
-        for key in &objects {
-            self.update_object(&before, key, &mut readers);
+        let mut objects = before.relevant_objects(old);
+        objects.append(&mut self.relevant_objects(new));
+        let updates = Vec::from_iter(&objects).into_par_iter().with_min_len(64);
+        let updates = updates.map(|key| (key, self.examine_object(key)));
+        for (key, update) in updates.collect::<Vec<_>>() {
+            readers.extend(&update.readers);
+            self.update_object(&before, key, update);
         }
         objects.retain(|key| before.is_watched(key) || self.is_watched(key));
         let relatives = self.update_families(&objects);
@@ -160,30 +158,27 @@ impl ClaimIndex {
     }
 
     /// Leaves out the objects that have only one use and stay. These are nearly all.
-    fn relevant_objects<'a>(
-        &self,
-        uses: impl ParallelIterator<Item = (ClaimEntry, &'a ObjectUse)>,
-    ) -> BTreeSet<ObjectKey> {
-        uses.filter(|(entry, object)| {
-            removes_object(object) || self.entries.in_scope(entry.hash, entry.scope).len() > 1
-        })
-        .map(|(_, object)| object.key())
-        .collect()
+    fn relevant_objects(&self, uses: DifferingUses) -> BTreeSet<ObjectKey> {
+        let shared = self.entries.filter_shared(&uses.entries).into_iter();
+        let shared = shared.flat_map(|entry| self.facts(entry.stack).uses_of_row(entry.row));
+        shared.map(ObjectUse::key).chain(uses.removed).collect()
     }
 
-    /// Recomputes the results for one object, and adds the stacks that read it to `readers`.
-    fn update_object(&mut self, before: &Self, key: &ObjectKey, readers: &mut BTreeSet<StackId>) {
-        let uses = self.object_uses(key);
-        readers.extend(uses.readers.iter().map(|reader| reader.stack.id));
-        let is_removed = uses
-            .managers
-            .iter()
-            .any(|manager| removes_object(manager.object));
-        match DuplicateGroup::new(key, &uses.managers) {
-            Some(group) => self.duplicates.insert(key.clone(), group.into()),
+    fn examine_object(&self, key: &ObjectKey) -> ObjectUpdate {
+        let ObjectUses { managers, readers } = self.object_uses(key);
+        ObjectUpdate {
+            duplicate: DuplicateGroup::new(key, &managers).map(Arc::new),
+            is_removed: managers.iter().any(|it| removes_object(it.object)),
+            readers: readers.iter().map(|reader| reader.stack.id).collect(),
+        }
+    }
+
+    fn update_object(&mut self, before: &Self, key: &ObjectKey, update: ObjectUpdate) {
+        match update.duplicate {
+            Some(group) => self.duplicates.insert(key.clone(), group),
             None => self.duplicates.remove(key),
         };
-        if is_removed {
+        if update.is_removed {
             self.removed_objects.insert(key.clone());
         } else {
             self.removed_objects.remove(key);
@@ -222,29 +217,47 @@ fn removes_object(object: &ObjectUse) -> bool {
     matches!(object.role, UseRole::Manager(manager) if manager.action.removes_object())
 }
 
-/// The uses of all rows that differ in the `other` facts of the same stack.
-fn differing_uses<'a>(
-    facts: &'a Option<Arc<StackFacts>>,
-    other: &'a Option<Arc<StackFacts>>,
-) -> impl Iterator<Item = (ClaimEntry, &'a ObjectUse)> {
-    facts.iter().flat_map(move |facts| {
-        // With another state, each use may have another result.
-        let other = other.as_ref().filter(|other| other.state == facts.state);
-        facts
-            .objects
-            .chunk_by(|a, b| a.row == b.row)
-            .filter(move |uses| other.is_none_or(|other| other.uses_of_row(uses[0].row) != *uses))
-            .flatten()
-            .map(|object| {
-                let entry = ClaimEntry {
-                    hash: id_hash(&object.id),
-                    scope: scope_hash(object.realm.as_ref(), &object.address.resource_type),
+/// The new results for one object.
+struct ObjectUpdate {
+    duplicate: Option<Arc<DuplicateGroup>>,
+    is_removed: bool,
+    readers: Vec<StackId>,
+}
+
+type OptionalFacts = Option<Arc<StackFacts>>;
+
+/// The uses of all rows that differ in other facts of the same stacks.
+struct DifferingUses {
+    entries: SortedEntries,
+    /// The objects that these uses remove.
+    removed: Vec<ObjectKey>,
+}
+
+impl DifferingUses {
+    fn new<'a>(pairs: impl Iterator<Item = (&'a OptionalFacts, &'a OptionalFacts)>) -> Self {
+        let (mut entries, mut removed) = (Vec::new(), Vec::new());
+        for (facts, other) in pairs.filter_map(|(facts, other)| Some((facts.as_ref()?, other))) {
+            // With another state, each use may have another result.
+            let other = other.as_ref().filter(|other| other.state == facts.state);
+            let rows = facts.objects.chunk_by(|a, b| a.row == b.row);
+            let rows =
+                rows.filter(|uses| other.is_none_or(|it| it.uses_of_row(uses[0].row) != *uses));
+            for object in rows.flatten() {
+                let resource_type = &object.address.resource_type;
+                entries.push(ClaimEntry {
+                    hash: object_hash(&object.id, object.realm.as_ref(), resource_type),
+                    is_reader: matches!(object.role, UseRole::Reader(_)),
                     stack: facts.id,
                     row: object.row,
-                };
-                (entry, object)
-            })
-    })
+                });
+                removed.extend(removes_object(object).then(|| object.key()));
+            }
+        }
+        Self {
+            entries: SortedEntries::new(entries),
+            removed,
+        }
+    }
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Collects the uses of one object from the facts of all stacks.
 
 use super::facts::{Manager, ObjectReader, ObjectUse, UseRole};
-use super::table::{ClaimEntry, id_hash, scope_hash};
+use super::table::{ClaimEntry, object_hash};
 use super::{ClaimIndex, Harm, ObjectKey, RowRef, StackFacts, Usage, harm};
 
 /// The rows that use one object, each list sorted by stack and row.
@@ -69,9 +69,23 @@ impl ClaimIndex {
     }
 
     pub(super) fn object_uses(&self, key: &ObjectKey) -> ObjectUses<'_> {
+        self.collect_uses(key, self.entries_of(key))
+    }
+
+    /// The managers of [`Self::object_uses`]. The time does not depend on the number of readers.
+    pub(super) fn managers_of(&self, key: &ObjectKey) -> Vec<Claimant<'_>> {
+        let entries = self.entries_of(key);
+        let managers = &entries[..entries.partition_point(|entry| !entry.is_reader)];
+        self.collect_uses(key, managers).managers
+    }
+
+    fn entries_of(&self, key: &ObjectKey) -> &[ClaimEntry] {
+        let hash = object_hash(&key.id, key.realm.as_ref(), &key.resource_type);
+        self.entries.with_hash(hash)
+    }
+
+    fn collect_uses(&self, key: &ObjectKey, entries: &[ClaimEntry]) -> ObjectUses<'_> {
         let mut uses = ObjectUses::default();
-        let scope = scope_hash(key.realm.as_ref(), &key.resource_type);
-        let entries = self.entries.in_scope(id_hash(&key.id), scope);
         for (stack, object) in self.uses_of_id(&key.id, entries.iter().copied()) {
             if object.realm != key.realm || object.address.resource_type != key.resource_type {
                 continue;
@@ -96,7 +110,7 @@ impl ClaimIndex {
     pub(crate) fn identity_matches(&self, id: &str) -> IdentityMatches {
         let mut matches = IdentityMatches::default();
         let mut previous = None;
-        let mut entries = self.entries.with_hash(id_hash(id)).to_vec();
+        let mut entries = self.entries.with_id(id).to_vec();
         entries.sort_by_key(|entry| (entry.stack, entry.row));
         entries.dedup_by_key(|entry| (entry.stack, entry.row));
         for (stack, object) in self.uses_of_id(id, entries) {

@@ -9,7 +9,7 @@ use crate::plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
 use crate::project::OtherClaim;
 
 use super::index::FactsChange;
-use super::table::ClaimEntry;
+use super::table::{ClaimEntry, SortedEntries};
 use super::{ClaimIndex, Harm, RowRef, StackFacts, Usage, harm};
 
 /// The next apply of one resource harms resources of other stacks.
@@ -46,22 +46,20 @@ impl ClaimIndex {
     /// Updates the table of keys and the overlaps. The facts must be the new ones already. Returns
     /// the keys whose overlaps changed.
     pub(super) fn update_overlaps(&mut self, changes: &[FactsChange]) -> Vec<OverlapKey> {
-        let edited = changes.iter().filter(|change| {
-            let [old, new] = [&change.old, &change.new].map(|it| Some(&it.as_ref()?.overlap_uses));
-            old != new
-        });
-        let (old, new) = (edited.clone().map(|it| &it.old), edited.map(|it| &it.new));
-        self.key_entries.replace(
-            old.flatten().flat_map(|facts| key_entries(facts)).collect(),
-            new.flatten().flat_map(|facts| key_entries(facts)).collect(),
-        );
+        let old = changes.iter().filter_map(|change| change.old.as_deref());
+        let new = changes.iter().filter_map(|change| change.new.as_deref());
+        let [old_entries, new_entries] = [
+            SortedEntries::new(old.clone().flat_map(key_entries).collect()),
+            SortedEntries::new(new.clone().flat_map(key_entries).collect()),
+        ];
+        self.key_entries.replace(&old_entries, &new_entries);
+
         // The identities and the state of a stack decide too, so equal uses can have other results.
-        let facts = changes
-            .par_iter()
-            .flat_map_iter(|it| it.old.iter().chain(&it.new));
-        let keys: BTreeSet<_> = facts
-            .flat_map_iter(|facts| facts.overlap_uses.iter().map(|used| used.key))
-            .filter(|key| self.has_several_stacks(*key) || self.overlaps.contains_key(key))
+        let shared = [old_entries, new_entries].map(|it| self.key_entries.filter_shared(&it));
+        let shared = shared.iter().flatten().map(|entry| entry.hash.into());
+        let keys: BTreeSet<_> = shared
+            .filter(|key| self.has_several_stacks(*key))
+            .chain(old.chain(new).flat_map(|it| self.overlapping_keys(it)))
             .collect();
         let changed: Vec<_> = keys
             .into_par_iter()
@@ -87,7 +85,7 @@ impl ClaimIndex {
     }
 
     fn has_several_stacks(&self, key: OverlapKey) -> bool {
-        let entries = self.key_entries.in_scope(key.short_hash(), 0);
+        let entries = self.key_entries.with_hash(key.into());
         entries.first().map(|it| it.stack) != entries.last().map(|it| it.stack)
     }
 
@@ -97,7 +95,7 @@ impl ClaimIndex {
 
     /// Sorted by stack and row.
     pub(super) fn key_users(&self, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
-        let entries = self.key_entries.in_scope(key.short_hash(), 0).iter();
+        let entries = self.key_entries.with_hash(key.into()).iter();
         entries.flat_map(move |entry| {
             let stack = self.facts(entry.stack);
             let uses = overlap_uses_of_row(&stack.overlap_uses, entry.row as usize).iter();
@@ -120,8 +118,8 @@ impl ClaimIndex {
 
 fn key_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     facts.overlap_uses.iter().map(|used| ClaimEntry {
-        hash: used.key.short_hash(),
-        scope: 0,
+        hash: used.key.into(),
+        is_reader: false,
         stack: facts.id,
         row: used.row,
     })

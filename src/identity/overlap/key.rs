@@ -116,10 +116,6 @@ impl OverlapKey {
     fn with_part(self, value: &str) -> Self {
         Self(hash_all((self, value)))
     }
-
-    pub(crate) fn short_hash(self) -> u32 {
-        self.0 as u32
-    }
 }
 
 impl ListEntry {
