@@ -5,13 +5,10 @@
 //! contain a command. One escaped character disarms it.
 
 use std::fmt::Write as _;
-use std::sync::LazyLock;
 
-use memchr::memmem::Finder;
+use memchr::{memchr, memmem, memrchr};
 
 use crate::text::is_control_character;
-
-static COLONS: LazyLock<Finder> = LazyLock::new(|| Finder::new("::"));
 
 /// The format of an output. It decides how a character is escaped.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -28,29 +25,39 @@ pub enum OutputSyntax {
 
 /// Escapes pipeline commands, and control characters that are not part of the layout.
 pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
-    if is_plain(output) {
-        return output.to_owned();
-    }
-    let mut escaped = String::with_capacity(output.len());
-    for line in output.split_inclusive('\n') {
-        if is_plain(line) {
-            escaped.push_str(line);
-        } else {
-            escape_line(line, syntax, &mut escaped);
+    let bytes = output.as_bytes();
+    let (mut escaped, mut copied) = (String::with_capacity(output.len()), 0);
+    for position in find_suspects(output) {
+        if position >= copied {
+            let start = memrchr(b'\n', &bytes[..position]).map_or(0, |at| at + 1);
+            let end = memchr(b'\n', &bytes[position..]).map_or(bytes.len(), |at| position + at);
+            escaped.push_str(&output[copied..start]);
+            escape_line(&output[start..end], syntax, &mut escaped);
+            copied = end;
         }
     }
-    escaped
+    escaped + &output[copied..]
 }
 
-/// A fast test for nearly all texts. Without an early exit, it compares many bytes at once.
-fn is_plain(text: &str) -> bool {
-    let is_plain = |byte| matches!(byte, b'\n' | b' '..=b'~') && byte != b'#';
-    let starts_line = |at: usize| {
-        let before = text[..at].trim_end_matches(' ');
+/// Sorted positions in the few lines that may need an escape.
+fn find_suspects(text: &str) -> Vec<usize> {
+    const RUN: usize = 64;
+    let bytes = text.as_bytes();
+    let starts_line = |at: &usize| {
+        let before = text[..*at].trim_end_matches(' ');
         before.is_empty() || before.ends_with('\n')
     };
-    text.bytes().fold(true, |all, byte| all & is_plain(byte))
-        && !COLONS.find_iter(text.as_bytes()).any(starts_line)
+    let colons = memmem::find_iter(bytes, "::").filter(starts_line);
+    let mut suspects = Vec::from_iter(colons.chain(memmem::find_iter(bytes, "##")));
+    let is_plain = |byte: u8| matches!(byte, b'\n' | b' '..=b'~');
+    for (run, start) in bytes.chunks(RUN).zip((0..).step_by(RUN)) {
+        // Without an early exit, it compares many bytes at once.
+        if !run.iter().fold(true, |all, byte| all & is_plain(*byte)) {
+            suspects.extend((start..start + run.len()).filter(|at| !is_plain(bytes[*at])));
+        }
+    }
+    suspects.sort_unstable();
+    suspects
 }
 
 fn escape_line(line: &str, syntax: OutputSyntax, escaped: &mut String) {
