@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, is_separator};
 
-use ignore::{DirEntry, WalkBuilder};
+use ignore::{DirEntry, WalkBuilder, WalkState};
+use parking_lot::Mutex;
+use rayon::prelude::*;
 
 use crate::config::is_configuration;
 use crate::files;
@@ -62,7 +64,7 @@ impl Listing {
         let mut listing = Self::default();
         let (mut config_files, mut json, mut hcl) = (Vec::new(), Vec::new(), Vec::new());
         let mut with_backend_files = BTreeSet::new();
-        for entry in walk_builder(root, layout).build() {
+        for entry in walk(root, layout) {
             let Some(entry) = check_entry(entry, &mut listing.unreadable_directories) else {
                 continue;
             };
@@ -236,19 +238,20 @@ impl Listing {
             .iter()
             .filter(|it| super::paths::is_module_file(it));
         let parents = modules.filter_map(|it| it.parent());
-        parents.map(Into::into).collect()
+        let mut parents = Vec::from_iter(parents);
+        parents.dedup_by_key(|it| it.as_os_str());
+        parents.into_iter().map(Into::into).collect()
     }
 }
 
-/// A walk through the directories that are neither skipped nor excluded.
-pub(super) fn walk_builder(root: &Path, layout: &WorkspaceLayout) -> WalkBuilder {
+/// The entries of the directories that are neither skipped nor excluded, sorted by path.
+pub(super) fn walk(root: &Path, layout: &WorkspaceLayout) -> Vec<Result<DirEntry, ignore::Error>> {
     let (walk_root, walk_layout) = (root.to_path_buf(), layout.clone());
     let mut builder = WalkBuilder::new(root);
     builder
         .standard_filters(false)
         .follow_links(false)
-        // A set is built much faster from sorted paths.
-        .sort_by_file_path(|a, b| a.as_os_str().cmp(b.as_os_str()))
+        .threads(rayon::current_num_threads())
         .filter_entry(move |entry| {
             let is_excluded = entry.file_type().is_some_and(|it| it.is_dir())
                 && walk_layout.is_excluded(&walk_root, entry.path());
@@ -257,7 +260,30 @@ pub(super) fn walk_builder(root: &Path, layout: &WorkspaceLayout) -> WalkBuilder
                 SKIPPED_DIRECTORIES.contains(&&*name) || files::is_companion(entry.path());
             entry.depth() == 0 || !is_excluded && !is_skipped
         });
-    builder
+    let entries = Mutex::new(Vec::new());
+    builder.build_parallel().run(|| {
+        Box::new(|entry| {
+            entries.lock().push(entry);
+            WalkState::Continue
+        })
+    });
+    let mut entries = entries.into_inner();
+    // A set is built much faster from sorted paths.
+    entries.par_sort_by_cached_key(|entry| Some(sort_key(entry.as_ref().ok()?.path())));
+    entries
+}
+
+/// Has the order of the path, but is much faster to compare.
+fn sort_key(path: &Path) -> Vec<u8> {
+    let bytes = path.as_os_str().as_encoded_bytes().iter();
+    let lower = |byte: &u8| {
+        if is_separator(char::from(*byte)) {
+            0
+        } else {
+            *byte
+        }
+    };
+    bytes.map(lower).collect()
 }
 
 /// Whether a path, relative to the root, is in a directory that the listing covers.
