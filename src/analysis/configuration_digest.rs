@@ -38,10 +38,10 @@ impl ConfigurationDigest {
         let names = stack
             .module()
             .into_iter()
-            .flat_map(|it| it.variables.keys());
+            .flat_map(|it| it.variables.names());
         let inputs = names.filter_map(|name| match variables.values.get(name) {
-            Some(value) => Some((name.clone(), Some(value_to_json(value)?))),
-            None => variables.is_complete.then(|| (name.clone(), None)),
+            Some(value) => Some((name.into(), Some(value_to_json(value)?))),
+            None => variables.is_complete.then(|| (name.into(), None)),
         });
         let mut digest = Self {
             modules,

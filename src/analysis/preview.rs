@@ -37,7 +37,7 @@ impl Snapshot {
         let node @ ModuleNodeRef { stack: id, .. } = *self.nodes_of_file(old_file).first()?;
         let old_module = &self.module_node(node).module;
         let module = Arc::new(old_module.with_file(&file));
-        if !module.calls.keys().eq(old_module.calls.keys()) {
+        if !module.calls.names().eq(old_module.calls.names()) {
             return None;
         }
         let before = self.stacks.lazy(id);

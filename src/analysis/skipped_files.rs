@@ -76,8 +76,9 @@ mod tests {
                 let (snapshot, diff) = analyzer.update(&mut workspace);
                 findings.update_single_stack(&snapshot, &diff, &editor);
                 for findings in [&findings, &Findings::new(&snapshot, &editor)] {
-                    let found = [tf, tofu].map(|it| findings.by_file().in_file(&fixture.path(it)));
-                    assert_eq!(found.map(|it| !it.is_empty()), expected, "{tf} {new_file}");
+                    let found =
+                        [tf, tofu].map(|it| findings.by_file().in_file(&fixture.path(it)).count());
+                    assert_eq!(found.map(|it| it > 0), expected, "{tf} {new_file}");
                 }
             }
         }

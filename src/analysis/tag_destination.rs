@@ -293,7 +293,7 @@ fn with_empty_maps(inputs: &InputVariables, root: &Module) -> InputVariables {
             )
         };
         if variable.attribute("default").is_none() && !values.contains_key(name) && is_map() {
-            values.insert(name.clone(), Value::object(Vec::new()));
+            values.insert(name.into(), Value::object(Vec::new()));
         }
     }
     inputs

@@ -12,7 +12,7 @@ use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::claims::{ClaimIndex, OtherStacks, StackFacts};
-use crate::config::{MissingFiles, Module};
+use crate::config::{ConfigFile, MissingFiles, Module};
 use crate::github::paths::owning_directory;
 use crate::plan::{DataFiles, LazyStack, Stacks, plan_stack};
 use crate::project::{
@@ -84,7 +84,7 @@ impl Analyzer {
         let previous = cache.snapshot.stacks.clone();
         cache.load_changed_files(workspace, &changes);
         cache.update_registry(workspace);
-        let module_changes = cache.update_modules(workspace, &changes);
+        let module_changes = cache.update_modules(&changes);
         let stacks = cache.discover_stacks(workspace, &changes, &module_changes);
         let facts = cache.plan_stacks(workspace, stacks);
         if changes.units || !previous.ids().eq(cache.snapshot.stacks.ids()) || cache.is_new {
@@ -114,7 +114,7 @@ struct AnalysisCache {
     snapshot: Snapshot,
     modules: HashMap<Arc<Path>, Arc<Module>>,
     /// The configuration files of each module.
-    files_by_module: FxHashMap<Arc<Path>, FxHashSet<Arc<Path>>>,
+    files_by_module: FxHashMap<Arc<Path>, ModuleFiles>,
     /// Modules to which Terragrunt may add files.
     terragrunt_modules: HashSet<Arc<Path>>,
     /// No update has finished yet.
@@ -124,6 +124,9 @@ struct AnalysisCache {
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
 }
+
+/// The files of one module, by path. `None` for an unreadable one.
+type ModuleFiles = FxHashMap<Arc<Path>, Option<Arc<ConfigFile>>>;
 
 /// The changes in the modules of a workspace.
 struct ModuleChanges {
@@ -208,7 +211,7 @@ impl AnalysisCache {
             });
             let paths = roots
                 .filter_map(|it| self.files_by_module.get(&**it))
-                .flatten();
+                .flat_map(ModuleFiles::keys);
             let file = |path: &Arc<Path>| Some((path.clone(), self.snapshot.file(path)?.clone()));
             snapshot.files = paths.filter_map(file).collect();
         }
@@ -217,8 +220,13 @@ impl AnalysisCache {
 
     /// Copies changed files into the snapshot, and updates the values of variables.
     fn load_changed_files(&mut self, workspace: &Workspace, changes: &PendingChanges) {
+        // At the first start, every file is new. Searching for each would compare many paths.
+        let mut in_order = workspace.config_files.iter().peekable();
         for path in &changes.files {
-            let entry = workspace.config_files.get(path);
+            let next = in_order.next_if(|(next, _)| *next == path);
+            let entry = next
+                .map(|(_, entry)| entry)
+                .or_else(|| workspace.config_files.get(path));
             self.snapshot.track_deleted_blocks(path, entry);
             match entry.and_then(|it| it.file()) {
                 Some(file) => _ = self.snapshot.files.insert(path.clone(), file.clone()),
@@ -227,9 +235,9 @@ impl AnalysisCache {
             let Some(directory) = path.parent().filter(|_| is_module_file(path)) else {
                 continue;
             };
-            if entry.is_some() {
+            if let Some(entry) = entry {
                 let files = self.files_by_module.entry(directory.into()).or_default();
-                files.insert(path.clone());
+                files.insert(path.clone(), entry.file().cloned());
             } else if let Some(files) = self.files_by_module.get_mut(directory) {
                 files.remove(path);
                 if files.is_empty() {
@@ -265,14 +273,14 @@ impl AnalysisCache {
     }
 
     /// Builds the modules of changed files again.
-    fn update_modules(&mut self, workspace: &Workspace, changes: &PendingChanges) -> ModuleChanges {
+    fn update_modules(&mut self, changes: &PendingChanges) -> ModuleChanges {
         let files = changes.files.iter().filter(|it| is_module_file(it));
         let mut parents = Vec::from_iter(files.filter_map(|path| path.parent()));
         parents.dedup();
         let directories: BTreeSet<Arc<Path>> = parents.into_iter().map(Arc::from).collect();
         let modules: Vec<_> = directories
             .par_iter()
-            .map(|it| self.build_module(workspace, it))
+            .map(|it| self.build_module(it))
             .collect();
         let mut is_set_changed = self.is_new;
         let mut affects_discovery = self.is_new;
@@ -293,10 +301,9 @@ impl AnalysisCache {
     }
 
     /// The module of a directory. `None` without configuration.
-    fn build_module(&self, workspace: &Workspace, directory: &Arc<Path>) -> Option<Arc<Module>> {
+    fn build_module(&self, directory: &Arc<Path>) -> Option<Arc<Module>> {
         let paths = self.files_by_module.get(directory)?;
-        let file = |path: &Arc<Path>| workspace.config_files.get(path)?.file().cloned();
-        let files: Vec<_> = paths.iter().filter_map(file).collect();
+        let files: Vec<_> = paths.values().flatten().cloned().collect();
         let missing_files = if files.len() < paths.len() {
             Some(MissingFiles::Unreadable)
         } else {
@@ -387,7 +394,7 @@ impl AnalysisCache {
         let previous = std::mem::replace(&mut self.terragrunt_modules, found);
         let changed = previous.symmetric_difference(&self.terragrunt_modules);
         for directory in changed.cloned().collect::<Vec<_>>() {
-            if let Some(module) = self.build_module(workspace, &directory) {
+            if let Some(module) = self.build_module(&directory) {
                 self.modules.insert(directory, module);
             }
         }

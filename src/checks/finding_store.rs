@@ -34,12 +34,12 @@ pub(super) enum FindingSource {
 
 /// The findings of each file, sorted by location. Cheap to clone.
 #[derive(Clone, Default)]
-pub struct FindingsByFile(OrdMap<Arc<Path>, Arc<[Finding]>>);
+pub struct FindingsByFile(OrdMap<Arc<Path>, Arc<[Arc<Finding>]>>);
 
 impl FindingsByFile {
     /// The findings for which `is_wanted` is true.
     pub(crate) fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
-        let files = self.files().map(|(path, findings)| {
+        let files = self.0.iter().map(|(path, findings)| {
             let wanted = findings.iter().filter(|it| is_wanted(it));
             (path.clone(), wanted.cloned().collect::<Arc<[_]>>())
         });
@@ -47,18 +47,22 @@ impl FindingsByFile {
     }
 
     /// The findings of one file.
-    pub(crate) fn in_file(&self, path: &Path) -> &[Finding] {
+    pub(crate) fn in_file(&self, path: &Path) -> impl Iterator<Item = &Finding> {
+        self.list(path).iter().map(Arc::as_ref)
+    }
+
+    fn list(&self, path: &Path) -> &[Arc<Finding>] {
         self.0.get(path).map_or(&[], |it| it)
     }
 
     /// The files that have findings, sorted by path.
-    pub fn files(&self) -> impl Iterator<Item = (&Arc<Path>, &[Finding])> {
+    pub fn files(&self) -> impl Iterator<Item = (&Arc<Path>, &[Arc<Finding>])> {
         self.0.iter().map(|(path, findings)| (path, &**findings))
     }
 
     /// All findings, sorted by file and location.
     pub fn all(&self) -> impl Iterator<Item = &Finding> {
-        self.0.values().flat_map(|it| &**it)
+        self.0.values().flat_map(|it| &**it).map(Arc::as_ref)
     }
 }
 
@@ -66,8 +70,8 @@ impl FindingsByFile {
 #[derive(Default)]
 pub(super) struct FindingStore {
     pub(super) by_file: FindingsByFile,
-    by_source: FxHashMap<Arc<Path>, BTreeMap<FindingSource, Vec<Finding>>>,
-    files_of_source: FxHashMap<FindingSource, FxHashSet<Arc<Path>>>,
+    by_source: FxHashMap<Arc<Path>, BTreeMap<Arc<FindingSource>, Vec<Arc<Finding>>>>,
+    files_of_source: FxHashMap<Arc<FindingSource>, Vec<Arc<Path>>>,
     pub(super) uncommitted_files: FxHashSet<Arc<Path>>,
     /// The files that show findings of their links.
     pub(super) shared_files: BTreeSet<Arc<Path>>,
@@ -84,7 +88,7 @@ struct FileCommit {
     has_findings: bool,
     may_be_allowed_elsewhere: bool,
     /// `None` if the list stays as it is.
-    new_list: Option<Arc<[Finding]>>,
+    new_list: Option<Arc<[Arc<Finding>]>>,
 }
 
 impl FindingStore {
@@ -96,16 +100,22 @@ impl FindingStore {
             }
             self.uncommitted_files.insert(path);
         }
+        if findings.is_empty() {
+            return;
+        }
+        let (source, mut files) = (Arc::new(source.clone()), Vec::new());
         for finding in findings {
             let path = finding.location.path.clone();
             let sources = self.by_source.entry(path.clone()).or_default();
             // Nearly all sources have one finding in a file.
-            let list = sources.entry(source.clone());
-            list.or_insert_with(|| Vec::with_capacity(1)).push(finding);
-            let files = self.files_of_source.entry(source.clone()).or_default();
-            files.insert(path.clone());
-            self.uncommitted_files.insert(path);
+            let list = sources.entry(source.clone()).or_insert_with(|| {
+                files.push(path);
+                Vec::with_capacity(1)
+            });
+            list.push(finding.into());
         }
+        self.uncommitted_files.extend(files.iter().cloned());
+        self.files_of_source.insert(source, files);
     }
 
     /// Lets the next `commit` apply the `allow` comments of edited files.
@@ -123,10 +133,10 @@ impl FindingStore {
             let all = sources.flat_map(|(_, findings)| findings);
             let mut shown = Vec::from_iter(all.clone().filter(|it| !it.is_allowed(snapshot)));
             shown.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
-            let has_changed = !shown.iter().copied().eq(self.by_file.in_file(&path));
+            let has_changed = !shown.iter().copied().eq(self.by_file.list(&path));
             FileCommit {
                 has_findings: all.clone().next().is_some(),
-                may_be_allowed_elsewhere: all.clone().any(Finding::may_be_allowed_elsewhere),
+                may_be_allowed_elsewhere: all.clone().any(|it| it.may_be_allowed_elsewhere()),
                 new_list: has_changed.then(|| shown.into_iter().cloned().collect()),
                 path,
             }
@@ -156,7 +166,7 @@ impl FindingStore {
         self.by_source
             .get(path)
             .into_iter()
-            .flat_map(|it| it.keys())
+            .flat_map(|it| it.keys().map(Arc::as_ref))
     }
 
     /// Marks a file as changed if it has findings: an edit may have moved them.
@@ -170,8 +180,7 @@ impl FindingStore {
     /// differ.
     pub(super) fn mark_differences(&mut self, before: FindingStore) {
         let paths = before.by_file.0.keys().chain(self.by_file.0.keys());
-        let differing =
-            paths.filter(|path| before.by_file.in_file(path) != self.by_file.in_file(path));
+        let differing = paths.filter(|path| before.by_file.list(path) != self.by_file.list(path));
         self.changed_files = differing.cloned().collect();
         self.changed_files.extend(before.changed_files);
     }

@@ -72,10 +72,11 @@ impl Findings {
 
     /// All findings, sorted by file and location.
     pub(crate) fn into_vec(self) -> Vec<Finding> {
-        let by_file = self.store.by_file.clone();
-        // The copies can use the memory of the rest.
+        let lists = self.store.by_file.files();
+        let all = Vec::from_iter(lists.flat_map(|(_, findings)| findings).cloned());
+        // Now each finding has one owner, so none is copied.
         drop(self);
-        by_file.all().cloned().collect()
+        all.into_iter().map(Arc::unwrap_or_clone).collect()
     }
 
     /// Updates the findings after an edit, except those that need several stacks: these may change

@@ -14,7 +14,7 @@ pub(crate) fn preview_findings(
     before: &FindingsByFile,
     editor: &Settings,
 ) -> Vec<Finding> {
-    let old = before.in_file(&preview.path).iter();
+    let old = before.in_file(&preview.path);
     let old = old.filter(|finding| !needs_no_stack(finding));
     let mut findings = Vec::from_iter(old.filter_map(|it| move_finding(preview, it.clone())));
 

@@ -28,11 +28,7 @@ pub(super) fn commit_with_shared_files(
     files.extend(store.shared_files.iter().cloned());
     store.commit(snapshot);
     for path in files {
-        let own = store
-            .by_file
-            .in_file(&path)
-            .iter()
-            .filter(|it| it.link.is_none());
+        let own = store.by_file.in_file(&path).filter(|it| it.link.is_none());
         let key = |finding: &Finding| (finding.code, finding.location.span);
         let mut seen: HashSet<_> = own.map(key).collect();
         let links = snapshot.links_to_shared_file(&path).into_iter();
@@ -94,7 +90,10 @@ mod tests {
         let mut update = |workspace: &mut Workspace| {
             let (snapshot, diff) = analyzer.update(workspace);
             findings.update_single_stack(&snapshot, &diff, &settings);
-            (findings.by_file().in_file(&shared).to_vec(), snapshot)
+            (
+                Vec::from_iter(findings.by_file().in_file(&shared).cloned()),
+                snapshot,
+            )
         };
 
         workspace.open_document(&shared, Source::new(text));

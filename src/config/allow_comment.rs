@@ -2,13 +2,13 @@
 
 use std::sync::LazyLock;
 
-use memchr::memmem;
 use regex::Regex;
 
 use crate::syntax::{Body, Comment, CommentPosition, NestedBlock};
 use crate::text::Span;
 
 use super::ConfigFile;
+use super::mentions::Topic;
 
 /// The words before the codes.
 pub(crate) const ALLOW: &str = "gantrycd-ls: allow";
@@ -73,10 +73,9 @@ impl ConfigFile {
 }
 
 pub(super) fn find_allow_comments(file: &ConfigFile) -> Box<[AllowComment]> {
-    let text = file.source().text().as_bytes();
     let syntax = file
         .syntax()
-        .filter(|_| memmem::find(text, b"gantrycd-ls:").is_some());
+        .filter(|_| file.mentions.contains(Topic::AllowComment));
     let comments = syntax.map(|it| it.comments()).unwrap_or_default();
     let mut found: Box<[AllowComment]> = (0..comments.len())
         .filter_map(|index| parse(file, &comments[index], &comments[index + 1..]))

@@ -46,7 +46,7 @@ impl Backend {
                 file: settings.file.clone(),
                 block: block.clone(),
                 config: Arc::new(BackendConfig {
-                    kind,
+                    kind: kind.into(),
                     arguments: read_arguments(&settings.file, &block.body, &()),
                     is_complete: block.body.errors.is_empty(),
                 }),
@@ -122,12 +122,12 @@ fn read_arguments(
 ) -> BTreeMap<Box<str>, Option<Json>> {
     let attributes = body.attributes.iter().map(|attribute| {
         let value = value_to_json(&evaluate(&attribute.value, scope, &file.path));
-        (attribute.name.text.clone(), value)
+        (attribute.name.text.as_str().into(), value)
     });
     let blocks = body.blocks.iter();
     let blocks = blocks.map(|block| {
         (
-            block.keyword.text.clone(),
+            block.keyword.text.as_str().into(),
             read_object(file, &block.body, scope),
         )
     });

@@ -111,6 +111,20 @@ impl BlockRef {
         self.file.body(self.id)
     }
 
+    /// The body, unless it certainly has no argument or nested block with this name.
+    #[inline]
+    pub(super) fn body_with(&self, name: &str) -> Option<Arc<Body>> {
+        let outline = self.file.outline(self.id);
+        outline.may_have(name).then(|| self.body())
+    }
+
+    /// The whole text of the block.
+    pub(super) fn text(&self) -> &str {
+        let syntax = self.file.syntax();
+        let span = syntax.map_or_else(|| self.block().span, |it| it.block_span(self.id));
+        self.file.source().slice(span)
+    }
+
     /// The body, without adding it to the cache.
     pub fn parse_body_uncached(&self) -> Arc<Body> {
         self.file.parse_body_uncached(self.id)

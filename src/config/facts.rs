@@ -1,11 +1,16 @@
 //! Values that the analysis needs of every module. They are read once, so that bodies need not be
 //! parsed again.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+use arcstr::ArcStr;
+use rustc_hash::FxHashSet;
 
 use crate::syntax::{EntryExpression, Expression, ExpressionKind};
 
-use super::{Alias, Backend, BlockRef, ComputedSource, MergedBlock, Module, StaticScope};
+use super::{
+    Alias, Backend, BlockRef, ComputedSource, MergedBlock, Module, NamedBlocks, StaticScope,
+};
 
 /// The facts of one module.
 #[derive(Default, Debug)]
@@ -19,12 +24,17 @@ pub(super) struct ModuleFacts {
     pub(super) has_all_sources: bool,
     /// The calls whose source or version is no literal, by name.
     pub(super) computed_sources: BTreeMap<Box<str>, ComputedSource>,
-    /// Literal sources of module calls, by the name of the call.
-    pub(super) call_sources: BTreeMap<Box<str>, Box<str>>,
-    /// Literal versions of module calls, by the name of the call.
-    pub(super) call_versions: BTreeMap<Box<str>, Box<str>>,
+    /// For each module call, in the order of their names.
+    pub(super) call_literals: Box<[CallLiterals]>,
     /// Whether a provider block has content.
     pub(super) configures_provider: bool,
+}
+
+/// The arguments of a module call that are literals.
+#[derive(Debug)]
+pub(super) struct CallLiterals {
+    pub(super) source: Option<ArcStr>,
+    pub(super) version: Option<ArcStr>,
 }
 
 impl ModuleFacts {
@@ -40,33 +50,32 @@ impl ModuleFacts {
                 for provider in &required.body.attributes {
                     let source = required_source(&provider.name.text, &provider.value);
                     self.provider_sources
-                        .insert(provider.name.text.clone(), source);
+                        .insert(provider.name.text.as_str().into(), source);
                 }
             }
         }
         self.configures_provider = providers.iter().any(MergedBlock::has_content);
     }
 
-    /// Reads the literal sources and versions. Returns the names of the other calls.
-    fn read_calls(&mut self, calls: &BTreeMap<Box<str>, MergedBlock>) -> BTreeSet<Box<str>> {
-        let mut computed = BTreeSet::new();
-        let arguments = [
-            ("source", &mut self.call_sources),
-            ("version", &mut self.call_versions),
-        ];
-        for (argument, literals) in arguments {
-            for (name, call) in calls.iter().filter(|(_, it)| it.contains_word(argument)) {
-                match call
-                    .attribute_uncached(argument)
-                    .as_deref()
-                    .map(literal_text)
-                {
-                    Some(Some(text)) => _ = literals.insert(name.clone(), text),
-                    Some(None) => _ = computed.insert(name.clone()),
-                    None => {}
-                }
-            }
-        }
+    /// Reads the literal sources and versions. Returns the other calls.
+    fn read_calls<'a>(&mut self, calls: &'a NamedBlocks) -> Vec<(&'a str, &'a MergedBlock)> {
+        // Many calls usually share a source.
+        let (mut computed, mut texts) = (Vec::new(), FxHashSet::<ArcStr>::default());
+        let literals = calls.iter().map(|(name, call)| {
+            let mut is_computed = false;
+            let [source, version] = ["source", "version"].map(|argument| {
+                let value = call.contains_word(argument);
+                let value = value.then(|| call.attribute_uncached(argument))??;
+                is_computed |= value.literal().is_none();
+                let (text, _) = value.literal()?;
+                let shared = texts.get(text).cloned().unwrap_or_else(|| text.into());
+                texts.insert(shared.clone());
+                Some(shared)
+            });
+            computed.extend(is_computed.then_some((name, call)));
+            CallLiterals { source, version }
+        });
+        self.call_literals = literals.collect();
         computed
     }
 }
@@ -74,10 +83,9 @@ impl ModuleFacts {
 impl Module {
     /// Reads the facts that can depend on locals. All other parts of the module must be complete.
     pub(super) fn read_computed_facts(&mut self) {
-        for name in self.facts.read_calls(&self.calls) {
-            let source = ComputedSource::new(self, &self.calls[&name]);
-            self.facts.computed_sources.insert(name, source);
-        }
+        let computed = self.facts.read_calls(&self.calls).into_iter();
+        let sources = computed.map(|(name, call)| (name.into(), ComputedSource::new(self, call)));
+        self.facts.computed_sources = sources.collect();
         let backend = self
             .backend()
             .filter(|it| it.config.has_unknown_arguments());

@@ -4,11 +4,9 @@
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use memchr::memmem;
 use smallvec::SmallVec;
 
 use crate::cache::{Cache, Digest};
-use crate::identity::IDENTITY_TAG;
 use crate::identity::comment::{IgnoreDirective, parse_directives};
 use crate::syntax::{
     self, BlockId, Body, CommentPosition, EntryRef, Expression, JsonBlock, SyntaxError,
@@ -18,7 +16,9 @@ use crate::text::{Source, Span};
 
 use super::allow_comment::{AllowComment, find_allow_comments};
 use super::block::{BlockHeader, HeaderLabel};
+use super::block_outline::{BlockOutline, BlockOutlines};
 use super::body_cache::BodyCache;
+use super::mentions::{Mentions, Topic};
 
 /// One configuration file.
 #[derive(Debug)]
@@ -33,9 +33,9 @@ pub struct ConfigFile {
     content: Content,
     /// The bodies of the blocks, followed by the top level.
     bodies: BodyCache,
+    outlines: BlockOutlines,
     syntax_errors: OnceLock<Box<[SyntaxError]>>,
-    mentions_gantrycd: OnceLock<bool>,
-    may_decode_data: OnceLock<bool>,
+    pub(super) mentions: Mentions,
     digest: OnceLock<Digest>,
 }
 
@@ -63,13 +63,15 @@ impl ConfigFile {
     /// Parses a file. Parts with syntax errors are left out.
     pub fn parse(path: Arc<Path>, source: Source) -> Self {
         let extension = path.extension().and_then(|extension| extension.to_str());
+        let mentions = Mentions::find(source.text());
         let (content, comments) = match extension {
-            Some("json") => return Self::parse_json(path, source),
+            Some("json") => return Self::parse_json(path, source, mentions),
             Some("yml" | "yaml") => (Content::Yaml(source, OnceLock::new()), Box::default()),
             _ => {
                 let syntax = syntax::HclFile::from_source(source);
-                let comments = ignore_comments(&syntax);
-                (Content::Native(syntax), comments)
+                let has_comments = mentions.contains(Topic::IgnoreComment);
+                let comments = has_comments.then(|| ignore_comments(&syntax));
+                (Content::Native(syntax), comments.unwrap_or_default())
             }
         };
         let opted_out = comments.iter().filter_map(IgnoreComment::opted_out_block);
@@ -80,8 +82,8 @@ impl ConfigFile {
             content,
             bodies: BodyCache::default(),
             allow_comments: OnceLock::new(),
-            mentions_gantrycd: OnceLock::new(),
-            may_decode_data: OnceLock::new(),
+            outlines: BlockOutlines::default(),
+            mentions,
             digest: OnceLock::new(),
             syntax_errors: OnceLock::new(),
         }
@@ -96,7 +98,7 @@ impl ConfigFile {
         file
     }
 
-    fn parse_json(path: Arc<Path>, source: Source) -> Self {
+    fn parse_json(path: Arc<Path>, source: Source, mentions: Mentions) -> Self {
         let blocks = if is_json_tfvars(&path) {
             parse_json_attributes(&source).map(|_| Vec::new())
         } else {
@@ -114,8 +116,8 @@ impl ConfigFile {
             content: Content::Json(source, blocks.into()),
             bodies: BodyCache::default(),
             allow_comments: OnceLock::new(),
-            mentions_gantrycd: OnceLock::new(),
-            may_decode_data: OnceLock::new(),
+            outlines: BlockOutlines::default(),
+            mentions,
             digest: OnceLock::new(),
             syntax_errors: OnceLock::from(error.into_iter().collect::<Box<[_]>>()),
         }
@@ -304,6 +306,22 @@ impl ConfigFile {
             })
     }
 
+    /// The first call for a block parses its body.
+    #[inline]
+    pub(super) fn outline(&self, block: BlockId) -> BlockOutline {
+        let known = self.outlines.get(block.index());
+        known.unwrap_or_else(|| self.add_outline(block))
+    }
+
+    fn add_outline(&self, block: BlockId) -> BlockOutline {
+        let count = match &self.content {
+            Content::Native(syntax) => syntax.item_count(),
+            Content::Json(..) | Content::Yaml(..) => self.block_ids().count(),
+        };
+        self.outlines
+            .insert(block.index(), count, &self.body(block))
+    }
+
     /// The body of a block, without adding it to the cache.
     pub fn parse_body_uncached(&self, block: BlockId) -> Arc<Body> {
         let cached = self.bodies.get(block.index());
@@ -365,14 +383,12 @@ impl ConfigFile {
 
     /// Whether the file may have a gantrycd tag, perhaps misspelt.
     pub fn mentions_gantrycd(&self) -> bool {
-        let search = || mentions_gantrycd_tag(self.source().text());
-        *self.mentions_gantrycd.get_or_init(search)
+        self.mentions.contains(Topic::Tag)
     }
 
     /// Whether the file may take values from a YAML or JSON file.
     pub fn may_decode_data(&self) -> bool {
-        let search = || contains_any(self.source().text(), &["yamldecode", "jsondecode"]);
-        *self.may_decode_data.get_or_init(search)
+        self.mentions.contains(Topic::DecodedData)
     }
 }
 
@@ -413,10 +429,6 @@ fn is_json_tfvars(path: &Path) -> bool {
 }
 
 fn ignore_comments(file: &syntax::HclFile) -> Box<[IgnoreComment]> {
-    let text = file.source().text();
-    if !may_have_ignore_comment(text) {
-        return Box::default();
-    }
     let mut found = Vec::new();
     for comment in file.comments() {
         for directive in parse_directives(file.source().slice(comment.span)) {
@@ -430,22 +442,4 @@ fn ignore_comments(file: &syntax::HclFile) -> Box<[IgnoreComment]> {
         }
     }
     found.into()
-}
-
-/// Whether a text may have a gantrycd tag, perhaps misspelt. Fast, with false positives.
-pub fn mentions_gantrycd_tag(text: &str) -> bool {
-    // An `allow` comment must not change how tags are planned.
-    memmem::find_iter(text.as_bytes(), "antrycd")
-        .any(|start| !text[start..].starts_with("antrycd-ls:"))
-        || contains_any(text, &["source-identi", "ANTRYCD", "antryCD"])
-}
-
-/// Whether a text may have an ignore comment: these name the tag or `ignore`.
-fn may_have_ignore_comment(text: &str) -> bool {
-    contains_any(text, &[IDENTITY_TAG, "gnore", "GNORE"])
-}
-
-fn contains_any(text: &str, words: &[&str]) -> bool {
-    let mut words = words.iter();
-    words.any(|word| memmem::find(text.as_bytes(), word.as_bytes()).is_some())
 }

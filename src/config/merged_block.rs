@@ -8,8 +8,6 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use memchr::memmem;
-
 use crate::identity::TagScheme;
 use crate::syntax::{Expression, ExpressionKind, NestedBlock, parse_expression};
 use crate::text::{Source, Span};
@@ -64,11 +62,12 @@ impl MergedBlock {
     }
 
     /// The last value that a part sets for an argument.
+    #[inline]
     pub fn attribute<'a>(&'a self, name: &str) -> Option<Argument<'a>> {
         let find = |part: &'a BlockRef| {
             Some(Argument {
                 file: &part.file,
-                value: part.body().attribute(name)?.clone(),
+                value: part.body_with(name)?.attribute(name)?.clone(),
             })
         };
         let overridden = self.overrides.iter().rev().find_map(find);
@@ -86,10 +85,7 @@ impl MergedBlock {
 
     /// Whether the text contains a word. Without the name of an argument, no body has to be parsed.
     pub fn contains_word(&self, word: &str) -> bool {
-        self.parts().any(|part| {
-            let text = part.file.source().slice(part.block().span);
-            memmem::find(text.as_bytes(), word.as_bytes()).is_some()
-        })
+        self.parts().any(|part| part.text().contains(word))
     }
 
     /// The names of all arguments.
@@ -97,7 +93,11 @@ impl MergedBlock {
         let mut names = BTreeSet::new();
         for part in self.parts() {
             let body = part.body();
-            names.extend(body.attributes.iter().map(|it| it.name.text.clone()));
+            names.extend(
+                body.attributes
+                    .iter()
+                    .map(|it| it.name.text.as_str().into()),
+            );
         }
         names
     }
@@ -122,10 +122,13 @@ impl MergedBlock {
 
     /// Whether it has nested blocks with one of these keywords, dynamic or not.
     pub fn has_blocks(&self, keywords: &[&str]) -> bool {
-        self.parts().any(|part| {
-            let body = part.body();
-            let mut blocks = body.blocks.iter();
-            blocks.any(|block| keywords.contains(&block.effective_keyword()))
+        keywords.iter().any(|keyword| {
+            let mut bodies = self.parts().filter_map(|part| part.body_with(keyword));
+            bodies.any(|body| {
+                body.blocks
+                    .iter()
+                    .any(|it| it.effective_keyword() == *keyword)
+            })
         })
     }
 
@@ -137,7 +140,8 @@ impl MergedBlock {
         dynamic: bool,
     ) -> Vec<(&Arc<ConfigFile>, Arc<NestedBlock>)> {
         for part in self.parts().rev() {
-            let mut blocks = part.body().blocks.to_vec();
+            let body = part.body_with(keyword);
+            let mut blocks = body.map(|it| it.blocks.clone()).unwrap_or_default();
             blocks.retain(|block| block.effective_keyword() == keyword);
             if !blocks.is_empty() {
                 blocks.retain(|block| block.is_dynamic() == dynamic);
@@ -159,12 +163,14 @@ impl MergedBlock {
     /// An argument of the `lifecycle` block.
     pub fn lifecycle(&self, name: &str) -> Option<Argument<'_>> {
         self.parts().rev().find_map(|part| {
-            part.body().blocks("lifecycle").find_map(|block| {
-                Some(Argument {
-                    file: &part.file,
-                    value: block.body.attribute(name)?.clone(),
+            part.body_with("lifecycle")?
+                .blocks("lifecycle")
+                .find_map(|block| {
+                    Some(Argument {
+                        file: &part.file,
+                        value: block.body.attribute(name)?.clone(),
+                    })
                 })
-            })
         })
     }
 
@@ -207,7 +213,7 @@ impl MergedBlock {
     /// text.
     pub fn is_complete(&self) -> bool {
         let mut parts = self.parts();
-        parts.all(|part| part.body().errors.is_empty())
+        !parts.any(|part| part.file.outline(part.id()).has_errors())
     }
 }
 

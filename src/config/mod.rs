@@ -7,13 +7,16 @@ mod address_index;
 mod allow_comment;
 mod backend;
 mod block;
+mod block_outline;
 mod body_cache;
 mod computed_source;
 mod facts;
 mod file;
 mod generator;
+mod mentions;
 mod merged_block;
 mod module;
+mod named_blocks;
 mod provider;
 mod refactoring;
 mod references;
@@ -25,11 +28,13 @@ pub(crate) use allow_comment::{ALLOW, AllowComment};
 pub use backend::{Backend, BackendConfig};
 pub use block::{BlockHeader, BlockRef, HeaderLabel};
 pub(crate) use computed_source::{ComputedSource, SourceEnds};
-pub use file::{ConfigFile, IgnoreComment, mentions_gantrycd_tag};
+pub use file::{ConfigFile, IgnoreComment};
 pub use generator::Generator;
+pub use mentions::mentions_gantrycd_tag;
 pub use merged_block::{Argument, IgnoredPart, MergedBlock};
 pub(crate) use module::is_variables_file;
 pub use module::{MissingFiles, Module, is_configuration, is_ignored, is_override, provider_name};
+pub use named_blocks::NamedBlocks;
 pub use provider::{
     Alias, PassedProviders, ProviderInstance, ProviderRef, normalize_provider_source,
     passed_providers,

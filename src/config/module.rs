@@ -1,12 +1,14 @@
 //! The configuration files of one directory.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher as _;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use rustc_hash::FxBuildHasher;
+use arcstr::ArcStr;
+use compact_str::CompactString;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::cache::Digest;
 use crate::identity::Mode;
@@ -17,7 +19,7 @@ use super::refactoring::RefactoringTargets;
 use super::references::ReferenceIndex;
 use super::{
     Alias, Argument, Backend, BlockHeader, BlockRef, ComputedSource, ConfigFile, MergedBlock,
-    MovedBlock, ProviderRef, normalize_provider_source,
+    MovedBlock, NamedBlocks, ProviderRef, normalize_provider_source,
 };
 
 /// The configuration files of one directory.
@@ -32,7 +34,7 @@ pub struct Module {
     /// Whether a block is half-typed: its header is invalid, or a `moved` block lacks an address.
     pub has_invalid_blocks: bool,
     /// `resource` and `data` blocks, sorted by mode, type and name.
-    resources: Vec<MergedBlock>,
+    resources: Box<[MergedBlock]>,
     /// The index of the first `data` block in `resources`.
     first_data_source: usize,
     /// Hashes of mode, type and name with the index of the resource, sorted.
@@ -40,15 +42,15 @@ pub struct Module {
     /// `provider` blocks, in order.
     providers: Vec<MergedBlock>,
     /// `module` blocks by name.
-    pub calls: BTreeMap<Box<str>, MergedBlock>,
+    pub calls: NamedBlocks,
     /// `variable` blocks by name.
-    pub variables: BTreeMap<Box<str>, MergedBlock>,
+    pub variables: NamedBlocks,
     /// `output` blocks by name.
-    pub outputs: BTreeMap<Box<str>, MergedBlock>,
+    pub outputs: NamedBlocks,
     /// `locals` blocks, in order.
     locals: Vec<BlockRef>,
     /// For each local value, the index of its block and the index of its attribute.
-    local_positions: OnceLock<HashMap<Box<str>, (u32, u32)>>,
+    local_positions: OnceLock<FxHashMap<CompactString, (u32, u32)>>,
     /// `terraform` blocks, in order.
     settings: Vec<BlockRef>,
     pub(super) facts: ModuleFacts,
@@ -61,6 +63,18 @@ pub struct Module {
     /// The module as Terraform reads it, if it has `.tofu` files.
     pub without_tofu_files: Option<Arc<Module>>,
     digest: OnceLock<Digest>,
+}
+
+/// The mode, the type and the name of a resource block.
+type ResourceName<'a> = (Mode, &'a str, &'a str);
+
+/// The blocks that a module sorts after it has read all files.
+#[derive(Default)]
+struct UnsortedBlocks<'a> {
+    resources: Vec<(ResourceName<'a>, BlockRef)>,
+    calls: Vec<(CompactString, MergedBlock)>,
+    variables: Vec<(CompactString, MergedBlock)>,
+    outputs: Vec<(CompactString, MergedBlock)>,
 }
 
 /// Why a module may have more blocks than were read.
@@ -112,13 +126,13 @@ impl Module {
                 .then_some(MissingFiles::Unreadable)
                 .or(missing_files),
             has_invalid_blocks: false,
-            resources: Vec::new(),
+            resources: Box::default(),
             first_data_source: 0,
             resource_hashes: Box::default(),
             providers: Vec::new(),
-            calls: BTreeMap::new(),
-            variables: BTreeMap::new(),
-            outputs: BTreeMap::new(),
+            calls: NamedBlocks::default(),
+            variables: NamedBlocks::default(),
+            outputs: NamedBlocks::default(),
             locals: Vec::new(),
             local_positions: OnceLock::new(),
             settings: Vec::new(),
@@ -130,23 +144,20 @@ impl Module {
             without_tofu_files,
             digest: OnceLock::new(),
         };
-        let mut overrides = Vec::new();
-        for file in &module.files.clone() {
-            let is_override = is_override(&file_name(file));
-            for id in file.block_ids() {
-                let block = BlockRef::new(file, id);
-                if is_override {
-                    overrides.push(block);
-                } else {
-                    module.add_block(block);
-                }
+        let (mut overrides, mut unsorted) = (Vec::new(), UnsortedBlocks::default());
+        let files = module.files.clone();
+        for file in &files {
+            if is_override(&file_name(file)) {
+                overrides.extend(file.block_ids().map(|id| BlockRef::new(file, id)));
+            } else {
+                file.blocks()
+                    .for_each(|block| module.add_block(file, &block, &mut unsorted));
             }
         }
-        module.resources = sort_resources(&module.resources);
-        module.first_data_source = module
-            .resources
-            .partition_point(|resource| resource.base().block().keyword == "resource");
-        module.resource_hashes = hash_resources(&module.resources);
+        module.calls = NamedBlocks::new(unsorted.calls);
+        module.variables = NamedBlocks::new(unsorted.variables);
+        module.outputs = NamedBlocks::new(unsorted.outputs);
+        module.set_resources(unsorted.resources);
         module.facts.aliases = module.providers.iter().map(provider_alias).collect();
         for block in overrides {
             module.apply_override(block);
@@ -156,23 +167,27 @@ impl Module {
         module
     }
 
-    fn add_block(&mut self, block_ref: BlockRef) {
-        let file = block_ref.file.clone();
-        let block = file.block_header(block_ref.id());
+    fn add_block<'a>(
+        &mut self,
+        file: &Arc<ConfigFile>,
+        block: &BlockHeader<'a>,
+        unsorted: &mut UnsortedBlocks<'a>,
+    ) {
+        let block_ref = BlockRef::new(file, block.id);
+        if let Some(resource) = block.resource() {
+            return unsorted.resources.push((resource, block_ref));
+        }
         self.has_invalid_blocks |=
             block.keyword == "moved" && MovedBlock::from_block(&block_ref).is_none();
         let named = match (block.keyword, &block.labels[..]) {
-            ("resource" | "data", [_, _]) => {
-                return self.resources.push(MergedBlock::new(block_ref));
-            }
             ("provider", [_]) => return self.providers.push(MergedBlock::new(block_ref)),
             ("terraform", []) => return self.settings.push(block_ref),
             ("locals", []) => return self.locals.push(block_ref),
             ("moved" | "removed" | "import", []) => return self.refactorings.push(block_ref),
             ("check", _) => return self.checks.push(block_ref),
-            ("module", [_]) => &mut self.calls,
-            ("variable", [_]) => &mut self.variables,
-            ("output", [_]) => &mut self.outputs,
+            ("module", [_]) => &mut unsorted.calls,
+            ("variable", [_]) => &mut unsorted.variables,
+            ("output", [_]) => &mut unsorted.outputs,
             // `//` is a comment in JSON.
             ("action" | "ephemeral" | "language" | "//", _) => return,
             _ => {
@@ -180,9 +195,20 @@ impl Module {
                 return;
             }
         };
-        // Terraform refuses a second block with the same name
         let name = block.label().unwrap_or_default().into();
-        named.entry(name).or_insert(MergedBlock::new(block_ref));
+        named.push((name, MergedBlock::new(block_ref)));
+    }
+
+    /// Sorts by mode, type and name. Equal ones keep their order.
+    fn set_resources(&mut self, mut resources: Vec<(ResourceName, BlockRef)>) {
+        resources.sort_by_key(|(name, _)| *name);
+        self.first_data_source = resources.partition_point(|(name, _)| name.0 == Mode::Managed);
+        let hashes = resources.iter().map(|(name, _)| hash_resource(*name));
+        self.resource_hashes = hashes.zip(0..).collect();
+        self.resource_hashes.sort_unstable();
+        self.resources = (resources.into_iter())
+            .map(|(_, block)| MergedBlock::new(block))
+            .collect();
     }
 
     /// Applies a block of an override file. Terraform refuses one that overrides nothing.
@@ -334,7 +360,7 @@ impl Module {
     /// The value of a local.
     pub fn local(&self, name: &str) -> Option<Argument<'_>> {
         let positions = self.local_positions.get_or_init(|| {
-            let mut positions = HashMap::new();
+            let mut positions = FxHashMap::default();
             for (block, block_ref) in self.locals.iter().enumerate() {
                 for (index, attribute) in block_ref.body().attributes.iter().enumerate() {
                     positions.insert(attribute.name.text.clone(), (block as u32, index as u32));
@@ -375,13 +401,22 @@ impl Module {
     }
 
     /// The source of a module call, if it is a literal.
-    pub fn call_source(&self, name: &str) -> Option<&str> {
-        self.facts.call_sources.get(name).map(|source| &**source)
+    pub fn call_source(&self, name: &str) -> Option<&ArcStr> {
+        self.facts.call_literals[self.calls.position(name)?]
+            .source
+            .as_ref()
+    }
+
+    /// The literal sources of all calls.
+    pub(crate) fn call_sources(&self) -> impl Iterator<Item = &ArcStr> {
+        self.facts.call_literals.iter().flat_map(|it| &it.source)
     }
 
     /// The version constraint of a module call, if it is a literal.
-    pub fn call_version(&self, name: &str) -> Option<&str> {
-        self.facts.call_versions.get(name).map(|version| &**version)
+    pub fn call_version(&self, name: &str) -> Option<&ArcStr> {
+        self.facts.call_literals[self.calls.position(name)?]
+            .version
+            .as_ref()
     }
 
     /// The module with another version of one file.
@@ -450,27 +485,7 @@ fn provider_alias(provider: &MergedBlock) -> Alias {
     }
 }
 
-/// Sorts by mode, type and name. Equal ones keep their order.
-fn sort_resources(resources: &[MergedBlock]) -> Vec<MergedBlock> {
-    let mut sorted = Vec::from_iter(resources);
-    sorted.sort_by_cached_key(|resource| resource.base().resource());
-    sorted.iter().map(|resource| (*resource).clone()).collect()
-}
-
-fn hash_resources(resources: &[MergedBlock]) -> Box<[(u32, u32)]> {
-    let hashes = resources
-        .iter()
-        .enumerate()
-        .filter_map(|(index, resource)| {
-            let hash = hash_resource(resource.base().resource()?);
-            Some((hash, index as u32))
-        });
-    let mut hashes: Box<[_]> = hashes.collect();
-    hashes.sort_unstable();
-    hashes
-}
-
-fn hash_resource(resource: (Mode, &str, &str)) -> u32 {
+fn hash_resource(resource: ResourceName) -> u32 {
     (FxBuildHasher.hash_one(resource) >> 32) as u32
 }
 

@@ -1,5 +1,7 @@
 //! References to provider configurations.
 
+use compact_str::CompactString;
+
 use crate::syntax::{Expression, ExpressionKind, KeyExpression};
 use crate::text::Span;
 
@@ -9,9 +11,9 @@ use super::MergedBlock;
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct ProviderRef {
     /// The local name of the provider.
-    pub name: Box<str>,
+    pub name: CompactString,
     /// The alias. `None` for the default configuration.
-    pub alias: Option<Box<str>>,
+    pub alias: Option<CompactString>,
     /// The instance of the configuration.
     pub instance: ProviderInstance,
 }

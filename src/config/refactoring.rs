@@ -256,7 +256,8 @@ impl MovedBlock {
         let pattern = |endpoint: &MoveEndpoint| {
             let parents = module.iter().map(|name| (name.clone(), KeyPattern::Any));
             let own = endpoint.module.iter();
-            let own = own.map(|(name, key)| (name.clone(), KeyPattern::Exactly(key.clone())));
+            let own =
+                own.map(|(name, key)| (name.as_str().into(), KeyPattern::Exactly(key.clone())));
             let mut steps: Vec<_> = parents.chain(own).collect();
             if moves_all
                 && endpoint.resource.is_none()

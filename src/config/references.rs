@@ -44,7 +44,7 @@ impl Module {
         let blocks = self
             .data_sources()
             .map(|(_, block)| block)
-            .chain(self.calls.values());
+            .chain(self.calls.blocks());
         let mut lists = blocks.filter_map(|it| it.attribute("depends_on"));
         // In JSON, the entries are strings.
         lists.any(|list| {
@@ -153,9 +153,10 @@ impl ReferenceFinder<'_> {
         match &expression.kind {
             ExpressionKind::Attribute(source, name) => match &source.kind {
                 ExpressionKind::Variable(root) if **root == *self.resource_type => {
-                    self.found.push((name.text.clone(), expression.span, used));
+                    self.found
+                        .push((name.text.as_str().into(), expression.span, used));
                 }
-                _ => self.visit(source, ReferencedPart::Attribute(name.text.clone())),
+                _ => self.visit(source, ReferencedPart::Attribute(name.text.as_str().into())),
             },
             ExpressionKind::Index(source, key) => {
                 self.visit(source, used);
@@ -185,7 +186,7 @@ fn part_of_element(each: &Expression) -> ReferencedPart {
         ExpressionKind::Attribute(source, name)
             if matches!(source.kind, ExpressionKind::Element) =>
         {
-            ReferencedPart::Attribute(name.text.clone())
+            ReferencedPart::Attribute(name.text.as_str().into())
         }
         ExpressionKind::Attribute(source, _) | ExpressionKind::Index(source, _) => {
             part_of_element(source)

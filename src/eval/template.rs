@@ -5,6 +5,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use compact_str::CompactString;
+
 use super::budget::BYTES_PER_STEP;
 use super::composition::{Composition, PieceText, TextPiece, may_be_code};
 use super::convert::{EvalError, EvalResult, convert, to_bool};
@@ -18,7 +20,7 @@ use crate::text::{Source, Span};
 /// The text that a template has produced so far.
 #[derive(Default)]
 struct TemplateText {
-    text: String,
+    text: CompactString,
     marks: Marks,
     is_unknown: bool,
     /// `None` unless the text may become code.

@@ -1,5 +1,7 @@
 //! A text of which only some parts are known.
 
+use compact_str::CompactString;
+
 /// Stands for an unknown part. If a known part has this character, the pattern only matches more.
 const GAP: char = '\0';
 
@@ -8,18 +10,18 @@ const MAX_LENGTH: usize = 4096;
 
 /// Known parts of a text, with gaps between them that can have any content.
 #[derive(Default, Debug)]
-pub(crate) struct TextPattern(String);
+pub(crate) struct TextPattern(CompactString);
 
 impl From<&str> for TextPattern {
     fn from(text: &str) -> Self {
-        Self(text.to_owned())
+        Self(text.into())
     }
 }
 
 impl TextPattern {
     /// Matches every text.
     pub(crate) fn unknown() -> Self {
-        Self(GAP.into())
+        Self(CompactString::from_iter([GAP]))
     }
 
     pub(crate) fn push_text(&mut self, text: &str) {
@@ -95,7 +97,7 @@ mod tests {
             ("*b*a*", "ab", false),
             ("e*", "é", true),
         ] {
-            let parsed = TextPattern(pattern.replace('*', "\0"));
+            let parsed = TextPattern(pattern.replace('*', "\0").into());
             assert_eq!(parsed.may_match(text), expected, "{pattern} {text}");
         }
     }

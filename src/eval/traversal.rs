@@ -4,6 +4,9 @@
 
 use std::sync::Arc;
 
+use compact_str::CompactString;
+use smallvec::SmallVec;
+
 use super::convert::{EvalError, EvalResult, convert};
 use super::evaluate::{Evaluator, Frame};
 use super::types::Type;
@@ -15,7 +18,7 @@ use crate::text::Span;
 const STEPS_PER_REFERENCE: usize = 4;
 
 /// A value, and the reference that led to it, if there is one.
-type ReferencedValue = (Value, Option<Arc<str>>);
+type ReferencedValue = (Value, Option<CompactString>);
 
 impl Evaluator<'_> {
     /// Evaluates `a.b.c`.
@@ -65,7 +68,7 @@ impl Evaluator<'_> {
         expression: &Expression,
         frame: Frame<'_>,
     ) -> Result<ReferencedValue, EvalError> {
-        let mut names: Vec<&str> = Vec::new();
+        let mut names: SmallVec<[&str; 4]> = SmallVec::new();
         let mut root = expression;
         while let ExpressionKind::Attribute(source, name) = &root.kind {
             names.push(&name.text);
@@ -85,9 +88,10 @@ impl Evaluator<'_> {
         let (mut value, reference) = match self.scope.resolve(variable, &names) {
             Some(resolved) => {
                 let (used, rest) = names.split_at(resolved.names_used.min(names.len()));
-                let reference = [&[&**variable], used].concat().join(".");
+                let mut reference = variable.clone();
+                reference.extend(used.iter().flat_map(|name| [".", name]));
                 let value = self.get_attributes(resolved.value, rest)?;
-                (value, Some(reference.into()))
+                (value, Some(reference))
             }
             None => (self.unsupported(), None),
         };
@@ -108,7 +112,12 @@ impl Evaluator<'_> {
     }
 
     /// Adds a reference step to the origin of everything in `value`.
-    fn add_reference_step(&self, value: Value, reference: Option<Arc<str>>, span: Span) -> Value {
+    fn add_reference_step(
+        &self,
+        value: Value,
+        reference: Option<CompactString>,
+        span: Span,
+    ) -> Value {
         // The variable of a loop counts too: each use of it can double a value.
         if self.budget.measure(&value).is_none() {
             return self.unsupported();

@@ -7,6 +7,7 @@ use std::ops::{BitOr, BitOrAssign};
 use std::path::Path;
 use std::sync::Arc;
 
+use compact_str::CompactString;
 use serde::{Deserialize, Serialize};
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
@@ -195,7 +196,7 @@ impl Hash for ValueOrigin {
 #[derive(PartialEq, Debug)]
 pub struct ReferenceStep {
     /// The reference as written: `local.tags`, `var.realm`.
-    pub reference: Arc<str>,
+    pub reference: CompactString,
     /// Where it was written.
     pub location: Location,
     /// The reference that the value passed through before.

@@ -121,9 +121,11 @@ impl GithubRepository {
                     inputs.unknown_sources.insert(UnknownSource::VariableFile);
                 }
                 let body = file.map(|file| file.top_level()).unwrap_or_default();
-                inputs
-                    .set_by_files
-                    .extend(body.attributes.iter().map(|it| it.name.text.clone()));
+                inputs.set_by_files.extend(
+                    body.attributes
+                        .iter()
+                        .map(|it| it.name.text.as_str().into()),
+                );
             }
         }
         is_certain &= !inputs

@@ -23,7 +23,7 @@ pub struct OfferedFix<'a> {
 /// are those of the snapshot.
 pub fn actions<'a>(
     snapshot: &Snapshot,
-    findings: &'a [Finding],
+    findings: impl IntoIterator<Item = &'a Finding>,
     path: &Path,
     span: Span,
 ) -> Vec<OfferedFix<'a>> {
@@ -36,7 +36,7 @@ pub fn actions<'a>(
         }
     };
     let touching = findings
-        .iter()
+        .into_iter()
         .filter(|finding| *finding.location.path == *path && touches(finding.location.span));
     let mut lister = FixLister::new(snapshot);
     for finding in touching {
@@ -84,9 +84,13 @@ fn make_titles_unique(snapshot: &Snapshot, actions: &mut Vec<OfferedFix>) {
 
 /// Merges all safe fixes that change only this file. If two overlap, the first one wins. `findings`
 /// are those of the snapshot.
-pub fn fix_all(snapshot: &Snapshot, findings: &[Finding], path: &Path) -> Option<Fix> {
+pub fn fix_all<'a>(
+    snapshot: &Snapshot,
+    findings: impl IntoIterator<Item = &'a Finding>,
+    path: &Path,
+) -> Option<Fix> {
     let in_file = findings
-        .iter()
+        .into_iter()
         .filter(|finding| *finding.location.path == *path);
     let mut lister = FixLister::new(snapshot);
     let safe =

@@ -164,7 +164,7 @@ fn tag_locations<'a>(
         let resources = stack
             .resource_configs
             .iter()
-            .flat_map(|resource| [&resource.own_tags, &resource.default_tags]);
+            .flat_map(|resource| [&resource.own_tags, &resource.provider.default_tags]);
         resources.chain(stack.provider_configs.iter().map(|it| &it.default_tags))
     });
     sections
@@ -277,7 +277,7 @@ impl HoverPrinter<'_> {
         let mut affected = BTreeSet::new();
         for stack in stacks {
             for config in &self.snapshot.stacks[*stack].resource_configs {
-                for section in [&config.own_tags, &config.default_tags] {
+                for section in [&config.own_tags, &config.provider.default_tags] {
                     let realm = Some(&section.realm).filter(|it| is_tag_at_cursor(it));
                     let identity = Some(&section.identity).filter(|it| is_tag_at_cursor(it));
                     if realm.is_none() && identity.is_none() {

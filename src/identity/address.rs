@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use compact_str::CompactString;
 use serde::{Deserialize, Serialize};
 
 use crate::syntax::{Expression, ExpressionKind, parse_expression};
@@ -47,7 +48,7 @@ impl InstanceKey {
 }
 
 /// The name and the instance of a module call.
-pub type ModuleStep = (Box<str>, Option<InstanceKey>);
+pub type ModuleStep = (CompactString, Option<InstanceKey>);
 
 /// The mode, type, name and instance of a resource.
 pub type ResourceStep = (Mode, Box<str>, Box<str>, Option<InstanceKey>);

@@ -31,10 +31,11 @@ impl LookalikeKey {
         let is_similar = |known: &str| {
             key.len().abs_diff(known.len()) <= 8 && strsim::damerau_levenshtein(key, known) <= 2
         };
-        let normal = normalize_key(key);
-        if !normal.starts_with("gantrycd-") && !known_keys.into_iter().any(is_similar) {
+        let has_prefix = key.starts_with(['g', 'G']) && normalize_key(key).starts_with("gantrycd-");
+        if !has_prefix && !known_keys.into_iter().any(is_similar) {
             return None;
         }
+        let normal = normalize_key(key);
         let is_intended =
             |known: &&str| strsim::damerau_levenshtein(&normal, &normalize_key(known)) <= 2;
         Some(Self {

@@ -83,7 +83,7 @@ fn link_action(
     if !is_requested || !session.capabilities().shows_documents {
         return None;
     }
-    let findings = file.workspace.findings.in_file(&file.path).iter();
+    let findings = file.workspace.findings.in_file(&file.path);
     let (finding, url) = findings
         .filter(|it| it.location.span.start <= span.end && span.start <= it.location.span.end)
         .find_map(|finding| Some((finding, finding.link_elsewhere()?)))?;
@@ -125,8 +125,8 @@ fn offered_actions<'a>(
     let is_requested = |kind: &CodeActionKind| {
         only.is_some_and(|only| only.iter().any(|requested| includes_kind(requested, kind)))
     };
-    let findings = file.workspace.findings.in_file(&file.path);
-    let actions = ide::actions(file.snapshot, findings, &file.path, span).into_iter();
+    let findings = || file.workspace.findings.in_file(&file.path);
+    let actions = ide::actions(file.snapshot, findings(), &file.path, span).into_iter();
     let actions = actions.map(|action| match action.finding {
         Some(_) => (CodeActionKind::QUICKFIX, action),
         None => (CodeActionKind::REFACTOR_REWRITE, action),
@@ -135,7 +135,7 @@ fn offered_actions<'a>(
         .filter(|(kind, _)| only.is_none() || is_requested(kind))
         .collect();
     if is_requested(&FIX_ALL) {
-        let fix = ide::fix_all(file.snapshot, findings, &file.path);
+        let fix = ide::fix_all(file.snapshot, findings(), &file.path);
         offered.extend(fix.map(|fix| (FIX_ALL, OfferedFix { fix, finding: None })));
     }
     offered

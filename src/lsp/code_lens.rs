@@ -49,7 +49,7 @@ pub(super) fn lenses(
         })),
     };
     let spans = ide::lens_spans(file.snapshot, &file.path).into_iter();
-    let findings = file.workspace.findings.in_file(&file.path).iter();
+    let findings = file.workspace.findings.in_file(&file.path);
     let harm = findings
         .filter(|_| !session.capabilities().shows_headlines)
         .filter_map(|finding| harm_lens(session, &file, uri, finding));

@@ -112,7 +112,7 @@ pub(super) fn hover(
         offset,
         &link,
     )?;
-    let findings = file.workspace.findings.in_file(&file.path).iter();
+    let findings = file.workspace.findings.in_file(&file.path);
     let harm = findings
         .filter(|finding| finding.location.span == hover.span)
         .filter_map(Finding::headline)

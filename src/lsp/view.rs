@@ -64,7 +64,7 @@ impl AnalysisView {
     pub(super) fn diagnostics(&self, session: &Session, path: &Path) -> Vec<lsp::Diagnostic> {
         let mut diagnostics = Vec::new();
         for workspace in &self.workspaces {
-            let findings = workspace.findings.in_file(path).iter();
+            let findings = workspace.findings.in_file(path);
             diagnostics.extend(
                 findings.filter_map(|it| convert::diagnostic(session, &workspace.snapshot, it)),
             );
@@ -81,7 +81,7 @@ impl AnalysisView {
             let files = files.filter(|(path, _)| {
                 snapshot.source(path).is_none() && !snapshot.unread_paths.contains_key(*path)
             });
-            files.flat_map(|(_, findings)| findings)
+            files.flat_map(|(_, findings)| findings).map(Arc::as_ref)
         })
     }
 }

@@ -53,7 +53,7 @@ pub(super) fn planned_identity(
     configured: &ResourceConfig,
     (id, shows_tags): (&str, bool),
 ) -> Option<Identity> {
-    let (own, default) = (&configured.own_tags, &configured.default_tags);
+    let (own, default) = (&configured.own_tags, &configured.provider.default_tags);
     // An opt-out, an invalid identity, or a declared id.
     if !own.identity.is_absent() || !default.identity.is_absent() {
         return None;
@@ -64,7 +64,9 @@ pub(super) fn planned_identity(
         ResolvedTagValue::Text(text, _) => Some(Realm::parse(text).ok()?),
         ResolvedTagValue::Sensitive | ResolvedTagValue::Unknown(_) => return None,
     };
-    if realm.is_some() && (!shows_tags || configured.ignored_tags.may_ignore_gantrycd_tags()) {
+    if realm.is_some()
+        && (!shows_tags || configured.provider.ignored_tags.may_ignore_gantrycd_tags())
+    {
         return None;
     }
     let tags = realm.map(|parsed| RowTags {
@@ -83,7 +85,7 @@ pub(super) fn planned_identity(
             None,
         )
     };
-    let provider = configured.provider_source.as_deref()?.into();
+    let provider = configured.provider.source.as_deref()?.into();
     let row = StateRow::new(address.clone(), provider, attributes);
     registry.look_up(&row, false).ok()
 }

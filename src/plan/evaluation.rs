@@ -22,6 +22,7 @@ use std::hash::Hash;
 use std::path::PathBuf;
 use std::rc::Rc;
 
+use compact_str::CompactString;
 use rustc_hash::FxHashMap;
 
 use crate::config::{Argument, ConfigFile, MergedBlock};
@@ -81,7 +82,7 @@ pub(crate) struct Evaluation<'a> {
     /// The values of resources and module calls with `count` or `for_each`.
     repeated_values: RefCell<FxHashMap<BlockKey, Value>>,
     /// The attributes of the other resources.
-    attribute_values: RefCell<FxHashMap<(BlockKey, Box<str>), Value>>,
+    attribute_values: RefCell<FxHashMap<(BlockKey, CompactString), Value>>,
     /// `None` while the symbol is evaluated.
     symbol_values: RefCell<FxHashMap<(usize, ModuleSymbol), Option<Value>>>,
     /// The modules whose outputs were used.
@@ -101,9 +102,9 @@ pub(crate) struct Evaluation<'a> {
 /// A name that is defined in a module.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum ModuleSymbol {
-    Variable(Box<str>),
-    Local(Box<str>),
-    Output(Box<str>),
+    Variable(CompactString),
+    Local(CompactString),
+    Output(CompactString),
 }
 
 impl<'a> Evaluation<'a> {

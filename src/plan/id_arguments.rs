@@ -147,7 +147,7 @@ fn add_arguments(
                 .map(|id| IdArgument {
                     id,
                     row,
-                    name: name.clone(),
+                    name: name.as_str().into(),
                     location: Location::new(&file.path, attribute.value.span),
                 }),
         );

@@ -69,7 +69,7 @@ impl Stack {
         let resources = configs.filter_map(move |config| {
             let realm = config.own_tags.realm.as_realm(config.scheme)?;
             let block = self.resource(config.resource_id).base();
-            let counts = is_supported(config.provider_source.as_deref()) && !block.is_opted_out();
+            let counts = is_supported(config.provider.source.as_deref()) && !block.is_opted_out();
             counts.then_some((realm, block))
         });
         providers

@@ -90,10 +90,10 @@ impl StackOutputs {
         let names = recorded.into_iter().flatten();
         let mut actions: BTreeMap<_, _> = names.map(|name| (name.clone(), undeclared)).collect();
         let unrecorded = recorded.map_or(Action::Unknown, |_| Action::Create);
-        for name in stack.module().iter().flat_map(|root| root.outputs.keys()) {
-            match actions.get_mut(&**name) {
+        for name in stack.module().iter().flat_map(|root| root.outputs.names()) {
+            match actions.get_mut(name) {
                 Some(action) => *action = Action::Keep,
-                None => _ = actions.insert(ArcStr::from(&**name), unrecorded),
+                None => _ = actions.insert(ArcStr::from(name), unrecorded),
             }
         }
         Self::new(actions, is_complete, recorded.is_some())
@@ -165,7 +165,7 @@ fn declares_no_unseen_output(stack: &Stack) -> bool {
         return false;
     };
     let depends_on_unknown_tool = root.without_tofu_files.as_ref().is_some_and(|other| {
-        stack.tool().is_none() && !other.outputs.keys().eq(root.outputs.keys())
+        stack.tool().is_none() && !other.outputs.names().eq(root.outputs.names())
     });
     root.is_complete() && !root.has_invalid_blocks && !depends_on_unknown_tool
 }

@@ -68,7 +68,7 @@ impl ResourceConfig {
         tag: &TagSelector,
         updated: Option<&UpdatedObject>,
     ) -> Result<TagValues, PlanReason> {
-        if self.ignored_tags.matching_entry(tag.key).is_some() {
+        if self.provider.ignored_tags.matching_entry(tag.key).is_some() {
             return Ok(TagValues::default());
         }
         let values = match updated {
@@ -76,7 +76,9 @@ impl ResourceConfig {
             None => self.configured_tag(tag),
         };
         match values.ok_or(PlanReason::UnknownTags)? {
-            values if values.all.is_none() || !self.ignored_tags.may_ignore(tag.key) => Ok(values),
+            values if values.all.is_none() || !self.provider.ignored_tags.may_ignore(tag.key) => {
+                Ok(values)
+            }
             _ => Err(PlanReason::IgnoresTags),
         }
     }
@@ -88,7 +90,7 @@ impl ResourceConfig {
     fn over_default(&self, tag: &TagSelector, own: Option<ArcStr>) -> Option<TagValues> {
         let all = match &own {
             Some(_) => own.clone(),
-            None => (tag.configured)(&self.default_tags).planned_value()?,
+            None => (tag.configured)(&self.provider.default_tags).planned_value()?,
         };
         Some(TagValues { own, all })
     }
@@ -99,7 +101,7 @@ impl ResourceConfig {
         let all = own
             .clone()
             .or(recorded.tags_all.as_deref().and_then(tag.recorded));
-        if own != all && all != (tag.configured)(&self.default_tags).planned_value()? {
+        if own != all && all != (tag.configured)(&self.provider.default_tags).planned_value()? {
             own.clone_from(&all);
         }
         Some(TagValues { own, all })

@@ -27,22 +27,15 @@ pub struct ResourceConfig {
     /// The resource's own tags.
     pub own_tags: Arc<SectionTags>,
     /// The gantrycd tags in `tag` blocks, which have no effect.
-    pub block_tags: Vec<(&'static str, Tag)>,
-    /// The `default_tags` of its provider configuration.
-    pub default_tags: Arc<SectionTags>,
-    /// Its provider block.
-    pub provider_block: Option<BlockRef>,
-    /// The `ignore_tags` of its provider configuration.
-    pub ignored_tags: Arc<IgnoredTags>,
-    /// The full source of its provider, if it is known.
-    pub provider_source: Option<Arc<str>>,
+    pub block_tags: Box<[(&'static str, Tag)]>,
+    pub provider: Arc<ServingProvider>,
 }
 
 impl ResourceConfig {
     /// The identity tag that counts: its own before the default one.
     pub(crate) fn identity_tag(&self) -> &Tag {
         if self.own_tags.identity.is_absent() {
-            &self.default_tags.identity
+            &self.provider.default_tags.identity
         } else {
             &self.own_tags.identity
         }
@@ -60,7 +53,7 @@ impl ResourceConfig {
     /// The realm tag that counts: its own before the default one.
     pub fn realm_tag(&self) -> &Tag {
         if self.own_tags.realm.is_absent() {
-            &self.default_tags.realm
+            &self.provider.default_tags.realm
         } else {
             &self.own_tags.realm
         }
@@ -87,14 +80,24 @@ pub struct ProviderConfig {
 pub(super) struct StackConfigReader<'a> {
     tree: &'a ModuleTree,
     evaluation: &'a Evaluation<'a>,
-    /// By module instance, file, block and key.
-    provider_tags: FxHashMap<(usize, usize, BlockId, Option<InstanceKey>), ProviderTags>,
+    provider_tags: FxHashMap<ProviderBlockKey, ProviderTags>,
     /// By module node and instance.
-    serving_providers: FxHashMap<(usize, usize, Option<ProviderRef>), ServingProvider>,
+    serving_providers: FxHashMap<(usize, usize, Option<ProviderRef>), Arc<ServingProvider>>,
+    /// The same by their block and their source. Many modules use one.
+    shared_providers: FxHashMap<(ProviderBlockKey, Option<String>), Arc<ServingProvider>>,
     /// Shared by all resources without tags.
     no_tags: Arc<SectionTags>,
     unknown_tags: Arc<SectionTags>,
     no_ignored_tags: Arc<IgnoredTags>,
+}
+
+/// The module instance, the address of the file, the block, and the key of its instance.
+type ProviderBlockKey = (usize, usize, BlockId, Option<InstanceKey>);
+
+fn provider_block_key(provider: &BlockInstance) -> ProviderBlockKey {
+    let block = provider.block.base();
+    let (file, key) = (Arc::as_ptr(&block.file) as usize, provider.repetition.key());
+    (provider.module_instance, file, block.id(), key.cloned())
 }
 
 /// The tags that a provider block gives to all its resources.
@@ -105,14 +108,15 @@ struct ProviderTags {
 }
 
 /// The provider configuration that serves a resource.
-#[derive(Clone)]
-pub(super) struct ServingProvider {
-    pub(super) default_tags: Arc<SectionTags>,
+#[derive(Debug)]
+pub struct ServingProvider {
+    pub default_tags: Arc<SectionTags>,
     /// `None` for the default configuration without a block.
-    pub(super) block: Option<BlockRef>,
-    pub(super) ignored_tags: Arc<IgnoredTags>,
+    pub block: Option<BlockRef>,
+    /// Its `ignore_tags`.
+    pub ignored_tags: Arc<IgnoredTags>,
     /// The full source of the provider, if it is known.
-    pub(super) source: Option<Arc<str>>,
+    pub source: Option<Arc<str>>,
 }
 
 impl<'a> StackConfigReader<'a> {
@@ -122,6 +126,7 @@ impl<'a> StackConfigReader<'a> {
             evaluation,
             provider_tags: FxHashMap::default(),
             serving_providers: FxHashMap::default(),
+            shared_providers: FxHashMap::default(),
             no_tags: Arc::new(SectionTags::ABSENT),
             unknown_tags: Arc::new(SectionTags::UNKNOWN),
             no_ignored_tags: Arc::default(),
@@ -164,17 +169,13 @@ impl<'a> StackConfigReader<'a> {
             module_instance: instance,
             repetition: repetition.clone(),
         });
-        let serving = self.serving_provider(resource_id.module_node, instance, wanted);
         ResourceConfig {
             resource_id,
             row,
             scheme,
             own_tags,
-            block_tags: self.block_tags(instance, repetition, resource),
-            default_tags: serving.default_tags,
-            provider_block: serving.block,
-            ignored_tags: serving.ignored_tags,
-            provider_source: serving.source,
+            block_tags: self.block_tags(instance, repetition, resource).into(),
+            provider: self.serving_provider(resource_id.module_node, instance, wanted),
         }
     }
 
@@ -209,36 +210,51 @@ impl<'a> StackConfigReader<'a> {
         node: usize,
         instance: usize,
         wanted: Option<ProviderRef>,
-    ) -> ServingProvider {
+    ) -> Arc<ServingProvider> {
         let key = (node, instance, wanted);
         if let Some(known) = self.serving_providers.get(&key) {
             return known.clone();
         }
+        let provider = self.find_provider(node, instance, key.2.as_ref());
+        self.serving_providers.insert(key, provider.clone());
+        provider
+    }
+
+    fn find_provider(
+        &mut self,
+        node: usize,
+        instance: usize,
+        wanted: Option<&ProviderRef>,
+    ) -> Arc<ServingProvider> {
         let module = &self.tree.nodes()[node].module;
-        let wanted_provider = key.2.as_ref();
-        let source = wanted_provider.and_then(|it| module.provider_source(&it.name));
-        let name = wanted_provider.map_or("", |it| &it.name);
+        let source = wanted.and_then(|it| module.provider_source(&it.name));
+        let name = wanted.map_or("", |it| &it.name);
         let scheme = TagScheme::for_provider(source.as_deref().unwrap_or(name));
-        let (sections, provider) = match self.evaluation.serving_block(instance, wanted_provider) {
+        let serve = |tags: ProviderTags, block| {
+            Arc::new(ServingProvider {
+                default_tags: tags.default_tags,
+                block,
+                ignored_tags: tags.ignored_tags,
+                source: source.as_deref().map(Into::into),
+            })
+        };
+        match self.evaluation.serving_block(instance, wanted) {
             // Unknown `default_tags` already include everything that may be ignored.
             ServingBlock::Unknown if scheme.defaults != DefaultTagsSyntax::None => {
-                (self.tags_without_block(self.unknown_tags.clone()), None)
+                serve(self.tags_without_block(self.unknown_tags.clone()), None)
             }
             ServingBlock::Unknown | ServingBlock::Implicit => {
-                (self.tags_without_block(self.no_tags.clone()), None)
+                serve(self.tags_without_block(self.no_tags.clone()), None)
             }
             ServingBlock::Known(provider) => {
-                (self.provider_tags(scheme, &provider), Some(provider.block))
+                let tags = self.provider_tags(scheme, &provider);
+                let key = (provider_block_key(&provider), source.clone());
+                let shared = self.shared_providers.entry(key);
+                shared
+                    .or_insert_with(|| serve(tags, Some(provider.block.base().clone())))
+                    .clone()
             }
-        };
-        let serving = ServingProvider {
-            default_tags: sections.default_tags,
-            block: provider.map(|provider| provider.base().clone()),
-            ignored_tags: sections.ignored_tags,
-            source: source.map(Into::into),
-        };
-        self.serving_providers.insert(key, serving.clone());
-        serving
+        }
     }
 
     fn tags_without_block(&self, default: Arc<SectionTags>) -> ProviderTags {
@@ -250,10 +266,7 @@ impl<'a> StackConfigReader<'a> {
 
     /// The `default_tags` and `ignore_tags` of a provider block instance.
     fn provider_tags(&mut self, scheme: &TagScheme, provider: &BlockInstance) -> ProviderTags {
-        let block = provider.block.base();
-        let file = Arc::as_ptr(&block.file) as usize;
-        let key = provider.repetition.key().cloned();
-        let key = (provider.module_instance, file, block.id(), key);
+        let key = provider_block_key(provider);
         if let Some(known) = self.provider_tags.get(&key) {
             return known.clone();
         }

@@ -278,13 +278,14 @@ output "name" {
         }
         for resource in &stack.resource_configs {
             let provider = resource
-                .provider_block
+                .provider
+                .block
                 .as_ref()
                 .map(|block| block.block().header);
             let tags = (
                 &resource.own_tags,
-                &resource.default_tags,
-                &resource.ignored_tags,
+                &resource.provider.default_tags,
+                &resource.provider.ignored_tags,
                 &resource.block_tags,
             );
             _ = writeln!(

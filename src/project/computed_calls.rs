@@ -4,6 +4,8 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use arcstr::ArcStr;
+
 use crate::config::{Module, StaticScope};
 use crate::settings::Tool;
 
@@ -15,8 +17,8 @@ use super::{InputVariables, ModuleNode, StackInput, Workspace};
 #[derive(Default)]
 pub(super) struct ModuleRequest {
     /// `None` if it is missing or unknown.
-    pub(super) source: Option<Box<str>>,
-    pub(super) version: Option<Box<str>>,
+    pub(super) source: Option<ArcStr>,
+    pub(super) version: Option<ArcStr>,
     /// Whether `source` or `version` depends on a value that is not known.
     pub(super) is_unknown: bool,
     /// Whether the source depends on a default that this stack may not use.
@@ -28,8 +30,8 @@ pub(super) struct ModuleRequest {
 impl ModuleRequest {
     pub(super) fn literal(caller: &Module, name: &str) -> Self {
         Self {
-            source: caller.call_source(name).map(Into::into),
-            version: caller.call_version(name).map(Into::into),
+            source: caller.call_source(name).cloned(),
+            version: caller.call_version(name).cloned(),
             ..Self::default()
         }
     }
@@ -51,7 +53,8 @@ impl CallEvaluator<'_> {
         let scope = enter(StaticScope::new(&path[0].module, &with_defaults), path);
         let certain = enter(StaticScope::new(&path[0].module, &without_defaults), path);
 
-        let [source, version] = ["source", "version"].map(|it| scope.text(call, it));
+        let [source, version] =
+            ["source", "version"].map(|it| Some(ArcStr::from(&*scope.text(call, it)?)));
         let is_certain = certain.text(call, "source").is_some();
         let ends = certain.source_ends(call).filter(|_| !is_certain);
         Some(ModuleRequest {

@@ -4,6 +4,8 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rayon::prelude::*;
+
 use crate::config::Module;
 use crate::github::inputs::SiblingStacks;
 
@@ -236,9 +238,9 @@ fn define_stacks(workspace: &Workspace, mut stacks: Vec<FoundStack>) -> Vec<Stac
 
 /// The directories that modules of this workspace call, or may call through a computed source.
 pub(crate) fn called_directories(modules: &HashMap<Arc<Path>, Arc<Module>>) -> HashSet<PathBuf> {
-    let calls = modules
-        .values()
-        .flat_map(|module| local_directories(module).into_values());
+    let calls = modules.par_iter();
+    let calls = calls.flat_map_iter(|(_, module)| local_directories(module).into_values());
+    let mut called: HashSet<_> = calls.collect();
     let patterns = modules.values().flat_map(|module| source_patterns(module));
     let patterns: Vec<_> = patterns.filter(|it| it.is_selective()).collect();
     // A computed source can also match root modules, which usually configure a provider.
@@ -247,9 +249,8 @@ pub(crate) fn called_directories(modules: &HashMap<Arc<Path>, Arc<Module>>) -> H
             && !module.configures_provider()
             && module.computed_sources().is_empty()
     });
-    calls
-        .chain(possible.map(|module| module.directory.to_path_buf()))
-        .collect()
+    called.extend(possible.map(|module| module.directory.to_path_buf()));
+    called
 }
 
 /// The root module of the stacks in a directory. That of a Terragrunt unit can have other files.

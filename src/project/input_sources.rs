@@ -210,7 +210,7 @@ impl InputSources {
         layers.push(VariableLayer::Unknown(Vec::from_iter(workflows.overridden)));
         if may_get_any_value {
             layers.push(VariableLayer::MayOverride(
-                root.variables.keys().cloned().collect(),
+                root.variables.names().map(Box::from).collect(),
             ));
         }
         layers
@@ -237,13 +237,13 @@ impl InputSources {
 
     fn editor_layer(&self, root: &Module) -> VariableLayer {
         let values = self.editor_values.iter().filter_map(|entry| {
-            let (name, variable) = root.variables.get_key_value(&*entry.key)?;
+            let variable = root.variables.get(&entry.key)?;
             // The value is in no file, so findings point to the variable.
             let origin = ValueOrigin::computed(variable.base().header_location());
             let value = entry
                 .value
                 .map_all(&mut |it| it.with_origin(origin.clone()));
-            Some((name.clone(), value))
+            Some((Box::from(&*entry.key), value))
         });
         VariableLayer::Values(values.collect())
     }

@@ -11,7 +11,7 @@ use super::paths::{normalize, relative};
 /// The directories that a module calls, by their source. Many calls usually share one. A computed
 /// source counts with the defaults of its variables.
 pub(crate) fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
-    let literals = caller.calls.keys().filter_map(|it| caller.call_source(it));
+    let literals = caller.call_sources().map(|source| source.as_str());
     let computed = caller.computed_sources().values();
     let mut directories = BTreeMap::new();
     for source in literals.chain(computed.filter_map(|it| it.by_default.as_deref())) {

@@ -5,6 +5,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use arcstr::ArcStr;
+use compact_str::CompactString;
 use rustc_hash::FxHashMap;
 
 use crate::config::{
@@ -58,11 +60,11 @@ pub struct ModuleNode {
     /// The calling node, and its `module` block. `None` for the root module.
     pub caller: Option<(usize, MergedBlock)>,
     /// The name of the call. Empty for the root module.
-    pub name: Box<str>,
+    pub name: CompactString,
     /// The positions of the nodes that it calls, sorted by name.
     pub children: Range<usize>,
     /// The source of the call, if it is known.
-    pub source: Option<Box<str>>,
+    pub source: Option<ArcStr>,
     /// Whether this may not be the called module, here or in a caller. The module that the next `init`
     /// installs is unknown.
     pub is_outdated: bool,
@@ -85,7 +87,7 @@ impl ModuleTree {
             nodes: vec![ModuleNode {
                 module: as_read(root),
                 caller: None,
-                name: Box::default(),
+                name: CompactString::default(),
                 children: 0..0,
                 source: None,
                 is_outdated: false,
@@ -106,7 +108,7 @@ impl ModuleTree {
                 (Limit::ModuleDepth, depth + 1),
                 (
                     Limit::ModuleCalls,
-                    tree.nodes.len() - 1 + module.calls.len(),
+                    tree.nodes.len() - 1 + module.calls.iter().len(),
                 ),
             ];
             if let Some((limit, _)) = sizes.into_iter().find(|(limit, size)| !limit.allows(*size)) {
@@ -125,16 +127,16 @@ impl ModuleTree {
                 }
                 let installed = || {
                     let mut path = tree.call_path(at);
-                    path.push(name.clone());
+                    path.push(name.into());
                     manifest?.find(&path.join("."))
                 };
                 let find = || {
                     let (directory, is_outdated) = locate(&module, &request, installed)?;
                     Some((modules.get(&*directory)?, is_outdated))
                 };
-                let found = match module.call_source(name) {
+                let found = match &request.source {
                     Some(source) if is_local(source) && !request.is_guess => {
-                        *by_local_source.entry(source).or_insert_with(find)
+                        *by_local_source.entry(source.clone()).or_insert_with(find)
                     }
                     _ => find(),
                 };
@@ -149,7 +151,7 @@ impl ModuleTree {
                 tree.nodes.push(ModuleNode {
                     module: called,
                     caller: Some((at, call.clone())),
-                    name: name.clone(),
+                    name: name.into(),
                     children: 0..0,
                     source: request.source,
                     is_outdated: is_outdated || tree.nodes[at].is_outdated,
@@ -260,7 +262,7 @@ impl ModuleTree {
     pub fn call_path(&self, mut node: usize) -> Vec<Box<str>> {
         let mut names = Vec::new();
         while let Some((caller, _)) = &self.nodes[node].caller {
-            names.push(self.nodes[node].name.clone());
+            names.push(self.nodes[node].name.as_str().into());
             node = *caller;
         }
         names.reverse();
@@ -277,7 +279,8 @@ impl ModuleTree {
     /// The node of a module call in the module of `node`.
     pub fn child(&self, node: usize, name: &str) -> Option<usize> {
         let children = &self.nodes[node].children;
-        let found = self.nodes[children.clone()].binary_search_by_key(&name, |child| &child.name);
+        let found =
+            self.nodes[children.clone()].binary_search_by_key(&name, |child| child.name.as_str());
         Some(children.start + found.ok()?)
     }
 

@@ -73,7 +73,7 @@ impl UnitLayers<'_> {
     fn environment_layers(&self, object: &Value, prefix: &str) -> Vec<VariableLayer> {
         let variable = |entry: &ValueEntry| {
             let name = entry.key.strip_prefix(prefix)?;
-            let is_declared = self.module.variables.contains_key(name);
+            let is_declared = self.module.variables.contains(name);
             is_declared.then(|| (name.into(), self.parse(name, &entry.value)))
         };
         let values = VariableLayer::Values(object.entries().iter().filter_map(variable).collect());

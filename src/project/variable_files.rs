@@ -98,11 +98,11 @@ impl VariableFiles {
             .manual
             .iter()
             .filter(|it| it.path.starts_with(directory));
-        let names = root.variables.keys();
+        let names = root.variables.names();
         let elsewhere = names.filter(|name| self.manual_names.contains(*name));
         let mut layers = vec![
             VariableLayer::Unknown(below.flat_map(|it| variable_names(it)).collect()),
-            VariableLayer::MayOverride(elsewhere.cloned().collect()),
+            VariableLayer::MayOverride(elsewhere.map(Box::from).collect()),
         ];
         if self.encrypted.iter().any(|it| it.starts_with(directory)) {
             layers.push(VariableLayer::Unreadable);
@@ -115,7 +115,7 @@ fn variable_names(file: &ConfigFile) -> Vec<Box<str>> {
     let body = file.top_level();
     body.attributes
         .iter()
-        .map(|it| it.name.text.clone())
+        .map(|it| it.name.text.as_str().into())
         .collect()
 }
 

@@ -24,7 +24,7 @@ impl VariableLayer {
         let body = file.top_level();
         let values = body.attributes.iter().map(|attribute| {
             (
-                attribute.name.text.clone(),
+                attribute.name.text.as_str().into(),
                 constant(&attribute.value, &file.path),
             )
         });
@@ -65,7 +65,7 @@ impl InputVariables {
         // Values without a variable have no effect.
         inputs
             .values
-            .retain(|name, _| root.variables.contains_key(name));
+            .retain(|name, _| root.variables.contains(name));
         inputs
     }
 
@@ -103,7 +103,7 @@ impl InputVariables {
         let unset = root.variables.iter().filter(|(name, variable)| {
             !self.values.contains_key(*name) && variable.attribute("default").is_none()
         });
-        unset.map(|(name, _)| &**name)
+        unset.map(|(name, _)| name)
     }
 
     pub(super) fn digest(&self) -> Digest {
@@ -118,9 +118,12 @@ impl InputVariables {
     /// The same without defaults. A recorded tag may come from an environment variable that
     /// overrode the default.
     pub(crate) fn without_defaults(&self, root: &Module) -> Self {
-        let names = root.variables.keys();
+        let names = root.variables.names();
         let unset = names.filter(|name| !self.values.contains_key(*name));
-        let uncertain = unset.chain(&self.overridable).cloned().collect();
+        let uncertain = unset
+            .map(Box::from)
+            .chain(self.overridable.clone())
+            .collect();
         let mut inputs = self.clone();
         inputs.add_layer(VariableLayer::Unknown(uncertain));
         inputs

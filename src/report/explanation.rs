@@ -113,7 +113,7 @@ impl<'a> Explanation<'a> {
         };
         let is_opted_out = block.as_ref().is_some_and(|block| block.is_opted_out());
         let record = target.row.and_then(|it| stack.record(it.row));
-        let configured_source = || config.as_ref()?.provider_source.as_deref().map(Into::into);
+        let configured_source = || config.as_ref()?.provider.source.as_deref().map(Into::into);
         let provider_source = record.map_or_else(configured_source, |record| {
             Some(record.row.provider.clone())
         });
@@ -274,7 +274,7 @@ impl ConfiguredTags {
     /// Reads the tags of a resource. No tag is effective if its type has no tags.
     fn new(snapshot: &Snapshot, stack: StackId, config: &ResourceConfig, has_tags: bool) -> Self {
         let [identity_key, realm_key] = config.scheme.keys();
-        let (own, default) = (&config.own_tags, &config.default_tags);
+        let (own, default) = (&config.own_tags, &config.provider.default_tags);
         let tag = |section, key, tag: &Tag, overriding: Option<&Tag>| ConfiguredTag {
             section,
             key,
@@ -288,10 +288,10 @@ impl ConfiguredTags {
         let ignore_changes = resource
             .lifecycle("ignore_changes")
             .filter(|_| may_ignore_tag_changes(resource));
-        let provider = config.provider_block.clone();
+        let provider = config.provider.block.clone();
         let ignoring_provider = provider
             .as_ref()
-            .filter(|_| config.ignored_tags.may_ignore_gantrycd_tags());
+            .filter(|_| config.provider.ignored_tags.may_ignore_gantrycd_tags());
         ConfiguredTags {
             tags: [
                 tag(Section::Own, identity_key, &own.identity, None),

@@ -172,7 +172,7 @@ impl StackDirectory<'_> {
     pub(super) fn count_declared(&self, file: &ValueFile) -> usize {
         file.names
             .iter()
-            .filter(|it| self.module.variables.contains_key(*it))
+            .filter(|it| self.module.variables.contains(*it))
             .count()
     }
 }
@@ -205,8 +205,11 @@ impl ValueFile {
 
     fn new(file: &ConfigFile) -> Self {
         let body = file.top_level();
-        let attributes = body.attributes.iter().map(|it| it.name.text.clone());
-        let names: BTreeSet<_> = attributes
+        let attributes = body
+            .attributes
+            .iter()
+            .map(|it| it.name.text.as_str().into());
+        let names: BTreeSet<Box<str>> = attributes
             .chain(file.blocks().map(|it| it.keyword.into()))
             .collect();
         let locates = |kind: &&str| {

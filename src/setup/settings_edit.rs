@@ -192,7 +192,7 @@ impl BlockEditor<'_> {
                 .body(block.id)
                 .attributes
                 .iter()
-                .map(|it| it.name.text.clone())
+                .map(|it| it.name.text.as_str().into())
                 .collect(),
         })
     }

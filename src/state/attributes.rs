@@ -120,7 +120,7 @@ impl CandidateAttributes {
             if path == "arn" || attributes.others.get(path).is_some() {
                 continue;
             }
-            let (block, nested_name) = path.split_once('.').unwrap_or(("", ""));
+            let (block, nested_name) = path.split_once('.').unwrap_or_default();
             let key = |name| find(&self.keys, name).and_then(Field::value).into_iter();
             let text = find(&self.texts, path).and_then(Field::value);
             let values = (text.map(ArcStr::as_str).into_iter())

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use compact_str::CompactString;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::identity::{ModulePath, RowAttributes, RowTags};
@@ -13,7 +14,7 @@ use crate::identity::{ModulePath, RowAttributes, RowTags};
 pub(super) struct Interner {
     texts: FxHashSet<ArcStr>,
     tags: FxHashSet<Arc<RowTags>>,
-    modules: FxHashMap<ArcStr, ModulePath>,
+    modules: FxHashMap<CompactString, ModulePath>,
 }
 
 impl Interner {
@@ -36,10 +37,18 @@ impl Interner {
         Some(module)
     }
 
+    /// Like [`Self::intern_text`], but it copies no text.
+    fn share(&mut self, text: &mut ArcStr) {
+        match self.texts.get(text) {
+            Some(shared) => *text = shared.clone(),
+            None => _ = self.texts.insert(text.clone()),
+        }
+    }
+
     pub fn intern_attributes(&mut self, attributes: &mut RowAttributes) {
         for (name, text) in attributes.named_texts_mut() {
-            *name = self.intern_text(name);
-            *text = self.intern_text(text);
+            self.share(name);
+            self.share(text);
         }
         let maps = [&mut attributes.tags, &mut attributes.tags_all];
         for tags in maps.into_iter().flatten() {

@@ -7,6 +7,7 @@ use std::fmt;
 use std::marker::PhantomData;
 
 use arcstr::ArcStr;
+use compact_str::CompactString;
 use serde::de::{Deserialize, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Number;
 
@@ -174,6 +175,12 @@ impl<'de, T: FromJson> Visitor<'de> for FieldVisitor<T> {
 }
 
 impl FromJson for ArcStr {
+    fn from_text(text: &str) -> Option<Self> {
+        Some(text.into())
+    }
+}
+
+impl FromJson for CompactString {
     fn from_text(text: &str) -> Option<Self> {
         Some(text.into())
     }

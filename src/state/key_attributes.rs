@@ -3,7 +3,7 @@
 
 use std::sync::LazyLock;
 
-use arcstr::ArcStr;
+use compact_str::{CompactString, ToCompactString as _};
 use rustc_hash::FxHashSet;
 use serde::de::{IgnoredAny, MapAccess, SeqAccess};
 use serde_json::Number;
@@ -22,7 +22,7 @@ static NESTED_NAMES: LazyLock<FxHashSet<&str>> = LazyLock::new(|| {
 
 /// The texts in one attribute, each with its name in a nested block, or with an empty name.
 #[derive(Default)]
-pub(super) struct KeyAttribute(SmallVec<[(&'static str, ArcStr); 1]>);
+pub(super) struct KeyAttribute(SmallVec<[(&'static str, CompactString); 1]>);
 
 impl KeyAttribute {
     pub(super) fn texts(&self, nested_name: &str) -> impl Iterator<Item = &str> {
@@ -37,16 +37,11 @@ impl FromJson for KeyAttribute {
     }
 
     fn from_number(number: &Number) -> Option<Self> {
-        Self::from_text(&number.to_string())
+        Some(Self(smallvec![("", number.to_compact_string())]))
     }
 
     fn from_bool(value: bool) -> Option<Self> {
-        let text = if value {
-            arcstr::literal!("true")
-        } else {
-            arcstr::literal!("false")
-        };
-        Some(Self(smallvec![("", text)]))
+        Some(Self(smallvec![("", value.to_compact_string())]))
     }
 
     fn from_list<'de, A: SeqAccess<'de>>(mut list: A) -> Result<Option<Self>, A::Error> {
@@ -62,7 +57,7 @@ impl FromJson for KeyAttribute {
         while let Some(Key(key)) = object.next_key()? {
             match NESTED_NAMES.get(&*key) {
                 Some(name) => {
-                    let text = object.next_value::<Field<ArcStr>>()?.get();
+                    let text = object.next_value::<Field<CompactString>>()?.get();
                     all.0.extend(text.map(|text| (*name, text)));
                 }
                 None => _ = object.next_value::<IgnoredAny>()?,

@@ -1,6 +1,7 @@
 //! The output of `terraform show -json` and `tofu show -json`, for a state or a plan.
 
 use arcstr::ArcStr;
+use compact_str::CompactString;
 
 use super::Problem;
 use super::attributes::{CandidateAttributes, TerraformIdentity};
@@ -41,8 +42,8 @@ json_object! {
     // `address` is not used: in Terraform 0.12 it has neither module nor key.
     pub(super) struct ShowResource {
         mode: Field<EntryMode> = "mode",
-        resource_type: Field<ArcStr> = "type",
-        name: Field<ArcStr> = "name",
+        resource_type: Field<CompactString> = "type",
+        name: Field<CompactString> = "name",
         key: Field<InstanceKey> = "index",
         provider: Field<ArcStr> = "provider_name",
         deposed: Field<ArcStr> = "deposed_key",

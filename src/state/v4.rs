@@ -3,6 +3,7 @@
 use std::mem;
 
 use arcstr::ArcStr;
+use compact_str::CompactString;
 use serde::de::SeqAccess;
 use serde_json::Number;
 
@@ -33,10 +34,10 @@ impl FromJson for V4Resources {
 json_object! {
     /// An entry of `resources`: a block with its instances.
     struct V4Resource {
-        module: Field<ArcStr> = "module",
+        module: Field<CompactString> = "module",
         mode: Field<EntryMode> = "mode",
-        resource_type: Field<ArcStr> = "type",
-        name: Field<ArcStr> = "name",
+        resource_type: Field<CompactString> = "type",
+        name: Field<CompactString> = "name",
         provider: Field<ArcStr> = "provider",
         instances: Field<Vec<Field<V4Instance>>> = "instances",
     }
@@ -156,7 +157,7 @@ impl FromJson for InstanceKey {
 }
 
 /// A text that must be neither missing nor empty.
-pub(super) fn required_text(field: Field<ArcStr>) -> Option<ArcStr> {
+pub(super) fn required_text(field: Field<CompactString>) -> Option<CompactString> {
     field.get().filter(|text| !text.is_empty())
 }
 

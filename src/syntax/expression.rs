@@ -5,6 +5,9 @@
 
 use std::sync::Arc;
 
+use compact_str::CompactString;
+use smallvec::SmallVec;
+
 use crate::text::Span;
 
 use super::SyntaxError;
@@ -57,11 +60,11 @@ impl NestedBlock {
     }
 }
 
-/// A name and its span.
+/// A name and its span. Nearly all names are short enough to need no allocation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Name {
     /// The name.
-    pub text: Box<str>,
+    pub text: CompactString,
     /// Without quotes.
     pub span: Span,
 }
@@ -83,7 +86,7 @@ pub enum ExpressionKind {
     /// `true` or `false`
     Bool(bool),
     /// A number as written.
-    Number(Box<str>),
+    Number(CompactString),
     /// A quoted string or a heredoc. Without templates in it, it has at most one part.
     Template(Template),
     /// `[a, b]`
@@ -91,7 +94,7 @@ pub enum ExpressionKind {
     /// `{ a = b }`. If a key occurs twice, both entries are here, and the last one counts.
     Object(Vec<EntryExpression>),
     /// The first name of a reference: `var`, `local`, `aws_s3_bucket`, or a variable of a `for`.
-    Variable(Box<str>),
+    Variable(CompactString),
     /// `source.name`
     Attribute(Box<Expression>, Name),
     /// `source[key]` or `source.0`.
@@ -173,7 +176,7 @@ pub struct Template {
 #[derive(Clone, Debug)]
 pub enum TemplatePart {
     /// Decoded text and its span.
-    Literal(Box<str>, Span),
+    Literal(CompactString, Span),
     /// `${expression}`
     Interpolation(Expression),
     /// `%{ if condition }then%{ else }otherwise%{ endif }`
@@ -298,7 +301,7 @@ impl Body {
     /// Adds an error for each attribute whose name occurred before.
     pub(super) fn add_repeated_errors(&mut self) {
         let names = self.attributes.iter().map(|attribute| &attribute.name);
-        let mut names: Vec<_> = names.map(|name| (&name.text, name.span)).collect();
+        let mut names: SmallVec<[_; 16]> = names.map(|name| (&*name.text, name.span)).collect();
         names.sort_unstable();
         let repeated = names.windows(2).filter(|pair| pair[0].0 == pair[1].0);
         let errors = repeated.map(|pair| SyntaxError::RepeatedAttribute(pair[1].1));

@@ -17,11 +17,15 @@ use crate::text::{Source, Span};
 
 use super::expression::{Body, Expression, ExpressionKind, Name};
 use super::lexer::{Lexer, StopReason};
-use super::string_text::heredoc_start;
+use super::string_text::{byte_set, heredoc_start};
 use super::{Block, BlockId, ChunkKind, HclFile, SyntaxError, header};
 
 /// The maximum height of a syntax tree.
 const MAX_DEPTH: u32 = Limit::Nesting.maximum() as u32;
+
+/// The ASCII characters of an identifier.
+const IN_WORD: [bool; 256] =
+    byte_set(b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
 
 static PARSED_BLOCKS: AtomicUsize = AtomicUsize::new(0);
 
@@ -313,13 +317,14 @@ impl<'a> Parser<'a> {
 
     /// The identifier that comes next. Does not consume it.
     fn peek_word(&mut self) -> Option<Span> {
-        self.peek();
+        if matches!(self.peek(), Some(b'0'..=b'9' | b'-')) {
+            return None;
+        }
         let start = self.pos;
         let mut at = start;
         loop {
             match *self.text.get(at).unwrap_or(&b' ') {
-                b'a'..=b'z' | b'A'..=b'Z' | b'_' => at += 1,
-                b'0'..=b'9' | b'-' if at > start => at += 1,
+                byte if IN_WORD[usize::from(byte)] => at += 1,
                 0x80.. => {
                     let character = self.source.text().get(at..)?.chars().next()?;
                     let is_start = at == start && unicode_ident::is_xid_start(character);

@@ -152,13 +152,13 @@ impl<'a> TaggableResource<'a> {
             let config_index = snapshot.row(*row).config_index;
             let configured = config_index.map(|index| &stack.resource_configs[index]);
             let recorded = stack.record(row.row).map(|it| &*it.row.provider);
-            let source = recorded.or_else(|| configured?.provider_source.as_deref());
+            let source = recorded.or_else(|| configured?.provider.source.as_deref());
             let duplicates = snapshot.duplicate_of(*row);
             source.and_then(|it| takes_tags(stack, resource_type, it)) == Some(true)
                 && duplicates.is_none_or(|group| group.timing() != Timing::UntilApply)
                 && configured.is_none_or(|config| {
                     tag(&config.own_tags).key.is_none()
-                        && !config.ignored_tags.may_ignore_gantrycd_tags()
+                        && !config.provider.ignored_tags.may_ignore_gantrycd_tags()
                 })
         };
         let rows = snapshot.rows_of(&block.file, block.block().id);

@@ -66,7 +66,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             check_tags(
                 &configured.own_tags,
                 configured.scheme,
-                &configured.ignored_tags,
+                &configured.provider.ignored_tags,
             );
         }
     }

@@ -142,7 +142,7 @@ fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option<UnreachedT
     }
     let stack = snapshot.stack(row_ref);
     let configured = &stack.resource_configs[row.config_index?];
-    if configured.default_tags.is_empty()
+    if configured.provider.default_tags.is_empty()
         && configured.written_tags().all(|(_, tag)| tag.key.is_none())
     {
         return None;
@@ -150,8 +150,9 @@ fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option<UnreachedT
     let resource_type = &snapshot.address(row_ref).resource_type;
     let source = &stack.record(row_ref.row)?.row.provider;
     let (tagging, evidence) = missing_support(stack, resource_type, source)?;
-    let provider = configured.provider_block.as_ref();
+    let provider = configured.provider.block.as_ref();
     let defaults = configured
+        .provider
         .default_tags
         .with_keys(configured.scheme)
         .map(|tag| (tag, provider));

@@ -188,7 +188,7 @@ fn is_emulated(snapshot: &Snapshot, row_ref: RowRef) -> bool {
         && recorded.realm.is_none()
         && planned.realm.is_none()
         // If default_tags have a realm, declaration-does-not-reach reports the resource.
-        && configured.is_none_or(|it| has_no_declaration(&it.default_tags))
+        && configured.is_none_or(|it| has_no_declaration(&it.provider.default_tags))
 }
 
 /// The provider block of a resource, or else the block of the resource.

@@ -68,7 +68,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     let check_key = |configured: &ResourceConfig, key: &str, location: Location| {
         tag_keys::check_tags_read(snapshot, stack, configured).ok()?;
-        ignored_tag(&configured.ignored_tags, key, &location)
+        ignored_tag(&configured.provider.ignored_tags, key, &location)
             .or_else(|| ignored_change(stack, configured, key, location))
     };
     tag_keys::check_each_key(stack, findings, tag_keys::declared_keys, check_key);

@@ -216,7 +216,7 @@ fn resource_realm_use(snapshot: &Snapshot, stack: &Stack, configured: &ResourceC
     if block.is_opted_out || !takes_tags {
         return RealmUse::Unread;
     }
-    realm_use_by_tags(configured.identity_tag(), &configured.ignored_tags)
+    realm_use_by_tags(configured.identity_tag(), &configured.provider.ignored_tags)
 }
 
 fn provider_realm_use(snapshot: &Snapshot, stack: &Stack, provider: &ProviderConfig) -> RealmUse {

@@ -71,7 +71,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         for (key, tag) in sensitive_tags(
             &configured.own_tags,
             configured.scheme,
-            &configured.ignored_tags,
+            &configured.provider.ignored_tags,
         ) {
             let resource = stack.resource(configured.resource_id);
             if let Some(tags) = resource.attribute(configured.scheme.own)

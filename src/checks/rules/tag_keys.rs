@@ -51,7 +51,7 @@ pub(super) fn sections(
         (
             &*config.own_tags,
             config.scheme,
-            config.provider_source.as_deref(),
+            config.provider.source.as_deref(),
         )
     });
     let defaults = stack.provider_configs.iter().map(|config| {
@@ -186,7 +186,7 @@ impl<'a> ResourceCounts<'a> {
                 resources.filter(|config| check_tags_read(snapshot, stack, config).is_ok())
             {
                 let mut keys = BTreeSet::new();
-                for tags in [&configured.own_tags, &configured.default_tags] {
+                for tags in [&configured.own_tags, &configured.provider.default_tags] {
                     keys.extend(tags.identity.key.iter().chain(&tags.realm.key));
                     keys.extend(tags.unrecognized_keys.iter().map(|it| &it.location));
                 }
@@ -237,7 +237,7 @@ pub(super) fn check_tags_read(
         return Err(UnreadTags::Ignored);
     }
     let (Some(source), Some((_, resource_type, _))) =
-        (&configured.provider_source, block.resource())
+        (&configured.provider.source, block.resource())
     else {
         return Err(UnreadTags::UnknownProvider);
     };

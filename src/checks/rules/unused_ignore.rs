@@ -115,7 +115,9 @@ fn refusal_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIde
     }
     if record.row.attributes.tags_all.is_some() {
         let configured = &stack.resource_configs[snapshot.row(row_ref).config_index?];
-        let (own, all) = configured.own_tags.planned_over(&configured.default_tags)?;
+        let (own, all) = configured
+            .own_tags
+            .planned_over(&configured.provider.default_tags)?;
         let planned = record.row.with_tags(own, all);
         snapshot.registry.look_up(&planned, false).err()?;
     }

@@ -288,8 +288,9 @@ fn changed_files(
     edited_files: &BTreeSet<Arc<Path>>,
 ) -> BTreeSet<Arc<Path>> {
     let both = before.files().chain(after.files()).map(|(path, _)| path);
-    let changed = both
-        .filter(|path| before.in_file(path) != after.in_file(path) || edited_files.contains(*path));
+    let changed = both.filter(|path| {
+        before.in_file(path).ne(after.in_file(path)) || edited_files.contains(*path)
+    });
     changed.cloned().collect()
 }
 
@@ -334,7 +335,6 @@ fn incremental_findings_equal_a_full_run() {
             let unproven = findings
                 .by_file()
                 .in_file(path)
-                .iter()
                 .find(|it| !all.contains(it));
             assert!(unproven.is_none(), "step {step}: {unproven:#?}");
         }

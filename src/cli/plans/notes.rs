@@ -150,6 +150,6 @@ fn declared_blocks(root: &Module) -> BTreeSet<String> {
         Mode::Data => format!("data.{resource_type}.{name}"),
     });
     resources
-        .chain(root.calls.keys().map(|name| format!("module.{name}")))
+        .chain(root.calls.names().map(|name| format!("module.{name}")))
         .collect()
 }

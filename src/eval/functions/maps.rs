@@ -150,7 +150,8 @@ fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     }
     possible_keys.retain(|key| !entries.contains_key(key));
     let entries: Arc<[ValueEntry]> = entries.into_values().collect();
-    let ty = args.first().map(Value::ty);
+    let is_object = |first: &&Value| matches!(first.data, ValueData::Object(_));
+    let ty = args.first().filter(|it| !is_object(it)).map(Value::ty);
     let data = match &ty {
         _ if is_partial => ValueData::Partial(Arc::new(PartialObject {
             entries,

@@ -32,7 +32,8 @@ impl TextPart {
     fn size(&self) -> usize {
         size_of::<Self>()
             + match self {
-                Self::Literal(text) | Self::Variable(Name { text, .. }) => text.len(),
+                Self::Literal(text) => text.len(),
+                Self::Variable(name) => name.text.len(),
                 Self::Unknown => 0,
             }
     }

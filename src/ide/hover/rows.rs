@@ -94,6 +94,7 @@ impl HoverPrinter<'_> {
     fn default_realm_location(&self, at: RowRef, realm: &Realm) -> Option<Location> {
         let config = self.snapshot.row(at).config_index?;
         let tag = &self.snapshot.stack(at).resource_configs[config]
+            .provider
             .default_tags
             .realm;
         let location = tag.location();

@@ -33,7 +33,7 @@ pub(super) fn hover(
             };
             let block = stack.resource(configured.resource_id).base().block();
             let (_, resource_type, _) = block.resource().filter(|_| !block.is_opted_out)?;
-            let source = configured.provider_source.as_deref()?;
+            let source = configured.provider.source.as_deref()?;
             let (tagging, evidence) = missing_support(stack, resource_type, source)?;
             let (noun, tagging) = (configured.scheme.noun, tagging.describe(resource_type));
             hover.get_or_insert_with(|| Hover {

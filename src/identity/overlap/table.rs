@@ -20,7 +20,7 @@ const FILES: [&str; 4] = [
 ];
 
 /// Separates the elements of a recorded list.
-const ELEMENT_SEPARATOR: &str = "\n";
+const ELEMENT_SEPARATOR: char = '\n';
 
 pub(super) static TABLES: LazyLock<Vec<OverlapTable>> = LazyLock::new(|| {
     let parse = |text| serde_json::from_str(text).expect("the table ships with the build");
@@ -231,7 +231,7 @@ impl OverlapType {
                 SENSITIVE => Some(text.into()),
                 _ => stored_value(text, forms),
             })
-            .reduce(|all, text| [&*all, &text].join(ELEMENT_SEPARATOR).into())
+            .reduce(|all, text| format!("{all}{ELEMENT_SEPARATOR}{text}").into())
     }
 
     /// The values that the state reader kept for an attribute. A sensitive value is unknown.

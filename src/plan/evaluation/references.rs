@@ -152,8 +152,8 @@ impl Evaluation<'_> {
         let outputs = |repetition: &Repetition| {
             let module = &self.tree.nodes()[child].module;
             let inner = self.intern_instance(instance, child, |_| repetition.clone());
-            let outputs = module.outputs.keys().map(|name| {
-                let value = self.symbol_value(inner, ModuleSymbol::Output(name.clone()));
+            let outputs = module.outputs.names().map(|name| {
+                let value = self.symbol_value(inner, ModuleSymbol::Output(name.into()));
                 ValueEntry::new(name, value.unwrap_or_else(Value::unknown))
             });
             if module.is_complete() {

@@ -39,7 +39,7 @@ impl Stack {
     pub(crate) fn exceeded_limits(&self) -> ExceededLimits {
         let cut_call = self.tree.as_ref().and_then(|tree| {
             let (node, limit) = tree.cut_node?;
-            let call = tree.nodes()[node].module.calls.values().next()?;
+            let call = tree.nodes()[node].module.calls.blocks().next()?;
             let location = tree.editable_location(node, call.base().header_location())?;
             Some((limit, location))
         });

@@ -201,10 +201,7 @@ impl<'a> OutputTracer<'a> {
                 .evaluation
                 .intern_instance(instance, node, |_| repetition);
             OutputTrace::object(self.module(called).outputs.iter().map(|(name, output)| {
-                (
-                    &**name,
-                    self.trace_argument(called, output.attribute("value")),
-                )
+                (name, self.trace_argument(called, output.attribute("value")))
             }))
         }))
     }

@@ -177,7 +177,7 @@ impl<'a> Planner<'a> {
                 return false;
             }
             if let Some((call, _)) = steps.get(length)
-                && !module.calls.contains_key(call)
+                && !module.calls.contains(call)
             {
                 return true;
             }

@@ -179,7 +179,7 @@ impl Planner<'_> {
         }
         let wanted = ProviderRef::from_name(address.resource_type.split('_').next()?);
         let serving = self.reader.serving_provider(0, 0, Some(wanted));
-        let source = serving.source?;
+        let source = serving.source.clone()?;
         let (own, all) = SectionTags::ABSENT.planned_over(&serving.default_tags)?;
         self.new_resource_claim(address, source, Some(imported), (own, all), false)
     }

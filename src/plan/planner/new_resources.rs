@@ -122,7 +122,7 @@ impl Planner<'_> {
         let resource = self.resource(resource_id);
         let id = data_sources::configured_id(self.evaluation, position, resource)?;
         let configured = self.instance_config(resource_id, instance);
-        let source = configured.provider_source.as_deref()?;
+        let source = configured.provider.source.as_deref()?;
         let shows_tags = shows_tags(self.stack, &instance.address.resource_type, source);
         data_sources::planned_identity(
             self.registry,
@@ -228,7 +228,7 @@ impl Planner<'_> {
         configured: &ResourceConfig,
         attributes: Option<RowAttributes>,
     ) -> Option<Identity> {
-        let source = configured.provider_source.clone()?;
+        let source = configured.provider.source.clone()?;
         let (own, all) = configured.planned_tags(None).ok()?;
         if attributes.is_none() && own.identity.is_none() {
             return None;

@@ -149,10 +149,9 @@ impl Planner<'_> {
             .flat_map(|record| record.row.address.module.steps());
         let applied: FxHashSet<&str> = steps.map(|(call, _)| &**call).collect();
         self.tree.nodes().iter().enumerate().any(|(at, node)| {
-            let mut calls = node.module.calls.keys();
+            let mut calls = node.module.calls.names();
             node.is_outdated
-                || calls
-                    .any(|call| self.tree.child(at, call).is_none() && !applied.contains(&**call))
+                || calls.any(|call| self.tree.child(at, call).is_none() && !applied.contains(call))
         })
     }
 }

@@ -1,5 +1,7 @@
 //! Parses expressions.
 
+use compact_str::CompactString;
+
 use crate::text::Span;
 
 use super::super::SyntaxError;
@@ -42,7 +44,12 @@ impl Parser<'_> {
     }
 
     fn parse_conditional(&mut self) -> ParseResult<Expression> {
-        let predicate = self.parse_operation()?;
+        let first = self.parse_operand()?;
+        // Nearly all expressions end here.
+        if matches!(self.peek(), None | Some(b'\n' | b',' | b')' | b']' | b'}')) {
+            return Ok(first);
+        }
+        let predicate = self.parse_operation(first)?;
         if !self.eat(b'?') {
             return Ok(predicate);
         }
@@ -65,11 +72,11 @@ impl Parser<'_> {
         Err(self.missing_error("`:`"))
     }
 
-    /// Parses operands and the operators between them. A list holds the operands whose right side
+    /// Parses the operators and operands after the `first` operand. A list holds the operands whose right side
     /// is not complete, because recursion would be too deep for a long chain of operators.
-    fn parse_operation(&mut self) -> ParseResult<Expression> {
+    fn parse_operation(&mut self, first: Expression) -> ParseResult<Expression> {
         let mut pending: Vec<(Expression, u32, BinaryOperator)> = Vec::new();
-        let mut right = self.parse_operand()?;
+        let mut right = first;
         loop {
             let next = self.peek_operator();
             let binds_before_next = |operator: BinaryOperator| {
@@ -282,7 +289,7 @@ impl Parser<'_> {
         let span = Span::new(start, end);
         let text = self.source.slice(span);
         // Rust's numbers have the same grammar
-        if text.parse::<f64>().is_err() {
+        if !text.bytes().all(|byte| byte.is_ascii_digit()) && text.parse::<f64>().is_err() {
             return Err(SyntaxError::InvalidNumber(span));
         }
         let kind = ExpressionKind::Number(text.into());
@@ -387,7 +394,7 @@ impl Parser<'_> {
     }
 
     fn parse_call(&mut self, first: Span) -> ParseResult<Expression> {
-        let mut text = self.source.slice(first).to_owned();
+        let mut text = CompactString::new(self.source.slice(first));
         let mut span = first;
         while self.peek() == Some(b':') && self.peek_second() == Some(b':') {
             self.pos += 2;
@@ -402,7 +409,6 @@ impl Parser<'_> {
         let open = self.pos;
         self.pos += 1;
         let (arguments, expands_last) = self.parse_list(open, b')');
-        let text = text.into();
         let call = Call {
             name: Name { text, span },
             arguments,

@@ -4,7 +4,9 @@
 //! markers and `<<-` demand, then builds the tree. The order matters: a strip marker affects only
 //! its own line of a heredoc, and the indentation is measured afterwards.
 
+use compact_str::CompactString;
 use memchr::memchr3;
+use smallvec::SmallVec;
 
 use crate::text::Span;
 
@@ -27,9 +29,9 @@ enum Token {
 /// The tokens of a string or heredoc.
 #[derive(Default)]
 struct TemplateTokens {
-    list: Vec<(Token, Span)>,
+    list: SmallVec<[(Token, Span); 3]>,
     /// The decoded text of all literals.
-    buffer: String,
+    buffer: CompactString,
     /// Where the current literal starts in the buffer and in the file.
     literal_start: (usize, usize),
     /// Whether `~}` comes before the current literal.

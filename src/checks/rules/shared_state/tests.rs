@@ -354,7 +354,10 @@ fn an_edit_updates_the_finding_in_the_other_directory() {
         findings.update_single_stack(&snapshot, &diff, &editor);
         findings.update_cross_stack(&snapshot);
         assert_eq!(
-            findings.by_file().in_file(&fixture.path("a/main.tf")).len(),
+            findings
+                .by_file()
+                .in_file(&fixture.path("a/main.tf"))
+                .count(),
             count,
             "{backend} {blocks}"
         );

@@ -1,0 +1,50 @@
+//! The blocks of one kind in a module, by their label.
+
+use compact_str::CompactString;
+
+use super::MergedBlock;
+
+/// Sorted by name. It needs a third of the memory of a tree.
+#[derive(Default, Debug)]
+pub struct NamedBlocks(Box<[(CompactString, MergedBlock)]>);
+
+impl NamedBlocks {
+    /// Of several blocks with one name, the first counts. Terraform refuses the others.
+    pub(super) fn new(mut blocks: Vec<(CompactString, MergedBlock)>) -> Self {
+        blocks.sort_by(|a, b| a.0.cmp(&b.0));
+        blocks.dedup_by(|a, b| a.0 == b.0);
+        Self(blocks.into())
+    }
+
+    pub(super) fn position(&self, name: &str) -> Option<usize> {
+        self.0.binary_search_by(|it| it.0.as_str().cmp(name)).ok()
+    }
+
+    pub fn get(&self, name: &str) -> Option<&MergedBlock> {
+        Some(&self.0[self.position(name)?].1)
+    }
+
+    pub(super) fn get_mut(&mut self, name: &str) -> Option<&mut MergedBlock> {
+        Some(&mut self.0[self.position(name)?].1)
+    }
+
+    pub fn contains(&self, name: &str) -> bool {
+        self.position(name).is_some()
+    }
+
+    pub fn iter(&self) -> impl ExactSizeIterator<Item = (&str, &MergedBlock)> + Clone {
+        self.0.iter().map(|(name, block)| (&**name, block))
+    }
+
+    pub fn names(&self) -> impl ExactSizeIterator<Item = &str> + Clone {
+        self.iter().map(|(name, _)| name)
+    }
+
+    pub fn blocks(&self) -> impl ExactSizeIterator<Item = &MergedBlock> + Clone {
+        self.iter().map(|(_, block)| block)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
