@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 use futures::{FutureExt as _, SinkExt as _, StreamExt as _};
 use serde::{Deserialize as _, Serialize};
 use serde_json::Value;
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _, BufReader};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _, BufReader, BufWriter};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 use tower_lsp::jsonrpc::{Error, Request, Response};
@@ -33,6 +33,10 @@ use super::{LspHandler, parent_process, tree};
 
 /// How long the last responses and the end of child processes may take.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Messages gather here while the previous ones are written. Each write passes through another
+/// thread, so one for each file would delay the first diagnostics of a large workspace.
+const OUTPUT_BUFFER_SIZE: usize = 64 * 1024;
 
 /// For tests: the method whose handler panics.
 const PANIC_VARIABLE: &str = "GANTRYCD_LS_PANIC";
@@ -63,7 +67,7 @@ pub(super) async fn serve(
     let (responses, queued_responses) = mpsc::unbounded_channel();
     let (uri_normalizer, log) = (Arc::new(UriNormalizer::default()), Arc::new(log));
     let writer = MessageWriter {
-        output,
+        output: BufWriter::with_capacity(OUTPUT_BUFFER_SIZE, output),
         uri_normalizer: uri_normalizer.clone(),
         log: log.clone(),
     };
@@ -226,7 +230,7 @@ fn document_path(params: &Value) -> Option<PathBuf> {
 
 /// Writes messages to the client.
 struct MessageWriter<W> {
-    output: W,
+    output: BufWriter<W>,
     uri_normalizer: Arc<UriNormalizer>,
     log: Arc<SessionLog>,
 }
@@ -242,12 +246,12 @@ impl<W: AsyncWrite + Unpin> MessageWriter<W> {
         mut responses: mpsc::UnboundedReceiver<Response>,
         mut requests: ClientRequests,
     ) -> io::Result<()> {
-        let mut has_requests = true;
+        let (mut has_requests, mut is_flushed) = (true, true);
         loop {
             tokio::select! {
                 response = responses.recv() => match response {
                     Some(response) => self.send(&response).await?,
-                    None => return Ok(()),
+                    None => return self.output.flush().await,
                 },
                 request = requests.next(), if has_requests => match request {
                     Some(request) => {
@@ -256,7 +260,13 @@ impl<W: AsyncWrite + Unpin> MessageWriter<W> {
                     }
                     None => has_requests = false,
                 },
+                flushed = self.output.flush(), if !is_flushed => {
+                    flushed?;
+                    is_flushed = true;
+                    continue;
+                }
             }
+            is_flushed = false;
         }
     }
 
@@ -270,7 +280,6 @@ impl<W: AsyncWrite + Unpin> MessageWriter<W> {
         };
         let mut framed = format!("Content-Length: {}\r\n\r\n", body.len()).into_bytes();
         framed.extend(body);
-        self.output.write_all(&framed).await?;
-        self.output.flush().await
+        self.output.write_all(&framed).await
     }
 }
