@@ -21,13 +21,14 @@ impl Snapshot {
         previous: &Stacks,
         facts: Vec<Arc<StackFacts>>,
     ) -> SnapshotDiff {
+        let stack_list_changed = !previous.has_same_ids(&self.stacks);
         let removed = previous
             .ids()
+            .take_while(|_| stack_list_changed)
             .filter(|id| self.stacks.get_lazy(*id).is_none());
         let facts = facts.into_iter().map(|facts| (facts.id, Some(facts)));
         let facts = Vec::from_iter(facts.chain(removed.map(|id| (id, None))));
         let changed = BTreeSet::from_iter(facts.iter().map(|(id, _)| *id));
-        let stack_list_changed = !previous.ids().eq(self.stacks.ids());
         if stack_list_changed {
             self.module_nodes = index_module_nodes(&self.stacks);
         } else {

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::claims::StackFacts;
-use crate::plan::{LazyStack, Stacks, plan_stack};
+use crate::plan::{LazyStack, plan_stack};
 use crate::project::{StackId, StackInput};
 use crate::text::{Source, TextChange};
 
@@ -50,7 +50,7 @@ impl Snapshot {
 
         let mut snapshot = self.clone();
         snapshot.files.insert(file.path.clone(), file.clone());
-        snapshot.stacks = Stacks::new(stacks);
+        snapshot.stacks = self.stacks.updated(stacks);
         snapshot.elsewhere = None;
         snapshot.update_indexes(&self.stacks, vec![facts]);
         Some(Preview {

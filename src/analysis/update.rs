@@ -54,7 +54,7 @@ impl Analyzer {
     pub fn update(&mut self, workspace: &mut Workspace) -> (Snapshot, SnapshotDiff) {
         if let Some(cache) = &self.cache
             && workspace.pending_changes.is_empty()
-            && workspace.has_all_states() != cache.is_partial
+            && workspace.is_loaded() != cache.is_partial
         {
             return (cache.visible_snapshot(workspace), SnapshotDiff::default());
         }
@@ -87,7 +87,7 @@ impl Analyzer {
         let module_changes = cache.update_modules(&changes);
         let stacks = cache.discover_stacks(workspace, &changes, &module_changes);
         let facts = cache.plan_stacks(workspace, stacks);
-        if changes.units || !previous.ids().eq(cache.snapshot.stacks.ids()) || cache.is_new {
+        if changes.units || !previous.has_same_ids(&cache.snapshot.stacks) || cache.is_new {
             cache.snapshot.units = Arc::new(UnitIndex::new(workspace, &cache.snapshot.stacks));
         }
         cache.is_new = false;
@@ -119,7 +119,7 @@ struct AnalysisCache {
     terragrunt_modules: HashSet<Arc<Path>>,
     /// No update has finished yet.
     is_new: bool,
-    /// Some states were not loaded yet.
+    /// Some modules or states were not loaded yet.
     is_partial: bool,
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
@@ -325,7 +325,7 @@ impl AnalysisCache {
         changes: &PendingChanges,
         module_changes: &ModuleChanges,
     ) -> Vec<StackUpdate> {
-        let was_partial = std::mem::replace(&mut self.is_partial, !workspace.has_all_states());
+        let was_partial = std::mem::replace(&mut self.is_partial, !workspace.is_loaded());
         if module_changes.affects_discovery
             || changes.states_or_listing
             || changes.manifests
@@ -460,7 +460,7 @@ impl AnalysisCache {
         } else {
             stacks.into_par_iter().map(update_stack).unzip()
         };
-        self.snapshot.stacks = Stacks::new(stacks);
+        self.snapshot.stacks = self.snapshot.stacks.updated(stacks);
         facts.into_iter().flatten().collect()
     }
 
@@ -583,7 +583,7 @@ resource "aws_vpc" "v" {}
         let mut analyzer = Analyzer::default();
         let first = ["b", "m"].map(|it| fixture.path(it));
         workspace.load_first(BTreeSet::from(first));
-        assert!(!workspace.has_all_states());
+        assert!(!workspace.is_loaded());
         let snapshot = analyzer.update(&mut workspace).0;
         let names: Vec<_> = snapshot.stacks.iter().map(|it| &*it.name).collect();
         assert_eq!(names, ["b"]);
@@ -602,7 +602,7 @@ resource "aws_vpc" "v" {}
         workspace.close_document(&path);
 
         workspace.load_all();
-        assert!(workspace.has_all_states());
+        assert!(workspace.is_loaded());
         let (snapshot, diff) = analyzer.update(&mut workspace);
         assert!(diff.stack_list_changed);
         assert_eq!(snapshot.stacks.len(), 2);

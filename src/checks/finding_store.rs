@@ -92,6 +92,11 @@ struct FileCommit {
 }
 
 impl FindingStore {
+    /// Whether the source had or has findings. Few do.
+    pub(super) fn is_changed_by(&self, (source, findings): &(FindingSource, Vec<Finding>)) -> bool {
+        !findings.is_empty() || self.files_of_source.contains_key(source)
+    }
+
     /// Replaces all findings of a source.
     pub(super) fn replace(&mut self, source: &FindingSource, findings: Vec<Finding>) {
         for path in self.files_of_source.remove(source).unwrap_or_default() {

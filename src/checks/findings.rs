@@ -18,11 +18,13 @@ use super::finding_cache::{FindingCache, cached};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::{MergedFindings, Reporter, StackFindings};
-use super::{ALL, Check, CheckScope, Finding, state_age};
+use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
 
 /// All findings of a workspace.
 pub struct Findings {
     settings: Settings,
+    /// The checks that the settings leave on.
+    checks: Vec<&'static Check>,
     store: FindingStore,
     merged: MergedFindings,
     /// Objects and states that changed since the last [`Self::update_cross_stack`].
@@ -62,8 +64,10 @@ impl Findings {
     }
 
     fn empty(snapshot: &Snapshot, editor: &Settings) -> Self {
+        let settings = Settings::merged(snapshot, editor);
         Self {
-            settings: Settings::merged(snapshot, editor),
+            checks: enabled_checks(&settings).collect(),
+            settings,
             store: FindingStore::default(),
             merged: MergedFindings::default(),
             pending_keys: BTreeSet::new(),
@@ -90,7 +94,7 @@ impl Findings {
         editor: &Settings,
     ) {
         let settings = Settings::merged(snapshot, editor);
-        if !settings.has_same_checks(&self.settings) {
+        if !settings.has_same_checks(&self.settings, CHECK_CODES) {
             let before = std::mem::replace(self, Self::new(snapshot, editor));
             self.store.mark_differences(before.store);
         } else {
@@ -150,15 +154,15 @@ impl Findings {
         let paths: Vec<_> = paths.filter(|it| is_editable(it)).collect();
         self.check_files_alone(snapshot, &paths);
         let check_file = |path: Arc<Path>| {
+            let is_checked = is_checked_alone(snapshot, &path);
             let findings = self.run_checks(snapshot, |scope| match scope {
-                CheckScope::File(check) if is_checked_alone(snapshot, &path) => {
-                    check(snapshot, &path)
-                }
+                CheckScope::File(check) if is_checked => check(snapshot, &path),
                 _ => Vec::new(),
             });
             (FindingSource::File(path), findings)
         };
-        let findings = paths.into_par_iter().map(check_file).collect();
+        let findings = paths.into_par_iter().map(check_file);
+        let findings = findings.filter(|it| self.store.is_changed_by(it)).collect();
         self.store_all(findings);
     }
 
@@ -167,10 +171,12 @@ impl Findings {
     fn check_files_alone(&mut self, snapshot: &Snapshot, paths: &[Arc<Path>]) {
         let check_file = |path: &Arc<Path>| {
             let mut findings = StackFindings::new(None);
-            for check in enabled_checks(&self.settings) {
+            let file = snapshot
+                .file(path)
+                .filter(|_| is_checked_alone(snapshot, path));
+            for check in &self.checks {
                 if let CheckScope::StackOrFile(_, run) = check.scope
-                    && let Some(file) = snapshot.file(path)
-                    && is_checked_alone(snapshot, path)
+                    && let Some(file) = file
                 {
                     findings.code = check.code;
                     run(snapshot, file)
@@ -180,7 +186,8 @@ impl Findings {
             }
             (Reporter::File(path.clone()), findings)
         };
-        let by_file = paths.par_iter().map(check_file).collect();
+        let by_file = paths.par_iter().map(check_file);
+        let by_file = by_file.filter(|it| self.merged.is_changed_by(it)).collect();
         self.merge_and_store(snapshot, by_file);
     }
 
@@ -196,7 +203,7 @@ impl Findings {
             let Some(planned) = snapshot.stacks.get(stack) else {
                 return findings;
             };
-            for check in enabled_checks(&self.settings) {
+            for check in &self.checks {
                 if let CheckScope::Stack(run) | CheckScope::StackOrFile(run, _) = check.scope {
                     findings.code = check.code;
                     run(snapshot, stack, &mut findings);
@@ -247,12 +254,13 @@ impl Findings {
                 (CheckScope::Shared(run), _) => run(snapshot, &key),
                 _ => Vec::new(),
             };
-            let run_all = || enabled_checks(&self.settings).flat_map(run).collect();
+            let run_all = || self.checks.iter().copied().flat_map(run).collect();
             let findings = cached(cache, |it| it.shared_key(&key), run_all);
             let findings = self.apply_settings(snapshot, findings);
             (FindingSource::Shared(key), findings)
         };
-        let findings = keys.into_par_iter().map(check_key).collect();
+        let findings = keys.into_par_iter().map(check_key);
+        let findings = findings.filter(|it| self.store.is_changed_by(it)).collect();
         self.store_all(findings);
     }
 
@@ -276,7 +284,7 @@ impl Findings {
         snapshot: &Snapshot,
         run: impl Fn(&CheckScope) -> Vec<Finding>,
     ) -> Vec<Finding> {
-        let findings = enabled_checks(&self.settings).flat_map(|check| run(&check.scope));
+        let findings = self.checks.iter().flat_map(|check| run(&check.scope));
         self.apply_settings(snapshot, findings.collect())
     }
 

@@ -198,6 +198,11 @@ pub(super) struct MergedFindings {
 }
 
 impl MergedFindings {
+    /// Whether the stack or file had or has verdicts. Few files do.
+    pub(super) fn is_changed_by(&self, (reporter, findings): &(Reporter, StackFindings)) -> bool {
+        !findings.verdicts.is_empty() || self.keys_by_reporter.contains_key(reporter)
+    }
+
     /// Replaces the findings of a stack or file. Returns the keys whose merged finding may have
     /// changed.
     pub(super) fn replace(

@@ -20,6 +20,9 @@ use super::state_owners::StateUsers;
 use super::table::{ClaimEntry, ClaimTable, SortedEntries, object_hash};
 use super::{DuplicateGroup, ObjectKey, Overlap, SharedKey, StackDependency, StackFacts};
 
+/// Fewer objects are not worth another thread.
+const OBJECTS_PER_TASK: usize = 64;
+
 /// The facts of all stacks, and the duplicates and dependencies between them.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct ClaimIndex {
@@ -124,10 +127,8 @@ impl ClaimIndex {
     }
 
     fn apply_changes(&mut self, changes: &[FactsChange], diff: &mut ClaimIndexDiff) {
-        let (old, new) = rayon::join(
-            || DifferingUses::new(changes.iter().map(|change| (&change.old, &change.new))),
-            || DifferingUses::new(changes.iter().map(|change| (&change.new, &change.old))),
-        );
+        let old = DifferingUses::new(changes, |change| (&change.old, &change.new));
+        let new = DifferingUses::new(changes, |change| (&change.new, &change.old));
         let before = self.clone();
         self.entries.replace(&old.entries, &new.entries);
         let mut readers = BTreeSet::new();
@@ -142,7 +143,9 @@ impl ClaimIndex {
         }
         let mut objects = before.relevant_objects(old);
         objects.append(&mut self.relevant_objects(new));
-        let updates = Vec::from_iter(&objects).into_par_iter().with_min_len(64);
+        let updates = Vec::from_iter(&objects)
+            .into_par_iter()
+            .with_min_len(OBJECTS_PER_TASK);
         let updates = updates.map(|key| (key, self.examine_object(key)));
         for (key, update) in updates.collect::<Vec<_>>() {
             readers.extend(&update.readers);
@@ -159,9 +162,17 @@ impl ClaimIndex {
 
     /// Leaves out the objects that have only one use and stay. These are nearly all.
     fn relevant_objects(&self, uses: DifferingUses) -> BTreeSet<ObjectKey> {
-        let shared = self.entries.filter_shared(&uses.entries).into_iter();
-        let shared = shared.flat_map(|entry| self.facts(entry.stack).uses_of_row(entry.row));
-        shared.map(ObjectUse::key).chain(uses.removed).collect()
+        let shared = self.entries.filter_shared(&uses.entries).into_par_iter();
+        let shared = shared
+            .with_min_len(OBJECTS_PER_TASK)
+            .flat_map_iter(|entry| {
+                let uses = self.facts(entry.stack).uses_of_row(entry.row);
+                uses.iter().map(ObjectUse::key)
+            });
+        let mut keys: Vec<_> = shared.collect();
+        keys.extend(uses.removed);
+        keys.dedup();
+        keys.into_iter().collect()
     }
 
     fn examine_object(&self, key: &ObjectKey) -> ObjectUpdate {
@@ -234,15 +245,15 @@ struct DifferingUses {
 }
 
 impl DifferingUses {
-    fn new<'a>(pairs: impl Iterator<Item = (&'a OptionalFacts, &'a OptionalFacts)>) -> Self {
-        let (mut entries, mut removed) = (Vec::new(), Vec::new());
-        for (facts, other) in pairs.filter_map(|(facts, other)| Some((facts.as_ref()?, other))) {
-            // With another state, each use may have another result.
-            let other = other.as_ref().filter(|other| other.state == facts.state);
-            let rows = facts.objects.chunk_by(|a, b| a.row == b.row);
-            let rows =
-                rows.filter(|uses| other.is_none_or(|it| it.uses_of_row(uses[0].row) != *uses));
-            for object in rows.flatten() {
+    /// `select` returns the facts with the uses, and the other facts.
+    fn new(
+        changes: &[FactsChange],
+        select: fn(&FactsChange) -> (&OptionalFacts, &OptionalFacts),
+    ) -> Self {
+        let by_stack = changes.par_iter().map(select).filter_map(|(facts, other)| {
+            let facts = facts.as_deref()?;
+            let (mut entries, mut removed) = (Vec::new(), Vec::new());
+            for object in differing_uses(facts, other.as_deref()) {
                 let resource_type = &object.address.resource_type;
                 entries.push(ClaimEntry {
                     hash: object_hash(&object.id, object.realm.as_ref(), resource_type),
@@ -252,12 +263,25 @@ impl DifferingUses {
                 });
                 removed.extend(removes_object(object).then(|| object.key()));
             }
-        }
+            Some((entries, removed))
+        });
+        let (entries, removed): (Vec<_>, Vec<_>) = by_stack.unzip();
         Self {
-            entries: SortedEntries::new(entries),
-            removed,
+            entries: SortedEntries::new(entries.concat()),
+            removed: removed.concat(),
         }
     }
+}
+
+fn differing_uses<'a>(
+    facts: &'a StackFacts,
+    other: Option<&'a StackFacts>,
+) -> impl Iterator<Item = &'a ObjectUse> {
+    // With another state, each use may have another result.
+    let other = other.filter(|other| other.state == facts.state);
+    let rows = facts.objects.chunk_by(|a, b| a.row == b.row);
+    rows.filter(move |uses| other.is_none_or(|other| other.uses_of_row(uses[0].row) != *uses))
+        .flatten()
 }
 
 #[cfg(test)]

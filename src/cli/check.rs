@@ -176,13 +176,14 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         super::messages::print_rendered(&read.stats.to_string());
     }
     arguments.check_states(&read.snapshot)?;
-    // The process ends now, which frees the memory much faster.
-    std::mem::forget(read);
     let threshold = arguments.fail_on.severity();
     let fails = |finding: &Finding| threshold.is_some_and(|least| finding.severity >= least);
+    let has_failure = findings.iter().any(fails);
+    // The process ends now, which frees the memory much faster.
+    std::mem::forget((read, findings));
     Ok(if has_write_errors {
         ExitCode::from(2)
-    } else if findings.iter().any(fails) {
+    } else if has_failure {
         ExitCode::from(1)
     } else {
         ExitCode::SUCCESS

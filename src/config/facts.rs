@@ -22,6 +22,8 @@ pub(super) struct ModuleFacts {
     pub(super) provider_sources: BTreeMap<Box<str>, Option<Box<str>>>,
     /// Whether `required_providers` has no syntax error, so that `provider_sources` is complete.
     pub(super) has_all_sources: bool,
+    /// The literal constraints in `required_version`.
+    pub(super) required_versions: Vec<Box<str>>,
     /// The calls whose source or version is no literal, by name.
     pub(super) computed_sources: BTreeMap<Box<str>, ComputedSource>,
     /// For each module call, in the order of their names.
@@ -45,6 +47,9 @@ impl ModuleFacts {
         for block in settings {
             let body = block.parse_body_uncached();
             self.has_all_sources &= body.errors.is_empty();
+            let version = body.attribute("required_version");
+            self.required_versions
+                .extend(version.and_then(|it| literal_text(it)));
             for required in body.blocks("required_providers") {
                 self.has_all_sources &= required.body.errors.is_empty();
                 for provider in &required.body.attributes {

@@ -163,7 +163,7 @@ impl ConfigFile {
     pub fn main_syntax_errors(&self) -> impl Iterator<Item = (SyntaxError, Span)> {
         let block_id = |error: &SyntaxError| self.block_at(error.span().start).map(|it| it.id);
         let mut errors = self.syntax_errors();
-        if self.source().text().contains('\0') {
+        if !errors.is_empty() && self.source().text().contains('\0') {
             // An encrypted or compressed file has one error.
             errors = errors.get(..1).unwrap_or_default();
         }
@@ -384,6 +384,11 @@ impl ConfigFile {
     /// Whether the file may have a gantrycd tag, perhaps misspelt.
     pub fn mentions_gantrycd(&self) -> bool {
         self.mentions.contains(Topic::Tag)
+    }
+
+    /// Whether the file may have a `backend` block. In JSON, escapes can hide the word.
+    pub(crate) fn may_have_backend(&self) -> bool {
+        self.mentions.contains(Topic::Backend) || self.syntax().is_none()
     }
 
     /// Whether the file may take values from a YAML or JSON file.

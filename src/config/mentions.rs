@@ -15,10 +15,11 @@ pub(super) enum Topic {
     AllowComment,
     /// Values from a YAML or JSON file.
     DecodedData,
+    Backend,
 }
 
 /// At one position, only the first word that matches counts.
-const WORDS: [(&str, &[Topic]); 10] = [
+const WORDS: [(&str, &[Topic]); 11] = [
     // An `allow` comment must not change how tags are planned.
     ("antrycd-ls:", &[Topic::AllowComment]),
     (IDENTITY_TAG, &[Topic::Tag, Topic::IgnoreComment]),
@@ -30,6 +31,7 @@ const WORDS: [(&str, &[Topic]); 10] = [
     ("GNORE", &[Topic::IgnoreComment]),
     ("yamldecode", &[Topic::DecodedData]),
     ("jsondecode", &[Topic::DecodedData]),
+    ("backend", &[Topic::Backend]),
 ];
 
 static SEARCHER: LazyLock<AhoCorasick> = LazyLock::new(|| {

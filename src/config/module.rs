@@ -449,11 +449,8 @@ impl Module {
     }
 
     /// The constraints in `required_version`.
-    pub fn required_versions(&self) -> impl Iterator<Item = String> {
-        self.settings.iter().filter_map(|block| {
-            let body = block.parse_body_uncached();
-            Some(body.attribute("required_version")?.literal()?.0.to_owned())
-        })
+    pub fn required_versions(&self) -> impl Iterator<Item = &str> {
+        self.facts.required_versions.iter().map(|it| &**it)
     }
 
     /// The `backend` or `cloud` block.

@@ -1,10 +1,11 @@
 //! Whether code lenses and inlay hints have changed, so that the client must request them again.
 
+use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
 use crate::analysis::{Snapshot, SnapshotDiff};
-use crate::checks::FindingsByFile;
+use crate::checks::{Finding, FindingsByFile};
 use crate::claims::SharedKey;
 use crate::plan::Stack;
 
@@ -72,18 +73,29 @@ impl UnsentChanges {
 
 /// The files and texts of the lenses that name harm, as the client has them.
 #[derive(Default)]
-pub(super) struct SentHeadlines(Vec<(Arc<Path>, String)>);
+pub(super) struct SentHeadlines {
+    by_file: HashMap<Arc<Path>, Vec<String>>,
+    /// The files whose findings changed since the last update.
+    changed_files: Vec<Arc<Path>>,
+}
 
 impl SentHeadlines {
+    pub(super) fn add_changed_files(&mut self, files: &BTreeSet<Arc<Path>>) {
+        self.changed_files.extend(files.iter().cloned());
+    }
+
     /// Returns whether they have changed.
     pub(super) fn update(&mut self, findings: &FindingsByFile) -> bool {
-        let headlines = findings.all().filter_map(|finding| {
-            Some((
-                finding.location.path.clone(),
-                finding.headline()?.to_owned(),
-            ))
-        });
-        std::mem::replace(&mut self.0, headlines.collect()) != self.0
+        let mut has_changed = false;
+        for path in std::mem::take(&mut self.changed_files) {
+            let headlines = findings.in_file(&path).filter_map(Finding::headline);
+            let headlines = Vec::from_iter(headlines.map(str::to_owned));
+            has_changed |= headlines != self.by_file.remove(&path).unwrap_or_default();
+            if !headlines.is_empty() {
+                self.by_file.insert(path, headlines);
+            }
+        }
+        has_changed
     }
 }
 

@@ -22,6 +22,7 @@ mod document;
 mod editor_settings;
 mod explain;
 mod file_watcher;
+mod finding_totals;
 mod graph;
 mod help_pages;
 mod init_notice;

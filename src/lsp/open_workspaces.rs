@@ -127,9 +127,11 @@ impl OpenWorkspaces {
                 result
                     .stale_decorations
                     .merge(open_workspace.unsent_changes.take(&view.snapshot));
-                result.stale_decorations.lenses |=
-                    open_workspace.sent_headlines.update(findings.by_file());
-                result.changed_files.extend(findings.take_changed());
+                let headlines = &mut open_workspace.sent_headlines;
+                let mut changed = findings.take_changed();
+                headlines.add_changed_files(&changed);
+                result.stale_decorations.lenses |= headlines.update(findings.by_file());
+                result.changed_files.append(&mut changed);
                 open_workspace.view = Some(Arc::new(WorkspaceView::new(&view.snapshot, findings)));
             }
         }
@@ -242,16 +244,21 @@ impl OpenWorkspaces {
 }
 
 impl OpenWorkspace {
-    /// Reads the configuration of a workspace. States are loaded later, those of open files first.
+    /// Reads the stacks of open files. The others are loaded later.
     fn open(session: &Session, root: &Path) -> Self {
         let registry = Arc::new(IdentityRegistry::built_in());
         let progress = session.loading.progress.clone();
-        let mut workspace = Workspace::open_without_states(root, registry, progress);
+        // The client may open documents while the files are read.
+        let open_directories = || {
+            let documents = session.documents.iter();
+            documents
+                .filter_map(|it| Some(it.key().parent()?.to_path_buf()))
+                .collect()
+        };
+        let mut workspace = Workspace::list(root, registry, progress);
+        workspace.read_configuration_for(open_directories());
         workspace.use_cache();
-        let documents = session.documents.iter();
-        let directories =
-            documents.filter_map(|document| Some(document.key().parent()?.to_path_buf()));
-        workspace.load_first(directories.collect());
+        workspace.load_first(open_directories());
         Self {
             workspace,
             analyzer: Analyzer::default(),
@@ -279,10 +286,10 @@ impl OpenWorkspace {
         result: &mut AnalysisResult,
     ) {
         let settings = &all.editor_settings;
-        if !self.workspace.has_all_states() && self.view.is_some() {
+        if !self.workspace.is_loaded() && self.view.is_some() {
             self.workspace.load_some(STATES_PER_RUN);
         }
-        if !self.workspace.has_all_states() {
+        if !self.workspace.is_loaded() {
             all.is_partial = true;
             if self.view.is_none() || !result.edited_documents.is_empty() {
                 let (snapshot, _) = self.analyzer.update(&mut self.workspace);
@@ -295,6 +302,7 @@ impl OpenWorkspace {
         }
         let (snapshot, diff) = self.analyzer.update(&mut self.workspace);
         result.stacks_changed |= diff.affects_stacks();
+        let is_first = self.findings.is_none();
         let findings = if let Some(findings) = &mut self.findings {
             findings.update_single_stack(&snapshot, &diff, settings);
             if diff != SnapshotDiff::default() {
@@ -308,13 +316,15 @@ impl OpenWorkspace {
             result.all_files_changed = true;
             result.stale_decorations = StaleDecorations::ALL;
             let cache = self.workspace.cache.take();
-            let findings = self
-                .findings
-                .insert(check_first(&snapshot, settings, cache));
-            self.sent_headlines.update(findings.by_file());
-            findings
+            self.findings
+                .insert(check_first(&snapshot, settings, cache))
         };
-        result.changed_files.extend(findings.take_changed());
+        let mut changed = findings.take_changed();
+        self.sent_headlines.add_changed_files(&changed);
+        if is_first {
+            self.sent_headlines.update(findings.by_file());
+        }
+        result.changed_files.append(&mut changed);
         self.view = Some(Arc::new(WorkspaceView::new(&snapshot, findings)));
     }
 }

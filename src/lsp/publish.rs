@@ -12,6 +12,7 @@ use tower_lsp::ls_types::request::{
 use tower_lsp::ls_types::{Diagnostic, MessageType};
 
 use super::document::Document;
+use super::finding_totals::FindingTotals;
 use super::open_workspaces::AnalysisResult;
 use super::preview;
 use super::session::Session;
@@ -25,6 +26,7 @@ pub(super) struct Publisher {
     diagnostic_refresh: RefreshRequest,
     lens_refresh: RefreshRequest,
     hint_refresh: RefreshRequest,
+    totals: FindingTotals,
     logged_findings: BTreeSet<String>,
     logged_warnings: BTreeSet<String>,
     status: StatusReporter,
@@ -45,6 +47,7 @@ impl Publisher {
             diagnostic_refresh: RefreshRequest::new::<WorkspaceDiagnosticRefresh>(&session.client),
             lens_refresh: RefreshRequest::new::<CodeLensRefresh>(&session.client),
             hint_refresh: RefreshRequest::new::<InlayHintRefreshRequest>(&session.client),
+            totals: FindingTotals::default(),
             logged_findings: BTreeSet::new(),
             logged_warnings: BTreeSet::new(),
             status: StatusReporter::default(),
@@ -55,9 +58,11 @@ impl Publisher {
         let (view, capabilities) = (&result.view, session.capabilities());
         let mut files = result.changed_files.clone();
         if result.all_files_changed {
-            files.extend(self.published.keys().cloned());
             let with_findings = view.workspaces.iter().flat_map(|it| it.findings.files());
-            files.extend(with_findings.map(|(path, _)| path.clone()));
+            let paths = with_findings
+                .map(|(path, _)| path)
+                .chain(self.published.keys());
+            files.append(&mut paths.cloned().collect());
         }
         if !capabilities.pull_diagnostics {
             for path in &files {
@@ -73,14 +78,18 @@ impl Publisher {
         if result.stale_decorations.hints && capabilities.refreshes_hints {
             self.hint_refresh.send();
         }
-        let findings = view
-            .findings_without_source()
-            .map(|finding| finding.message());
-        log_new(session, &mut self.logged_findings, findings.collect());
+        self.totals.update(result);
+        log_new(
+            session,
+            &mut self.logged_findings,
+            self.totals.unshown_messages(),
+        );
         if let Some(warnings) = &result.warnings {
             log_new(session, &mut self.logged_warnings, warnings.clone());
         }
-        self.status.report(session, result).await;
+        self.status
+            .report(session, result, self.totals.counts)
+            .await;
     }
 
     async fn publish_diagnostics(

@@ -5,8 +5,7 @@ use std::time::UNIX_EPOCH;
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types::notification::Notification;
 
-use crate::checks::Severity;
-
+use super::finding_totals::FindingCounts;
 use super::open_workspaces::AnalysisResult;
 use super::organization_index::IndexStatus;
 use super::session::Session;
@@ -47,12 +46,19 @@ pub(super) struct StatusReporter {
 
 impl StatusReporter {
     /// Sends the status if it changed.
-    pub(super) async fn report(&mut self, session: &Session, result: &AnalysisResult) {
+    pub(super) async fn report(
+        &mut self,
+        session: &Session,
+        result: &AnalysisResult,
+        counts: FindingCounts,
+    ) {
         if !session.capabilities().shows_status {
             return;
         }
         self.tree_revision += u64::from(result.stacks_changed);
         let status = WorkspaceStatus {
+            errors: counts.errors,
+            warnings: counts.warnings,
             index: session.index.status(),
             ..WorkspaceStatus::new(&result.view, self.tree_revision)
         };
@@ -90,16 +96,6 @@ impl WorkspaceStatus {
                 .filter_map(|state| state.modified)
                 .chain(oldest)
                 .min();
-            // findings in other files are in the log
-            let files = workspace.findings.files();
-            let files = files.filter(|(path, _)| snapshot.source(path).is_some());
-            for finding in files.flat_map(|(_, findings)| findings) {
-                match finding.severity_in_editor() {
-                    Severity::Error => status.errors += 1,
-                    Severity::Warning => status.warnings += 1,
-                    Severity::Information | Severity::Hint => {}
-                }
-            }
         }
         let oldest = oldest.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
         status.oldest_state = oldest.map(|duration| duration.as_secs());

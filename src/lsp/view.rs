@@ -71,19 +71,6 @@ impl AnalysisView {
         }
         diagnostics
     }
-
-    /// Findings in files that editors do not show, such as states. Unread files are left out, because
-    /// the warnings of the workspace name them.
-    pub(super) fn findings_without_source(&self) -> impl Iterator<Item = &Finding> {
-        self.workspaces.iter().flat_map(|workspace| {
-            let files = workspace.findings.files();
-            let snapshot = &workspace.snapshot;
-            let files = files.filter(|(path, _)| {
-                snapshot.source(path).is_none() && !snapshot.unread_paths.contains_key(*path)
-            });
-            files.flat_map(|(_, findings)| findings).map(Arc::as_ref)
-        })
-    }
 }
 
 /// A configuration file, in the workspace that it belongs to.

@@ -22,7 +22,7 @@ pub struct Stacks {
 }
 
 impl Stacks {
-    pub(crate) fn new(sorted: Vec<Arc<LazyStack>>) -> Self {
+    fn new(sorted: Vec<Arc<LazyStack>>) -> Self {
         debug_assert!(sorted.is_sorted_by(|a, b| a.id < b.id));
         let positions = sorted.iter().map(|stack| stack.id).zip(0..);
         Self {
@@ -30,6 +30,24 @@ impl Stacks {
             sorted: sorted.into(),
             planned: Arc::default(),
         }
+    }
+
+    /// Like [`Self::new`]. It shares the positions if the ids are the same.
+    pub(crate) fn updated(&self, sorted: Vec<Arc<LazyStack>>) -> Self {
+        let is_same =
+            |(a, b): (&Arc<LazyStack>, &Arc<LazyStack>)| Arc::ptr_eq(a, b) || a.id == b.id;
+        if sorted.len() != self.len() || !sorted.iter().zip(self.iter_lazy()).all(is_same) {
+            return Self::new(sorted);
+        }
+        Self {
+            positions: self.positions.clone(),
+            sorted: sorted.into(),
+            planned: Arc::default(),
+        }
+    }
+
+    pub(crate) fn has_same_ids(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.positions, &other.positions) || self.ids().eq(other.ids())
     }
 
     pub fn len(&self) -> usize {

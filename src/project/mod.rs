@@ -9,6 +9,7 @@ pub(crate) mod discover;
 mod disk;
 mod downloaded_modules;
 mod external;
+mod first_stacks;
 mod given_plans;
 mod input_digest;
 mod input_sources;
@@ -132,6 +133,8 @@ pub struct Workspace {
     unread_states: Vec<(Arc<Path>, Option<StateFile>)>,
     /// Stacks in these directories are loaded first.
     pub(crate) priority_directories: BTreeSet<PathBuf>,
+    /// While this is set, only the modules in these directories are read.
+    first_modules: Option<BTreeSet<PathBuf>>,
     /// State files that `local` backends name.
     local_backend_files: BTreeSet<PathBuf>,
     pub(crate) manifests: BTreeMap<PathBuf, (Option<FileStamp>, Arc<Manifest>)>,
@@ -202,6 +205,17 @@ impl Workspace {
         registry: Arc<IdentityRegistry>,
         progress: Arc<Progress>,
     ) -> Self {
+        let mut workspace = Self::list(root, registry, progress);
+        workspace.read_configuration_for(BTreeSet::new());
+        workspace
+    }
+
+    /// Only lists the files. [`Self::read_configuration_for`] must follow.
+    pub(crate) fn list(
+        root: &Path,
+        registry: Arc<IdentityRegistry>,
+        progress: Arc<Progress>,
+    ) -> Self {
         let mut workspace = Self {
             root: normalize(root).into(),
             registry,
@@ -213,6 +227,7 @@ impl Workspace {
             states: BTreeMap::new(),
             unread_states: Vec::new(),
             priority_directories: BTreeSet::new(),
+            first_modules: None,
             local_backend_files: BTreeSet::new(),
             manifests: BTreeMap::new(),
             schemas: SchemaCache::default(),
@@ -227,9 +242,6 @@ impl Workspace {
             pending_changes: PendingChanges::default(),
         };
         workspace.reload_listing();
-        workspace.reload_config_files();
-        workspace.evaluate_units();
-        workspace.list_states();
         workspace
     }
 

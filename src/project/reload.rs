@@ -57,7 +57,7 @@ impl Workspace {
                 || self.listing.has_new_target(&self.root, path)
                 || self.states.contains_key(&**path) && path.is_symlink()
         };
-        if !self.has_all_states() || paths.iter().any(needs_walk) {
+        if !self.is_loaded() || paths.iter().any(needs_walk) {
             self.reload();
             return true;
         }
@@ -174,6 +174,7 @@ impl Workspace {
             .listing
             .config_files
             .iter()
+            .filter(|path| !self.is_deferred(path))
             .map(|path| {
                 let old = old_entries.remove(&**path);
                 (Arc::<Path>::from(&**path), old)
@@ -262,47 +263,30 @@ impl Workspace {
         self.progress.add_time(Phase::Listing, start);
     }
 
-    /// Whether all states are loaded.
-    pub(crate) fn has_all_states(&self) -> bool {
-        self.unread_states.is_empty()
+    /// Whether all modules and all states are loaded.
+    pub(crate) fn is_loaded(&self) -> bool {
+        self.first_modules.is_none() && self.unread_states.is_empty()
     }
 
-    /// Loads the states of the stacks in these directories first. Until the others are loaded, a
-    /// snapshot has only these stacks, and only files that no other stack can use.
-    pub(crate) fn load_first(&mut self, directories: BTreeSet<PathBuf>) {
-        self.priority_directories = directories;
-        let unread = std::mem::take(&mut self.unread_states);
-        // These files may belong to any stack.
-        let link_targets = self.listing.state_links.targets();
-        let is_first = |path: &Path| {
-            self.listing.inventories.contains(path)
-                || link_targets.contains(path)
-                || self.external_files.files.contains_key(path)
-                || self.local_backend_files.contains(path)
-                || path
-                    .ancestors()
-                    .any(|it| self.priority_directories.contains(it))
-        };
-        let (first, rest) = unread.into_iter().partition(|(path, _)| is_first(path));
-        self.unread_states = rest;
-        self.load_states(first);
-    }
-
-    /// Loads all remaining states.
+    /// Loads all remaining modules and states.
     pub fn load_all(&mut self) {
-        while !self.has_all_states() {
+        while !self.is_loaded() {
             self.load_some(usize::MAX);
         }
     }
 
-    /// Loads at most `limit` of the remaining states.
+    /// Loads the remaining modules, and at most `limit` of the remaining states.
     pub(crate) fn load_some(&mut self, limit: usize) {
+        if self.first_modules.take().is_some() {
+            self.reload_config_files();
+            self.list_states();
+        }
         let from = self.unread_states.len().saturating_sub(limit);
         let next_states = self.unread_states.split_off(from);
         self.load_states(next_states);
     }
 
-    fn load_states(&mut self, states: Vec<(Arc<Path>, Option<StateFile>)>) {
+    pub(super) fn load_states(&mut self, states: Vec<(Arc<Path>, Option<StateFile>)>) {
         let start = Instant::now();
         let loaded: Vec<_> = states
             .into_par_iter()
@@ -321,6 +305,7 @@ impl Workspace {
 
     pub(super) fn local_backend_paths(&self) -> BTreeSet<PathBuf> {
         let files = self.config_files.values().filter_map(|it| it.file());
+        let files = files.filter(|file| file.may_have_backend());
         let settings = Vec::from_iter(files).into_par_iter().flat_map_iter(|file| {
             let settings = file.blocks().filter(|block| block.keyword == "terraform");
             Vec::from_iter(settings.map(|it| BlockRef::new(file, it.id)))
@@ -340,7 +325,7 @@ impl Workspace {
         paths
     }
 
-    fn read_module(&self, directory: &Path) -> Module {
+    pub(super) fn read_module(&self, directory: &Path) -> Module {
         let below = self.config_files.range(Arc::<Path>::from(directory)..);
         let files = below
             .take_while(|(path, _)| path.starts_with(directory))

@@ -6,6 +6,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
 use std::sync::Arc;
 
+use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::config::BackendConfig;
@@ -32,7 +33,7 @@ pub(crate) struct StateIdentity {
     lineage: Option<Box<str>>,
     /// Whether recorded rows or a real plan show that the stack is applied.
     is_applied: bool,
-    /// The directories of its modules. Empty for a stack without configuration.
+    /// The directories of its modules, each once. Empty for a stack without configuration.
     modules: Box<[Arc<Path>]>,
     origin: StackOrigin,
 }
@@ -84,6 +85,9 @@ impl StateIdentity {
     pub(crate) fn new(stack: &StackInput, address: Option<StateAddress>) -> Self {
         let state = stack.stored_state().or(stack.state.as_ref());
         let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+        let mut seen = FxHashSet::default();
+        let modules = nodes.filter(|node| seen.insert(Arc::as_ptr(&node.module)));
+        let modules = modules.map(|node| node.module.directory.clone());
         Self {
             stack: stack.id,
             directory: stack.directory.clone(),
@@ -95,7 +99,7 @@ impl StateIdentity {
             file: state.map(|state| state.path.clone()),
             lineage: state.and_then(|state| state.file.lineage.clone()),
             is_applied: stack.records().len() > 0 || stack.plan.is_some(),
-            modules: nodes.map(|node| node.module.directory.clone()).collect(),
+            modules: modules.collect(),
             origin: stack.origin.clone(),
         }
     }

@@ -17,9 +17,9 @@ impl Workspace {
     /// Evaluates the units whose files have changed. Lists the states again if a unit names another.
     pub(crate) fn update_units(&mut self) {
         if self.evaluate_units() && self.local_backend_paths() != self.local_backend_files {
-            let had_all_states = self.has_all_states();
+            let was_loaded = self.is_loaded();
             self.list_states();
-            if had_all_states {
+            if was_loaded {
                 self.load_all();
             }
         }

@@ -87,9 +87,17 @@ impl Settings {
     }
 
     /// Whether both settings lead to the same findings.
-    pub fn has_same_checks(&self, other: &Settings) -> bool {
-        let checks = |settings: &Settings| settings.values.as_object()?.get("checks").cloned();
-        self.states.max_age_days == other.states.max_age_days && checks(self) == checks(other)
+    pub fn has_same_checks(&self, other: &Settings, codes: &[&str]) -> bool {
+        let is_same = |code: &&str| self.written_check(code) == other.written_check(code);
+        self.states.max_age_days == other.states.max_age_days && codes.iter().all(is_same)
+    }
+
+    fn written_check(&self, code: &str) -> Option<&hcl::Value> {
+        self.values
+            .as_object()?
+            .get("checks")?
+            .as_object()?
+            .get(code)
     }
 
     /// Whether both settings lead to the same code lenses and inlay hints.

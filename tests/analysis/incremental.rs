@@ -296,11 +296,11 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
         _ = writeln!(out, "    {:?}", snapshot.dependencies_on(row));
     }
     for it in &stack.resource_configs {
-        let served = it.provider_block.as_ref().map(|it| it.block().header);
+        let served = it.provider.block.as_ref().map(|it| it.block().header);
         _ = writeln!(
             out,
             "  {:?} {:?} {:?} {:?}",
-            it.resource_id, it.own_tags, it.default_tags, served
+            it.resource_id, it.own_tags, it.provider.default_tags, served
         );
     }
     for it in &stack.provider_configs {

@@ -103,7 +103,7 @@ pub(crate) fn can_forget(stack: &Stack) -> bool {
         .into_iter()
         .flat_map(|it| it.required_versions());
     stack.tool().is_none_or(StackTool::can_forget)
-        && required.all(|constraint| StackTool::may_forget_with(stack.tool(), &constraint))
+        && required.all(|constraint| StackTool::may_forget_with(stack.tool(), constraint))
 }
 
 pub(crate) fn removed_block(from: &str) -> String {

@@ -63,6 +63,7 @@ use std::sync::Arc;
 
 use petgraph::algo::{astar, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
+use rustc_hash::FxBuildHasher;
 
 use crate::analysis::Snapshot;
 use crate::checks::{
@@ -100,8 +101,9 @@ struct Cycles<'a> {
 }
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let planned = Cycles::new(snapshot, Timing::is_planned);
-    let recorded = Cycles::new(snapshot, Timing::is_recorded);
+    let candidates = find_candidates(snapshot);
+    let planned = Cycles::new(&candidates, Timing::is_planned);
+    let recorded = Cycles::new(&candidates, Timing::is_recorded);
     let pairs = planned.pairs.keys().chain(recorded.pairs.keys());
     let readers: BTreeSet<_> = pairs.map(|(reader, _)| *reader).collect();
     let mut dependencies: Vec<_> = readers
@@ -132,14 +134,21 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
+/// The dependencies of the stacks that are on a cycle, if their timing does not count. These are few.
+fn find_candidates(snapshot: &Snapshot) -> Vec<&StackDependency> {
+    let all = snapshot.dependencies();
+    let mut all = Vec::from_iter(all.filter(|it| !it.reads_unfetched_workspace));
+    let pairs = Vec::from_iter(all.iter().copied().map(stack_pair));
+    let members = BTreeSet::from_iter(find_cycles(&pairs).into_iter().flatten());
+    all.retain(|dependency| members.contains(&dependency.reader.stack));
+    all
+}
+
 impl<'a> Cycles<'a> {
     /// Finds the cycles among the dependencies whose timing passes `is_included`.
-    fn new(snapshot: &'a Snapshot, is_included: fn(Timing) -> bool) -> Self {
+    fn new(dependencies: &[&'a StackDependency], is_included: fn(Timing) -> bool) -> Self {
         let mut pairs = BTreeMap::new();
-        let dependencies = snapshot
-            .dependencies()
-            .filter(|it| !it.reads_unfetched_workspace);
-        for dependency in dependencies.filter(|it| is_included(it.timing)) {
+        for &dependency in dependencies.iter().filter(|it| is_included(it.timing)) {
             let known = pairs.entry(stack_pair(dependency)).or_insert(dependency);
             if known.timing != Timing::Always && dependency.timing == Timing::Always {
                 *known = dependency;
@@ -188,7 +197,7 @@ impl<'a> Cycles<'a> {
 /// Finds the stacks that depend on each other, by pairs of reader and owner. Cycles that share a
 /// stack are one. The cycles and their stacks are sorted.
 pub fn find_cycles(dependencies: &[(StackId, StackId)]) -> Vec<Vec<StackId>> {
-    let graph: DiGraphMap<StackId, ()> = dependencies.iter().copied().collect();
+    let graph: DiGraphMap<StackId, (), FxBuildHasher> = dependencies.iter().copied().collect();
     let mut cycles = tarjan_scc(&graph);
     cycles.retain(|cycle| cycle.len() > 1);
     cycles.iter_mut().for_each(|it| it.sort_unstable());

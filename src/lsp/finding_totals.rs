@@ -1,0 +1,71 @@
+//! Sums up the findings of all workspaces. After a key press, only the changed files are read again.
+
+use std::collections::{BTreeSet, HashMap};
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::checks::{Finding, Severity};
+
+use super::open_workspaces::AnalysisResult;
+use super::view::AnalysisView;
+
+#[derive(Default)]
+pub(super) struct FindingTotals {
+    /// The sum of `by_file`.
+    pub(super) counts: FindingCounts,
+    by_file: HashMap<Arc<Path>, FindingCounts>,
+    /// The messages for files that editors do not show, such as states.
+    unshown: HashMap<Arc<Path>, Vec<String>>,
+}
+
+/// The findings that an editor shows.
+#[derive(Clone, Copy, Default, PartialEq, Debug)]
+pub(super) struct FindingCounts {
+    pub(super) errors: usize,
+    pub(super) warnings: usize,
+}
+
+impl FindingTotals {
+    pub(super) fn update(&mut self, result: &AnalysisResult) {
+        let view = &result.view;
+        if result.all_files_changed || view.workspaces.is_empty() {
+            *self = Self::default();
+            for (path, _) in view.workspaces.iter().flat_map(|it| it.findings.files()) {
+                self.update_file(view, path);
+            }
+        } else {
+            for path in &result.changed_files {
+                self.update_file(view, path);
+            }
+        }
+    }
+
+    /// The findings that the client gets in its log. Unread files are left out, because the warnings
+    /// of the workspace name them.
+    pub(super) fn unshown_messages(&self) -> BTreeSet<String> {
+        self.unshown.values().flatten().cloned().collect()
+    }
+
+    fn update_file(&mut self, view: &AnalysisView, path: &Arc<Path>) {
+        let (mut new, mut messages) = (FindingCounts::default(), Vec::new());
+        for workspace in &view.workspaces {
+            let findings = workspace.findings.in_file(path);
+            if workspace.snapshot.source(path).is_some() {
+                for severity in findings.map(Finding::severity_in_editor) {
+                    new.errors += usize::from(severity == Severity::Error);
+                    new.warnings += usize::from(severity == Severity::Warning);
+                }
+            } else if !workspace.snapshot.unread_paths.contains_key(path) {
+                messages.extend(findings.map(Finding::message));
+            }
+        }
+        let old = self.by_file.insert(path.clone(), new).unwrap_or_default();
+        self.counts.errors = self.counts.errors + new.errors - old.errors;
+        self.counts.warnings = self.counts.warnings + new.warnings - old.warnings;
+        if messages.is_empty() {
+            self.unshown.remove(path);
+        } else {
+            self.unshown.insert(path.clone(), messages);
+        }
+    }
+}
