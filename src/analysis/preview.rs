@@ -22,11 +22,11 @@ pub(crate) struct Preview {
 }
 
 impl Snapshot {
-    /// Whether this is a new text for a file that many stacks use.
-    pub(crate) fn needs_preview(&self, path: &Path, source: &Source) -> bool {
+    /// Whether so many stacks use a file that an edit of it needs a preview.
+    pub(crate) fn is_widely_shared(&self, path: &Path) -> bool {
         self.files.get(path).is_some_and(|file| {
             let mut stacks = self.nodes_of_file(file).chunk_by(|a, b| a.stack == b.stack);
-            stacks.nth(MIN_STACKS - 1).is_some() && file.source().text() != source.text()
+            stacks.nth(MIN_STACKS - 1).is_some()
         })
     }
 

@@ -112,14 +112,14 @@ resource "aws_sqs_queue" "shared" {}
     }
 
     #[test]
-    fn only_a_new_text_of_a_module_with_many_stacks_needs_a_preview() {
-        let needs_preview = |stacks, text: &str| {
+    fn only_a_module_with_many_stacks_needs_a_preview() {
+        let needs_preview = |stacks| {
             let fixture = workspace(stacks);
-            let path = fixture.path("m/main.tf");
-            fixture.snapshot().needs_preview(&path, &Source::new(text))
+            fixture
+                .snapshot()
+                .is_widely_shared(&fixture.path("m/main.tf"))
         };
-        assert!(needs_preview(16, ""));
-        assert!(!needs_preview(15, ""));
-        assert!(!needs_preview(16, MODULE));
+        assert!(needs_preview(16));
+        assert!(!needs_preview(15));
     }
 }

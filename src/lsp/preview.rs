@@ -7,9 +7,9 @@ use rayon::{ThreadPool, ThreadPoolBuilder};
 use tower_lsp::ls_types::Diagnostic;
 
 use crate::checks::preview_findings;
-use crate::text::Source;
 
 use super::convert;
+use super::document::Document;
 use super::session::Session;
 
 /// In the common pool, a preview would wait for that analysis.
@@ -20,11 +20,16 @@ static POOL: LazyLock<Option<ThreadPool>> =
 pub(super) async fn diagnostics(
     session: &Session,
     path: &Arc<Path>,
-    source: &Source,
+    document: &Document,
 ) -> Option<Vec<Diagnostic>> {
-    let view = session.view.borrow().clone();
+    let (view, source) = (session.view.borrow().clone(), &document.source);
     let mut workspaces = view.workspaces.iter().filter(|_| !view.is_partial);
-    let workspace = workspaces.find(|it| it.snapshot.needs_preview(path, source))?;
+    let workspace = workspaces.find(|it| it.snapshot.is_widely_shared(path))?;
+    if workspace.snapshot.source(path)?.text() == source.text() {
+        // The user may have undone an edit that is still being analysed.
+        let is_undone = *view.document_versions.get(path)? != document.version;
+        return is_undone.then(|| view.diagnostics(session, path));
+    }
     let (workspace, path, source) = (workspace.clone(), path.clone(), source.clone());
     let check = move || {
         let preview = workspace.snapshot.preview(&path, &source)?;

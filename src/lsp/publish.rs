@@ -65,7 +65,10 @@ impl Publisher {
             files.append(&mut paths.cloned().collect());
         }
         if !capabilities.pull_diagnostics {
-            for path in &files {
+            // At the start, thousands of files have findings.
+            let is_open = |path: &&Arc<Path>| view.document_versions.contains_key(*path);
+            let (open, closed): (Vec<_>, Vec<_>) = files.iter().partition(is_open);
+            for path in open.into_iter().chain(closed) {
                 self.publish_diagnostics(session, view, path).await;
             }
         } else if result.replaces_preview || !files.is_subset(&result.edited_documents) {
@@ -116,7 +119,7 @@ impl Publisher {
         let open = session.documents.iter();
         let open = Vec::from_iter(open.map(|it| (it.key().clone(), it.value().clone())));
         for (path, document) in open {
-            if let Some(list) = preview::diagnostics(session, &path, &document.source).await {
+            if let Some(list) = preview::diagnostics(session, &path, &document).await {
                 self.send(session, &path, Some(document), list).await;
             }
         }

@@ -99,8 +99,8 @@ fn diagnostics(
 
 async fn preview(session: &Session, uri: &Uri) -> Option<Vec<lsp::Diagnostic>> {
     let path: Arc<Path> = path_of(uri)?.into();
-    let source = session.documents.get(&path)?.source.clone();
-    let diagnostics = super::preview::diagnostics(session, &path, &source).await?;
+    let document = session.documents.get(&path)?.clone();
+    let diagnostics = super::preview::diagnostics(session, &path, &document).await?;
     session.record_change(|changes| changes.has_sent_preview = true);
     Some(diagnostics)
 }

@@ -3,6 +3,7 @@
 mod completion;
 mod editing;
 mod init_notice;
+mod large_workspace;
 mod navigation;
 mod outputs;
 mod overview;
