@@ -27,6 +27,7 @@ use std::sync::{Arc, OnceLock};
 use serde_json::{Map, Value, json};
 
 use crate::analysis::{Analyzer, Snapshot};
+use crate::cache::Cache;
 use crate::checks::{self, Finding};
 use crate::elsewhere::IndexFacts;
 use crate::eval::Location;
@@ -212,6 +213,21 @@ impl Fixture {
 
     pub(crate) fn snapshot(&self) -> Snapshot {
         self.analyze(&mut self.workspace())
+    }
+
+    /// The snapshot of a second run. The cache lacks the stacks with a state, because it is too new.
+    pub(crate) fn cached_snapshot(&self) -> Snapshot {
+        let directory = tempfile::tempdir().unwrap();
+        let run = || {
+            let mut workspace = self.workspace();
+            let cache = Arc::new(Cache::open(directory.path(), workspace.root()).unwrap());
+            workspace.cache = Some(cache.clone());
+            let snapshot = self.analyze(&mut workspace);
+            snapshot.save_cache(&cache);
+            snapshot
+        };
+        run();
+        run()
     }
 
     fn analyze(&self, workspace: &mut Workspace) -> Snapshot {

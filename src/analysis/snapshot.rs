@@ -499,7 +499,7 @@ impl Snapshot {
         match target.row() {
             _ if target.stack.is_elsewhere() => None,
             Some(row) => self.location(row).or_else(|| self.state_location(row)),
-            None => self.stacks[target.stack].location(),
+            None => self.stacks.lazy(target.stack).location(),
         }
     }
 

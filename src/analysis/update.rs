@@ -220,13 +220,7 @@ impl AnalysisCache {
 
     /// Copies changed files into the snapshot, and updates the values of variables.
     fn load_changed_files(&mut self, workspace: &Workspace, changes: &PendingChanges) {
-        // At the first start, every file is new. Searching for each would compare many paths.
-        let mut in_order = workspace.config_files.iter().peekable();
-        for path in &changes.files {
-            let next = in_order.next_if(|(next, _)| *next == path);
-            let entry = next
-                .map(|(_, entry)| entry)
-                .or_else(|| workspace.config_files.get(path));
+        for (path, entry) in workspace.find_config_files(&changes.files) {
             self.snapshot.track_deleted_blocks(path, entry);
             match entry.and_then(|it| it.file()) {
                 Some(file) => _ = self.snapshot.files.insert(path.clone(), file.clone()),

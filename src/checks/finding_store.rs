@@ -66,11 +66,13 @@ impl FindingsByFile {
     }
 }
 
+type FindingsBySource = BTreeMap<Arc<FindingSource>, Vec<Arc<Finding>>>;
+
 /// Findings that can be replaced by source. Changes are visible in `by_file` after a `commit`.
 #[derive(Default)]
 pub(super) struct FindingStore {
     pub(super) by_file: FindingsByFile,
-    by_source: FxHashMap<Arc<Path>, BTreeMap<Arc<FindingSource>, Vec<Arc<Finding>>>>,
+    by_source: FxHashMap<Arc<Path>, FindingsBySource>,
     files_of_source: FxHashMap<Arc<FindingSource>, Vec<Arc<Path>>>,
     pub(super) uncommitted_files: FxHashSet<Arc<Path>>,
     /// The files that show findings of their links.

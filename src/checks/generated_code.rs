@@ -17,7 +17,7 @@ impl Finding {
 
     /// Names a unit whose finding lies in a Terragrunt file that other units may share.
     pub(super) fn add_related_unit(&mut self, snapshot: &Snapshot, stack: StackId) {
-        let unit = snapshot.stacks[stack].unit.as_ref();
+        let unit = snapshot.stacks.lazy(stack).unit.as_ref();
         if let Some(unit) = unit.filter(|unit| unit.location.path != self.location.path)
             && snapshot.is_terragrunt_file(&self.location.path)
         {

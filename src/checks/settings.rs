@@ -148,6 +148,17 @@ aws_s3_bucket.b arn=arn:aws:s3:::x
     const HINT: &str = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ hint duplicate-identity";
 
     #[test]
+    fn a_half_typed_code_changes_no_check() {
+        let read = |checks: &str| {
+            let fixture = Fixture::new(&format!("#- gantrycd.hcl\nchecks {{\n  {checks}\n}}\n"));
+            fixture.snapshot().settings().clone()
+        };
+        let is_same = |checks| read("").has_same_checks(&read(checks), CHECK_CODES);
+        assert!(is_same("bare-nul = \"off\""));
+        assert!(!is_same("bare-null = \"off\""));
+    }
+
+    #[test]
     fn a_severity_replaces_the_default() {
         let check_set = |value: &str, mark: &str| {
             let settings = format!("checks {{\n  duplicate-identity = {value}\n}}");

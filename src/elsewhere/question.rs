@@ -65,7 +65,7 @@ impl IndexQuestion {
             subjects.map(|subject| (subject.key(), subject))
         });
         let backends = selected.iter().filter_map(|id| {
-            let address = snapshot.stacks[*id].state_address.as_ref()?;
+            let address = snapshot.claims.facts(*id).state.address.as_ref()?;
             Some(IndexSubject::state(address)?.key())
         });
         let mut question = Self {

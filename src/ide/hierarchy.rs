@@ -152,7 +152,7 @@ locals {}
                 source.slice(*span).to_owned()
             };
             let spans: Vec<_> = related.data_sources.iter().map(text).collect();
-            let stack = &snapshot.stacks[other.stack].name;
+            let stack = &snapshot.stacks.lazy(other.stack).name;
             format!("{stack} {location}: {}", spans.join(", "))
         };
         readings.iter().map(one).collect()
@@ -164,7 +164,7 @@ locals {}
         let fixture = Fixture::new(&text);
         let (snapshot, path) = (fixture.snapshot(), fixture.path("m/main.tf"));
         let (stacks, target) = stacks_at(&snapshot, &path, 3).unwrap();
-        let names = stacks.iter().map(|stack| &*snapshot.stacks[*stack].name);
+        let names = stacks.iter().map(|stack| stack.name());
         assert_eq!(names.collect::<Vec<_>>(), ["a", "b"]);
         let header = "m/main.tf:1 resource \"aws_sqs_queue\" \"q\"";
         assert_eq!(describe_targets(&snapshot, &[target]), [header]);

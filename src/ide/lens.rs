@@ -111,7 +111,7 @@ fn lens_within_workspace(
     let (title, targets) = if block.keyword == "output" {
         output_readers::lens(snapshot, file, block)?
     } else if let Some(states) = ReadStates::new(snapshot, &own) {
-        let title = states.describe(|owner| snapshot.stacks[owner.stack].name.to_string());
+        let title = states.describe(|owner| owner.stack.to_string());
         (title, targets(snapshot, states.0.into_keys()))
     } else {
         let mut related = rows_by_relation(snapshot, &own).into_iter();

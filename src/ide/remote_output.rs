@@ -20,7 +20,14 @@ pub(super) fn output_definition(
     let span = reads.first()?.reference;
     let blocks = reads.iter().flat_map(|read| {
         let owners = snapshot.state_owners(&read.state).iter();
-        owners.filter_map(|owner| snapshot.stacks[*owner].module()?.outputs.get(&*read.name))
+        owners.filter_map(|owner| {
+            snapshot
+                .stacks
+                .lazy(*owner)
+                .module()?
+                .outputs
+                .get(&read.name)
+        })
     });
     let targets =
         blocks.map(|block| NavigationTarget::new(snapshot, block.base().header_location()));

@@ -178,14 +178,14 @@ fn lines_below(snapshot: &Snapshot, node: &TreeNode) -> Option<Vec<TreeLine>> {
         TreeNode::Others(name) => rows(name, has_no_claim)?,
         TreeNode::ReadsFrom(name) => {
             let owners = count_by_owner(snapshot, snapshot.stack_id(name)?).into_iter();
-            let owners = owners.map(|(owner, count)| (&*snapshot.stacks[owner].name, count));
+            let owners = owners.map(|(owner, count)| (owner.name(), count));
             owners
                 .map(|(owner, count)| line_of_neighbour(name, owner, true, count))
                 .collect()
         }
         TreeNode::ReadBy(name) => {
             let readers = count_by_reader(snapshot, snapshot.stack_id(name)?).into_iter();
-            let readers = readers.map(|(reader, count)| (&*snapshot.stacks[reader].name, count));
+            let readers = readers.map(|(reader, count)| (reader.name(), count));
             readers
                 .map(|(reader, count)| line_of_neighbour(reader, name, false, count))
                 .collect()

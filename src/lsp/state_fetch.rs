@@ -311,7 +311,7 @@ impl Session {
             let files = saved_files.iter().filter_map(|path| snapshot.file(path));
             let stacks = files.flat_map(|file| snapshot.stacks_of(file));
             let directories: BTreeSet<_> = stacks
-                .map(|index| snapshot.stacks[index].directory.clone())
+                .map(|index| snapshot.stacks.lazy(index).directory.clone())
                 .collect();
             targets.retain(|target| directories.contains(&target.directory));
         }

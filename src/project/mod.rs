@@ -256,6 +256,21 @@ impl Workspace {
         &self.root
     }
 
+    /// The file at each path. Neighbours need no search, which would compare many paths.
+    pub(crate) fn find_config_files<'a>(
+        &'a self,
+        paths: &'a BTreeSet<Arc<Path>>,
+    ) -> impl Iterator<Item = (&'a Arc<Path>, Option<&'a TrackedConfigFile>)> {
+        let mut following = self.config_files.range::<Path, _>(..).peekable();
+        paths.iter().map(move |path| {
+            if following.peek().is_none_or(|(next, _)| *next != path) {
+                following = self.config_files.range(path.clone()..).peekable();
+            }
+            let found = following.next_if(|(next, _)| *next == path);
+            (path, found.map(|(_, file)| file))
+        })
+    }
+
     /// The modules that `init` installed for the stack in a directory.
     fn manifest(&self, directory: &Path) -> Option<&Manifest> {
         let path = directory.join(".terraform/modules/modules.json");

@@ -72,7 +72,7 @@ pub fn range_json(source: Option<&Source>, span: Span) -> Value {
 pub fn row_name_json(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> Value {
     let row = row.into();
     let address = row.row().map(|row| snapshot.address(row).to_string());
-    json!({ "stack": snapshot.stacks[row.stack].name, "address": address })
+    json!({ "stack": row.stack.name(), "address": address })
 }
 
 /// The kind of a dependency, and the identity and type of its object. A state has neither.

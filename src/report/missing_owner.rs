@@ -147,9 +147,9 @@ impl MissingOwner {
 
 fn describe_search(snapshot: &Snapshot, state: &str) -> String {
     let message = format!("no stack of this workspace has the state {state}");
-    let stacks = snapshot.stacks.iter();
+    let stacks = snapshot.stacks.iter_lazy();
     match stacks
-        .filter(|it| it.backend.is_some() && it.state_address.is_none())
+        .filter(|it| it.backend.is_some() && snapshot.claims.facts(it.id).state.address.is_none())
         .count()
     {
         0 => message,

@@ -6,8 +6,7 @@ use crate::analysis::Snapshot;
 use crate::checks::format_age;
 use crate::claims::{RowOrStack, StackDependency, Timing};
 use crate::identity::{Identity, NoIdentity};
-use crate::plan::Stack;
-use crate::project::AddressGap;
+use crate::project::{AddressGap, StackDefinition};
 use crate::settings::StateSettings;
 
 use super::markdown::{code, prose};
@@ -90,7 +89,7 @@ pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
     format!(
         "{} of {}",
         name_in_stack(snapshot, row),
-        snapshot.stacks[row.stack].name
+        snapshot.stacks.lazy(row.stack).name
     )
 }
 
@@ -113,7 +112,7 @@ pub fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
 
 /// The serial and the age of a stack's state, each after a comma. `settings` decide whether the
 /// state is too old.
-pub fn describe_state(stack: &Stack, settings: Option<&StateSettings>) -> String {
+pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>) -> String {
     let Some(state) = &stack.state else {
         return String::new();
     };

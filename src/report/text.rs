@@ -145,7 +145,7 @@ impl ReportPrinter<'_> {
             "{}{} of {}",
             explanation.address,
             deposed.unwrap_or_default(),
-            self.snapshot.stacks[explanation.stack].name
+            self.snapshot.stacks.lazy(explanation.stack).name
         ))
     }
 
@@ -207,7 +207,7 @@ impl ReportPrinter<'_> {
 
     /// Only a state shows that a resource is new.
     fn has_state(&self, explanation: &Explanation) -> bool {
-        self.snapshot.stacks[explanation.stack].state.is_some()
+        self.snapshot.stacks.lazy(explanation.stack).state.is_some()
     }
 
     /// Why a resource that is not in the state will have no identity.
@@ -233,7 +233,7 @@ impl ReportPrinter<'_> {
                     (keyword, _) => format!("only in the `{keyword}` block at {location}"),
                 }
             }
-            (None, _) if self.snapshot.stacks[explanation.stack].tree.is_some() => {
+            (None, _) if self.snapshot.stacks.lazy(explanation.stack).tree.is_some() => {
                 "no block found".to_owned()
             }
             (None, _) => "unknown: the workspace has no configuration of this stack".to_owned(),
@@ -243,7 +243,8 @@ impl ReportPrinter<'_> {
 
     fn write_related_rows(&mut self, explanation: &Explanation) {
         if let Some(states) = &explanation.read_states {
-            let text = states.describe(|owner| self.snapshot.stacks[owner.stack].name.to_string());
+            let text =
+                states.describe(|owner| self.snapshot.stacks.lazy(owner.stack).name.to_string());
             self.write_heading("  Others");
             return self.write_wrapped("    ", &text);
         }

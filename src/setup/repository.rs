@@ -172,7 +172,7 @@ impl StackDirectory<'_> {
     pub(super) fn count_declared(&self, file: &ValueFile) -> usize {
         file.names
             .iter()
-            .filter(|it| self.module.variables.contains(*it))
+            .filter(|it| self.module.variables.contains(it))
             .count()
     }
 }

@@ -200,7 +200,7 @@ impl<'a> ReadableResource<'a> {
             .iter()
             .any(|it| self.waits_for_resource(it))
             || nodes.any(|at| {
-                let tree = self.snapshot.stacks[at.stack].tree.as_ref();
+                let tree = self.snapshot.stacks.lazy(at.stack).tree.as_ref();
                 tree.is_some_and(|it| it.has_depends_on_above(at.node))
             })
     }

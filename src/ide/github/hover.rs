@@ -38,7 +38,7 @@ pub(in crate::ide) fn hover(
     if workflows.len() > 0 {
         paragraphs.push(format!("Workflows: {}", join_names(workflows, ", ")));
     }
-    let stacks = snapshot.stacks.iter().filter(|stack| {
+    let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
         let mut steps = repository
             .applies
             .get(&*stack.directory)

@@ -2,7 +2,7 @@
 
 use crate::analysis::Snapshot;
 use crate::claims::{DuplicateGroup, RowRef, StackDependency, Timing};
-use crate::plan::Stack;
+use crate::project::StackInput;
 use crate::report::{
     Markup, ResourceReport, count_noun, describe_dependency, describe_state, join_names,
     name_in_stack, row_name, timing_prefix,
@@ -130,12 +130,12 @@ pub(super) fn line_of_duplicate(snapshot: &Snapshot, group: &DuplicateGroup) -> 
     }
 }
 
-pub(super) fn line_of_stack(snapshot: &Snapshot, stack: &Stack, label: &str) -> TreeLine {
+pub(super) fn line_of_stack(snapshot: &Snapshot, stack: &StackInput, label: &str) -> TreeLine {
     let mut lines = vec![stack.name.to_string()];
     let description = match &stack.state {
         None => "no state".to_owned(),
         Some(state) => {
-            let count = count_noun(stack.records().len(), "resource");
+            let count = count_noun(stack.record_count(), "resource");
             let path = snapshot.relative(&state.path);
             lines.push(format!("{path}: {count}{}", describe_state(stack, None)));
             count

@@ -14,7 +14,8 @@ const MAX_STACKS: usize = 50;
 pub(super) fn lines_with_prefix(snapshot: &Snapshot, prefix: &str) -> Vec<TreeLine> {
     let (stacks, prefix) =
         common_directory(snapshot, stacks_with_prefix(snapshot, prefix), prefix.len());
-    let name = |stack: usize| &*snapshot.stacks[stack].name;
+    let all = snapshot.stacks.iter_lazy().as_slice();
+    let name = |stack: usize| &*all[stack].name;
     let mut lines = Vec::new();
     let mut from = stacks.start;
     while from < stacks.end {
@@ -30,7 +31,7 @@ pub(super) fn lines_with_prefix(snapshot: &Snapshot, prefix: &str) -> Vec<TreeLi
             }
             _ => {
                 let label = &name(from)[prefix.len()..];
-                lines.push(line_of_stack(snapshot, &snapshot.stacks[from], label));
+                lines.push(line_of_stack(snapshot, &all[from], label));
                 from += 1;
             }
         }
@@ -40,7 +41,7 @@ pub(super) fn lines_with_prefix(snapshot: &Snapshot, prefix: &str) -> Vec<TreeLi
 
 /// The stacks whose names start with `prefix`.
 fn stacks_with_prefix(snapshot: &Snapshot, prefix: &str) -> Range<usize> {
-    let stacks = &*snapshot.stacks;
+    let stacks = snapshot.stacks.iter_lazy().as_slice();
     let start = stacks.partition_point(|stack| *stack.name < *prefix);
     let rest = stacks[start..].partition_point(|it| it.name.starts_with(prefix));
     start..start + rest
@@ -56,10 +57,8 @@ fn common_directory(
         return (stacks, "");
     }
     // names are sorted: all share what the first and the last share
-    let (first, last) = (
-        &*snapshot.stacks[stacks.start].name,
-        &*snapshot.stacks[stacks.end - 1].name,
-    );
+    let all = snapshot.stacks.iter_lazy().as_slice();
+    let (first, last) = (&*all[stacks.start].name, &*all[stacks.end - 1].name);
     let common_bytes = first.bytes().zip(last.bytes());
     let common_length = common_bytes.take_while(|(a, b)| a == b).count();
     let slash = first.as_bytes()[..common_length]

@@ -351,3 +351,25 @@ fn a_workspace_without_duplicates() {
         "Duplicates Duplicates: 0\nStacks Stacks: 0\n"
     );
 }
+
+#[test]
+fn the_list_of_stacks_plans_no_cached_stack() {
+    let stack = |name| format!("#- {name}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n");
+    let fixture = Fixture::new(&["a", "b"].map(stack).concat());
+    let snapshot = fixture.cached_snapshot();
+    let planned = || {
+        snapshot
+            .stacks
+            .iter_lazy()
+            .filter_map(|it| it.if_planned())
+            .count()
+    };
+    assert_eq!(children(&snapshot, None).len(), 2);
+    assert_eq!(
+        children(&snapshot, Some(&TreeNode::Stacks(String::new()))).len(),
+        2
+    );
+    assert_eq!(planned(), 0);
+    children(&snapshot, Some(&TreeNode::Others("a".to_owned())));
+    assert_eq!(planned(), 1);
+}

@@ -108,7 +108,7 @@ impl EvaluationScope<'_> {
         let node = &evaluation.tree.nodes()[instance.module_node];
         let reason = match (root, names) {
             ("var", [name, ..]) => {
-                if let Some(variable) = node.module.variables.get(*name) {
+                if let Some(variable) = node.module.variables.get(name) {
                     return Some(UnknownReference {
                         reference: format!("var.{name}").into(),
                         location: variable.base().header_location(),
@@ -119,7 +119,7 @@ impl EvaluationScope<'_> {
             }
             ("local", [name, ..]) if node.module.local(name).is_none() => UnknownReason::Undeclared,
             ("module", [call, ..]) => match evaluation.called_node(self.instance, call) {
-                Some(_) if node.module.calls.get(*call).is_some_and(is_repeated) => {
+                Some(_) if node.module.calls.get(call).is_some_and(is_repeated) => {
                     UnknownReason::UnknownInstances
                 }
                 Some(_) => return None,

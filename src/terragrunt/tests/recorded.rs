@@ -234,7 +234,7 @@ fn compare_stack(
         let value = unit
             .module
             .outputs
-            .get(&**name)
+            .get(name)
             .and_then(|it| it.attribute("value"));
         let ours = value.map(|it| evaluation.evaluate(0, &Repetition::Single, it));
         comparison.compare(&format!("{path}.outputs.{name}"), ours.as_ref(), recorded);

@@ -47,7 +47,7 @@ pub(in crate::checks) fn owner_finding(
     output: &MissingOutput,
     location: Location,
 ) -> Finding {
-    let (owner, name) = (&snapshot.stacks[output.owner].name, output.name);
+    let (owner, name) = (&snapshot.stacks.lazy(output.owner).name, output.name);
     let readers = name_stacks(&output.readers);
     let title = match output.harm {
         Some(_) => format!("The next apply breaks {readers}: it removes the output {name}"),
