@@ -22,7 +22,7 @@ pub(crate) struct Preview {
 }
 
 impl Snapshot {
-    /// Whether so many stacks use a file that an edit of it needs a preview.
+    /// Whether an edit of a file needs a preview, because many stacks use the file.
     pub(crate) fn is_widely_shared(&self, path: &Path) -> bool {
         self.files.get(path).is_some_and(|file| {
             let mut stacks = self.nodes_of_file(file).chunk_by(|a, b| a.stack == b.stack);

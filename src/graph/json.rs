@@ -55,7 +55,7 @@ pub(super) fn document_json(graph: &Graph) -> Value {
 
 fn reader_json(graph: &Graph, reader: &UnownedReader) -> Value {
     json!({
-        "stack": graph.snapshot.stacks[reader.stack].name,
+        "stack": reader.stack.name(),
         "source": location_json(graph.snapshot, &reader.location),
         "reasons": Vec::from_iter(reader.reasons.iter().map(MissingOwner::to_json)),
     })

@@ -245,9 +245,8 @@ impl<'a> Graph<'a> {
         if positions.is_empty() {
             return;
         }
-        let snapshot = self.snapshot;
         let number = Some(self.cycles.len());
-        let names = cycle.iter().map(|stack| &*snapshot.stacks[*stack].name);
+        let names = cycle.iter().map(|stack| stack.name());
         self.cycles.push(names.collect());
         for at in &positions {
             self.stacks[*at].cycle = number;

@@ -152,7 +152,7 @@ locals {}
                 source.slice(*span).to_owned()
             };
             let spans: Vec<_> = related.data_sources.iter().map(text).collect();
-            let stack = &snapshot.stacks.lazy(other.stack).name;
+            let stack = other.stack;
             format!("{stack} {location}: {}", spans.join(", "))
         };
         readings.iter().map(one).collect()

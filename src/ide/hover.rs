@@ -252,7 +252,7 @@ impl HoverPrinter<'_> {
     }
 
     fn stack_link(&self, owner: RowOrStack) -> String {
-        let name = code(&self.snapshot.stacks.lazy(owner.stack).name);
+        let name = code(owner.stack.name());
         match self.snapshot.target_location(owner) {
             Some(location) => self.markdown_link(&name, &location),
             None => name,
@@ -320,8 +320,7 @@ impl HoverPrinter<'_> {
         let mut stacks: Vec<_> = nodes.iter().map(|it| it.stack).collect();
         stacks.dedup();
         if !stacks.is_empty() {
-            let name = |stack: &StackId| code(&self.snapshot.stacks.lazy(*stack).name);
-            let names = stacks.iter().map(name);
+            let names = stacks.iter().map(|stack| code(stack.name()));
             lines.push(format!("Part of {}", join_names(names, ", ")));
         }
         lines.join("  \n")

@@ -68,7 +68,7 @@ impl Workspace {
         directories.iter().map(|it| self.read_module(it)).collect()
     }
 
-    /// Without a backend or a state, only the other modules show whether it is a stack.
+    /// Whether the module is a stack even if another module calls it.
     fn is_certainly_root(&self, module: &Module) -> bool {
         let state = module.directory.join("terraform.tfstate");
         module.backend().is_some() || self.listing.states.contains(&state)
@@ -171,7 +171,7 @@ aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
         assert_eq!(workspace.file_count(), 3);
         let first = analyzer.update(&mut workspace).0;
         let [app] = &*first.stacks else {
-            panic!("there are other stacks");
+            panic!("expected only the open stack");
         };
         assert_eq!(app.rows[0].planned_claim().unwrap().id, "declared");
 

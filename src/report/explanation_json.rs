@@ -53,7 +53,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         merge_objects([json!({ "limit": limit.to_string() }), location(source)])
     });
     let fields = json!({
-        "stack": *snapshot.stacks[explanation.stack].name,
+        "stack": explanation.stack.name(),
         "address": explanation.address.to_string(),
         "relation": explanation.relation.name(),
         "mode": explanation.address.mode.as_str(),

@@ -86,11 +86,7 @@ pub fn timing_prefix(timing: Timing) -> &'static str {
 /// `ADDRESS of STACK`, or `the state of STACK` for a whole stack.
 pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
     let row = row.into();
-    format!(
-        "{} of {}",
-        name_in_stack(snapshot, row),
-        snapshot.stacks.lazy(row.stack).name
-    )
+    format!("{} of {}", name_in_stack(snapshot, row), row.stack)
 }
 
 /// `READER of STACK reads OWNER of STACK`.

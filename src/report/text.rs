@@ -145,7 +145,7 @@ impl ReportPrinter<'_> {
             "{}{} of {}",
             explanation.address,
             deposed.unwrap_or_default(),
-            self.snapshot.stacks.lazy(explanation.stack).name
+            explanation.stack
         ))
     }
 
@@ -243,8 +243,7 @@ impl ReportPrinter<'_> {
 
     fn write_related_rows(&mut self, explanation: &Explanation) {
         if let Some(states) = &explanation.read_states {
-            let text =
-                states.describe(|owner| self.snapshot.stacks.lazy(owner.stack).name.to_string());
+            let text = states.describe(|owner| owner.stack.to_string());
             self.write_heading("  Others");
             return self.write_wrapped("    ", &text);
         }

@@ -124,7 +124,7 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
             )
         })
         .collect();
-    let owner = &snapshot.stacks.lazy(output.owner).name;
+    let owner = output.owner;
     (!edited.is_empty()).then(|| Fix {
         title: format!(
             "Update the readers of {} to {name} (apply {owner} first)",

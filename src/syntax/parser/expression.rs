@@ -72,8 +72,8 @@ impl Parser<'_> {
         Err(self.missing_error("`:`"))
     }
 
-    /// Parses the operators and operands after the `first` operand. A list holds the operands whose right side
-    /// is not complete, because recursion would be too deep for a long chain of operators.
+    /// Parses the operators and operands after the `first` operand. A list holds the operands whose
+    /// right side is not complete, because recursion would be too deep for a long chain of operators.
     fn parse_operation(&mut self, first: Expression) -> ParseResult<Expression> {
         let mut pending: Vec<(Expression, u32, BinaryOperator)> = Vec::new();
         let mut right = first;

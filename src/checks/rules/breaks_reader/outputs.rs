@@ -47,7 +47,7 @@ pub(in crate::checks) fn owner_finding(
     output: &MissingOutput,
     location: Location,
 ) -> Finding {
-    let (owner, name) = (&snapshot.stacks.lazy(output.owner).name, output.name);
+    let (owner, name) = (output.owner.name(), output.name);
     let readers = name_stacks(&output.readers);
     let title = match output.harm {
         Some(_) => format!("The next apply breaks {readers}: it removes the output {name}"),
@@ -90,7 +90,7 @@ pub(in crate::checks) fn owner_finding(
     let elsewhere = readers.filter_map(|id| snapshot.use_elsewhere(*id, subject.as_ref()?));
     let finding = finding.with_rows_elsewhere(snapshot, elsewhere, ProblemOrigin::Planned);
     Finding {
-        stack: Some(owner.clone()),
+        stack: Some(owner.into()),
         address: Some(output_address(output)),
         is_cause: true,
         harmed_stacks: output.readers[..].into(),
