@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// `--stacks 100,1000 --keep --seconds 60 --quiet 100`.
+/// `--stacks 100,1000 --keep --seconds 60`.
 pub struct Options {
     /// The numbers of stacks of the workspaces to measure.
     pub stacks: Vec<usize>,
@@ -13,8 +13,6 @@ pub struct Options {
     pub keep: bool,
     /// How long the benchmark types.
     pub typing: Duration,
-    /// How long the server waits after an edit before it checks other stacks.
-    pub quiet: Duration,
     /// The build to measure. By default, Cargo builds it.
     pub binary: PathBuf,
     /// Another build of the binary to compare with.
@@ -28,7 +26,6 @@ impl Options {
             stacks: vec![100, 1000],
             keep: false,
             typing: Duration::from_secs(10),
-            quiet: Duration::ZERO,
             binary: env!("CARGO_BIN_EXE_gantrycd-ls").into(),
             against: None,
         };
@@ -48,7 +45,6 @@ impl Options {
                 "--keep" => options.keep = true,
                 "--stacks" => options.stacks = numbers(),
                 "--seconds" => options.typing = Duration::from_secs(numbers()[0] as u64),
-                "--quiet" => options.quiet = Duration::from_millis(numbers()[0] as u64),
                 other => {
                     panic!("{other} is no option; see benches/options/mod.rs")
                 }

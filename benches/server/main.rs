@@ -1,9 +1,8 @@
 //! Measures how fast the server answers an editor, in workspaces of several sizes.
 //!
-//! `cargo bench --bench server -- --stacks 100,1000,3000 --seconds 60 --quiet 100` sets the numbers of
-//! stacks, how long the benchmark types, and how many milliseconds the server waits before it checks
-//! other stacks. `--keep` keeps the workspaces for the next run. The benchmark fails if an answer is
-//! wrong.
+//! `cargo bench --bench server -- --stacks 100,1000,3000 --seconds 60` sets the numbers of stacks, and
+//! how long the benchmark types. `--keep` keeps the workspaces for the next run. The benchmark fails if
+//! an answer is wrong.
 //!
 //! If terraform-ls is on the `PATH`, it runs beside the server. `--against BINARY` compares key presses
 //! with those of another build instead.
@@ -155,8 +154,8 @@ fn measure(
     let [here, there] = two_sides(answers);
     let [ended, begun] = keys::across(&mut editor, here, there);
     column.add("a duplicate ends: the other stack's list", "", ended);
-    let name = format!("one begins: the same, beyond {:?}", options.quiet);
-    column.add(name, "p99 ≤ 50 ms", begun.beyond(options.quiet));
+    let name = "one begins: the same, with the server's pause";
+    column.add(name, "p99 ≤ 200 ms", begun);
 
     for method in ["textDocument/hover", "textDocument/codeAction"] {
         let answered = keys::requests(&mut editor, method, &opened.path);

@@ -28,12 +28,6 @@ impl Times {
         self.0.len()
     }
 
-    /// The times without the pause that the server always makes.
-    pub fn beyond(self, wait: Duration) -> Self {
-        let times = self.0.into_iter();
-        Self(times.map(|it| it.saturating_sub(wait)).collect())
-    }
-
     /// A percentile of the times.
     pub fn percentile(&self, percent: usize) -> Duration {
         let mut sorted = self.0.clone();
