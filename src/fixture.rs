@@ -215,7 +215,7 @@ impl Fixture {
         self.analyze(&mut self.workspace())
     }
 
-    /// The snapshot of a second run. The cache lacks the stacks with a state, because it is too new.
+    /// The snapshot of a second run. Stacks with a state are not cached: their files are too new.
     pub(crate) fn cached_snapshot(&self) -> Snapshot {
         let directory = tempfile::tempdir().unwrap();
         let run = || {

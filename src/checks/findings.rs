@@ -78,7 +78,7 @@ impl Findings {
     pub(crate) fn into_vec(self) -> Vec<Finding> {
         let lists = self.store.by_file.files();
         let all = Vec::from_iter(lists.flat_map(|(_, findings)| findings).cloned());
-        // Now each finding has one owner, so none is copied.
+        // Dropping `self` leaves one `Arc` for each finding, so none is cloned.
         drop(self);
         all.into_iter().map(Arc::unwrap_or_clone).collect()
     }

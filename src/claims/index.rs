@@ -237,7 +237,7 @@ struct ObjectUpdate {
 
 type OptionalFacts = Option<Arc<StackFacts>>;
 
-/// The uses of all rows that differ in other facts of the same stacks.
+/// The uses of the rows that an update changes, either before or after the update.
 struct DifferingUses {
     entries: SortedEntries,
     /// The objects that these uses remove.
@@ -245,7 +245,7 @@ struct DifferingUses {
 }
 
 impl DifferingUses {
-    /// `select` returns the facts with the uses, and the other facts.
+    /// `select` returns the facts to collect uses from, then the facts to compare them with.
     fn new(
         changes: &[FactsChange],
         select: fn(&FactsChange) -> (&OptionalFacts, &OptionalFacts),

@@ -21,7 +21,7 @@ const SHARDS_PER_TASK: usize = 256;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct ClaimEntry {
     pub(super) hash: u64,
-    /// Every stack may read an object. A search for its managers must not pass all of them.
+    /// Sorts managers before readers, so that a search for managers skips the readers.
     pub(super) is_reader: bool,
     pub(super) stack: StackId,
     pub(super) row: u32,
@@ -69,7 +69,7 @@ impl ClaimTable {
         self.in_range(hash, hash)
     }
 
-    /// The entries that may have an id, in any realm and of any type.
+    /// The entries that may have this id, in any realm and of any type.
     pub(super) fn with_id(&self, id: &str) -> &[ClaimEntry] {
         let (hash, lower_half) = (object_hash(id, None, ""), u64::from(u32::MAX));
         self.in_range(hash & !lower_half, hash | lower_half)

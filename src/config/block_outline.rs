@@ -14,7 +14,7 @@ use crate::syntax::Body;
 /// It is set in every outline, so that 0 stands for a missing one.
 const IS_KNOWN: u64 = 1;
 const HAS_ERRORS: u64 = 2;
-/// The other bits stand for names.
+/// The number of low bits that are flags. The other bits stand for names.
 const FLAG_BITS: u64 = 2;
 
 /// A Bloom filter of the arguments and nested blocks of one body.

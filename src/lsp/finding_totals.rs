@@ -18,7 +18,7 @@ pub(super) struct FindingTotals {
     unshown: HashMap<Arc<Path>, Vec<String>>,
 }
 
-/// The findings that an editor shows.
+/// The numbers of errors and warnings that an editor shows.
 #[derive(Clone, Copy, Default, PartialEq, Debug)]
 pub(super) struct FindingCounts {
     pub(super) errors: usize,

@@ -65,7 +65,7 @@ impl Publisher {
             files.append(&mut paths.cloned().collect());
         }
         if !capabilities.pull_diagnostics {
-            // At the start, thousands of files have findings.
+            // Open files come first, because thousands of files can have findings at the start.
             let is_open = |path: &&Arc<Path>| view.document_versions.contains_key(*path);
             let (open, closed): (Vec<_>, Vec<_>) = files.iter().partition(is_open);
             for path in open.into_iter().chain(closed) {

@@ -83,7 +83,7 @@ pub(super) struct StackConfigReader<'a> {
     provider_tags: FxHashMap<ProviderBlockKey, ProviderTags>,
     /// By module node and instance.
     serving_providers: FxHashMap<(usize, usize, Option<ProviderRef>), Arc<ServingProvider>>,
-    /// The same by their block and their source. Many modules use one.
+    /// The serving providers by block and source, so that module instances share them.
     shared_providers: FxHashMap<(ProviderBlockKey, Option<String>), Arc<ServingProvider>>,
     /// Shared by all resources without tags.
     no_tags: Arc<SectionTags>,
@@ -91,7 +91,7 @@ pub(super) struct StackConfigReader<'a> {
     no_ignored_tags: Arc<IgnoredTags>,
 }
 
-/// The module instance, the address of the file, the block, and the key of its instance.
+/// The module instance, the pointer to the file, the block, and the key of its instance.
 type ProviderBlockKey = (usize, usize, BlockId, Option<InstanceKey>);
 
 fn provider_block_key(provider: &BlockInstance) -> ProviderBlockKey {

@@ -11,8 +11,8 @@ use super::{Workspace, is_module_file, local_directories};
 const MIN_FILES: usize = 1000;
 
 impl Workspace {
-    /// Reads the configuration and lists the states. In a large workspace, it may leave the modules
-    /// that the stacks in `directories` do not call to [`Self::load_some`].
+    /// Reads the configuration and lists the states. In a large workspace, it may read only the
+    /// modules in `directories` and those that they call. [`Self::load_some`] reads the rest.
     pub(crate) fn read_configuration_for(&mut self, directories: BTreeSet<PathBuf>) {
         // A unit may read any file.
         let may_defer =

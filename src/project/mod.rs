@@ -256,7 +256,7 @@ impl Workspace {
         &self.root
     }
 
-    /// The file at each path. Neighbours need no search, which would compare many paths.
+    /// The file at each path. Consecutive files need no new lookup, which saves path comparisons.
     pub(crate) fn find_config_files<'a>(
         &'a self,
         paths: &'a BTreeSet<Arc<Path>>,

@@ -134,7 +134,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
-/// The dependencies of the stacks that are on a cycle, if their timing does not count. These are few.
+/// The few dependencies whose reader is on a cycle. Timing is ignored here.
 fn find_candidates(snapshot: &Snapshot) -> Vec<&StackDependency> {
     let all = snapshot.dependencies();
     let mut all = Vec::from_iter(all.filter(|it| !it.reads_unfetched_workspace));
