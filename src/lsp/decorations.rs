@@ -109,7 +109,9 @@ fn has_same_identities(a: &Stack, b: &Stack) -> bool {
 mod tests {
     use super::*;
     use crate::analysis::Analyzer;
+    use crate::checks::Findings;
     use crate::fixture::{Fixture, state_json};
+    use crate::settings::Settings;
     use crate::text::Source;
 
     const WORKSPACE: &str = r#"
@@ -198,6 +200,22 @@ data.aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
             ..NONE_STALE
         };
         assert_eq!(stale_after_edits(&[&planned]), hints);
+    }
+
+    #[test]
+    fn headlines_change_only_with_the_harm() {
+        let fixture = Fixture::new(WORKSPACE);
+        let (mut workspace, path) = (fixture.workspace(), fixture.path("a/main.tf"));
+        let (mut analyzer, mut sent) = (Analyzer::default(), SentHeadlines::default());
+        let without_bucket = PLAIN.split_once('\n').unwrap().1;
+        let commented = format!("# a\n{without_bucket}");
+        let changes = [PLAIN, without_bucket, &commented, PLAIN].map(|text| {
+            workspace.open_document(&path, Source::new(text));
+            let snapshot = analyzer.update(&mut workspace).0;
+            sent.add_changed_files(&BTreeSet::from([path.as_path().into()]));
+            sent.update(Findings::new(&snapshot, &Settings::default()).by_file())
+        });
+        assert_eq!(changes[1..], [true, false, true]);
     }
 
     #[test]

@@ -54,6 +54,18 @@ fn the_published_preview_is_replaced() {
 }
 
 #[test]
+fn an_undo_during_the_analysis_removes_the_preview() {
+    let example = workspace();
+    let mut client = start(&example, json!({}));
+    client.edit(MODULE, 2, &[SPACE_IN_REALM]);
+    realm_message(&client.receive_diagnostics_of_version(MODULE, 2).diagnostics);
+    client.edit(MODULE, 3, &[([1, 50, 1, 51], "")]);
+    let undone = client.receive_diagnostics_of_version(MODULE, 3);
+    assert_eq!(undone.to_string(), "");
+    client.finish();
+}
+
+#[test]
 fn a_client_that_requested_a_preview_is_told_to_ask_again() {
     let example = workspace();
     let capabilities = json!({
