@@ -65,7 +65,7 @@ impl<'a> StackCache<'a> {
         }
         let stack = plan(input);
         if !stack.file_dependencies.is_empty() {
-            // A deferred plan could read changed files, so this stack is planned in each run.
+            // This stack reads files, which could change before a deferred plan. So each run plans it.
             let mut stamps = stack.file_dependencies.iter().flat_map(|(_, stamp)| stamp);
             let is_trusted = stamps.all(|stamp| self.cache.trusts(stamp));
             let digest = is_trusted.then(|| Digest::new((key, &stack.file_dependencies)));

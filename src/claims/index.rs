@@ -237,7 +237,7 @@ struct ObjectUpdate {
 
 type OptionalFacts = Option<Arc<StackFacts>>;
 
-/// The uses of the rows that an update changes, either before or after the update.
+/// The object uses of the rows that an update changes. One value has the old uses or the new ones.
 struct DifferingUses {
     entries: SortedEntries,
     /// The objects that these uses remove.
@@ -277,7 +277,7 @@ fn differing_uses<'a>(
     facts: &'a StackFacts,
     other: Option<&'a StackFacts>,
 ) -> impl Iterator<Item = &'a ObjectUse> {
-    // With another state, each use may have another result.
+    // If the stack now writes a different state, all its uses count as changed.
     let other = other.filter(|other| other.state == facts.state);
     let rows = facts.objects.chunk_by(|a, b| a.row == b.row);
     rows.filter(move |uses| other.is_none_or(|other| other.uses_of_row(uses[0].row) != *uses))

@@ -17,7 +17,7 @@ const SHARD_BITS: u32 = 12;
 /// Fewer shards are not worth another thread.
 const SHARDS_PER_TASK: usize = 256;
 
-/// A row uses an object or a key with this hash. Two of them can have the same hash.
+/// One row's use of an object or a key. Different objects or keys can have the same hash.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct ClaimEntry {
     pub(super) hash: u64,
@@ -27,8 +27,8 @@ pub(super) struct ClaimEntry {
     pub(super) row: u32,
 }
 
-/// The upper half stands for the id alone. The emulators of many developers have the same ids, so
-/// the lower half has the realm and the type.
+/// The upper 32 bits hash the id. The lower 32 bits hash the realm and the type, because emulators
+/// repeat ids across realms.
 pub(super) fn object_hash(id: &str, realm: Option<&Realm>, resource_type: &str) -> u64 {
     FxBuildHasher.hash_one(id) << 32 | FxBuildHasher.hash_one((realm, resource_type)) >> 32
 }

@@ -62,7 +62,7 @@ impl ModuleFacts {
         self.configures_provider = providers.iter().any(MergedBlock::has_content);
     }
 
-    /// Reads the literal sources and versions. Returns the other calls.
+    /// Reads the literal sources and versions. Returns the calls in which one is not a literal.
     fn read_calls<'a>(&mut self, calls: &'a NamedBlocks) -> Vec<(&'a str, &'a MergedBlock)> {
         // Many calls usually share a source.
         let (mut computed, mut texts) = (Vec::new(), FxHashSet::<ArcStr>::default());

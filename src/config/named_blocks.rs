@@ -44,6 +44,10 @@ impl NamedBlocks {
         self.iter().map(|(_, block)| block)
     }
 
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

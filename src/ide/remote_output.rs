@@ -20,14 +20,8 @@ pub(super) fn output_definition(
     let span = reads.first()?.reference;
     let blocks = reads.iter().flat_map(|read| {
         let owners = snapshot.state_owners(&read.state).iter();
-        owners.filter_map(|owner| {
-            snapshot
-                .stacks
-                .lazy(*owner)
-                .module()?
-                .outputs
-                .get(&read.name)
-        })
+        let modules = owners.filter_map(|owner| snapshot.stacks.lazy(*owner).module());
+        modules.filter_map(|module| module.outputs.get(&read.name))
     });
     let targets =
         blocks.map(|block| NavigationTarget::new(snapshot, block.base().header_location()));

@@ -31,6 +31,7 @@ impl LookalikeKey {
         let is_similar = |known: &str| {
             key.len().abs_diff(known.len()) <= 8 && strsim::damerau_levenshtein(key, known) <= 2
         };
+        // The first letter rules out most keys without an allocation.
         let has_prefix = key.starts_with(['g', 'G']) && normalize_key(key).starts_with("gantrycd-");
         if !has_prefix && !known_keys.into_iter().any(is_similar) {
             return None;

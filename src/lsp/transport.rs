@@ -35,7 +35,7 @@ use super::{LspHandler, parent_process, tree};
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Messages gather here while the previous ones are written. Each write passes through another
-/// thread, so one for each file would delay the first diagnostics of a large workspace.
+/// thread, so one write for each file would delay the first diagnostics of a large workspace.
 const OUTPUT_BUFFER_SIZE: usize = 64 * 1024;
 
 /// For tests: the method whose handler panics.

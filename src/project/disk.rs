@@ -273,7 +273,7 @@ pub(super) fn walk(root: &Path, layout: &WorkspaceLayout) -> Vec<Result<DirEntry
     entries
 }
 
-/// Has the order of the path, but is much faster to compare.
+/// Returns a key that sorts like the path, but is much faster to compare.
 fn sort_key(path: &Path) -> Vec<u8> {
     let bytes = path.as_os_str().as_encoded_bytes().iter();
     let lower = |byte: &u8| {

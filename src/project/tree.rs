@@ -108,7 +108,7 @@ impl ModuleTree {
                 (Limit::ModuleDepth, depth + 1),
                 (
                     Limit::ModuleCalls,
-                    tree.nodes.len() - 1 + module.calls.iter().len(),
+                    tree.nodes.len() - 1 + module.calls.len(),
                 ),
             ];
             if let Some((limit, _)) = sizes.into_iter().find(|(limit, size)| !limit.allows(*size)) {

@@ -65,11 +65,13 @@ fn check_workflow(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     let workflow = workflow.filter(|it| !it.applies.is_empty());
     let limits = workflow.into_iter().flat_map(|it| &it.exceeded_limits);
     let source = file.source();
-    let first_line = || source.first_line(Span::new(0, source.text().len()));
-    let location = || Location::new(&file.path, first_line());
     // Findings at one location are merged, so only the first limit is reported.
-    let finding = limits.map(|limit| limit_finding(location(), "this workflow", *limit));
-    finding.take(1).collect()
+    let findings = limits.take(1).map(|limit| {
+        let first_line = source.first_line(Span::new(0, source.text().len()));
+        let location = Location::new(&file.path, first_line);
+        limit_finding(location, "this workflow", *limit)
+    });
+    findings.collect()
 }
 
 fn limit_finding(location: Location, subject: &str, limit: Limit) -> Finding {

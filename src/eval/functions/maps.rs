@@ -150,6 +150,7 @@ fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     }
     possible_keys.retain(|key| !entries.contains_key(key));
     let entries: Arc<[ValueEntry]> = entries.into_values().collect();
+    // The type of an object is slow to build, and only the type of a map matters here.
     let is_object = |first: &&Value| matches!(first.data, ValueData::Object(_));
     let ty = args.first().filter(|it| !is_object(it)).map(Value::ty);
     let data = match &ty {

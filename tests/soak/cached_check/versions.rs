@@ -70,7 +70,7 @@ const CALL: &str = "module \"m\" {\n  source = \"../module\"\n}\n";
 const OUTPUT: &str = "output \"url\" {\n  value = 1\n}\n";
 const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}\n";
 const IN_MODULE: &str = "resource \"aws_sqs_queue\" \"q\" {\n  name = \"jobs\"\n}\n";
-/// The fix of the malformed realm in the module offers it.
+/// Declares the realm `twowords`, which the fix for the module's malformed realm suggests.
 const SIMILAR_REALM: &str = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"realm\"\n  \
     tags = { \"gantrycd:resource-identity-realm\" = \"twowords\" }\n}\n";
 const NOTIFICATION: &str =
