@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use divan::Bencher;
 use divan::counter::BytesCount;
-use gantrycd_ls::syntax::HclFile;
-use gantrycd_ls::text::Source;
+use gantrycd_ls::base::text::Source;
+use gantrycd_ls::language::syntax::HclFile;
 use hcl::edit::parser::parse_body;
 
 static CORPUS: LazyLock<Vec<Source>> = LazyLock::new(|| {

@@ -26,16 +26,16 @@ use std::sync::{Arc, OnceLock};
 
 use serde_json::{Map, Value, json};
 
-use crate::analysis::{Analyzer, Snapshot};
-use crate::cache::Cache;
-use crate::checks::{self, Finding};
-use crate::elsewhere::IndexFacts;
-use crate::eval::Location;
-use crate::ide;
+use crate::base::cache::Cache;
+use crate::base::text::{FileEncoding, Span};
+use crate::engine::analysis::{Analyzer, Snapshot};
+use crate::engine::checks::{self, Finding};
 use crate::identity::{Address, IdentityRegistry, Mode, PROVIDERS, TagScheme};
-use crate::project::Workspace;
-use crate::settings::Settings;
-use crate::text::{FileEncoding, Span};
+use crate::inputs::project::Workspace;
+use crate::inputs::settings::Settings;
+use crate::language::eval::Location;
+use crate::network::elsewhere::IndexFacts;
+use crate::views::ide;
 
 /// Two stacks that use the module `m`.
 pub(crate) const TWO_STACKS: &str = r#"
@@ -327,7 +327,7 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
 pub(crate) fn check_identities(table: &str) {
     for line in table.trim().lines() {
         let (row, expected) = line.split_once(" => ").unwrap();
-        let state = crate::state::read(state_json("", row).as_bytes()).unwrap();
+        let state = crate::inputs::state::read(state_json("", row).as_bytes()).unwrap();
         let trace = IdentityRegistry::built_in()
             .rule_input(&state.rows[0].row, false)
             .trace();
@@ -617,7 +617,7 @@ fn describe_finding(snapshot: &Snapshot, finding: &Finding) -> String {
     let Some(source) = snapshot.source(path) else {
         return format!("{} {}", snapshot.relative(path), finding.code);
     };
-    let at = |offset| source.position(offset, crate::text::Encoding::Utf32);
+    let at = |offset| source.position(offset, crate::base::text::Encoding::Utf32);
     let (start, end) = (
         at(finding.location.span.start),
         at(finding.location.span.end),

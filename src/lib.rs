@@ -7,55 +7,19 @@
 //! Each module may use those above it in this list, never those below. `tests/layers.rs` enforces
 //! this.
 
-pub mod limits;
+pub mod base;
 
-pub mod text;
-
-mod files;
-
-mod cache;
-
-pub mod syntax;
-
-pub mod eval;
+pub mod language;
 
 pub mod identity;
 
-pub mod state;
+pub mod inputs;
 
-pub mod organization_index;
+pub mod engine;
 
-pub mod config;
+pub mod views;
 
-pub mod settings;
-
-pub mod github;
-
-mod terragrunt;
-
-pub mod project;
-
-pub mod plan;
-
-pub mod claims;
-
-pub mod analysis;
-
-pub mod checks;
-
-mod report;
-
-mod setup;
-
-mod fetch;
-
-mod github_sync;
-
-mod elsewhere;
-
-pub mod ide;
-
-mod graph;
+pub mod network;
 
 pub mod lsp;
 

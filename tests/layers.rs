@@ -147,7 +147,7 @@ fn only_the_command_line_sends_requests_to_github() {
 fn the_planner_names_no_cloud() {
     let mut files = Vec::new();
     sources(
-        &Path::new(env!("CARGO_MANIFEST_DIR")).join("src/plan"),
+        &Path::new(env!("CARGO_MANIFEST_DIR")).join("src/engine/plan"),
         &mut files,
     );
     files.retain(|path| !path.ends_with("tests.rs"));

@@ -8,11 +8,11 @@ mod support;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::checks::{self, ALL, CHECK_CODES, Check};
+use gantrycd_ls::engine::checks::{self, ALL, CHECK_CODES, Check};
 use gantrycd_ls::identity::IdentityRegistry;
-use gantrycd_ls::project::Workspace;
-use gantrycd_ls::settings::Settings;
-use gantrycd_ls::settings::keys::{
+use gantrycd_ls::inputs::project::Workspace;
+use gantrycd_ls::inputs::settings::Settings;
+use gantrycd_ls::inputs::settings::keys::{
     CHECK_CODE, SettingsKey, SettingsKeys, SettingsSource, SettingsValue, SettingsWord,
 };
 use serde_json::{Value, json};
@@ -72,7 +72,7 @@ fn the_page_about_github_ends_with_all_keys() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/github.md");
     let old = std::fs::read_to_string(&path).unwrap();
     let (text, _) = old.split_once("-->\n").unwrap();
-    let rows = table_rows(gantrycd_ls::github::file::keys::keys(), "");
+    let rows = table_rows(gantrycd_ls::inputs::github::file::keys::keys(), "");
     let page = format!("{text}-->\n\n| key | takes | meaning |\n|---|---|---|\n{rows}");
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         std::fs::write(&path, &page).unwrap();
@@ -106,7 +106,10 @@ fn its_examples_have_no_fault() {
     let mut workspace = Workspace::open(example.root(), Arc::new(IdentityRegistry::built_in()));
     let (editor, faults) = Settings::of_editor(&editor_example());
     assert_eq!(faults, [""; 0]);
-    let findings = checks::run(&gantrycd_ls::analysis::analyze(&mut workspace), &editor);
+    let findings = checks::run(
+        &gantrycd_ls::engine::analysis::analyze(&mut workspace),
+        &editor,
+    );
     assert!(findings.is_empty(), "{findings:#?}");
 }
 

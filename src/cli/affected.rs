@@ -10,14 +10,14 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
-use crate::analysis::Snapshot;
-use crate::plan::{Stack, find_read_files};
-use crate::project::{
+use crate::base::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::{Stack, find_read_files};
+use crate::inputs::project::{
     WORKSPACE_FILE, is_module_file, local_directories, may_set_variables, normalize,
 };
-use crate::report::json::FORMAT_VERSION;
-use crate::setup::{OutsideFile, Proposal};
-use crate::text::escape_control_characters;
+use crate::views::report::json::FORMAT_VERSION;
+use crate::views::setup::{OutsideFile, Proposal};
 
 use super::OutputFormat;
 use super::refresh::DirectoryArgs;

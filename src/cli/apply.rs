@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::analysis::Snapshot;
-use crate::checks::{Edit, Finding, Fix, FixLister};
-use crate::files::{self, create_replacement};
-use crate::project::is_editable;
-use crate::text::{FileEncoding, Source};
+use crate::base::files::{self, create_replacement};
+use crate::base::text::{FileEncoding, Source};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Edit, Finding, Fix, FixLister};
+use crate::inputs::project::is_editable;
 
 use super::LoadedWorkspace;
 
@@ -219,10 +219,10 @@ mod tests {
     use std::fs;
 
     use super::*;
-    use crate::checks;
-    use crate::eval::Location;
+    use crate::base::text::Span;
+    use crate::engine::checks;
     use crate::fixture::Fixture;
-    use crate::text::Span;
+    use crate::language::eval::Location;
 
     fn edit(path: &str, start: usize, end: usize, new_text: &str) -> Edit {
         Edit {

@@ -8,11 +8,11 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::analysis::Snapshot;
-use crate::checks::Finding;
-use crate::claims::Harm;
-use crate::files;
-use crate::text::with_unix_line_ends;
+use crate::base::files;
+use crate::base::text::with_unix_line_ends;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
+use crate::engine::claims::Harm;
 
 const VERSION: u32 = 2;
 const VERSION_WITHOUT_HARM: u32 = 1;

@@ -2,14 +2,14 @@
 
 use std::time::SystemTime;
 
-use crate::analysis::Snapshot;
-use crate::fetch::is_missing_default;
-use crate::plan::LazyStack;
-use crate::project::INVENTORY_DIRECTORY;
-use crate::report::{count_noun, join_names};
-use crate::settings::Settings;
-use crate::terragrunt::UnitGap;
-use crate::text::escape_control_characters;
+use crate::base::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::LazyStack;
+use crate::inputs::project::INVENTORY_DIRECTORY;
+use crate::inputs::settings::Settings;
+use crate::inputs::terragrunt::UnitGap;
+use crate::network::fetch::is_missing_default;
+use crate::views::report::{count_noun, join_names};
 
 /// The Terragrunt units with an incomplete root module and without a real plan.
 pub(super) fn find_unpredicted_units(

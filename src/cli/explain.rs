@@ -6,20 +6,20 @@ use std::time::SystemTime;
 
 use serde_json::{Value, json};
 
-use crate::analysis::Snapshot;
-use crate::checks::{self, Check};
-use crate::fetch::stack_states_json;
-use crate::plan::Stack;
-use crate::project::StackId;
-use crate::report::json::{FORMAT_VERSION, format_json};
-use crate::report::{
+use crate::base::text::nearest::nearest;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{self, Check};
+use crate::engine::plan::Stack;
+use crate::inputs::project::StackId;
+use crate::inputs::settings::Settings;
+use crate::inputs::state::merge_objects;
+use crate::network::fetch::stack_states_json;
+use crate::views::report::json::{FORMAT_VERSION, format_json};
+use crate::views::report::{
     Explanation, OutputSyntax, QueryKind, ResourceMatches, StackReport, explanation_json,
     find_resources, relations_elsewhere, render_stacks, render_text,
 };
-use crate::settings::Settings;
-use crate::setup::Advisor;
-use crate::state::merge_objects;
-use crate::text::nearest::nearest;
+use crate::views::setup::Advisor;
 
 use super::affected::invocation_json;
 use super::index::lookup::IndexLookup;

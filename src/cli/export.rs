@@ -5,15 +5,15 @@ use std::process::ExitCode;
 
 use serde_json::{Value, json};
 
-use crate::analysis::Snapshot;
-use crate::claims::{DuplicateGroup, RowRef, StackDependency};
-use crate::plan::Stack;
-use crate::report::json::{
+use crate::base::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{DuplicateGroup, RowRef, StackDependency};
+use crate::engine::plan::Stack;
+use crate::inputs::state::{merge_objects, resource_json, resource_order};
+use crate::views::report::json::{
     FORMAT_VERSION, dependency_object_json, location_json, row_name_json, state_json,
 };
-use crate::report::{Markup, ResourceReport, describe_dependency, row_name};
-use crate::state::{merge_objects, resource_json, resource_order};
-use crate::text::escape_control_characters;
+use crate::views::report::{Markup, ResourceReport, describe_dependency, row_name};
 
 use super::{OutputFormat, WorkspaceArgs};
 

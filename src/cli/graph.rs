@@ -5,8 +5,10 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 
-use crate::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
-use crate::report::count_noun;
+use crate::views::graph::{
+    DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError,
+};
+use crate::views::report::count_noun;
 
 use super::index::lookup::IndexLookup;
 
@@ -94,7 +96,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
     match &arguments.output {
         Some(file) => {
             let with_path = |error| format!("{}: {error}", file.display());
-            crate::files::write(file, text.as_bytes()).map_err(with_path)?;
+            crate::base::files::write(file, text.as_bytes()).map_err(with_path)?;
         }
         None => super::print(&text)?,
     }

@@ -6,11 +6,11 @@ use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use crate::analysis::{Snapshot, analyze};
-use crate::project::WORKSPACE_FILE;
-use crate::report::{count_noun, join_names};
-use crate::setup::{Advisor, Proposal, SettingsEdit};
-use crate::text::{Source, escape_control_characters};
+use crate::base::text::{Source, escape_control_characters};
+use crate::engine::analysis::{Snapshot, analyze};
+use crate::inputs::project::WORKSPACE_FILE;
+use crate::views::report::{count_noun, join_names};
+use crate::views::setup::{Advisor, Proposal, SettingsEdit};
 
 /// Arguments of `init`.
 #[derive(clap::Args)]
@@ -88,7 +88,7 @@ fn apply(before: &Snapshot, edit: &SettingsEdit, is_dry_run: bool) -> Result<Sna
         None => Some(edit.text.clone().into_bytes()),
     };
     if !is_dry_run {
-        crate::files::write(&path, &bytes.ok_or(InitError::Unreadable)?)?;
+        crate::base::files::write(&path, &bytes.ok_or(InitError::Unreadable)?)?;
     }
     Ok(after)
 }

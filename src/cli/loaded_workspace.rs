@@ -4,12 +4,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
-use crate::analysis::{Analyzer, Snapshot};
-use crate::cache::Cache;
-use crate::checks::{self, Finding, FindingCache, Findings};
+use crate::base::cache::Cache;
+use crate::engine::analysis::{Analyzer, Snapshot};
+use crate::engine::checks::{self, Finding, FindingCache, Findings};
 use crate::identity::IdentityRegistry;
-use crate::project::{GivenPlan, Workspace};
-use crate::settings::Settings;
+use crate::inputs::project::{GivenPlan, Workspace};
+use crate::inputs::settings::Settings;
 
 use super::index::lookup::IndexSummary;
 use super::progress::with_progress_bar;

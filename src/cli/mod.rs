@@ -31,9 +31,9 @@ use std::time::Duration;
 use anstream::AutoStream;
 use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
 
-use crate::analysis::Snapshot;
-use crate::project::{GivenPlan, StackDefinition, find_root};
-use crate::report::{OutputSyntax, escape_output};
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::{GivenPlan, StackDefinition, find_root};
+use crate::views::report::{OutputSyntax, escape_output};
 use loaded_workspace::{LoadedWorkspace, open_workspace};
 use messages::{print_error, print_message};
 
@@ -299,6 +299,6 @@ fn print_verbatim(text: &str) -> Result<(), String> {
 fn print_json(document: &serde_json::Value) -> Result<(), String> {
     print_as(
         OutputSyntax::Json,
-        &crate::report::json::format_json(document),
+        &crate::views::report::json::format_json(document),
     )
 }

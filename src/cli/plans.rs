@@ -12,14 +12,14 @@ pub(super) use notes::find_notes;
 pub(super) use redaction::{Redaction, remove_sensitive_fixes};
 
 use super::LoadedWorkspace;
-use crate::analysis::Snapshot;
-use crate::checks::Finding;
-use crate::claims::Harm;
-use crate::plan::is_needed_argument;
-use crate::project::{GivenPlan, normalize};
-use crate::report::suggest_stacks_in;
-use crate::state::saved_plan::{PlanFileError, read_plan};
-use crate::text::nearest::nearest;
+use crate::base::text::nearest::nearest;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
+use crate::engine::claims::Harm;
+use crate::engine::plan::is_needed_argument;
+use crate::inputs::project::{GivenPlan, normalize};
+use crate::inputs::state::saved_plan::{PlanFileError, read_plan};
+use crate::views::report::suggest_stacks_in;
 
 use super::stack_argument::{possible_names, split_suffix};
 

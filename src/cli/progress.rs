@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-use crate::project::Progress;
+use crate::inputs::project::Progress;
 
 /// The bar appears after this time.
 const SHOW_AFTER: Duration = Duration::from_secs(1);

@@ -6,15 +6,15 @@ use std::process::ExitCode;
 use clap::ArgGroup;
 use indicatif::ProgressBar;
 
-use crate::analysis::Snapshot;
-use crate::fetch::{
+use crate::base::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::inputs::settings::Settings;
+use crate::network::fetch::{
     self, FetchOutcome, FetchProgress, FetchRun, FetchSummary, StackFilter, TargetSelection,
     WorkspaceFilter,
 };
-use crate::report::count_noun;
-use crate::settings::Settings;
-use crate::setup::{Advisor, Proposal};
-use crate::text::escape_control_characters;
+use crate::views::report::count_noun;
+use crate::views::setup::{Advisor, Proposal};
 
 use super::progress;
 use super::stack_argument::possible_names;

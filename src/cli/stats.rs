@@ -3,9 +3,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::analysis::Snapshot;
-use crate::project::{Phase, Workspace};
-use crate::syntax::parsed_block_count;
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::{Phase, Workspace};
+use crate::language::syntax::parsed_block_count;
 
 /// Counts and timings of a check.
 pub(super) struct Stats {

@@ -5,16 +5,16 @@ use std::time::SystemTime;
 
 use serde_json::{Value, json};
 
-use crate::analysis::Snapshot;
-use crate::fetch::stack_states_json;
-use crate::plan::Stack;
-use crate::project::WORKSPACE_FILE;
-use crate::report::describe_state;
-use crate::report::json::FORMAT_VERSION;
-use crate::settings::{Settings, StateSettings};
-use crate::setup::{Advisor, environment_advice};
-use crate::state::merge_objects;
-use crate::text::escape_control_characters;
+use crate::base::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::Stack;
+use crate::inputs::project::WORKSPACE_FILE;
+use crate::inputs::settings::{Settings, StateSettings};
+use crate::inputs::state::merge_objects;
+use crate::network::fetch::stack_states_json;
+use crate::views::report::describe_state;
+use crate::views::report::json::FORMAT_VERSION;
+use crate::views::setup::{Advisor, environment_advice};
 
 use super::{OutputFormat, WorkspaceArgs};
 

@@ -6,8 +6,8 @@ use arcstr::ArcStr;
 use compact_str::CompactString;
 use serde::{Deserialize, Serialize};
 
-use crate::syntax::{Expression, ExpressionKind, parse_expression};
-use crate::text::{Source, Span};
+use crate::base::text::{Source, Span};
+use crate::language::syntax::{Expression, ExpressionKind, parse_expression};
 
 /// Whether a stack manages an object or only reads it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::eval::Value;
+use crate::language::eval::Value;
 
 use super::{DataSourceType, RecordedNames, RowAttributes, StateRow};
 

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 
-use crate::text::Span;
+use crate::base::text::Span;
 
 use super::IDENTITY_TAG;
 use super::declaration::normalize_key;

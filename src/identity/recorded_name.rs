@@ -2,7 +2,7 @@
 
 use smallvec::SmallVec;
 
-use crate::eval::{TextPattern, Value};
+use crate::language::eval::{TextPattern, Value};
 
 pub(crate) type RecordedNames<'a> = SmallVec<[RecordedName<'a>; 2]>;
 

@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
-use crate::analysis::Snapshot;
-use crate::checks::{Finding, Fix};
-use crate::ide::{self, OfferedFix};
-use crate::text::{Source, Span};
+use crate::base::text::{Source, Span};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, Fix};
+use crate::views::ide::{self, OfferedFix};
 
 use super::convert;
 use super::session::Session;

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types as lsp;
 
-use crate::analysis::Snapshot;
-use crate::eval::Location;
-use crate::ide::{self, NavigationTarget, RelatedStack};
-use crate::project::StackId;
-use crate::text::Span;
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::StackId;
+use crate::language::eval::Location;
+use crate::views::ide::{self, NavigationTarget, RelatedStack};
 
 use super::convert::{location, range};
 use super::session::Session;

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tower_lsp::ls_types as lsp;
 
-use crate::text::Encoding;
+use crate::base::text::Encoding;
 
 use super::actions::FIX_ALL;
 use super::commands;

@@ -4,10 +4,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::checks::Finding;
-use crate::ide;
-use crate::report::RowRelation;
-use crate::text::{Span, escape_control_characters};
+use crate::base::text::{Span, escape_control_characters};
+use crate::engine::checks::Finding;
+use crate::views::ide;
+use crate::views::report::RowRelation;
 
 use super::actions::text_hash;
 use super::convert::location;

@@ -2,12 +2,12 @@
 
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::analysis::Snapshot;
-use crate::checks::{Finding, Severity};
-use crate::eval::Location;
-use crate::ide::{self, Completion, CompletionKind};
-use crate::report::markdown::prose;
-use crate::text::{self, Encoding, Source, Span};
+use crate::base::text::{self, Encoding, Source, Span};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, Severity};
+use crate::language::eval::Location;
+use crate::views::ide::{self, Completion, CompletionKind};
+use crate::views::report::markdown::prose;
 
 use super::help_pages;
 use super::session::Session;

@@ -4,10 +4,10 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::analysis::{Snapshot, SnapshotDiff};
-use crate::checks::{Finding, FindingsByFile};
-use crate::claims::SharedKey;
-use crate::plan::Stack;
+use crate::engine::analysis::{Snapshot, SnapshotDiff};
+use crate::engine::checks::{Finding, FindingsByFile};
+use crate::engine::claims::SharedKey;
+use crate::engine::plan::Stack;
 
 /// The decorations that have changed.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -108,11 +108,11 @@ fn has_same_identities(a: &Stack, b: &Stack) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::Analyzer;
-    use crate::checks::Findings;
+    use crate::base::text::Source;
+    use crate::engine::analysis::Analyzer;
+    use crate::engine::checks::Findings;
     use crate::fixture::{Fixture, state_json};
-    use crate::settings::Settings;
-    use crate::text::Source;
+    use crate::inputs::settings::Settings;
 
     const WORKSPACE: &str = r#"
 #- a/main.tf

@@ -2,7 +2,7 @@
 
 use tower_lsp::ls_types::{self as lsp, TextDocumentContentChangeEvent, Uri};
 
-use crate::text::{Encoding, Position, Source};
+use crate::base::text::{Encoding, Position, Source};
 
 #[derive(Clone)]
 pub(super) struct Document {

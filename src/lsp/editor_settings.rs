@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde_json::Value;
 use tower_lsp::ls_types::{ConfigurationItem, MessageType, Registration};
 
-use crate::settings::Settings;
+use crate::inputs::settings::Settings;
 
 use super::notice::show_notice;
 use super::session::Session;

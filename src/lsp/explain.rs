@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 use tower_lsp::jsonrpc::Result;
 use tower_lsp::ls_types::{Position, Uri};
 
-use crate::report::{Explanation, find_resources, render_text};
-use crate::text::Encoding;
+use crate::base::text::Encoding;
+use crate::views::report::{Explanation, find_resources, render_text};
 
 use super::notice::notice_text;
 use super::run_blocking;

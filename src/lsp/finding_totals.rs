@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::checks::{Finding, Severity};
+use crate::engine::checks::{Finding, Severity};
 
 use super::open_workspaces::AnalysisResult;
 use super::view::AnalysisView;

@@ -13,8 +13,8 @@ use tower_lsp::Client;
 use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
 use tower_lsp::ls_types::{MessageType, ShowDocumentParams, Uri};
 
-use crate::analysis::Snapshot;
-use crate::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
+use crate::engine::analysis::Snapshot;
+use crate::views::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
 
 use super::actions::hash_text;
 use super::notice::show_notice;

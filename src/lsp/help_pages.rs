@@ -9,7 +9,8 @@ use std::sync::LazyLock;
 use etcetera::BaseStrategy as _;
 use tower_lsp::ls_types::Uri;
 
-use crate::{checks, files};
+use crate::base::files;
+use crate::engine::checks;
 
 use super::uri::uri_of;
 

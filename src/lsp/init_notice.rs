@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use tower_lsp::ls_types::MessageType;
 
-use crate::setup::Proposal;
+use crate::views::setup::Proposal;
 
 use super::notice::show_notice;
 use super::session::Session;

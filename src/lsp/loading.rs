@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tower_lsp::ls_types::ProgressToken;
 
-use crate::project::Progress;
+use crate::inputs::project::Progress;
 
 use super::session::Session;
 

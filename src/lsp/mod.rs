@@ -59,7 +59,7 @@ use tower_lsp::LanguageServer;
 use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
 use tower_lsp::ls_types as lsp;
 
-use crate::fetch::CancelToken;
+use crate::network::fetch::CancelToken;
 
 pub use codec::MessageReader;
 use session::Session;

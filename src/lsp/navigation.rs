@@ -2,8 +2,8 @@
 
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::eval::Location;
-use crate::ide::{self, NavigationTarget};
+use crate::language::eval::Location;
+use crate::views::ide::{self, NavigationTarget};
 
 use super::convert::{link, location};
 use super::session::Session;

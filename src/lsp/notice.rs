@@ -3,7 +3,7 @@
 use tower_lsp::Client;
 use tower_lsp::ls_types::MessageType;
 
-use crate::text::escape_control_characters;
+use crate::base::text::escape_control_characters;
 
 pub(super) async fn show_notice(client: &Client, kind: MessageType, message: &str) {
     client.show_message(kind, notice_text(message)).await;

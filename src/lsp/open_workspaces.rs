@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 
-use crate::analysis::{Analyzer, Snapshot, SnapshotDiff};
-use crate::cache::Cache;
-use crate::checks::{FindingCache, Findings};
-use crate::elsewhere::IndexFacts;
+use crate::base::cache::Cache;
+use crate::engine::analysis::{Analyzer, Snapshot, SnapshotDiff};
+use crate::engine::checks::{FindingCache, Findings};
 use crate::identity::IdentityRegistry;
-use crate::project::{Workspace, find_root, is_same_arc};
-use crate::settings::Settings;
+use crate::inputs::project::{Workspace, find_root, is_same_arc};
+use crate::inputs::settings::Settings;
+use crate::network::elsewhere::IndexFacts;
 
 use super::decorations::{SentHeadlines, StaleDecorations, UnsentChanges};
 use super::document::Document;

@@ -17,9 +17,9 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 use tower_lsp::ls_types::MessageType;
 
-use crate::analysis::Snapshot;
-use crate::elsewhere::IndexFacts;
-use crate::organization_index::{IndexServer, ServerUrlError};
+use crate::engine::analysis::Snapshot;
+use crate::network::elsewhere::IndexFacts;
+use crate::network::organization_index::{IndexServer, ServerUrlError};
 
 use super::notice::show_notice;
 use super::session::Session;

@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use tower_lsp::ls_types::Diagnostic;
 
-use crate::checks::preview_findings;
+use crate::engine::checks::preview_findings;
 
 use super::convert;
 use super::document::Document;

@@ -17,8 +17,8 @@ use tokio::time::timeout;
 use tower_lsp::Client;
 use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
 
-use crate::settings::Settings;
-use crate::text::Source;
+use crate::base::text::Source;
+use crate::inputs::settings::Settings;
 
 use super::capabilities::{ClientCapabilities, server_capabilities};
 use super::document::Document;

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tower_lsp::jsonrpc::Response;
 
-use crate::organization_index::hide_server_urls;
+use crate::network::organization_index::hide_server_urls;
 
 use super::codec::InvalidMessage;
 use super::redact;

@@ -17,10 +17,10 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tower_lsp::ls_types::{MessageType, ProgressToken};
 
-use crate::fetch::{
+use crate::inputs::settings::Settings;
+use crate::network::fetch::{
     CancelToken, FetchOutcome, FetchProgress, FetchRun, FetchSummary, stack_states_json,
 };
-use crate::settings::Settings;
 
 use super::file_watcher::FileChanges;
 use super::notice::show_notice;

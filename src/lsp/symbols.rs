@@ -2,9 +2,9 @@
 
 use tower_lsp::ls_types as lsp;
 
-use crate::fetch::CancelToken;
-use crate::ide::{self, FoundSymbol, MAX_SYMBOLS};
-use crate::text::escape_control_characters;
+use crate::base::text::escape_control_characters;
+use crate::network::fetch::CancelToken;
+use crate::views::ide::{self, FoundSymbol, MAX_SYMBOLS};
 
 use super::convert::location;
 use super::session::Session;

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, Result};
 
-use crate::analysis::Snapshot;
-use crate::ide::tree::{TreeNode, children};
-use crate::text::escape_control_characters;
+use crate::base::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::views::ide::tree::{TreeNode, children};
 
 use super::convert::location;
 use super::session::Session;

@@ -8,7 +8,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::Value;
 use tower_lsp::ls_types::Uri;
 
-use crate::project::normalize;
+use crate::inputs::project::normalize;
 
 /// The characters of a path that must be escaped in a URI.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC

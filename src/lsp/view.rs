@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::analysis::Snapshot;
-use crate::checks::{Check, Finding, Findings, FindingsByFile};
-use crate::settings::Settings;
-use crate::text::{Encoding, Source, Span};
+use crate::base::text::{Encoding, Source, Span};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Check, Finding, Findings, FindingsByFile};
+use crate::inputs::settings::Settings;
 
 use super::convert;
 use super::session::Session;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, Result};
 use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
 
-use crate::organization_index::is_web_link;
+use crate::inputs::published::is_web_link;
 
 use super::notice::show_notice;
 use super::session::Session;

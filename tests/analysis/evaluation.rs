@@ -7,11 +7,11 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::eval::scope::{ResolvedReference, Scope};
-use gantrycd_ls::eval::value::{KeyLookup, Value, ValueData};
-use gantrycd_ls::eval::{Budget, evaluate};
-use gantrycd_ls::syntax::{Expression, HclFile, parse_expression};
-use gantrycd_ls::text::{Source, Span};
+use gantrycd_ls::base::text::{Source, Span};
+use gantrycd_ls::language::eval::scope::{ResolvedReference, Scope};
+use gantrycd_ls::language::eval::value::{KeyLookup, Value, ValueData};
+use gantrycd_ls::language::eval::{Budget, evaluate};
+use gantrycd_ls::language::syntax::{Expression, HclFile, parse_expression};
 
 /// A scope in which the attributes of a text are `local.…`.
 struct Locals {

@@ -8,12 +8,12 @@ use std::sync::Arc;
 
 use crate::support::example::Example;
 use crate::support::random::Random;
-use gantrycd_ls::analysis::{Analyzer, Snapshot, SnapshotDiff, analyze};
-use gantrycd_ls::claims::RowRef;
+use gantrycd_ls::base::text::Source;
+use gantrycd_ls::engine::analysis::{Analyzer, Snapshot, SnapshotDiff, analyze};
+use gantrycd_ls::engine::claims::RowRef;
+use gantrycd_ls::engine::plan::Stack;
 use gantrycd_ls::identity::IdentityRegistry;
-use gantrycd_ls::plan::Stack;
-use gantrycd_ls::project::Workspace;
-use gantrycd_ls::text::Source;
+use gantrycd_ls::inputs::project::Workspace;
 
 /// The number of edits.
 const STEPS: usize = 120;

@@ -5,7 +5,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_ls::identity::{IDENTITY_TAG, IdOrigin, NoIdentity, REALM_TAG, RowTags, SENSITIVE};
-use gantrycd_ls::state::{Problem, ReadError, RecordedRow, State, StateFormat, read, read_stream};
+use gantrycd_ls::inputs::state::{
+    Problem, ReadError, RecordedRow, State, StateFormat, read, read_stream,
+};
 use serde_json::{Value, json};
 
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
@@ -1117,7 +1119,7 @@ fn secrets_are_not_kept() {
                 [&text.as_bytes()[..at], b"\\", &text.as_bytes()[at..]].concat(),
                 [&text.as_bytes()[..at], b"]", &text.as_bytes()[at..]].concat(),
             ] {
-                if let Err(error) = gantrycd_ls::state::read(&broken) {
+                if let Err(error) = gantrycd_ls::inputs::state::read(&broken) {
                     assert!(!format!("{error:?}").contains(secret), "{error:?}");
                 }
             }

@@ -4,11 +4,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::support::example::Example;
-use gantrycd_ls::analysis::Snapshot;
-use gantrycd_ls::claims::RowRef;
+use gantrycd_ls::engine::analysis::Snapshot;
+use gantrycd_ls::engine::claims::RowRef;
+use gantrycd_ls::engine::plan::IdentityAfter;
 use gantrycd_ls::identity::{Address, IdentityRegistry, InstanceKey, Mode};
-use gantrycd_ls::plan::IdentityAfter;
-use gantrycd_ls::project::Workspace;
+use gantrycd_ls::inputs::project::Workspace;
 use serde_json::{Value, json};
 
 use super::Run;
@@ -143,7 +143,7 @@ fn explain_in_repository(arguments: &[&str]) -> String {
 // The steps and the identity
 
 fn open(root: &Path) -> Snapshot {
-    gantrycd_ls::analysis::analyze(&mut Workspace::open(
+    gantrycd_ls::engine::analysis::analyze(&mut Workspace::open(
         root,
         Arc::new(IdentityRegistry::built_in()),
     ))

@@ -146,7 +146,8 @@ fn values_that_no_rule_reads_are_not_kept() {
             "attributes": attributes, "identity": { "id": secret },
             "sensitive_attributes": [[{ "type": "get_attr", "value": sensitive }]],
         });
-        let read = gantrycd_ls::state::read(state(resource_type, &instance).as_bytes()).unwrap();
+        let read =
+            gantrycd_ls::inputs::state::read(state(resource_type, &instance).as_bytes()).unwrap();
         assert!(!format!("{:?}", read.rows[0]).contains(secret), "{read:?}");
     }
 }

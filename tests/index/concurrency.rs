@@ -5,7 +5,7 @@ use std::sync::Barrier;
 use std::thread;
 use std::time::Duration;
 
-use gantrycd_ls::organization_index::{IndexQuery, StackToPublish};
+use gantrycd_ls::network::organization_index::{IndexQuery, StackToPublish};
 
 use crate::support::index_client::{IndexClient, queue_key, stack_with_queues};
 use crate::support::organization::{Index, topic_attributes};

@@ -7,10 +7,10 @@ use std::collections::HashSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-use gantrycd_ls::syntax::{
+use gantrycd_ls::base::text::{Source, Span};
+use gantrycd_ls::language::syntax::{
     Body, Expression, ExpressionKind, HclFile, KeyExpression, Name, Template, TemplatePart,
 };
-use gantrycd_ls::text::{Source, Span};
 use hcl::edit::expr::{self as other, BinaryOperator, ObjectKey, TraversalOperator, UnaryOperator};
 use hcl::edit::structure::BlockLabel;
 use hcl::edit::template::{self, Directive, Element};
@@ -294,7 +294,7 @@ fn hcl_rs_reads_the_same_trees_from_real_files() {
     assert!(differences.is_empty());
 }
 
-fn collect(body: &Body, faults: &mut Vec<gantrycd_ls::syntax::SyntaxError>) {
+fn collect(body: &Body, faults: &mut Vec<gantrycd_ls::language::syntax::SyntaxError>) {
     faults.extend(&body.errors);
     for block in &body.blocks {
         collect(&block.body, faults);

@@ -2,11 +2,11 @@
 
 use std::fmt::Write as _;
 
-use gantrycd_ls::syntax::{
+use gantrycd_ls::base::text::Source;
+use gantrycd_ls::language::syntax::{
     BinaryOperator, Body, Expression, ExpressionKind, KeyExpression, Name, TemplatePart,
     UnaryOperator,
 };
-use gantrycd_ls::text::Source;
 
 pub fn list(words: impl IntoIterator<Item = String>) -> String {
     words.into_iter().collect::<Vec<_>>().join(" ")

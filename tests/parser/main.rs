@@ -10,8 +10,8 @@ mod terraform;
 
 use std::path::{Path, PathBuf};
 
-use gantrycd_ls::syntax::{HclFile, SyntaxError};
-use gantrycd_ls::text::Source;
+use gantrycd_ls::base::text::Source;
+use gantrycd_ls::language::syntax::{HclFile, SyntaxError};
 
 fn file(text: &str) -> HclFile {
     HclFile::from_source(Source::new(text))

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use gantrycd_ls::syntax::{Expression, ExpressionKind, HclFile, TemplatePart};
+use gantrycd_ls::language::syntax::{Expression, ExpressionKind, HclFile, TemplatePart};
 
 use crate::corpus::corpus;
 use crate::support::programs::Tool;

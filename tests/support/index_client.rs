@@ -2,9 +2,9 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use gantrycd_ls::organization_index::{
-    Commit, IndexConnection, IndexKey, IndexServer, PublishSource, PublishedObject, RowDetails,
-    RowToPublish, StackToPublish,
+use gantrycd_ls::inputs::published::{IndexKey, PublishedObject, RowDetails};
+use gantrycd_ls::network::organization_index::{
+    Commit, IndexConnection, IndexServer, PublishSource, RowToPublish, StackToPublish,
 };
 use tokio::runtime::{Builder, Runtime};
 

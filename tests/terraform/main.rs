@@ -21,9 +21,9 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::analysis::{self, Snapshot};
+use gantrycd_ls::engine::analysis::{self, Snapshot};
 use gantrycd_ls::identity::{Address, IdentityRegistry, InstanceKey};
-use gantrycd_ls::project::Workspace;
+use gantrycd_ls::inputs::project::Workspace;
 use serde_json::{Value as Json, json};
 
 /// Analyses a workspace with one root module.

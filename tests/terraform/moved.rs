@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use gantrycd_ls::plan::IdentityAfter;
+use gantrycd_ls::engine::plan::IdentityAfter;
 
 use crate::support::terraform::{self, write_files};
 use crate::{analyse, write_state};

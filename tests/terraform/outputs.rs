@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_ls::checks;
-use gantrycd_ls::settings::Settings;
+use gantrycd_ls::engine::checks;
+use gantrycd_ls::inputs::settings::Settings;
 use serde_json::Value as Json;
 
 use crate::analyse;

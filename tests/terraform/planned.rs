@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use gantrycd_ls::analysis::Snapshot;
-use gantrycd_ls::claims::RowRef;
+use gantrycd_ls::engine::analysis::Snapshot;
+use gantrycd_ls::engine::claims::RowRef;
+use gantrycd_ls::engine::plan::{Action, IdentityAfter, PlanReason};
 use gantrycd_ls::identity::{Address, IdentityResult};
-use gantrycd_ls::plan::{Action, IdentityAfter, PlanReason};
 
 use crate::analyse;
 use crate::support::terraform;

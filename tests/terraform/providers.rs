@@ -8,8 +8,8 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use gantrycd_ls::plan::Stack;
-use gantrycd_ls::project::{ModuleTree, ProviderLookup};
+use gantrycd_ls::engine::plan::Stack;
+use gantrycd_ls::inputs::project::{ModuleTree, ProviderLookup};
 use serde_json::Value as Json;
 
 use crate::analyse;

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use gantrycd_ls::checks::{self, Severity};
-use gantrycd_ls::settings::Settings;
+use gantrycd_ls::engine::checks::{self, Severity};
+use gantrycd_ls::inputs::settings::Settings;
 use serde_json::Value as Json;
 
 use crate::analyse;

@@ -4,18 +4,18 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::base::files;
+use crate::base::text::Source;
 use crate::cli::messages::{print_message, print_rendered};
 use crate::cli::resolve;
-use crate::config::ConfigFile;
-use crate::fetch::write_private;
-use crate::files;
-use crate::github::cache::GithubCache;
-use crate::github::file::{SettingsFile, TWO_SETTINGS_FILES, is_for_other_tool};
-use crate::github::paths::{HCL_SETTINGS, YAML_SETTINGS, find_repository_root};
-use crate::github_sync::api::{GithubClient, GithubConnection};
-use crate::project::{WORKSPACE_FILE, find_root};
-use crate::report::count_noun;
-use crate::text::Source;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::github::cache::GithubCache;
+use crate::inputs::github::file::{SettingsFile, TWO_SETTINGS_FILES, is_for_other_tool};
+use crate::inputs::github::paths::{HCL_SETTINGS, YAML_SETTINGS, find_repository_root};
+use crate::inputs::project::{WORKSPACE_FILE, find_root};
+use crate::network::fetch::write_private;
+use crate::network::github_sync::api::{GithubClient, GithubConnection};
+use crate::views::report::count_noun;
 
 use super::output::problem_text;
 

@@ -5,13 +5,13 @@ use std::cmp::Ordering;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 use serde_json::{Value, json};
 
-use crate::github::file::{DeclarationProblem, FieldDiff, SettingsFile, SettingsFormat};
-use crate::github_sync::change::{ChangeAction, SettingChange};
-use crate::github_sync::kinds::KindId;
-use crate::github_sync::plan::{FailedChange, SettingsPlan};
-use crate::report::count_noun;
-use crate::report::json::{FORMAT_VERSION, range_json};
-use crate::text::{Span, escape_control_characters};
+use crate::base::text::{Span, escape_control_characters};
+use crate::inputs::github::file::{DeclarationProblem, FieldDiff, SettingsFile, SettingsFormat};
+use crate::network::github_sync::change::{ChangeAction, SettingChange};
+use crate::network::github_sync::kinds::KindId;
+use crate::network::github_sync::plan::{FailedChange, SettingsPlan};
+use crate::views::report::count_noun;
+use crate::views::report::json::{FORMAT_VERSION, range_json};
 
 pub(super) struct PlanPrinter<'a> {
     /// `OWNER/NAME`.

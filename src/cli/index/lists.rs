@@ -5,12 +5,13 @@ use std::time::SystemTime;
 
 use serde_json::{Value, json};
 
-use crate::checks::format_age;
+use crate::base::text::escape_control_characters;
 use crate::cli::{OutputFormat, print, print_json};
-use crate::organization_index::{IndexRow, IndexServer, ListedStack};
-use crate::report::count_noun;
-use crate::report::json::FORMAT_VERSION;
-use crate::text::escape_control_characters;
+use crate::engine::checks::format_age;
+use crate::inputs::published::IndexRow;
+use crate::network::organization_index::{IndexServer, ListedStack};
+use crate::views::report::count_noun;
+use crate::views::report::json::FORMAT_VERSION;
 
 use super::owners::describe_with_link;
 use super::with_connection;

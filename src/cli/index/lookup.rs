@@ -10,11 +10,11 @@ use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
 
 use crate::cli::{LoadedWorkspace, print_message};
-use crate::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
-use crate::organization_index::{
+use crate::inputs::project::StackInput;
+use crate::network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
+use crate::network::organization_index::{
     IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
 };
-use crate::project::StackInput;
 
 use super::{find_server, new_runtime, require_server};
 

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use clap::Subcommand;
 
-use crate::elsewhere::normalize_repository_name;
-use crate::organization_index::{
+use crate::network::elsewhere::normalize_repository_name;
+use crate::network::organization_index::{
     IndexConnection, IndexError, IndexServer, SCHEMA_VERSION, SERVER_VARIABLE, ServerUrlError,
     setup_script,
 };

@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use crate::checks::{format_age, published_age};
+use crate::engine::checks::{format_age, published_age};
+use crate::engine::plan::known_resource_types;
 use crate::identity::normalize_azure_id;
-use crate::organization_index::{IndexKey, IndexQuery, IndexRow, IndexUsage};
-use crate::plan::known_resource_types;
-use crate::report::{RelationElsewhere, RowRelation};
-use crate::state::merge_objects;
+use crate::inputs::published::{IndexKey, IndexRow, IndexUsage};
+use crate::inputs::state::merge_objects;
+use crate::network::organization_index::IndexQuery;
+use crate::views::report::{RelationElsewhere, RowRelation};
 
 use super::lookup::IndexLookup;
 

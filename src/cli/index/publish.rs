@@ -5,15 +5,15 @@ use std::process::ExitCode;
 
 use rayon::prelude::*;
 
-use crate::analysis::Snapshot;
+use crate::base::text::escape_control_characters;
 use crate::cli::refresh::{DirectoryArgs, resolve_argument};
 use crate::cli::{load_workspace, print, print_message, warn_unreadable_states};
-use crate::elsewhere::{IndexedCheckout, PruneRule, UnpublishedReason, stack_to_publish};
-use crate::organization_index::{PublishOutcome, PublishSource, StackToPublish};
-use crate::project::{StackId, normalize};
-use crate::report::count_noun;
-use crate::settings::compile_glob;
-use crate::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::{StackId, normalize};
+use crate::inputs::settings::compile_glob;
+use crate::network::elsewhere::{IndexedCheckout, PruneRule, UnpublishedReason, stack_to_publish};
+use crate::network::organization_index::{PublishOutcome, PublishSource, StackToPublish};
+use crate::views::report::count_noun;
 
 use super::{require_server, with_connection};
 
@@ -94,7 +94,7 @@ fn find_publisher(
     instance: &str,
 ) -> Result<PublishSource, String> {
     // An ignored `hidden` or `exclude` would publish what the user wants to keep back.
-    if crate::checks::has_settings_errors(snapshot) {
+    if crate::engine::checks::has_settings_errors(snapshot) {
         return Err(
             "gantrycd.hcl has errors, so nothing was published. `gantrycd-ls check` shows them"
                 .into(),

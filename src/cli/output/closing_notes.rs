@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::analysis::Snapshot;
+use crate::base::text::escape_control_characters;
 use crate::cli::coverage::find_unpredicted_units;
-use crate::report::count_noun;
-use crate::setup::{Advisor, environment_advice};
-use crate::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::views::report::count_noun;
+use crate::views::setup::{Advisor, environment_advice};
 
 use super::report::CheckReport;
 

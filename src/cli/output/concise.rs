@@ -1,6 +1,6 @@
 //! One line for each finding, as compilers print them, for `grep` and the error lists of editors.
 
-use crate::text::{Encoding, escape_control_characters};
+use crate::base::text::{Encoding, escape_control_characters};
 
 use super::finding_group::group_findings_and_cycles;
 use super::report::CheckReport;

@@ -2,7 +2,7 @@
 
 use memchr::{memchr, memrchr};
 
-use crate::text::Span;
+use crate::base::text::Span;
 
 /// The bytes of a line that are shown on each side of a span. A generated file can be one line,
 /// and the renderer reads all text that it gets.

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::hash::Hash;
 
-use crate::checks::{Finding, Severity};
-use crate::claims::ObjectKey;
+use crate::engine::checks::{Finding, Severity};
+use crate::engine::claims::ObjectKey;
 
 /// One problem: all findings about one duplicate object or one cycle, or any other finding alone.
 pub(super) struct FindingGroup<'a> {

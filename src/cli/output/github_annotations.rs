@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use crate::checks::Severity;
+use crate::engine::checks::Severity;
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;

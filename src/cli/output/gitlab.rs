@@ -5,9 +5,9 @@
 
 use serde_json::{Value, json};
 
-use crate::checks::{Finding, Severity};
-use crate::claims::Harm;
 use crate::cli::baseline::{fingerprints, with_harm};
+use crate::engine::checks::{Finding, Severity};
+use crate::engine::claims::Harm;
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;

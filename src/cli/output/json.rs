@@ -7,10 +7,10 @@ use rayon::prelude::*;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::analysis::Snapshot;
-use crate::checks::{Finding, Fix};
-use crate::claims::Harm;
-use crate::report::json::{FORMAT_VERSION, JsonLocation, format_json};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, Fix};
+use crate::engine::claims::Harm;
+use crate::views::report::json::{FORMAT_VERSION, JsonLocation, format_json};
 
 use super::Writer;
 use super::report::CheckReport;

@@ -9,7 +9,7 @@ use std::collections::HashMap;
 
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
-use crate::checks::{Finding, Severity};
+use crate::engine::checks::{Finding, Severity};
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;

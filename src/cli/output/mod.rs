@@ -17,9 +17,9 @@ mod text;
 
 use clap::ValueEnum;
 
-use crate::checks::Severity;
-use crate::report::json::format_json;
-use crate::report::{OutputSyntax, escape_output};
+use crate::engine::checks::Severity;
+use crate::views::report::json::format_json;
+use crate::views::report::{OutputSyntax, escape_output};
 
 use super::plans::Redaction;
 

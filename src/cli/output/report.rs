@@ -2,12 +2,12 @@
 
 use serde::Serialize;
 
-use crate::analysis::Snapshot;
-use crate::checks::{Finding, Fix, Severity, list_fixes};
 use crate::cli::LoadedWorkspace;
 use crate::cli::coverage::find_unpredicted_units;
 use crate::cli::index::lookup::IndexSummary;
 use crate::cli::plans::remove_sensitive_fixes;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, Fix, Severity, list_fixes};
 
 use super::finding_group::{FindingGroup, count_problems, group_findings};
 

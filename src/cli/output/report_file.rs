@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use clap::ValueEnum;
 
-use crate::checks::Severity;
+use crate::engine::checks::Severity;
 
 use super::{CheckFormat, CheckReport, OutputOptions};
 
@@ -53,7 +53,7 @@ impl ReportFile {
             text.push_str(piece);
             Ok(())
         })?;
-        crate::files::write(&self.path, text.as_bytes())
+        crate::base::files::write(&self.path, text.as_bytes())
             .map_err(|error| format!("cannot write the report {}: {error}", self.path.display()))
     }
 }

@@ -5,12 +5,12 @@
 
 use std::path::Path;
 
-use crate::analysis::Snapshot;
-use crate::checks::Finding;
-use crate::eval::Location;
-use crate::github::paths::find_repository_root;
-use crate::project::relative;
-use crate::text::{Encoding, Position};
+use crate::base::text::{Encoding, Position};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
+use crate::inputs::github::paths::find_repository_root;
+use crate::inputs::project::relative;
+use crate::language::eval::Location;
 
 /// Converts locations of a snapshot.
 pub(super) struct RepositoryPaths<'a> {

@@ -8,9 +8,9 @@ use std::path::{Component, Path};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::{Value, json};
 
-use crate::checks::{self, Check, Finding, Fix, Severity};
 use crate::cli::baseline::{fingerprints, with_harm};
-use crate::eval::Location;
+use crate::engine::checks::{self, Check, Finding, Fix, Severity};
+use crate::language::eval::Location;
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 use rayon::prelude::*;
 
-use crate::analysis::Snapshot;
-use crate::checks::Severity;
-use crate::eval::Location;
-use crate::report::{count_noun, join_names};
-use crate::text::{Encoding, escape_control_characters};
+use crate::base::text::{Encoding, escape_control_characters};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Severity;
+use crate::language::eval::Location;
+use crate::views::report::{count_noun, join_names};
 
 use super::excerpt::Excerpt;
 use super::finding_group::{FindingGroup, count_problems, group_findings_and_cycles};

@@ -10,11 +10,11 @@ use std::sync::Arc;
 use aho_corasick::{AhoCorasick, BuildError, MatchKind};
 use percent_encoding::percent_decode_str;
 
-use crate::analysis::Snapshot;
-use crate::checks::{Finding, Fix};
+use crate::base::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, Fix};
+use crate::engine::plan::{LazyStack, Stack};
 use crate::identity::SENSITIVE;
-use crate::plan::{LazyStack, Stack};
-use crate::text::escape_control_characters;
 
 /// Finds the texts to hide. `None` if there are none.
 pub(in crate::cli) struct Redaction(Option<AhoCorasick>);

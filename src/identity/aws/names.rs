@@ -150,7 +150,7 @@ fn split_name<'a>(text: &'a str, following: &[(&str, Placeholder)]) -> Option<(&
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::eval::{Type, Value};
+    use crate::language::eval::{Type, Value};
 
     #[test]
     fn names_follow_from_arguments() {

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
 
-use crate::eval::{TextPattern, Value};
 use crate::identity::Arn;
 use crate::identity::recorded_name::{NameSpelling, RecordedName};
+use crate::language::eval::{TextPattern, Value};
 
 /// `argument`, `argument=default` or `argument?default`, and then perhaps `|filter`. A default after
 /// `?` counts only for a new object. `*` is a part that AWS generates, and `*6` one with this length.

@@ -1,5 +1,5 @@
+use crate::engine::plan::IdentityAfter;
 use crate::fixture::{Fixture, check};
-use crate::plan::IdentityAfter;
 
 const SUBSCRIPTION: &str = "aaaaaaaa-2222-3333-4444-555555555555";
 

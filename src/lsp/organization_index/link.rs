@@ -7,7 +7,7 @@ use tokio::time::{Instant, sleep_until};
 use tower_lsp::ls_types::MessageType;
 
 use crate::lsp::session::Session;
-use crate::organization_index::{
+use crate::network::organization_index::{
     IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
 };
 

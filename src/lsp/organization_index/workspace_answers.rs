@@ -6,11 +6,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use crate::analysis::{MAX_ACTIVE_STACKS, Snapshot};
-use crate::checks::format_age;
-use crate::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
+use crate::engine::analysis::{MAX_ACTIVE_STACKS, Snapshot};
+use crate::engine::checks::format_age;
 use crate::lsp::run_blocking;
-use crate::organization_index::{AnswerFile, IndexAnswers, IndexQuery, IndexServer};
+use crate::network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
+use crate::network::organization_index::{AnswerFile, IndexAnswers, IndexQuery, IndexServer};
 
 pub(super) struct WorkspaceAnswers {
     checkout: IndexedCheckout,

@@ -2,10 +2,12 @@
 
 use serde_json::Value;
 
-use crate::analysis::Snapshot;
-use crate::fetch::{FetchTarget, StackFilter, TargetSelection, WorkspaceFilter, select_targets};
+use crate::engine::analysis::Snapshot;
+use crate::inputs::settings::Settings;
 use crate::lsp::view::AnalysisView;
-use crate::settings::Settings;
+use crate::network::fetch::{
+    FetchTarget, StackFilter, TargetSelection, WorkspaceFilter, select_targets,
+};
 
 pub(super) struct FetchRequest {
     stacks: StackFilter,

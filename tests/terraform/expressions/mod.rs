@@ -12,12 +12,12 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_ls::eval::evaluate;
-use gantrycd_ls::eval::scope::{ResolvedReference, Scope};
-use gantrycd_ls::eval::types::Type;
-use gantrycd_ls::eval::value::{Marks, Value};
-use gantrycd_ls::syntax::{Expression, HclFile, parse_expression};
-use gantrycd_ls::text::{Source, Span};
+use gantrycd_ls::base::text::{Source, Span};
+use gantrycd_ls::language::eval::evaluate;
+use gantrycd_ls::language::eval::scope::{ResolvedReference, Scope};
+use gantrycd_ls::language::eval::types::Type;
+use gantrycd_ls::language::eval::value::{Marks, Value};
+use gantrycd_ls::language::syntax::{Expression, HclFile, parse_expression};
 
 use console::Answer;
 

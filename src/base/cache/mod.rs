@@ -1,0 +1,187 @@
+//! Keeps results between two runs, in the user's cache directory.
+//!
+//! The key of an entry is the [`Digest`] of everything that its result depends on. So an entry is
+//! never outdated, only unused. A damaged or unwritable cache counts as missing.
+//!
+//! A workspace has two files. The small one takes the entries of the last edits, so that most runs do
+//! not write the large one.
+
+mod digest;
+mod pack;
+#[cfg(test)]
+mod tests;
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use etcetera::BaseStrategy as _;
+use parking_lot::Mutex;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::base::files::FileStamp;
+
+pub(crate) use digest::{Digest, DigestBuilder};
+use pack::{Pack, PackWriter};
+
+/// If this environment variable is set and not empty, there is no cache.
+const DISABLE_VARIABLE: &str = "GANTRYCD_LS_NO_CACHE";
+
+/// The files of other workspaces are deleted if they were not written for this long.
+const MAX_AGE: Duration = DAY.saturating_mul(30);
+
+const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The cached results of one workspace.
+pub(crate) struct Cache {
+    directory: PathBuf,
+    /// The paths of `large` and of `small`.
+    paths: [PathBuf; 2],
+    owner: Digest,
+    large: Option<Pack>,
+    small: Option<Pack>,
+    new_entries: Mutex<NewEntries>,
+    opened_at: SystemTime,
+}
+
+enum NewEntries {
+    None,
+    Written(PackWriter),
+    /// The cache was saved, or cannot be written.
+    Refused,
+}
+
+impl Cache {
+    /// Opens the cache of a workspace. `None` if caching is off or impossible.
+    pub(crate) fn open_default(root: &Path) -> Option<Self> {
+        if std::env::var_os(DISABLE_VARIABLE).is_some_and(|it| !it.is_empty()) {
+            return None;
+        }
+        let directory = etcetera::choose_base_strategy().ok()?.cache_dir();
+        let directory = directory.join("gantrycd-ls/states");
+        directory
+            .is_absolute()
+            .then(|| Self::open(&directory, root))?
+    }
+
+    pub(crate) fn open(directory: &Path, root: &Path) -> Option<Self> {
+        // Two builds with one version can have other results.
+        let program = FileStamp::from_path(&std::env::current_exe().ok()?)?;
+        let owner = Digest::new((env!("CARGO_PKG_VERSION"), program, root));
+        let large = directory.join(Digest::new(root).to_hex());
+        let small = large.with_extension("recent");
+        Some(Self {
+            directory: directory.to_owned(),
+            owner,
+            large: Pack::open(&large, owner),
+            small: Pack::open(&small, owner),
+            paths: [large, small],
+            new_entries: Mutex::new(NewEntries::None),
+            opened_at: SystemTime::now(),
+        })
+    }
+
+    /// Whether a stamp can stand for the content of its file. A new file could change again without
+    /// a new stamp.
+    pub(crate) fn trusts(&self, stamp: &FileStamp) -> bool {
+        !stamp.is_too_new(self.opened_at)
+    }
+
+    pub(crate) fn get_bytes(&self, key: Digest) -> Option<Vec<u8>> {
+        let mut packs = self.small.iter().chain(&self.large);
+        packs.find_map(|pack| pack.get(key))
+    }
+
+    pub(crate) fn get<T: DeserializeOwned>(&self, key: Digest) -> Option<T> {
+        postcard::from_bytes(&self.get_bytes(key)?).ok()
+    }
+
+    /// Adds an entry for later runs. This run cannot read it.
+    pub(crate) fn insert_bytes(&self, key: Digest, bytes: &[u8]) {
+        let mut entries = self.new_entries.lock();
+        let mut add = |mut writer: PackWriter| writer.add(key, bytes).map(|()| writer);
+        let writer = match std::mem::replace(&mut *entries, NewEntries::Refused) {
+            NewEntries::None => self.create_writer().and_then(&mut add),
+            NewEntries::Written(writer) => add(writer),
+            NewEntries::Refused => return,
+        };
+        *entries = writer.map_or(NewEntries::Refused, NewEntries::Written);
+    }
+
+    pub(crate) fn insert(&self, key: Digest, value: &impl Serialize) {
+        if let Ok(bytes) = postcard::to_allocvec(value) {
+            self.insert_bytes(key, &bytes);
+        }
+    }
+
+    /// The cached value, or else the computed one.
+    pub(crate) fn get_or_insert<T>(&self, key: Digest, compute: impl FnOnce() -> T) -> T
+    where
+        T: Serialize + DeserializeOwned,
+    {
+        self.get(key).unwrap_or_else(|| {
+            let value = compute();
+            self.insert(key, &value);
+            value
+        })
+    }
+
+    /// Stores the new entries, and drops unused ones if they are many. Old entries stay readable.
+    pub(crate) fn save(&self) {
+        let entries = std::mem::replace(&mut *self.new_entries.lock(), NewEntries::Refused);
+        // Without a cache the next start is slower, but correct.
+        _ = match entries {
+            NewEntries::Written(writer) => self.replace_pack(writer),
+            NewEntries::None if self.is_mostly_unused() => self
+                .create_writer()
+                .and_then(|writer| self.replace_pack(writer)),
+            NewEntries::None | NewEntries::Refused => Ok(()),
+        };
+    }
+
+    fn is_mostly_unused(&self) -> bool {
+        let (used, all) = self.large.as_ref().map_or((0, 0), Pack::sizes);
+        used < all / 2
+    }
+
+    fn replace_pack(&self, mut writer: PackWriter) -> io::Result<()> {
+        let [large_path, small_path] = &self.paths;
+        if let Some(small) = &self.small {
+            small.copy_used_entries(&mut writer)?;
+        }
+        if let Some(large) = &self.large {
+            if writer.size() < large.sizes().0 / 4 && !self.is_mostly_unused() {
+                return writer.finish(small_path);
+            }
+            large.copy_used_entries(&mut writer)?;
+        }
+        writer.finish(large_path)?;
+        _ = fs::remove_file(small_path);
+        self.remove_old_files()
+    }
+
+    fn remove_old_files(&self) -> io::Result<()> {
+        for entry in fs::read_dir(&self.directory)? {
+            let entry = entry?;
+            let age = entry.metadata()?.modified()?.elapsed();
+            let is_unfinished = entry.file_name().as_encoded_bytes().starts_with(b".");
+            let limit = if is_unfinished { DAY } else { MAX_AGE };
+            if age.is_ok_and(|age| age > limit) {
+                fs::remove_file(entry.path())?;
+            }
+        }
+        Ok(())
+    }
+
+    fn create_writer(&self) -> io::Result<PackWriter> {
+        fs::create_dir_all(&self.directory)?;
+        #[cfg(unix)]
+        fs::set_permissions(
+            &self.directory,
+            std::os::unix::fs::PermissionsExt::from_mode(0o700),
+        )?;
+        PackWriter::create(&self.directory, self.owner)
+    }
+}

@@ -1,0 +1,152 @@
+//! One file of the cache.
+//!
+//! It has the entries, their index, the position of the index, and the checksum of the index. Only
+//! the index stays in memory. Each entry has its own checksum, so unused entries are never read.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+use parking_lot::Mutex;
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
+use tempfile::NamedTempFile;
+
+use super::Digest;
+use crate::base::files;
+
+/// The position of the index and its checksum.
+const TRAILER_LENGTH: u64 = 8 + 4;
+
+#[derive(Serialize, Deserialize)]
+struct PackIndex {
+    /// The program and the workspace. Others ignore the file.
+    owner: Digest,
+    entries: FxHashMap<Digest, PackEntry>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct PackEntry {
+    position: u64,
+    length: u32,
+    checksum: u32,
+    #[serde(skip)]
+    is_used: AtomicBool,
+}
+
+pub(super) struct Pack {
+    /// Stays open, because another process may replace the file.
+    file: Mutex<File>,
+    entries: FxHashMap<Digest, PackEntry>,
+}
+
+impl Pack {
+    /// `None` if the file is missing, has a damaged index, or has another owner.
+    pub(super) fn open(path: &Path, owner: Digest) -> Option<Self> {
+        let mut file = files::open(path).ok()?;
+        let index_end = file.metadata().ok()?.len().checked_sub(TRAILER_LENGTH)?;
+        let trailer = read_at(&mut file, index_end, TRAILER_LENGTH)?;
+        let (position, checksum) = trailer.split_first_chunk()?;
+        let position = u64::from_le_bytes(*position);
+        let index = read_at(&mut file, position, index_end.checked_sub(position)?)?;
+        if crc32fast::hash(&index).to_le_bytes() != checksum {
+            return None;
+        }
+        let index: PackIndex = postcard::from_bytes(&index).ok()?;
+        (index.owner == owner).then(|| Self {
+            file: Mutex::new(file),
+            entries: index.entries,
+        })
+    }
+
+    /// Reads an entry, and marks it as used. `None` if it is missing or damaged.
+    pub(super) fn get(&self, key: Digest) -> Option<Vec<u8>> {
+        let entry = self.entries.get(&key)?;
+        let bytes = match entry.length {
+            0 => Vec::new(),
+            length => read_at(&mut self.file.lock(), entry.position, length.into())?,
+        };
+        let is_intact = crc32fast::hash(&bytes) == entry.checksum;
+        entry.is_used.store(is_intact, Relaxed);
+        is_intact.then_some(bytes)
+    }
+
+    /// The sizes of the used entries and of all entries.
+    pub(super) fn sizes(&self) -> (u64, u64) {
+        self.entries.values().fold((0, 0), |(used, all), entry| {
+            let size = u64::from(entry.length) + size_of::<(Digest, PackEntry)>() as u64;
+            let used_size = if entry.is_used.load(Relaxed) { size } else { 0 };
+            (used + used_size, all + size)
+        })
+    }
+
+    pub(super) fn copy_used_entries(&self, target: &mut PackWriter) -> io::Result<()> {
+        let used = self
+            .entries
+            .iter()
+            .filter(|(_, it)| it.is_used.load(Relaxed));
+        used.filter_map(|(key, _)| Some((*key, self.get(*key)?)))
+            .try_for_each(|(key, bytes)| target.add(key, &bytes))
+    }
+}
+
+fn read_at(file: &mut File, position: u64, length: u64) -> Option<Vec<u8>> {
+    let mut bytes = vec![0; length.try_into().ok()?];
+    file.seek(SeekFrom::Start(position)).ok()?;
+    file.read_exact(&mut bytes).ok()?;
+    Some(bytes)
+}
+
+/// A pack that is being written. Only the user can read it. Dropping it removes the file.
+pub(super) struct PackWriter {
+    file: BufWriter<NamedTempFile>,
+    index: PackIndex,
+    end: u64,
+}
+
+impl PackWriter {
+    pub(super) fn create(directory: &Path, owner: Digest) -> io::Result<Self> {
+        Ok(Self {
+            file: BufWriter::new(NamedTempFile::with_prefix_in(".unfinished-", directory)?),
+            index: PackIndex {
+                owner,
+                entries: FxHashMap::default(),
+            },
+            end: 0,
+        })
+    }
+
+    /// The size of its entries.
+    pub(super) fn size(&self) -> u64 {
+        self.end + (self.index.entries.len() * size_of::<(Digest, PackEntry)>()) as u64
+    }
+
+    /// Does nothing if it has the key already.
+    pub(super) fn add(&mut self, key: Digest, bytes: &[u8]) -> io::Result<()> {
+        if self.index.entries.contains_key(&key) {
+            return Ok(());
+        }
+        let entry = PackEntry {
+            position: self.end,
+            length: bytes.len().try_into().map_err(io::Error::other)?,
+            checksum: crc32fast::hash(bytes),
+            is_used: AtomicBool::new(false),
+        };
+        self.file.write_all(bytes)?;
+        self.end += bytes.len() as u64;
+        self.index.entries.insert(key, entry);
+        Ok(())
+    }
+
+    /// Renames the file into place. It does not wait for the disk: checksums show what a crash lost.
+    pub(super) fn finish(mut self, path: &Path) -> io::Result<()> {
+        let index = postcard::to_allocvec(&self.index).map_err(io::Error::other)?;
+        self.file.write_all(&index)?;
+        self.file.write_all(&self.end.to_le_bytes())?;
+        self.file
+            .write_all(&crc32fast::hash(&index).to_le_bytes())?;
+        self.file.into_inner()?.persist(path)?;
+        Ok(())
+    }
+}

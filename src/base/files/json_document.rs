@@ -1,0 +1,134 @@
+//! Finds one JSON object among the lines that wrappers and hooks print around it.
+//!
+//! Errors never quote these lines, because they can repeat a state with its secrets.
+
+use std::io::{self, BufRead};
+
+use serde::de::DeserializeOwned;
+
+use crate::base::text::to_utf8;
+
+/// Input with more bytes before its first `{` is some other kind of data.
+const MAX_SKIPPED_BYTES: u64 = 16 << 20;
+
+/// The reason why the input is not exactly one JSON object.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum DocumentError {
+    #[error(transparent)]
+    Unreadable(#[from] io::Error),
+    #[error("the file is empty")]
+    Empty,
+    #[error("no line starts with `{{`")]
+    NoObject,
+    #[error("there is more text after the end of the JSON object")]
+    TrailingText,
+}
+
+/// Why [`parse_json`] failed.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum JsonError {
+    #[error(transparent)]
+    Document(#[from] DocumentError),
+    #[error(transparent)]
+    Content(#[from] serde_json::Error),
+}
+
+/// Parses the JSON object of a file in any encoding. Errors can quote the object, so do not use
+/// this for files with secrets.
+pub(crate) fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JsonError> {
+    let mut rest = &*to_utf8(bytes);
+    skip_lines_before(&mut rest)?;
+    let value = T::deserialize(&mut serde_json::Deserializer::from_reader(&mut rest))?;
+    check_lines_after(rest)?;
+    Ok(value)
+}
+
+/// Moves to the first `{` that starts a line. Returns the number of lines before it.
+pub(crate) fn skip_lines_before(input: impl BufRead) -> Result<usize, DocumentError> {
+    let mut input = input.take(MAX_SKIPPED_BYTES);
+    let (mut lines, mut has_text) = (0, false);
+    loop {
+        match skip_indentation(&mut input)? {
+            Some(b'{') => return Ok(lines),
+            Some(first) => has_text |= first != b'\n',
+            None if has_text || input.limit() == 0 => return Err(DocumentError::NoObject),
+            None => return Err(DocumentError::Empty),
+        }
+        input.skip_until(b'\n')?;
+        lines += 1;
+    }
+}
+
+/// Reads the input after the end of the object.
+///
+/// # Errors
+/// If the remaining input looks like JSON. It is then a second document, or the rest of a damaged one.
+pub(crate) fn check_lines_after(mut input: impl BufRead) -> Result<(), DocumentError> {
+    if skip_indentation(&mut input)?.is_some_and(|byte| byte != b'\n') {
+        return Err(DocumentError::TrailingText);
+    }
+    while input.skip_until(b'\n')? > 0 {
+        if let Some(b'{' | b'}' | b']' | b',') = skip_indentation(&mut input)? {
+            return Err(DocumentError::TrailingText);
+        }
+    }
+    Ok(())
+}
+
+/// Skips white space within a line, and returns the next byte.
+fn skip_indentation(input: &mut impl BufRead) -> io::Result<Option<u8>> {
+    loop {
+        match input.fill_buf() {
+            Ok([b' ' | b'\t' | b'\r', ..]) => input.consume(1),
+            Ok(bytes) => return Ok(bytes.first().copied()),
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(text: &str) -> String {
+        parse_json::<serde_json::Value>(text.as_bytes())
+            .map_or_else(|error| error.to_string(), |value| value.to_string())
+    }
+
+    #[test]
+    fn whole_lines_around_the_object_are_skipped() {
+        for text in [
+            "{\"a\":1}",
+            "\u{feff} \r\n  {\"a\":\r\n1} \r\n",
+            "[command]terraform-bin show -json\n{\"a\":1}\n::debug::stdout: {\"a\":1}%0A\n",
+            "\nWarning: the parameter\n\"x\" is deprecated\n\n{\"a\":1}\n\n[hook] done",
+        ] {
+            assert_eq!(parse(text), "{\"a\":1}", "{text}");
+        }
+    }
+
+    #[test]
+    fn input_without_exactly_one_object_is_refused() {
+        let trailing = DocumentError::TrailingText.to_string();
+        for (text, expected) in [
+            (" \r\n\n", "the file is empty"),
+            ("secret\n", "no line starts with `{`"),
+            ("STDOUT tofu: {\"a\":1}\n", "no line starts with `{`"),
+            ("{\"a\":1} secret\n", &trailing),
+            ("{\"a\":1}{\"a\":2}", &trailing),
+            ("<<<<<<<\n{\"a\":1}\n=======\n{\"a\":2}\n", &trailing),
+            ("{\n\"a\": 1}\n\"b\": 2\n}\n", &trailing),
+            ("[\n{\"a\":1}\n]\n", &trailing),
+        ] {
+            assert_eq!(parse(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn endless_input_is_refused() {
+        let endless = io::BufReader::new(io::repeat(0));
+        let result = skip_lines_before(endless);
+        assert!(matches!(result, Err(DocumentError::NoObject)));
+    }
+}

@@ -1,0 +1,105 @@
+//! Reads and writes files. Other modules should use these functions instead of `std::fs`.
+//!
+//! Reading gives the same result if a file comes from Windows, from a wrapper or through a link.
+//! Writing replaces a file completely or not at all.
+
+mod json_document;
+mod paths;
+mod stamp;
+mod write;
+
+use std::fs::{self, File};
+use std::io::{self, BufRead, BufReader, Cursor, Read};
+use std::path::Path;
+
+use serde::de::DeserializeOwned;
+
+use crate::base::text::{FileEncoding, to_utf8};
+
+pub(crate) use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
+pub use paths::{normalize, relative};
+pub(crate) use stamp::FileStamp;
+pub(crate) use write::{create, create_replacement, write, write_privately};
+
+/// Opens a file that the program found by itself.
+///
+/// # Errors
+/// Also if it is not a regular file: a named pipe would block, and a device may never end.
+pub(crate) fn open(path: &Path) -> io::Result<File> {
+    regular_length(path)?;
+    File::open(path)
+}
+
+/// Reads the bytes of a regular file.
+pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
+    read_regular(path, regular_length(path)?)
+}
+
+/// Like [`read`]. With the new stamp of a regular file, it needs one system call less.
+pub(crate) fn read_stamped(path: &Path, stamp: Option<FileStamp>) -> io::Result<Vec<u8>> {
+    stamp.map_or_else(|| read(path), |stamp| read_regular(path, stamp.length))
+}
+
+fn read_regular(path: &Path, length: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    // The files in `/proc` have content, but no length. A link must not make a finding quote the
+    // environment of this process.
+    if length > 0 {
+        bytes.try_reserve_exact(usize::try_from(length).unwrap_or(usize::MAX))?;
+        // A plain file would ask the system for its length again.
+        File::open(path)?.take(u64::MAX).read_to_end(&mut bytes)?;
+    }
+    Ok(bytes)
+}
+
+fn regular_length(path: &Path) -> io::Result<u64> {
+    let metadata = fs::metadata(path)?;
+    if !metadata.is_file() {
+        return Err(io::Error::other("it is not a regular file"));
+    }
+    Ok(metadata.len())
+}
+
+/// Reads a regular file in any encoding.
+pub(crate) fn read_text(path: &Path) -> io::Result<String> {
+    String::from_utf8(to_utf8(&read(path)?).into_owned()).map_err(io::Error::other)
+}
+
+/// Reads a regular file with [`parse_json`]. `None` after any error.
+pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
+    parse_json(&read(path).ok()?).ok()
+}
+
+/// Decodes a stream in any encoding to UTF-8 without a byte order mark. Only UTF-16 is read into
+/// memory as a whole.
+///
+/// The first `fill_buf` returns enough bytes to recognise a format, even if a pipe delivers fewer.
+pub(crate) fn decode_stream(mut stream: impl Read) -> io::Result<impl BufRead> {
+    const HEAD_LENGTH: u64 = 1024;
+    let mut head = Vec::new();
+    stream.by_ref().take(HEAD_LENGTH).read_to_end(&mut head)?;
+    if FileEncoding::detect(&head).is_utf16() {
+        stream.read_to_end(&mut head)?;
+    }
+    let head = Cursor::new(to_utf8(&head).into_owned());
+    Ok(BufReader::new(head.chain(stream)))
+}
+
+/// Whether a path may name a file that cannot be reached. This is true for a broken link, and for
+/// an entry of a directory that the user has no permission to enter.
+pub(crate) fn is_unreachable(path: &Path) -> bool {
+    fs::metadata(path)
+        .is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied || path.is_symlink())
+}
+
+/// Whether macOS created this file to hold the attributes of another. Archives have such a `._NAME`
+/// beside each `NAME`.
+pub(crate) fn is_companion(path: &Path) -> bool {
+    path.file_name()
+        .is_some_and(|name| name.as_encoded_bytes().starts_with(b"._"))
+}
+
+/// Whether the bytes are those of a file that git-crypt has locked.
+pub(crate) fn is_encrypted(bytes: &[u8]) -> bool {
+    bytes.starts_with(b"\0GITCRYPT\0")
+}

@@ -1,0 +1,6 @@
+//! Limits, text, files and the cache. These modules know nothing about Terraform.
+
+pub(crate) mod cache;
+pub(crate) mod files;
+pub mod limits;
+pub mod text;

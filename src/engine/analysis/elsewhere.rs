@@ -1,0 +1,123 @@
+//! Compares the stacks of the workspace with those of other repositories.
+//!
+//! A second [`ClaimIndex`] has the facts of both. So the findings within the workspace never depend
+//! on the organization index.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::engine::claims::{ClaimIndex, IndexSubject, OtherStacks, RowOrStack, RowRef};
+use crate::inputs::project::StackId;
+use crate::inputs::published::IndexRow;
+
+use super::{Snapshot, SnapshotDiff};
+
+/// The stacks of other repositories, and their relations to those of the workspace.
+pub(super) struct Elsewhere {
+    others: Arc<OtherStacks>,
+    claims: ClaimIndex,
+}
+
+impl Snapshot {
+    /// Follows the changes in `diff` and in `others`, and adds the results to `diff`.
+    pub(super) fn update_elsewhere(&mut self, others: &Arc<OtherStacks>, diff: &mut SnapshotDiff) {
+        let previous = self.elsewhere.take();
+        if others.stacks.is_empty() {
+            diff.dependencies_changed |= previous.is_some();
+            let keys = previous.iter().flat_map(|it| it.claims.shared_keys());
+            return diff.shared.extend(keys);
+        }
+        let mut facts = BTreeMap::new();
+        let mut claims = match &previous {
+            Some(previous) => {
+                let changed = diff.stacks.iter();
+                facts.extend(changed.map(|id| (*id, self.claims.shared_facts(*id))));
+                previous.claims.clone()
+            }
+            None => self.claims.for_other_repositories(),
+        };
+        let old = previous.as_ref().map(|previous| &previous.others);
+        if old.is_none_or(|old| !Arc::ptr_eq(old, others)) {
+            let removed = old.iter().flat_map(|old| old.stacks.keys());
+            facts.extend(removed.map(|id| (*id, None)));
+            let added = others.stacks.iter();
+            facts.extend(added.map(|(id, stack)| (*id, Some(stack.facts.clone()))));
+            diff.dependencies_changed = true;
+        }
+        let mut changes = claims.update(facts.into_iter().collect());
+        diff.shared.append(&mut changes.shared);
+        diff.dependencies_changed |= changes.dependencies_changed;
+        let others = others.clone();
+        self.elsewhere = Some(Arc::new(Elsewhere { others, claims }));
+    }
+
+    /// The index that compares the workspace with other repositories. `None` if they share nothing.
+    pub(crate) fn claims_elsewhere(&self) -> Option<&ClaimIndex> {
+        Some(&self.elsewhere.as_ref()?.claims)
+    }
+
+    /// The index of the workspace, then that for other repositories.
+    pub(crate) fn claim_indexes(&self) -> impl Iterator<Item = &ClaimIndex> {
+        [&self.claims].into_iter().chain(self.claims_elsewhere())
+    }
+
+    /// `None` for a row of the workspace.
+    pub(crate) fn row_elsewhere(&self, row: RowRef) -> Option<&Arc<IndexRow>> {
+        let stack = self.elsewhere.as_ref()?.others.stacks.get(&row.stack)?;
+        Some(&stack.uses[row.row].row)
+    }
+
+    /// `None` for a stack of the workspace.
+    pub(crate) fn first_row_elsewhere(&self, stack: StackId) -> Option<&IndexRow> {
+        self.row_elsewhere(RowRef { stack, row: 0 })
+            .map(|row| &**row)
+    }
+
+    /// The address of a row, also in another repository. `None` if that repository is hidden.
+    pub(crate) fn address_text(&self, row: RowRef) -> Option<String> {
+        match self.row_elsewhere(row) {
+            Some(published) => published.shown_address().map(String::from),
+            None => Some(self.address(row).to_string()),
+        }
+    }
+
+    /// The first use of a subject by a stack of another repository.
+    pub(crate) fn use_elsewhere(&self, stack: StackId, subject: &IndexSubject) -> Option<RowRef> {
+        let mut uses = self
+            .elsewhere
+            .as_ref()?
+            .others
+            .stacks
+            .get(&stack)?
+            .uses
+            .iter();
+        let row = uses.position(|used| used.subject == *subject)?;
+        Some(RowRef { stack, row })
+    }
+
+    /// The row itself, or for a whole stack of another repository the row of its backend.
+    pub(crate) fn published_target(&self, target: RowOrStack) -> Option<RowRef> {
+        target.row().or_else(|| {
+            let address = self
+                .claims_elsewhere()?
+                .facts(target.stack)
+                .state
+                .address
+                .as_ref();
+            self.use_elsewhere(target.stack, &IndexSubject::state(address?)?)
+        })
+    }
+
+    /// The age of the last answer in words, while the organization index does not answer.
+    pub(crate) fn index_outdated_by(&self) -> Option<&str> {
+        self.elsewhere.as_ref()?.others.outdated_by.as_deref()
+    }
+
+    /// `aws_s3_bucket.logs of live/web`, also for a row of another repository.
+    pub(crate) fn describe_row(&self, row: RowRef) -> String {
+        match self.row_elsewhere(row) {
+            Some(published) => published.describe(),
+            None => format!("{} of {}", self.address(row), row.stack),
+        }
+    }
+}

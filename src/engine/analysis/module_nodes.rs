@@ -1,0 +1,79 @@
+//! An index of module nodes by the directory of their module.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::Stacks;
+use crate::inputs::project::{StackId, StackInput};
+
+use super::snapshot::{ModuleNodeRef, PathMap};
+
+/// The directories of a stack's modules, with their node.
+fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, usize)> {
+    let nodes = stack.tree.iter().flat_map(|it| it.nodes());
+    let nodes = nodes.enumerate();
+    let directories = nodes.map(|(node, module_node)| (module_node.module.directory.clone(), node));
+    let mut directories: Vec<_> = directories.collect();
+    // The root module of a unit also has generated files, and files beside `terragrunt.hcl`.
+    for file in stack.unit.iter().flat_map(|unit| &unit.module.files) {
+        if let Some(directory) = file.path.parent()
+            && !directories
+                .iter()
+                .any(|(known, node)| *node == 0 && **known == *directory)
+        {
+            directories.insert(0, (directory.into(), 0));
+        }
+    }
+    directories
+}
+
+/// Builds the index from all stacks. The nodes of a module are sorted by stack.
+pub(super) fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
+    let mut module_nodes: FxHashMap<Arc<Path>, Vec<ModuleNodeRef>> = FxHashMap::default();
+    for stack in stacks.iter_lazy() {
+        for (directory, node) in nodes_by_directory(stack) {
+            let here = module_nodes.entry(directory).or_default();
+            here.push(ModuleNodeRef {
+                stack: stack.id,
+                node,
+            });
+        }
+    }
+    module_nodes
+        .into_iter()
+        .map(|(directory, module_nodes)| (directory, module_nodes.into()))
+        .collect()
+}
+
+/// Updates the index after the stack at position `at` changed.
+pub(super) fn update_module_nodes(
+    module_nodes: &mut PathMap<Arc<[ModuleNodeRef]>>,
+    at: StackId,
+    before: &StackInput,
+    after: &StackInput,
+) {
+    let (before, after) = (nodes_by_directory(before), nodes_by_directory(after));
+    if before == after {
+        return;
+    }
+    let mut touched: BTreeSet<&Arc<Path>> = before.iter().map(|(it, _)| it).collect();
+    touched.extend(after.iter().map(|(it, _)| it));
+    for directory in touched {
+        let others = module_nodes.get(directory).into_iter().flat_map(|it| &**it);
+        let mut all: Vec<_> = others.filter(|node| node.stack != at).copied().collect();
+        let here = after.iter().filter(|(path, _)| path == directory);
+        all.extend(here.map(|(_, node)| ModuleNodeRef {
+            stack: at,
+            node: *node,
+        }));
+        all.sort_unstable();
+        if all.is_empty() {
+            module_nodes.remove(directory);
+        } else {
+            module_nodes.insert(directory.clone(), all.into());
+        }
+    }
+}

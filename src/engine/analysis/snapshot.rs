@@ -1,0 +1,519 @@
+//! The result of one analysis, and its queries.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::Path;
+use std::sync::Arc;
+
+use imbl::shared_ptr::DefaultSharedPtr;
+use rustc_hash::FxBuildHasher;
+
+use crate::base::text::{Source, Span};
+use crate::engine::claims::{
+    ClaimIndex, DuplicateGroup, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
+};
+use crate::engine::plan::{
+    DataFiles, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows,
+};
+use crate::identity::{Address, Identity, IdentityRegistry, Realm, Trace};
+use crate::inputs::config::{BlockRef, ConfigFile, Generator};
+use crate::inputs::github::repository::GithubRepositories;
+use crate::inputs::project::{
+    InputSources, ModuleNode, ResourceId, StackId, StateAddress, UnreadPath, is_editable, relative,
+};
+use crate::inputs::settings::Settings;
+use crate::inputs::terragrunt::DeclaredDependency;
+use crate::language::eval::{Location, Value};
+use crate::language::syntax::BlockId;
+
+use super::deleted_blocks::DeletedBlocks;
+use super::elsewhere::Elsewhere;
+use super::units::UnitIndex;
+
+/// Cheap to clone. Paths are slow to compare, so it has no order.
+pub(super) type PathMap<T> = imbl::GenericHashMap<Arc<Path>, T, FxBuildHasher, DefaultSharedPtr>;
+
+/// A module node of a stack.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct ModuleNodeRef {
+    pub stack: StackId,
+    /// Position in the stack's module tree.
+    pub node: usize,
+}
+
+/// The immutable result of one analysis. Cloning is cheap, because snapshots share everything that
+/// did not change between them.
+#[derive(Clone)]
+pub struct Snapshot {
+    /// The root of the workspace. Stack names are relative to it.
+    pub root: Arc<Path>,
+    pub registry: Arc<IdentityRegistry>,
+    /// All stacks, sorted by name.
+    pub stacks: Stacks,
+    pub(crate) claims: ClaimIndex,
+    pub(super) elsewhere: Option<Arc<Elsewhere>>,
+    pub(super) files: PathMap<Arc<ConfigFile>>,
+    pub(super) deleted_blocks: DeletedBlocks,
+    /// The data files of all stacks.
+    pub(super) data_files: Arc<DataFiles>,
+    /// The targets of files that are symbolic links.
+    pub(crate) symlinks: Arc<HashMap<Arc<Path>, Arc<Path>>>,
+    /// The nodes of each module, by directory, sorted by stack.
+    pub(super) module_nodes: PathMap<Arc<[ModuleNodeRef]>>,
+    pub(super) sources: Arc<InputSources>,
+    /// The module files and directories that could not be read.
+    pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
+    pub(super) units: Arc<UnitIndex>,
+    /// See [`Self::is_skipped`].
+    pub(super) skipped_files: Arc<BTreeSet<Arc<Path>>>,
+}
+
+impl Snapshot {
+    /// Whether a provider with this source has identity rules.
+    pub fn supports(&self, source: Option<&str>) -> bool {
+        source.is_some_and(|it| self.registry.supports(it))
+    }
+
+    /// Objects that are claimed at more than one address, sorted by id.
+    pub fn duplicates(&self) -> impl Iterator<Item = &DuplicateGroup> {
+        self.claims.duplicates.values().map(|it| &**it)
+    }
+
+    pub(crate) fn duplicate_count(&self) -> usize {
+        self.claims.duplicates.len()
+    }
+
+    pub(crate) fn duplicate_group(&self, key: &ObjectKey) -> Option<&DuplicateGroup> {
+        self.claims.duplicates.get(key).map(|it| &**it)
+    }
+
+    /// All dependencies between stacks, sorted by reader.
+    pub fn dependencies(&self) -> impl Iterator<Item = &StackDependency> {
+        self.claims.dependencies()
+    }
+
+    /// The dependencies of the data sources of one stack.
+    pub(crate) fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
+        self.claims.dependencies_of(stack)
+    }
+
+    /// The dependencies on the object that a row claims, sorted by reader.
+    pub fn dependencies_on(&self, owner: RowRef) -> Vec<StackDependency> {
+        self.claims.dependencies_on(owner)
+    }
+
+    /// The dependencies of some data sources.
+    pub(crate) fn dependencies_of_rows(
+        &self,
+        readers: &[RowRef],
+    ) -> impl Iterator<Item = &StackDependency> {
+        readers.iter().flat_map(|reader| {
+            let dependencies = self.dependencies_of(reader.stack).iter();
+            dependencies.filter(move |dependency| dependency.reader.row() == Some(*reader))
+        })
+    }
+
+    /// The dependencies on the objects and on the state of a stack, sorted by reader.
+    pub(crate) fn dependencies_on_stack(
+        &self,
+        stack: StackId,
+    ) -> impl Iterator<Item = &StackDependency> {
+        self.dependencies()
+            .filter(move |dependency| dependency.owner.stack == stack)
+    }
+
+    /// The data source of a dependency, or the text in a unit that declares it.
+    pub(crate) fn reader_location(&self, dependency: &StackDependency) -> Option<Location> {
+        match self.find_declaration(dependency) {
+            Some(declaration) => Some(declaration.location.clone()),
+            None => self.target_location(dependency.reader),
+        }
+    }
+
+    /// The address of the data source of a dependency, or the name of its Terragrunt block.
+    pub(crate) fn reader_name(&self, dependency: &StackDependency) -> String {
+        let label = self
+            .find_declaration(dependency)
+            .and_then(|it| it.name.as_ref());
+        match (dependency.reader.row(), label) {
+            (Some(row), _) => self.address(row).to_string(),
+            (None, Some(label)) => format!("dependency.{label}"),
+            (None, None) => "dependencies".to_owned(),
+        }
+    }
+
+    fn find_declaration(&self, dependency: &StackDependency) -> Option<&DeclaredDependency> {
+        let unit = self.stacks.lazy(dependency.reader.stack).unit.as_ref();
+        let unit = unit.filter(|_| dependency.is_declared())?;
+        let owner = &self.stacks.lazy(dependency.owner.stack).directory;
+        unit.dependencies.iter().find(|it| it.directory == *owner)
+    }
+
+    /// The stacks that store their state at this address.
+    pub(crate) fn state_owners(&self, address: &StateAddress) -> &[StackId] {
+        self.claims.states.owners(address)
+    }
+
+    /// The identity that a dependency is about: the recorded one, or the planned one if the
+    /// dependency does not exist yet. `None` if a whole state is read.
+    pub(crate) fn object_of(&self, dependency: &StackDependency) -> Option<&Identity> {
+        let (owner, is_recorded) = (dependency.owner.row()?, dependency.timing.is_recorded());
+        match (owner.stack.is_elsewhere(), is_recorded) {
+            (false, true) => self.row(owner).recorded_claim(),
+            (false, false) => self.row(owner).planned_claim(),
+            (true, true) => self.row(dependency.reader.row()?).lookup.as_deref(),
+            (true, false) => self.row(dependency.reader.row()?).planned_lookup(),
+        }
+    }
+
+    /// A path relative to the workspace root, with `/`.
+    pub fn relative(&self, path: &Path) -> Box<str> {
+        relative(&self.root, path)
+    }
+
+    /// The configuration file with an absolute path.
+    pub fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
+        let file = self.files.get(path);
+        file.or_else(|| self.units.generated_file(path))
+    }
+
+    /// The path of an unreadable workspace file, and the reason.
+    pub(crate) fn unread_workspace_file(&self) -> Option<&(Arc<Path>, String)> {
+        self.sources.workspace_file.problem.as_ref()
+    }
+
+    /// The settings files for GitHub, and the workflows.
+    pub fn github(&self) -> &GithubRepositories {
+        &self.sources.github
+    }
+
+    pub(crate) fn workspace_file(&self) -> Option<&Arc<ConfigFile>> {
+        self.sources.workspace_file.file.as_ref()
+    }
+
+    /// The settings of `gantrycd.hcl`.
+    pub(crate) fn settings(&self) -> &Settings {
+        &self.sources.workspace_file.settings
+    }
+
+    /// The text of the configuration or data file with an absolute path.
+    pub fn source(&self, path: &Path) -> Option<&Source> {
+        let configuration = self.file(path).map(|it| it.source());
+        configuration.or_else(|| self.data_files.get(path))
+    }
+
+    /// The tool that generated a file. `None` if the file is not generated.
+    pub fn generator(&self, path: &Path) -> Option<Generator> {
+        Generator::detect(self.source(path)?.text())
+    }
+
+    /// The block at the start of a location, even if another block with its name overrides it.
+    pub fn block_at(&self, location: &Location) -> Option<BlockRef> {
+        let file = self.file(&location.path)?;
+        let id = file.block_at(location.span.start)?.id;
+        Some(BlockRef::new(file, id))
+    }
+
+    /// The files that the user may edit, in any order. See [`is_editable`].
+    pub fn editable_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
+        self.files.values().filter(|it| is_editable(&it.path))
+    }
+
+    /// The nodes of the module that a file belongs to.
+    pub fn nodes_of_file(&self, file: &ConfigFile) -> &[ModuleNodeRef] {
+        let directory = file.path.parent();
+        directory.map_or(&[], |it| self.nodes_of_directory(it))
+    }
+
+    pub(crate) fn nodes_of_directory(&self, directory: &Path) -> &[ModuleNodeRef] {
+        self.module_nodes.get(directory).map_or(&[], |it| it)
+    }
+
+    /// The target of a symbolic link, or the path itself.
+    pub(crate) fn resolve_symlink<'a>(&'a self, path: &'a Path) -> &'a Path {
+        self.symlinks.get(path).map_or(path, |it| it)
+    }
+
+    /// The links through which stacks use a shared file, sorted. Empty if a stack uses the file
+    /// itself. Leaves out links that are open with another text.
+    pub(crate) fn links_to_shared_file(&self, path: &Path) -> Vec<&Arc<Path>> {
+        let Some(file) = self
+            .file(path)
+            .filter(|file| self.nodes_of_file(file).is_empty())
+        else {
+            return Vec::new();
+        };
+        let is_used = |link: &Arc<ConfigFile>| {
+            !self.nodes_of_file(link).is_empty() && link.source().is_same(file.source())
+        };
+        let links = self
+            .symlinks
+            .iter()
+            .filter(|(_, target)| ***target == *path);
+        let links = links.map(|(link, _)| link);
+        let mut links: Vec<_> = links
+            .filter(|link| self.file(link).is_some_and(is_used))
+            .collect();
+        links.sort();
+        links
+    }
+
+    /// The path through which stacks use a file: its first link, or else its own path.
+    pub(crate) fn used_path<'a>(&'a self, path: &'a Path) -> &'a Path {
+        self.links_to_shared_file(path)
+            .first()
+            .map_or(path, |link| link)
+    }
+
+    /// The stacks that use the text of a file, also through symbolic links.
+    pub(crate) fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
+        let real = self.resolve_symlink(&file.path);
+        let links = self
+            .symlinks
+            .iter()
+            .filter(|(_, target)| ***target == *real);
+        let names = links.map(|(path, _)| &**path).chain([real, &*file.path]);
+        let directories = names.filter_map(Path::parent);
+        let nodes = directories.flat_map(|it| self.nodes_of_directory(it));
+        let units = self.units_reading(&file.path).map(|(stack, _)| stack);
+        nodes.map(|it| it.stack).chain(units).collect()
+    }
+
+    /// The stacks that a change of a file may affect: those that contain it or take values of
+    /// variables from it.
+    pub(crate) fn stacks_affected_by(&self, path: &Path) -> BTreeSet<StackId> {
+        let is_for_all = self
+            .workspace_file()
+            .is_some_and(|file| *file.path == *path);
+        match self.file(path) {
+            Some(file) if !is_for_all && self.github().of_file(path).is_none() => {
+                let mut stacks = self.stacks_of(file);
+                stacks.extend(self.stacks_passed(path));
+                stacks
+            }
+            _ => self.stacks.ids().collect(),
+        }
+    }
+
+    /// The stacks that have a file among their `var_files` or backend files.
+    pub(crate) fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = StackId> {
+        let is_passed = self.sources.is_passed(path) || self.file(path).is_none();
+        let stacks = self.stacks.iter_lazy().take_while(move |_| is_passed);
+        stacks.filter(|stack| stack.is_passed(path)).map(|it| it.id)
+    }
+
+    pub(crate) fn module_node(&self, at: ModuleNodeRef) -> &ModuleNode {
+        let tree = self.stacks.lazy(at.stack).tree.as_ref();
+        &tree.expect("a module that is used is in a tree").nodes()[at.node]
+    }
+
+    /// The rows of a resource block, sorted by stack.
+    pub fn rows_of(&self, file: &ConfigFile, block: BlockId) -> Vec<RowRef> {
+        let Some(block) = file.find_block(block) else {
+            return Vec::new();
+        };
+        let mut rows = Vec::new();
+        let is_same_stack = |a: &ModuleNodeRef, b: &ModuleNodeRef| a.stack == b.stack;
+        for nodes in self.nodes_of_file(file).chunk_by(is_same_stack) {
+            let stack = &self.stacks[nodes[0].stack];
+            let from = rows.len();
+            for at in nodes {
+                if let Some(resource) = self
+                    .module_node(*at)
+                    .module
+                    .declared_resource_index(file, &block)
+                {
+                    let resource_id = ResourceId {
+                        module_node: at.node,
+                        resource,
+                    };
+                    let here = stack.rows_of_resource(resource_id);
+                    rows.extend(here.map(|row| RowRef {
+                        stack: at.stack,
+                        row,
+                    }));
+                }
+            }
+            rows[from..].sort_unstable();
+        }
+        rows
+    }
+
+    /// The number of instances that a resource block declares in all stacks. `None` if it is unknown.
+    pub(crate) fn instance_count(&self, block: &BlockRef) -> Option<usize> {
+        let count = |at: &ModuleNodeRef| {
+            let module = &self.module_node(*at).module;
+            let resource_id = ResourceId {
+                module_node: at.node,
+                resource: module.declared_resource_index(&block.file, &block.block())?,
+            };
+            rows::instance_count(&self.stacks[at.stack], resource_id)
+        };
+        self.nodes_of_file(&block.file).iter().map(count).sum()
+    }
+
+    /// Whether a file is a symbolic link or the target of one.
+    pub(crate) fn has_other_names(&self, path: &Path) -> bool {
+        self.symlinks.contains_key(path) || self.symlinks.values().any(|target| **target == *path)
+    }
+
+    /// The address of a row after `moved` blocks.
+    pub(crate) fn planned_address(&self, row: RowRef) -> &Address {
+        self.row(row)
+            .moved_to
+            .as_deref()
+            .unwrap_or(self.address(row))
+    }
+
+    /// The first stack with this name.
+    pub(crate) fn stack_id(&self, name: &str) -> Option<StackId> {
+        let stacks = self.stacks.iter_lazy().as_slice();
+        stacks
+            .get(stacks.partition_point(|stack| stack.id.name() < name))
+            .map(|stack| stack.id)
+            .filter(|id| id.name() == name)
+    }
+
+    pub fn stack(&self, row: RowRef) -> &Stack {
+        &self.stacks[row.stack]
+    }
+
+    pub fn row(&self, row: RowRef) -> &ResolvedRow {
+        &self.stack(row).rows[row.row]
+    }
+
+    pub fn address(&self, row: RowRef) -> &Address {
+        self.stack(row).address(row.row)
+    }
+
+    /// The configured value of an argument of a resource. `None` if the resource does not have it.
+    pub fn argument_value(&self, stack: StackId, address: &Address, name: &str) -> Option<Value> {
+        let stack = &self.stacks[stack];
+        rows::argument_values(stack, [address], name).next()?
+    }
+
+    /// The identity rules that were applied to a recorded row. `None` for a row that does not exist
+    /// yet.
+    pub fn trace(&self, at: RowRef) -> Option<Trace> {
+        let stack = self.stack(at);
+        let resource_id = self.row(at).resource_id;
+        let record = stack.record(at.row)?;
+        let ignored = match &stack.tree {
+            Some(_) => resource_id.is_some_and(|id| stack.resource(id).base().is_opted_out()),
+            None => record.is_ignored_by_comment(),
+        };
+        Some(rows::rule_input(&self.registry, record, ignored).trace())
+    }
+
+    /// The identity of a row after the next apply, the reason, and the configuration behind it.
+    pub fn planned_outcome(&self, at: RowRef) -> PlannedOutcome {
+        let stack = self.stack(at);
+        rows::planned_outcome(stack, &self.registry, at.row)
+    }
+
+    /// The configuration of a resource instance without a row. `None` if no block declares it.
+    pub fn declared_config(&self, stack: StackId, address: &Address) -> Option<ResourceConfig> {
+        let stack = &self.stacks[stack];
+        rows::declared_config(stack, &self.registry, address)
+    }
+
+    /// The number of stacks for each realm that is used after the next apply.
+    pub fn realms(&self) -> BTreeMap<&Realm, usize> {
+        let mut counts = BTreeMap::new();
+        for realm in self.stacks.iter_lazy().flat_map(|it| &it.outline.realms) {
+            *counts.entry(realm).or_default() += 1;
+        }
+        counts
+    }
+
+    /// Whether two stacks have the same state.
+    pub(crate) fn is_same_state(&self, a: StackId, b: StackId) -> bool {
+        self.claims
+            .facts(a)
+            .state
+            .is_same(&self.claims.facts(b).state)
+    }
+
+    /// All rows that claim or read an id, in any realm and of any type.
+    pub(crate) fn identity_matches(&self, id: &str) -> IdentityMatches {
+        self.claims.identity_matches(id)
+    }
+
+    /// Whether two rows have the same address in the same state.
+    pub(crate) fn is_same_address(&self, a: RowRef, b: RowRef) -> bool {
+        self.is_same_state(a.stack, b.stack) && self.address(a) == self.address(b)
+    }
+
+    /// The duplicate that a row belongs to. If its recorded and its planned object both are
+    /// duplicates, returns the one with the greater key.
+    pub fn duplicate_of(&self, row: RowRef) -> Option<&DuplicateGroup> {
+        let keys = self.claims.object_keys(row);
+        let groups = keys.filter_map(|key| Some((self.duplicate_group(&key)?, key)));
+        let with_row = groups.filter(|(group, _)| {
+            let mut claims = group.recorded.rows.iter().chain(&group.planned.rows);
+            claims.any(|claim| *claim == row)
+        });
+        let last = with_row.max_by(|(_, a), (_, b)| a.cmp(b));
+        last.map(|(group, _)| group)
+    }
+
+    /// The location to show for a row: the header of its block. For an installed module, which the
+    /// user cannot edit, it is the nearest editable `module` call. Without a block, it is the
+    /// `removed` or `import` block of the row, or the source of a unit whose blocks are unknown.
+    pub fn location(&self, row: RowRef) -> Option<Location> {
+        let stack = self.stack(row);
+        let (address, row) = (self.address(row), self.row(row));
+        match (row.resource_id, &row.refactoring_block) {
+            (Some(resource_id), _) => self.resource_location(stack, resource_id),
+            (None, Some(block)) if stack.unit.is_some() => {
+                self.shown_location(stack, 0, block.header_location())
+            }
+            (None, Some(block)) => Some(block.header_location()),
+            (None, None) => {
+                let call = stack.plan.as_ref().and(stack.module_call_location(address));
+                let unit = stack.unit.as_ref().filter(|unit| unit.gap.is_some());
+                call.map(|it| self.written_location(it))
+                    .or(unit.map(|it| it.location.clone()))
+            }
+        }
+    }
+
+    /// The location to show for a resource block. See [`Self::location`].
+    pub(crate) fn resource_location(
+        &self,
+        stack: &Stack,
+        resource_id: ResourceId,
+    ) -> Option<Location> {
+        let location = stack.resource(resource_id).base().header_location();
+        self.shown_location(stack, resource_id.module_node, location)
+    }
+
+    /// The nearest text that the user can edit, for a location in the module of `node`.
+    fn shown_location(&self, stack: &Stack, node: usize, location: Location) -> Option<Location> {
+        match stack.tree.as_ref()?.editable_location(node, location) {
+            Some(location) => Some(self.written_location(location)),
+            None => Some(stack.unit.as_ref()?.location.clone()),
+        }
+    }
+
+    /// The location to open for a row or a stack: its block, or else its state file.
+    pub(crate) fn target_location(&self, target: impl Into<RowOrStack>) -> Option<Location> {
+        let target = target.into();
+        match target.row() {
+            _ if target.stack.is_elsewhere() => None,
+            Some(row) => self.location(row).or_else(|| self.state_location(row)),
+            None => self.stacks.lazy(target.stack).location(),
+        }
+    }
+
+    /// The start of the state file that contains a row. A published state has no file.
+    pub(crate) fn state_location(&self, row: RowRef) -> Option<Location> {
+        let stack = self.stack(row);
+        if stack.published.is_some() && stack.plan.is_none() {
+            return stack.backend_location();
+        }
+        Some(Location::new(
+            &stack.state.as_ref()?.path,
+            Span::empty_at(0),
+        ))
+    }
+}

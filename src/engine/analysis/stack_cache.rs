@@ -1,0 +1,89 @@
+//! Takes the facts of unchanged stacks from the cache, so that these stacks need no plan.
+
+use std::sync::Arc;
+
+use rayon::prelude::*;
+
+use crate::base::cache::{Cache, Digest};
+use crate::engine::claims::StackFacts;
+use crate::engine::plan::{LazyStack, Stack, StackOutline};
+use crate::identity::IdentityRegistry;
+use crate::inputs::project::{StackInput, Workspace};
+
+use super::Snapshot;
+
+/// A stack with new inputs.
+pub(super) struct AnalysedStack {
+    pub(super) stack: LazyStack,
+    pub(super) facts: StackFacts,
+}
+
+impl AnalysedStack {
+    pub(super) fn new(stack: Stack, registry: &IdentityRegistry, digest: Option<Digest>) -> Self {
+        Self {
+            facts: StackFacts::new(&stack),
+            stack: LazyStack::planned(stack, registry, digest),
+        }
+    }
+}
+
+pub(super) struct StackCache<'a> {
+    cache: &'a Cache,
+    settings: Digest,
+    registry: &'a Arc<IdentityRegistry>,
+}
+
+impl<'a> StackCache<'a> {
+    /// `None` if no stack can be cached.
+    pub(super) fn new(workspace: &'a Workspace, snapshot: &'a Snapshot) -> Option<Self> {
+        let cache = workspace.cache.as_deref()?;
+        let files = Vec::from_iter(snapshot.files.values());
+        files
+            .into_par_iter()
+            .for_each(|file| file.restore_syntax_errors(cache));
+        Some(Self {
+            cache,
+            settings: workspace.settings_digest(cache)?,
+            registry: &snapshot.registry,
+        })
+    }
+
+    /// Calls `plan` only if the cache does not have the stack.
+    pub(super) fn analyse(
+        &self,
+        input: StackInput,
+        plan: impl FnOnce(StackInput) -> Stack,
+    ) -> AnalysedStack {
+        let Some(inputs) = input.digest(self.cache) else {
+            return AnalysedStack::new(plan(input), self.registry, None);
+        };
+        let tool = input.read_tool();
+        let key = Digest::new(("stack", self.settings, inputs, tool));
+        if let Some((outline, facts)) = self.cache.get::<(StackOutline, StackFacts)>(key) {
+            let stack = LazyStack::deferred(input, (outline, key), self.registry, tool);
+            return AnalysedStack { stack, facts };
+        }
+        let stack = plan(input);
+        if !stack.file_dependencies.is_empty() {
+            // This stack reads files, which could change before a deferred plan. So each run plans it.
+            let mut stamps = stack.file_dependencies.iter().flat_map(|(_, stamp)| stamp);
+            let is_trusted = stamps.all(|stamp| self.cache.trusts(stamp));
+            let digest = is_trusted.then(|| Digest::new((key, &stack.file_dependencies)));
+            return AnalysedStack::new(stack, self.registry, digest);
+        }
+        let analysed = AnalysedStack::new(stack, self.registry, Some(key));
+        self.cache
+            .insert(key, &(&analysed.stack.outline, &analysed.facts));
+        analysed
+    }
+}
+
+impl Snapshot {
+    /// Saves the cache after the first checks.
+    pub(crate) fn save_cache(&self, cache: &Cache) {
+        for file in self.files.values() {
+            file.store_syntax_errors(cache);
+        }
+        cache.save();
+    }
+}

@@ -1,0 +1,83 @@
+//! The files of Terragrunt units that are not configuration files of the workspace.
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::engine::plan::Stacks;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::{StackId, WORKSPACE_FILE, Workspace};
+use crate::inputs::terragrunt::{GeneratedFile, Unit, UnitFiles, may_be_terragrunt_file};
+use crate::language::eval::Location;
+
+use super::Snapshot;
+
+/// Facts about all units. Empty if the workspace does not use Terragrunt.
+#[derive(Default)]
+pub(super) struct UnitIndex {
+    is_used: bool,
+    generated: HashMap<Arc<Path>, Arc<GeneratedFile>>,
+    unread_stacks: Vec<Location>,
+    files: UnitFiles,
+}
+
+impl UnitIndex {
+    pub(super) fn new(workspace: &Workspace, stacks: &Stacks) -> Self {
+        let Some(all) = &workspace.units else {
+            return Self::default();
+        };
+        let units = stacks.iter_lazy().filter_map(|stack| stack.unit.as_ref());
+        let generated = units.flat_map(|unit| &unit.generated);
+        let in_modules = generated.filter(|it| !it.has_only_backend);
+        Self {
+            is_used: true,
+            generated: HashMap::from_iter(in_modules.map(|it| (it.file.path.clone(), it.clone()))),
+            unread_stacks: all.unread_stacks().to_vec(),
+            files: all.to_editable_copy(),
+        }
+    }
+
+    pub(super) fn generated_file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
+        Some(&self.generated.get(path)?.file)
+    }
+}
+
+impl Snapshot {
+    /// Whether a file exists only as the result of a `generate` block.
+    pub(crate) fn is_generated_in_memory(&self, path: &Path) -> bool {
+        self.units.generated.contains_key(path)
+    }
+
+    /// Maps a location in generated code to the text that the user wrote. Keeps other locations.
+    pub(crate) fn written_location(&self, location: Location) -> Location {
+        let generated = self.units.generated.get(&location.path);
+        let written = generated.and_then(|it| it.locate(location.span, &|path| self.source(path)));
+        written.unwrap_or(location)
+    }
+
+    /// Whether only Terragrunt reads a file. Its own tools check the syntax of such files.
+    pub(crate) fn is_terragrunt_file(&self, path: &Path) -> bool {
+        let name = path.file_name().and_then(|name| name.to_str());
+        name.is_some_and(may_be_terragrunt_file)
+            && *path != *self.root.join(WORKSPACE_FILE)
+            && !self.sources.is_passed(path)
+            && self.github().of_file(path).is_none()
+    }
+
+    /// The units whose evaluation has looked at a path, sorted.
+    pub(crate) fn units_reading(&self, path: &Path) -> impl Iterator<Item = (StackId, &Arc<Unit>)> {
+        let stacks = self.stacks.iter_lazy().take_while(|_| self.units.is_used);
+        let units = stacks.filter_map(|stack| Some((stack.id, stack.unit.as_ref()?)));
+        units.filter(move |(_, unit)| unit.reads(path))
+    }
+
+    /// The stack files, and the blocks in them, whose units are not known.
+    pub(crate) fn unread_stack_files(&self) -> &[Location] {
+        &self.units.unread_stacks
+    }
+
+    /// A unit as it would be after an edit of one file.
+    pub(crate) fn unit_with_file(&self, unit: &Unit, file: &Arc<ConfigFile>) -> Option<Arc<Unit>> {
+        self.units.files.evaluate_with(&self.root, unit, file)
+    }
+}

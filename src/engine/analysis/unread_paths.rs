@@ -1,0 +1,30 @@
+//! Keeps the list of module files and directories that could not be read.
+
+use crate::inputs::project::Workspace;
+
+use super::{Snapshot, SnapshotDiff};
+
+impl Snapshot {
+    /// Adds a path to the diff if its problem may have changed.
+    pub(super) fn update_unread_paths(
+        &mut self,
+        workspace: &Workspace,
+        has_new_listing: bool,
+        diff: &mut SnapshotDiff,
+    ) {
+        let mut files = diff.files.iter();
+        let is_outdated = has_new_listing
+            || files.any(|it| {
+                self.unread_paths.contains_key(it) || workspace.is_unread_module_file(it)
+            });
+        if !is_outdated {
+            return;
+        }
+        let unread = workspace.unread_paths();
+        if unread != *self.unread_paths {
+            let paths = unread.keys().chain(self.unread_paths.keys());
+            diff.files.extend(paths.cloned());
+            self.unread_paths = unread.into();
+        }
+    }
+}

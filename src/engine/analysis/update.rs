@@ -1,0 +1,647 @@
+//! Updates a snapshot after a change.
+//!
+//! An edit invalidates its file, the module of that file, the stacks that use the module, and the
+//! claims of these stacks. Everything else is reused. Stacks are discovered again only if that edit
+//! could add or remove one, or if the files in the workspace changed.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use rayon::prelude::*;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::engine::claims::{ClaimIndex, OtherStacks, StackFacts};
+use crate::engine::plan::{DataFiles, LazyStack, Stacks, plan_stack};
+use crate::inputs::config::{ConfigFile, MissingFiles, Module};
+use crate::inputs::github::paths::owning_directory;
+use crate::inputs::project::discover;
+use crate::inputs::project::{
+    InputSources, ModuleTree, PendingChanges, RootEvidence, SourcePattern, StackDefinition,
+    StackId, StackInput, StackTrees, WORKSPACE_FILE, Workspace, is_module_file, is_variables_file,
+    local_directories, local_state_path, source_patterns, workspace_dir,
+};
+
+use super::diff::SnapshotDiff;
+use super::snapshot::Snapshot;
+use super::stack_cache::{AnalysedStack, StackCache};
+use super::units::UnitIndex;
+
+/// If an update touches more stacks than this, it is a branch switch, not an edit: the parsed bodies
+/// of their blocks are dropped.
+pub const MAX_ACTIVE_STACKS: usize = 64;
+
+/// Analyses a workspace once.
+pub fn analyze(workspace: &mut Workspace) -> Snapshot {
+    Analyzer::default().update(workspace).0
+}
+
+/// Analyses a workspace again after each change, and reuses what the change leaves valid.
+#[derive(Default)]
+pub struct Analyzer {
+    cache: Option<AnalysisCache>,
+    other_stacks: Arc<OtherStacks>,
+}
+
+impl Analyzer {
+    /// Sets the stacks of other repositories for the next update.
+    pub(crate) fn set_other_stacks(&mut self, workspace: &mut Workspace, new: &Arc<OtherStacks>) {
+        workspace.pending_changes.other_stacks |= !Arc::ptr_eq(&self.other_stacks, new);
+        self.other_stacks = new.clone();
+    }
+
+    /// Analyses what changed since the last call. Returns the new snapshot, and how it differs from
+    /// the last one.
+    pub fn update(&mut self, workspace: &mut Workspace) -> (Snapshot, SnapshotDiff) {
+        if let Some(cache) = &self.cache
+            && workspace.pending_changes.is_empty()
+            && workspace.is_loaded() != cache.is_partial
+        {
+            return (cache.visible_snapshot(workspace), SnapshotDiff::default());
+        }
+        workspace.update_units();
+        let mut changes = std::mem::take(&mut workspace.pending_changes);
+        // If this update panics, the next one starts without a cache.
+        let mut cache = self.cache.take().unwrap_or_else(|| {
+            // At the first start, the changes have all files already.
+            if !changes.files.iter().eq(workspace.config_files.keys()) {
+                changes.files = workspace.config_files.keys().cloned().collect();
+            }
+            AnalysisCache::new(workspace)
+        });
+        // A change in one settings file or workflow can change the findings in all of them.
+        changes.github |= changes
+            .files
+            .iter()
+            .any(|path| owning_directory(path).is_some());
+        changes.github |=
+            changes.file_dependencies && cache.snapshot.github().has_changed_scripts();
+        if changes.github {
+            changes
+                .files
+                .extend(cache.snapshot.github().paths().clone());
+        }
+
+        let previous = cache.snapshot.stacks.clone();
+        cache.load_changed_files(workspace, &changes);
+        cache.update_registry(workspace);
+        let module_changes = cache.update_modules(&changes);
+        let stacks = cache.discover_stacks(workspace, &changes, &module_changes);
+        let facts = cache.plan_stacks(workspace, stacks);
+        if changes.units || !previous.has_same_ids(&cache.snapshot.stacks) || cache.is_new {
+            cache.snapshot.units = Arc::new(UnitIndex::new(workspace, &cache.snapshot.stacks));
+        }
+        cache.is_new = false;
+        let mut diff = cache.snapshot.update_indexes(&previous, facts);
+        cache
+            .snapshot
+            .update_elsewhere(&self.other_stacks, &mut diff);
+        diff.files = changes.files;
+        cache.update_data_files(&previous, &mut diff);
+        cache.update_skipped_files(&mut diff);
+        cache
+            .snapshot
+            .update_unread_paths(workspace, changes.states_or_listing, &mut diff);
+        cache.drop_inactive_bodies(&diff);
+
+        let snapshot = cache.visible_snapshot(workspace);
+        self.cache = Some(cache);
+        (snapshot, diff)
+    }
+}
+
+/// The last snapshot and its inputs.
+struct AnalysisCache {
+    snapshot: Snapshot,
+    modules: HashMap<Arc<Path>, Arc<Module>>,
+    /// The configuration files of each module.
+    files_by_module: FxHashMap<Arc<Path>, ModuleFiles>,
+    /// Modules to which Terragrunt may add files.
+    terragrunt_modules: HashSet<Arc<Path>>,
+    /// No update has finished yet.
+    is_new: bool,
+    /// Some modules or states were not loaded yet.
+    is_partial: bool,
+    /// The stacks of the last edit. Their parsed bodies are kept.
+    active_stacks: Vec<Arc<LazyStack>>,
+}
+
+/// The files of one module, by path. `None` for an unreadable one.
+type ModuleFiles = FxHashMap<Arc<Path>, Option<Arc<ConfigFile>>>;
+
+/// The changes in the modules of a workspace.
+struct ModuleChanges {
+    /// The directories of modules with a changed file.
+    directories: BTreeSet<Arc<Path>>,
+    /// A module was added or removed.
+    is_set_changed: bool,
+    /// The change may add or remove stacks.
+    affects_discovery: bool,
+}
+
+/// The facts about one module that decide which stacks exist.
+#[derive(PartialEq)]
+struct DiscoveryKey {
+    root_evidence: RootEvidence,
+    backend_kind: Option<Box<str>>,
+    local_path: Option<Option<PathBuf>>,
+    workspace_dir: Option<PathBuf>,
+    calls: BTreeSet<PathBuf>,
+    possible_calls: Vec<SourcePattern>,
+}
+
+impl DiscoveryKey {
+    fn new(module: &Module) -> Self {
+        let backend = module.backend();
+        let local = backend.filter(|backend| backend.config.has_local_path());
+        Self {
+            root_evidence: RootEvidence::new(module),
+            backend_kind: backend.map(|it| it.config.kind.clone()),
+            local_path: local.map(|it| local_state_path(&module.directory, &it.config)),
+            workspace_dir: backend.and_then(|it| workspace_dir(&module.directory, &it.config)),
+            calls: local_directories(module).into_values().collect(),
+            possible_calls: source_patterns(module).collect(),
+        }
+    }
+}
+
+/// A stack of the next snapshot, before it is planned.
+enum StackUpdate {
+    Unchanged(Arc<LazyStack>),
+    /// Its inputs may have changed.
+    Recompute(Arc<StackDefinition>, Option<Arc<ModuleTree>>),
+}
+
+impl AnalysisCache {
+    fn new(workspace: &Workspace) -> Self {
+        Self {
+            snapshot: Snapshot {
+                root: workspace.root.clone(),
+                registry: workspace.registry.clone(),
+                stacks: Stacks::default(),
+                claims: ClaimIndex::default(),
+                elsewhere: None,
+                files: Default::default(),
+                deleted_blocks: Default::default(),
+                data_files: Arc::default(),
+                symlinks: Arc::default(),
+                module_nodes: Default::default(),
+                sources: Arc::default(),
+                unread_paths: Arc::default(),
+                skipped_files: Arc::default(),
+                units: Arc::default(),
+            },
+            modules: HashMap::new(),
+            files_by_module: FxHashMap::default(),
+            terragrunt_modules: HashSet::new(),
+            is_new: true,
+            is_partial: false,
+            active_stacks: Vec::new(),
+        }
+    }
+
+    /// The snapshot that checks and editors see. While states are being loaded, it has only the
+    /// files of the stacks that were loaded first.
+    fn visible_snapshot(&self, workspace: &Workspace) -> Snapshot {
+        let mut snapshot = self.snapshot.clone();
+        if self.is_partial {
+            let called = discover::called_directories(&self.modules);
+            let roots = workspace.priority_directories.iter();
+            let roots = roots.filter(|directory| {
+                !called.contains(*directory) && !self.terragrunt_modules.contains(&***directory)
+            });
+            let paths = roots
+                .filter_map(|it| self.files_by_module.get(&**it))
+                .flat_map(ModuleFiles::keys);
+            let file = |path: &Arc<Path>| Some((path.clone(), self.snapshot.file(path)?.clone()));
+            snapshot.files = paths.filter_map(file).collect();
+        }
+        snapshot
+    }
+
+    /// Copies changed files into the snapshot, and updates the values of variables.
+    fn load_changed_files(&mut self, workspace: &Workspace, changes: &PendingChanges) {
+        for (path, entry) in workspace.find_config_files(&changes.files) {
+            self.snapshot.track_deleted_blocks(path, entry);
+            match entry.and_then(|it| it.file()) {
+                Some(file) => _ = self.snapshot.files.insert(path.clone(), file.clone()),
+                None => _ = self.snapshot.files.remove(path),
+            }
+            let Some(directory) = path.parent().filter(|_| is_module_file(path)) else {
+                continue;
+            };
+            if let Some(entry) = entry {
+                let files = self.files_by_module.entry(directory.into()).or_default();
+                files.insert(path.clone(), entry.file().cloned());
+            } else if let Some(files) = self.files_by_module.get_mut(directory) {
+                files.remove(path);
+                if files.is_empty() {
+                    self.files_by_module.remove(directory);
+                }
+            }
+        }
+        if self.is_new || changes_variables(workspace, changes) {
+            let mut github = self.snapshot.sources.github.clone();
+            if changes.github {
+                let files = changes.files.iter().filter_map(|it| self.snapshot.file(it));
+                github = Arc::new(github.updated(files, workspace.github_cache.as_ref()));
+            }
+            self.snapshot.sources = Arc::new(InputSources::new(workspace, github));
+        }
+        if self.is_new || changes.states_or_listing {
+            let links = workspace.listing.symlinks.iter();
+            let links =
+                links.map(|(path, target)| (path.as_path().into(), target.as_path().into()));
+            self.snapshot.symlinks = Arc::new(links.collect());
+        }
+    }
+
+    /// Turns providers on or off. After such a change, no stack can be reused.
+    fn update_registry(&mut self, workspace: &Workspace) {
+        let settings = &workspace.settings().identity;
+        let registry = workspace.registry.without(|it| settings.is_off(it));
+        if registry != *self.snapshot.registry {
+            self.snapshot.registry = Arc::new(registry);
+            self.snapshot.stacks = Stacks::default();
+            self.is_new = true;
+        }
+    }
+
+    /// Builds the modules of changed files again.
+    fn update_modules(&mut self, changes: &PendingChanges) -> ModuleChanges {
+        let files = changes.files.iter().filter(|it| is_module_file(it));
+        let mut parents = Vec::from_iter(files.filter_map(|path| path.parent()));
+        parents.dedup();
+        let directories: BTreeSet<Arc<Path>> = parents.into_iter().map(Arc::from).collect();
+        let modules: Vec<_> = directories
+            .par_iter()
+            .map(|it| self.build_module(it))
+            .collect();
+        let mut is_set_changed = self.is_new;
+        let mut affects_discovery = self.is_new;
+        for (directory, new) in directories.iter().zip(modules) {
+            let old = match &new {
+                Some(new) => self.modules.insert(directory.clone(), new.clone()),
+                None => self.modules.remove(directory),
+            };
+            is_set_changed |= old.is_some() != new.is_some();
+            let key = |module: Option<Arc<Module>>| module.as_deref().map(DiscoveryKey::new);
+            affects_discovery = affects_discovery || key(old) != key(new);
+        }
+        ModuleChanges {
+            directories,
+            is_set_changed,
+            affects_discovery,
+        }
+    }
+
+    /// The module of a directory. `None` without configuration.
+    fn build_module(&self, directory: &Arc<Path>) -> Option<Arc<Module>> {
+        let paths = self.files_by_module.get(directory)?;
+        let files: Vec<_> = paths.values().flatten().cloned().collect();
+        let missing_files = if files.len() < paths.len() {
+            Some(MissingFiles::Unreadable)
+        } else {
+            self.terragrunt_modules
+                .contains(directory)
+                .then_some(MissingFiles::Terragrunt)
+        };
+        Some(Arc::new(Module::new(
+            directory.clone(),
+            files,
+            missing_files,
+        )))
+    }
+
+    /// Lists the stacks, and which of them must be planned again.
+    fn discover_stacks(
+        &mut self,
+        workspace: &Workspace,
+        changes: &PendingChanges,
+        module_changes: &ModuleChanges,
+    ) -> Vec<StackUpdate> {
+        let was_partial = std::mem::replace(&mut self.is_partial, !workspace.is_loaded());
+        if module_changes.affects_discovery
+            || changes.states_or_listing
+            || changes.manifests
+            || changes.layout
+            || was_partial
+        {
+            self.update_terragrunt_modules(workspace);
+            let reuse_trees = !module_changes.is_set_changed && !changes.manifests;
+            return self.rediscover_stacks(workspace, reuse_trees);
+        }
+        self.find_changed_stacks(workspace, changes, &module_changes.directories)
+    }
+
+    /// Lists the stacks of the last snapshot. `changed_modules` are directories.
+    fn find_changed_stacks(
+        &self,
+        workspace: &Workspace,
+        changes: &PendingChanges,
+        changed_modules: &BTreeSet<Arc<Path>>,
+    ) -> Vec<StackUpdate> {
+        let nodes = changed_modules
+            .iter()
+            .flat_map(|it| self.snapshot.nodes_of_directory(it));
+        let with_changed_module: FxHashSet<StackId> = nodes.map(|it| it.stack).collect();
+        let with_changed_file = if changes.file_dependencies {
+            self.find_changed_file_dependencies()
+        } else {
+            FxHashSet::default()
+        };
+        let github = self.snapshot.github();
+        let affects_variables = changes_variables(workspace, changes);
+        let mut trees = StackTrees::new(workspace, &self.modules);
+        let stacks = self.snapshot.stacks.iter_lazy().map(|stack| {
+            if let Some(old) = stack.unit.as_ref().filter(|_| changes.units)
+                && let Some(unit) = workspace.unit(&stack.directory).filter(|it| *it != old)
+            {
+                let definition = Arc::new(stack.with_unit(unit));
+                let tree = trees.get(&definition);
+                return StackUpdate::Recompute(definition, tree);
+            }
+            if !with_changed_module.contains(&stack.id) {
+                let may_have_other_inputs = affects_variables
+                    && (may_change_variables(changes, stack)
+                        || github.passes_any(&stack.directory, &changes.files))
+                    || with_changed_file.contains(&stack.id);
+                if !may_have_other_inputs {
+                    return StackUpdate::Unchanged(stack.clone());
+                }
+                trees.reuse(stack);
+            }
+            StackUpdate::Recompute(stack.definition.clone(), trees.get(stack))
+        });
+        stacks.collect()
+    }
+
+    fn find_changed_file_dependencies(&self) -> FxHashSet<StackId> {
+        let stacks = self.snapshot.stacks.iter_lazy().as_slice().par_iter();
+        let changed = stacks.filter(|stack| !stack.file_dependencies_unchanged());
+        changed.map(|stack| stack.id).collect()
+    }
+
+    /// Finds the modules to which Terragrunt may add files. Rebuilds each module that joins or leaves
+    /// this set.
+    fn update_terragrunt_modules(&mut self, workspace: &Workspace) {
+        let found = workspace.find_terragrunt_modules(&self.modules);
+        let previous = std::mem::replace(&mut self.terragrunt_modules, found);
+        let changed = previous.symmetric_difference(&self.terragrunt_modules);
+        for directory in changed.cloned().collect::<Vec<_>>() {
+            if let Some(module) = self.build_module(&directory) {
+                self.modules.insert(directory, module);
+            }
+        }
+    }
+
+    fn rediscover_stacks(&self, workspace: &Workspace, reuse_trees: bool) -> Vec<StackUpdate> {
+        let mut trees = StackTrees::new(workspace, &self.modules);
+        for stack in self.snapshot.stacks.iter_lazy().filter(|_| reuse_trees) {
+            trees.reuse_if_current(stack);
+        }
+        let mut stacks = discover::discover(workspace, &self.modules);
+        if self.is_partial {
+            stacks.retain(|stack| workspace.priority_directories.contains(&*stack.directory));
+        }
+        trees.build_missing(&stacks);
+        let updates = stacks.into_iter().map(|stack| {
+            let tree = trees.get(&stack);
+            StackUpdate::Recompute(Arc::new(stack), tree)
+        });
+        updates.collect()
+    }
+
+    /// Plans the stacks whose inputs changed. Returns their facts.
+    fn plan_stacks(
+        &mut self,
+        workspace: &Workspace,
+        stacks: Vec<StackUpdate>,
+    ) -> Vec<Arc<StackFacts>> {
+        let snapshot = &self.snapshot;
+        let is_recomputed = |update: &&StackUpdate| matches!(update, StackUpdate::Recompute(..));
+        let recompute_count = stacks.iter().filter(is_recomputed).count();
+        let cache = StackCache::new(workspace, snapshot);
+
+        let update_stack = |update: StackUpdate| {
+            let input = match update {
+                StackUpdate::Unchanged(stack) => return (stack, None),
+                StackUpdate::Recompute(stack, tree) => {
+                    let input = snapshot.sources.resolve(workspace, stack, tree);
+                    input.with_computed_calls(workspace, &self.modules)
+                }
+            };
+            let previous = snapshot.stacks.get_lazy(input.id);
+            if let Some(previous) = previous.filter(|it| it.has_same_inputs(&input)) {
+                return (Arc::clone(previous), None);
+            }
+            let plan = |input: StackInput| {
+                let before = previous.and_then(|it| it.if_planned());
+                let stack = plan_stack(input, &snapshot.registry, before.map(|it| &**it));
+                if recompute_count > MAX_ACTIVE_STACKS {
+                    stack.drop_root_bodies();
+                }
+                stack
+            };
+            let AnalysedStack { stack, facts } = match &cache {
+                Some(cache) => cache.analyse(input, plan),
+                None => AnalysedStack::new(plan(input), &snapshot.registry, None),
+            };
+            (Arc::new(stack), Some(Arc::new(facts)))
+        };
+        // Starting a thread costs more than planning one stack.
+        let (stacks, facts): (Vec<_>, Vec<_>) = if recompute_count < 2 {
+            stacks.into_iter().map(update_stack).unzip()
+        } else {
+            stacks.into_par_iter().map(update_stack).unzip()
+        };
+        self.snapshot.stacks = self.snapshot.stacks.updated(stacks);
+        facts.into_iter().flatten().collect()
+    }
+
+    /// Collects the data files of all stacks, and adds those with a new text to the diff.
+    fn update_data_files(&mut self, previous: &Stacks, diff: &mut SnapshotDiff) {
+        let stacks = &self.snapshot.stacks;
+        let has_none = |at: &StackId| {
+            previous.lazy(*at).data_files().is_none() && stacks.lazy(*at).data_files().is_none()
+        };
+        if !diff.stack_list_changed && diff.stacks.iter().all(has_none) {
+            return;
+        }
+        let files = stacks.iter_lazy().filter_map(|it| it.data_files().cloned());
+        let files: DataFiles = files.flatten().collect();
+        for (path, source) in &files {
+            if self
+                .snapshot
+                .data_files
+                .get(path)
+                .is_none_or(|old| !old.is_same(source))
+            {
+                diff.files.insert(path.clone());
+            }
+        }
+        self.snapshot.data_files = Arc::new(files);
+    }
+
+    /// Finds the files that no stack reads. Adds those that join or leave this set to the diff.
+    fn update_skipped_files(&mut self, diff: &mut SnapshotDiff) {
+        let skipped = self.snapshot.find_skipped_files(self.modules.values());
+        diff.files.extend(
+            skipped
+                .symmetric_difference(&self.snapshot.skipped_files)
+                .cloned(),
+        );
+        self.snapshot.skipped_files = Arc::new(skipped);
+    }
+
+    /// Drops the parsed bodies of stacks that the user no longer edits.
+    fn drop_inactive_bodies(&mut self, diff: &SnapshotDiff) {
+        if diff.stacks.is_empty() {
+            return;
+        }
+        let stacks = &self.snapshot.stacks;
+        let planned: Vec<_> = diff
+            .stacks
+            .iter()
+            .filter_map(|id| stacks.get_lazy(*id).cloned())
+            .collect();
+        let inactive = if planned.len() > MAX_ACTIVE_STACKS {
+            planned
+        } else {
+            let mut inactive = std::mem::replace(&mut self.active_stacks, planned);
+            let active: HashSet<_> = self.active_stacks.iter().map(|it| &it.name).collect();
+            inactive.retain(|stack| !active.contains(&stack.name));
+            inactive
+        };
+        inactive.iter().for_each(|it| it.drop_parsed_bodies());
+    }
+}
+
+fn changes_variables(workspace: &Workspace, changes: &PendingChanges) -> bool {
+    let passed = &workspace.listing.passed_files.paths;
+    let has_values = |path: &Arc<Path>| has_variable_values(path) || passed.contains(&**path);
+    changes.github
+        || changes.editor_variables
+        || changes.layout
+        || changes.files.iter().any(has_values)
+}
+
+/// Whether a change may give the variables or the backend of a stack other values.
+fn may_change_variables(changes: &PendingChanges, stack: &StackInput) -> bool {
+    changes.github
+        || changes.editor_variables
+        // The user may pass any such file to any stack.
+        || changes.files.iter().any(|path| has_variable_values(path) || stack.is_passed(path))
+}
+
+/// Whether a file gives values to variables, by its name.
+fn has_variable_values(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name == WORKSPACE_FILE || is_variables_file(&name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Analyzer;
+    use std::collections::BTreeSet;
+    use std::sync::Arc;
+
+    use crate::fixture::Fixture;
+    use crate::identity::IdentityRegistry;
+    use crate::inputs::project::Workspace;
+
+    const STACKS: &str = r#"
+#- a/main.tf
+module "m" {
+  source = "../m"
+}
+resource "aws_sqs_queue" "q" {}
+#- a/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+#- b/main.tf
+resource "aws_sqs_queue" "q" {}
+module "m" {
+  source = "../m"
+}
+#- b/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+#- m/main.tf
+resource "aws_vpc" "v" {}
+"#;
+
+    #[test]
+    fn a_partial_snapshot_has_only_final_results() {
+        let fixture = Fixture::new(STACKS);
+        let registry = Arc::new(IdentityRegistry::built_in());
+        let root = fixture.path("");
+        let mut workspace = Workspace::open_without_states(&root, registry, Arc::default());
+        let mut analyzer = Analyzer::default();
+        let first = ["b", "m"].map(|it| fixture.path(it));
+        workspace.load_first(BTreeSet::from(first));
+        assert!(!workspace.is_loaded());
+        let snapshot = analyzer.update(&mut workspace).0;
+        let names: Vec<_> = snapshot.stacks.iter().map(|it| &*it.name).collect();
+        assert_eq!(names, ["b"]);
+        assert_eq!(snapshot.duplicates().count(), 0);
+        let files = snapshot.editable_files();
+        let files: Vec<_> = files.map(|it| snapshot.relative(&it.path)).collect();
+        // Stacks that are not loaded yet may use the module.
+        assert_eq!(files, [Box::<str>::from("b/main.tf")]);
+
+        // Edits count while states are loaded.
+        let text = "data \"aws_sqs_queue\" \"q\" {}\n";
+        let path = fixture.path("b/main.tf");
+        workspace.open_document(&path, crate::base::text::Source::new(text));
+        let snapshot = analyzer.update(&mut workspace).0;
+        assert!(snapshot.stacks[0].rows[0].planned_claim().is_none());
+        workspace.close_document(&path);
+
+        workspace.load_all();
+        assert!(workspace.is_loaded());
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        assert!(diff.stack_list_changed);
+        assert_eq!(snapshot.stacks.len(), 2);
+        assert_eq!(snapshot.duplicates().count(), 1);
+        assert_eq!(snapshot.editable_files().count(), 3);
+    }
+
+    #[test]
+    fn dependencies_are_updated_when_an_owner_is_renamed() {
+        let arn = "arn=arn:aws:sqs:eu-west-1:111122223333:q";
+        let rows = |names: [&str; 2]| {
+            names
+                .map(|it| format!("aws_sqs_queue.{it} {arn}\n"))
+                .concat()
+        };
+        let text = format!(
+            "#- owner/terraform.tfstate\n{}#- reader/terraform.tfstate\n\
+             data.aws_sqs_queue.q {arn}\n",
+            rows(["a", "b"])
+        );
+        let fixture = Fixture::new(&text);
+        let owners = |snapshot: &super::Snapshot| -> Vec<String> {
+            let edges = snapshot.dependencies_of(snapshot.stacks[1].id).iter();
+            edges
+                .map(|dependency| {
+                    snapshot
+                        .address(dependency.owner.row().unwrap())
+                        .to_string()
+                })
+                .collect()
+        };
+        let mut workspace = fixture.workspace();
+        let mut analyzer = Analyzer::default();
+        assert_eq!(
+            owners(&analyzer.update(&mut workspace).0),
+            ["aws_sqs_queue.a", "aws_sqs_queue.b"]
+        );
+        let path = fixture.path("owner/terraform.tfstate");
+        let state = crate::fixture::state_json("owner", &rows(["z", "b"]));
+        std::fs::write(&path, state).unwrap();
+        workspace.reload_paths(&BTreeSet::from([path]));
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        assert_eq!(diff.stacks, BTreeSet::from([snapshot.stacks[0].id]));
+        assert!(diff.dependencies_changed);
+        assert_eq!(owners(&snapshot), ["aws_sqs_queue.b", "aws_sqs_queue.z"]);
+    }
+}

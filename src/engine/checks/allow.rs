@@ -1,0 +1,106 @@
+//! Hides the findings that a `gantrycd-ls: allow` comment accepts, and writes such comments.
+
+use std::collections::BTreeSet;
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::Harm;
+use crate::inputs::config::ALLOW;
+use crate::language::eval::Location;
+
+use super::fixes::indent_before;
+use super::rules::stacks::same_slot;
+use super::{Edit, Finding, Fix, MAX_RELATED};
+
+impl Finding {
+    /// Whether a comment hides the finding.
+    pub(super) fn is_allowed(&self, snapshot: &Snapshot) -> bool {
+        // An allowed duplicate is still reported if an apply destroys or renames its object.
+        if self.is_loss_of_shared_object() {
+            return false;
+        }
+        self.is_allowed_at(snapshot, &self.location)
+            || self.readers().is_some_and(|mut readers| {
+                readers.all(|reader| self.is_allowed_at(snapshot, reader))
+            })
+    }
+
+    fn is_loss_of_shared_object(&self) -> bool {
+        let is_shared = self.object.is_some() || self.code == same_slot::CHECK.code;
+        is_shared && self.harm.is_some_and(Harm::is_loss)
+    }
+
+    /// Whether comments in other files can hide the finding.
+    pub(super) fn may_be_allowed_elsewhere(&self) -> bool {
+        self.readers().is_some()
+    }
+
+    fn is_allowed_at(&self, snapshot: &Snapshot, location: &Location) -> bool {
+        let file = snapshot.file(&location.path);
+        file.is_some_and(|file| file.allows(self.code, location.span.start))
+    }
+
+    /// The readers or resources that an apply harms, if the finding lists all of them.
+    fn readers(&self) -> Option<impl Iterator<Item = &Location>> {
+        let has_all = (1..MAX_RELATED).contains(&self.related.len());
+        ((self.harm == Some(Harm::Breaks) || self.lists_victims) && self.is_cause && has_all)
+            .then(|| self.related.iter().map(|related| &related.location))
+    }
+
+    /// Whether the location only stands in for a block that was deleted.
+    fn lacks_block(&self, snapshot: &Snapshot) -> bool {
+        let stack = self.stack.as_ref().and_then(|name| snapshot.stack_id(name));
+        let stack = stack.map(|stack| snapshot.stacks.lazy(stack));
+        self.location.span.range().is_empty()
+            || stack.and_then(|stack| stack.backend_location()).as_ref() == Some(&self.location)
+    }
+}
+
+/// Adds the comment that hides a finding. A check lists it after its real fixes.
+///
+/// For a deleted block, the readers get the comment: at the backend, it would also hide every
+/// later deletion.
+pub(super) fn allow_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
+    let code = finding.code;
+    let user = match finding.harm {
+        _ if finding.is_loss_of_shared_object() => return None,
+        Some(Harm::Breaks) => Some("reader"),
+        _ => finding.lists_victims.then_some("resource"),
+    };
+    let (locations, title) = if let Some(user) = user.filter(|_| finding.lacks_block(snapshot)) {
+        (
+            finding.readers()?.collect(),
+            format!("Allow {code} with a comment at each {user}"),
+        )
+    } else {
+        (
+            vec![&finding.location],
+            format!("Allow {code} here with a comment"),
+        )
+    };
+    let mut edits: Vec<_> = locations
+        .into_iter()
+        .filter(|location| !finding.is_allowed_at(snapshot, location))
+        .map(|location| insert_comment(snapshot, location, code))
+        .collect::<Option<_>>()?;
+    let mut seen = BTreeSet::new();
+    edits.retain(|edit| seen.insert(edit.location.clone()));
+    Some(Fix {
+        title,
+        edits,
+        is_safe: false,
+    })
+}
+
+/// Inserts the comment above the smallest argument or block that starts a line, so never in a heredoc.
+fn insert_comment(snapshot: &Snapshot, location: &Location, code: &str) -> Option<Edit> {
+    let file = snapshot.file(&location.path)?;
+    let source = file.syntax()?.source();
+    let mut items = file.items_at(location.span.start).into_iter().rev();
+    items.find_map(|item| {
+        let indent = indent_before(source, item.start)?;
+        let line_start = Span::empty_at(source.line_start(item.start) as usize);
+        let comment = format!("{indent}# {ALLOW} {code}{}", source.line_ending());
+        Some(Edit::new(Location::new(&file.path, line_start), comment))
+    })
+}

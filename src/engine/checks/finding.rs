@@ -1,0 +1,271 @@
+//! A finding, its builder and its texts.
+
+use std::iter::once;
+use std::path::Path;
+use std::sync::Arc;
+
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize};
+
+use crate::base::text::end_sentence;
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{Harm, ObjectKey, RowRef};
+use crate::inputs::project::StackId;
+use crate::inputs::published::IndexRow;
+use crate::language::eval::Location;
+
+use super::{Check, Fix};
+
+/// How serious a finding is.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[allow(missing_docs)] // the four severities of the language server protocol
+pub enum Severity {
+    Hint,
+    Information,
+    Warning,
+    Error,
+}
+
+impl Severity {
+    /// The name in settings and in the output.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Severity::Hint => "hint",
+            Severity::Information => "information",
+            Severity::Warning => "warning",
+            Severity::Error => "error",
+        }
+    }
+}
+
+/// A problem that a check reports.
+///
+/// The title starts like a sentence. Labels, notes and help start in lower case, as in `rustc`.
+/// None of them ends with a full stop.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Finding {
+    /// The code of the check.
+    #[serde(deserialize_with = "deserialize_code")]
+    pub code: CheckCode,
+    /// How serious it is.
+    pub severity: Severity,
+    /// The result of the next apply for another stack.
+    pub(crate) harm: Option<Harm>,
+    /// Whether `stack` does the harm. Among the findings of one object, this one is shown first.
+    pub(crate) is_cause: bool,
+    /// Whether the related locations are the resources that the apply harms.
+    pub(crate) lists_victims: bool,
+    /// The stacks that suffer the harm.
+    pub(crate) harmed_stacks: Arc<[StackId]>,
+    /// The problem, with the harm and the other stack first. At most 60 characters without names.
+    pub title: String,
+    /// Describes the underlined text.
+    pub(crate) label: Option<String>,
+    /// Consequences and further facts.
+    pub(crate) notes: Vec<String>,
+    /// Tells the user what to do.
+    pub(crate) help: Option<String>,
+    /// The text to underline.
+    pub location: Location,
+    /// The stack with the problem; of several, the first by name.
+    pub stack: Option<Box<str>>,
+    /// The address of the resource with the problem; of several, the first.
+    pub address: Option<String>,
+    /// The object of a duplicate. All findings with the same object are one problem.
+    pub object: Option<ObjectKey>,
+    /// The sorted stacks that depend on each other. Text output joins the findings of one cycle.
+    pub(crate) cycle: Option<Arc<[StackId]>>,
+    /// Other locations that explain the problem.
+    pub related: Vec<RelatedLocation>,
+    /// The resources of other repositories that explain the problem.
+    #[serde(skip)]
+    pub(crate) elsewhere: Box<[Arc<IndexRow>]>,
+    /// The stacks whose states prove the problem.
+    pub(crate) source_stacks: Vec<StackId>,
+    /// Whether the underlined text has no effect, so that editors may fade it.
+    pub is_unnecessary: bool,
+    /// Whether the severity comes from the settings.
+    pub(super) has_custom_severity: bool,
+    pub(super) fix_data: FixData,
+    /// The symbolic link through which a stack uses the file, if the finding has its real name.
+    pub(super) link: Option<Arc<Path>>,
+}
+
+/// The code of a check. With the type written out, serde would borrow it from its input.
+pub(super) type CheckCode = &'static str;
+
+pub(super) fn deserialize_code<'de, D: Deserializer<'de>>(
+    source: D,
+) -> Result<CheckCode, D::Error> {
+    let check = Check::by_code(&String::deserialize(source)?);
+    Ok(check.ok_or_else(|| D::Error::custom("unknown check"))?.code)
+}
+
+/// Data that a check passes to its quick fixes.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) enum FixData {
+    None,
+    /// A fix that the check already knows when it reports the problem.
+    Prepared(Fix),
+    /// The finding is about a realm tag with this key.
+    RealmKey(Box<str>),
+}
+
+/// A location that explains a finding.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RelatedLocation {
+    /// How the location is related to the finding.
+    pub message: String,
+    /// The location.
+    pub location: Location,
+}
+
+impl RelatedLocation {
+    pub(super) fn new(message: impl Into<String>, location: Location) -> Self {
+        let message = message.into();
+        Self { message, location }
+    }
+}
+
+impl Check {
+    /// A finding of this check.
+    pub(super) fn finding(&self, location: Location, title: impl Into<String>) -> Finding {
+        Finding {
+            code: self.code,
+            severity: self.severity,
+            harm: None,
+            is_cause: false,
+            lists_victims: false,
+            harmed_stacks: Arc::default(),
+            title: title.into(),
+            label: None,
+            notes: Vec::new(),
+            help: None,
+            location,
+            stack: None,
+            address: None,
+            object: None,
+            cycle: None,
+            related: Vec::new(),
+            elsewhere: Box::default(),
+            source_stacks: Vec::new(),
+            is_unnecessary: false,
+            has_custom_severity: false,
+            fix_data: FixData::None,
+            link: None,
+        }
+    }
+}
+
+impl Finding {
+    /// The title, label, notes and help on one line.
+    pub fn message(&self) -> String {
+        let start = match &self.label {
+            Some(label) => format!("{}: {label}", self.title),
+            None => self.title.clone(),
+        };
+        let notes = self.notes.iter().map(|note| format!("Note: {note}"));
+        let help = self.help.iter().map(|help| format!("Help: {help}"));
+        let parts = once(start).chain(notes).chain(help);
+        parts.map(end_sentence).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The title, label, notes and help, each on its own line.
+    pub(crate) fn multiline_message(&self) -> String {
+        let start = once(&self.title).chain(&self.label).cloned();
+        let notes = self.notes.iter().map(|note| format!("note: {note}"));
+        let help = self.help.iter().map(|help| format!("help: {help}"));
+        let lines: Vec<_> = start.chain(notes).chain(help).collect();
+        lines.join("\n")
+    }
+
+    /// The quick fixes, the most likely first. `snapshot` is the one with the finding.
+    pub fn fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
+        if let Some(link) = &self.link {
+            return self.fixes_through_link(snapshot, link);
+        }
+        let check = Check::by_code(self.code);
+        let fixes = check.map_or_else(Vec::new, |check| (check.fixes)(snapshot, self));
+        let prepared = match &self.fix_data {
+            FixData::Prepared(fix) => Some(fix.clone()),
+            _ => None,
+        };
+        let fixes = prepared.into_iter().chain(fixes);
+        let fixes = fixes.filter_map(|it| it.into_written(snapshot));
+        let fixes = fixes.filter(|it| it.is_lasting(snapshot));
+        fixes.map(|it| it.with_stack_count(snapshot)).collect()
+    }
+
+    /// The title, if an edit does more harm than a plain duplicate. Editors show it above the code.
+    pub(crate) fn headline(&self) -> Option<&str> {
+        (self.is_cause || self.harm > Some(Harm::Overwrites)).then_some(&self.title)
+    }
+
+    /// The severity in an editor.
+    pub fn severity_in_editor(&self) -> Severity {
+        match Check::by_code(self.code) {
+            Some(check) if !self.has_custom_severity => {
+                self.severity.min(check.severity_in_editor())
+            }
+            _ => self.severity,
+        }
+    }
+
+    pub(super) fn with_harm(mut self, harm: impl Into<Option<Harm>>) -> Self {
+        self.harm = harm.into();
+        self
+    }
+
+    pub(super) fn with_severity(mut self, severity: Severity) -> Self {
+        self.severity = severity;
+        self
+    }
+
+    pub(super) fn with_label(mut self, label: impl Into<String>) -> Self {
+        self.label = Some(label.into());
+        self
+    }
+
+    pub(super) fn with_note(self, note: impl Into<String>) -> Self {
+        self.with_notes([note])
+    }
+
+    pub(super) fn with_notes(mut self, notes: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.notes.extend(notes.into_iter().map(Into::into));
+        self
+    }
+
+    pub(super) fn with_help(mut self, help: impl Into<String>) -> Self {
+        self.help = Some(help.into());
+        self
+    }
+
+    pub(super) fn with_related(mut self, label: impl Into<String>, location: Location) -> Self {
+        self.related.push(RelatedLocation::new(label, location));
+        self
+    }
+
+    /// Adds a quick fix that the check already knows.
+    pub(super) fn with_fix(mut self, fix: impl Into<Option<Fix>>) -> Self {
+        self.fix_data = fix.into().map_or(FixData::None, FixData::Prepared);
+        self
+    }
+
+    /// Adds the stack and the address of a row.
+    pub(super) fn with_row(mut self, snapshot: &Snapshot, row: RowRef) -> Self {
+        self.stack = Some(snapshot.stack(row).name.clone());
+        self.address = Some(snapshot.address(row).to_string());
+        self
+    }
+
+    /// The order of findings in a file.
+    pub(super) fn sort_key(&self) -> impl Ord {
+        (
+            self.location.span,
+            self.code,
+            &self.title,
+            &self.label,
+            &self.notes,
+        )
+    }
+}

@@ -1,0 +1,201 @@
+//! The findings of each file, and what each of them was found in.
+//!
+//! When a file, a stack or a shared object is checked again, its new findings replace the old
+//! ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use rayon::prelude::*;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::SharedKey;
+
+use super::Finding;
+use super::stack_findings::FindingKey;
+
+/// The part of the workspace that a finding was found in.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(super) enum FindingSource {
+    /// One file.
+    File(Arc<Path>),
+    /// All stacks that report a finding with this key.
+    Stacks(FindingKey),
+    /// The users of one object or state.
+    Shared(SharedKey),
+    /// All stacks together.
+    Workspace,
+    /// The symbolic links to one file.
+    Links(Arc<Path>),
+}
+
+/// The findings of each file, sorted by location. Cheap to clone.
+#[derive(Clone, Default)]
+pub struct FindingsByFile(OrdMap<Arc<Path>, Arc<[Arc<Finding>]>>);
+
+impl FindingsByFile {
+    /// The findings for which `is_wanted` is true.
+    pub(crate) fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
+        let files = self.0.iter().map(|(path, findings)| {
+            let wanted = findings.iter().filter(|it| is_wanted(it));
+            (path.clone(), wanted.cloned().collect::<Arc<[_]>>())
+        });
+        Self(files.collect())
+    }
+
+    /// The findings of one file.
+    pub(crate) fn in_file(&self, path: &Path) -> impl Iterator<Item = &Finding> {
+        self.list(path).iter().map(Arc::as_ref)
+    }
+
+    fn list(&self, path: &Path) -> &[Arc<Finding>] {
+        self.0.get(path).map_or(&[], |it| it)
+    }
+
+    /// The files that have findings, sorted by path.
+    pub fn files(&self) -> impl Iterator<Item = (&Arc<Path>, &[Arc<Finding>])> {
+        self.0.iter().map(|(path, findings)| (path, &**findings))
+    }
+
+    /// All findings, sorted by file and location.
+    pub fn all(&self) -> impl Iterator<Item = &Finding> {
+        self.0.values().flat_map(|it| &**it).map(Arc::as_ref)
+    }
+}
+
+type FindingsBySource = BTreeMap<Arc<FindingSource>, Vec<Arc<Finding>>>;
+
+/// Findings that can be replaced by source. Changes are visible in `by_file` after a `commit`.
+#[derive(Default)]
+pub(super) struct FindingStore {
+    pub(super) by_file: FindingsByFile,
+    by_source: FxHashMap<Arc<Path>, FindingsBySource>,
+    files_of_source: FxHashMap<Arc<FindingSource>, Vec<Arc<Path>>>,
+    pub(super) uncommitted_files: FxHashSet<Arc<Path>>,
+    /// The files that show findings of their links.
+    pub(super) shared_files: BTreeSet<Arc<Path>>,
+    /// The files with a finding that a comment in another file can hide.
+    files_allowed_elsewhere: BTreeSet<Arc<Path>>,
+    /// The files whose findings changed since the last `take_changed`.
+    changed_files: FxHashSet<Arc<Path>>,
+}
+
+/// The result of a commit for one file.
+struct FileCommit {
+    path: Arc<Path>,
+    /// Allowed findings count too.
+    has_findings: bool,
+    may_be_allowed_elsewhere: bool,
+    /// `None` if the list stays as it is.
+    new_list: Option<Arc<[Arc<Finding>]>>,
+}
+
+impl FindingStore {
+    /// Whether the source had or has findings. Few do.
+    pub(super) fn is_changed_by(&self, (source, findings): &(FindingSource, Vec<Finding>)) -> bool {
+        !findings.is_empty() || self.files_of_source.contains_key(source)
+    }
+
+    /// Replaces all findings of a source.
+    pub(super) fn replace(&mut self, source: &FindingSource, findings: Vec<Finding>) {
+        for path in self.files_of_source.remove(source).unwrap_or_default() {
+            if let Some(sources) = self.by_source.get_mut(&path) {
+                sources.remove(source);
+            }
+            self.uncommitted_files.insert(path);
+        }
+        if findings.is_empty() {
+            return;
+        }
+        let (source, mut files) = (Arc::new(source.clone()), Vec::new());
+        for finding in findings {
+            let path = finding.location.path.clone();
+            let sources = self.by_source.entry(path.clone()).or_default();
+            // Nearly all sources have one finding in a file.
+            let list = sources.entry(source.clone()).or_insert_with(|| {
+                files.push(path);
+                Vec::with_capacity(1)
+            });
+            list.push(finding.into());
+        }
+        self.uncommitted_files.extend(files.iter().cloned());
+        self.files_of_source.insert(source, files);
+    }
+
+    /// Lets the next `commit` apply the `allow` comments of edited files.
+    pub(super) fn reread_comments(&mut self, edited: &BTreeSet<Arc<Path>>) {
+        self.uncommitted_files.extend(edited.iter().cloned());
+        self.uncommitted_files
+            .extend(std::mem::take(&mut self.files_allowed_elsewhere));
+    }
+
+    /// Updates the lists of the files whose findings were replaced. Leaves out allowed findings.
+    pub(super) fn commit(&mut self, snapshot: &Snapshot) {
+        let paths = Vec::from_iter(std::mem::take(&mut self.uncommitted_files));
+        let lists = paths.into_par_iter().with_min_len(16).map(|path| {
+            let sources = self.by_source.get(&path).into_iter().flatten();
+            let all = sources.flat_map(|(_, findings)| findings);
+            let mut shown = Vec::from_iter(all.clone().filter(|it| !it.is_allowed(snapshot)));
+            shown.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
+            let has_changed = !shown.iter().copied().eq(self.by_file.list(&path));
+            FileCommit {
+                has_findings: all.clone().next().is_some(),
+                may_be_allowed_elsewhere: all.clone().any(|it| it.may_be_allowed_elsewhere()),
+                new_list: has_changed.then(|| shown.into_iter().cloned().collect()),
+                path,
+            }
+        });
+        for commit in lists.collect::<Vec<_>>() {
+            let path = commit.path;
+            if !commit.has_findings {
+                self.by_source.remove(&path);
+            }
+            if commit.may_be_allowed_elsewhere {
+                self.files_allowed_elsewhere.insert(path.clone());
+            }
+            let Some(findings) = commit.new_list else {
+                continue;
+            };
+            self.changed_files.insert(path.clone());
+            if findings.is_empty() {
+                self.by_file.0.remove(&path);
+            } else {
+                self.by_file.0.insert(path, findings);
+            }
+        }
+    }
+
+    /// The sources of the findings in a file.
+    pub(super) fn sources(&self, path: &Path) -> impl Iterator<Item = &FindingSource> {
+        self.by_source
+            .get(path)
+            .into_iter()
+            .flat_map(|it| it.keys().map(Arc::as_ref))
+    }
+
+    /// Marks a file as changed if it has findings: an edit may have moved them.
+    pub(super) fn mark_edited(&mut self, path: &Arc<Path>) {
+        if self.by_file.0.contains_key(path) {
+            self.changed_files.insert(path.clone());
+        }
+    }
+
+    /// Compares this store with the one that it replaces, and marks the files whose findings
+    /// differ.
+    pub(super) fn mark_differences(&mut self, before: FindingStore) {
+        let paths = before.by_file.0.keys().chain(self.by_file.0.keys());
+        let differing = paths.filter(|path| before.by_file.list(path) != self.by_file.list(path));
+        self.changed_files = differing.cloned().collect();
+        self.changed_files.extend(before.changed_files);
+    }
+
+    /// The files whose findings changed or moved since the last call.
+    pub(super) fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
+        std::mem::take(&mut self.changed_files)
+            .into_iter()
+            .collect()
+    }
+}

@@ -1,0 +1,315 @@
+//! Runs the checks and updates their findings after an edit.
+//!
+//! An edit causes only these to be checked again: changed files, stacks that were analysed again,
+//! and the objects and states that they share. The result is the same as that of a full run.
+
+use std::collections::{BTreeSet, HashSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use rayon::prelude::*;
+
+use crate::engine::analysis::{MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff};
+use crate::engine::claims::{ClaimIndex, SharedKey};
+use crate::inputs::project::{StackId, is_editable};
+use crate::inputs::settings::Settings;
+
+use super::finding_cache::{FindingCache, cached};
+use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
+use super::shared_files::commit_with_shared_files;
+use super::stack_findings::{MergedFindings, Reporter, StackFindings};
+use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
+
+/// All findings of a workspace.
+pub struct Findings {
+    settings: Settings,
+    /// The checks that the settings leave on.
+    checks: Vec<&'static Check>,
+    store: FindingStore,
+    merged: MergedFindings,
+    /// Objects and states that changed since the last [`Self::update_cross_stack`].
+    pending_keys: BTreeSet<SharedKey>,
+}
+
+impl Findings {
+    /// Runs all checks. `editor` are the settings of an editor, which override `gantrycd.hcl`.
+    pub fn new(snapshot: &Snapshot, editor: &Settings) -> Self {
+        Self::with_cache(snapshot, editor, None)
+    }
+
+    /// Like [`Self::new`]. The cache must belong to the same snapshot and settings.
+    pub(crate) fn with_cache(
+        snapshot: &Snapshot,
+        editor: &Settings,
+        cache: Option<&FindingCache>,
+    ) -> Self {
+        let mut findings = Self::empty(snapshot, editor);
+        findings.check_all_files(snapshot);
+        findings.check_stacks(snapshot, snapshot.stacks.ids().collect(), cache);
+        let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
+        let keys = Vec::from_iter(BTreeSet::from_iter(keys));
+        findings.check_shared(snapshot, keys, cache);
+        findings.update_cross_stack(snapshot);
+        findings
+    }
+
+    /// Checks only the edited file and the planned stack.
+    pub(super) fn for_preview(preview: &Preview, editor: &Settings) -> Self {
+        let snapshot = &preview.snapshot;
+        let mut findings = Self::empty(snapshot, editor);
+        findings.check_files(snapshot, std::iter::once(preview.path.clone()));
+        findings.check_stacks(snapshot, vec![preview.stack], None);
+        findings.store.commit(snapshot);
+        findings
+    }
+
+    fn empty(snapshot: &Snapshot, editor: &Settings) -> Self {
+        let settings = Settings::merged(snapshot, editor);
+        Self {
+            checks: enabled_checks(&settings).collect(),
+            settings,
+            store: FindingStore::default(),
+            merged: MergedFindings::default(),
+            pending_keys: BTreeSet::new(),
+        }
+    }
+
+    /// All findings, sorted by file and location.
+    pub(crate) fn into_vec(self) -> Vec<Finding> {
+        let lists = self.store.by_file.files();
+        let all = Vec::from_iter(lists.flat_map(|(_, findings)| findings).cloned());
+        // Dropping `self` leaves one `Arc` for each finding, so none is cloned.
+        drop(self);
+        all.into_iter().map(Arc::unwrap_or_clone).collect()
+    }
+
+    /// Updates the findings after an edit, except those that need several stacks: these may change
+    /// with every letter of an id, and wait for [`Self::update_cross_stack`]. Those
+    /// already shown in an edited file are updated here, because the edit may have moved or fixed
+    /// them.
+    pub(crate) fn update_single_stack(
+        &mut self,
+        snapshot: &Snapshot,
+        diff: &SnapshotDiff,
+        editor: &Settings,
+    ) {
+        let settings = Settings::merged(snapshot, editor);
+        if !settings.has_same_checks(&self.settings, CHECK_CODES) {
+            let before = std::mem::replace(self, Self::new(snapshot, editor));
+            self.store.mark_differences(before.store);
+        } else {
+            if diff.stack_list_changed {
+                // The findings of a file depend on the stacks that exist and use it.
+                self.check_all_files(snapshot);
+            }
+            self.check_files(snapshot, diff.files.iter().cloned());
+            self.check_stacks(snapshot, diff.stacks.iter().copied().collect(), None);
+            self.pending_keys.extend(diff.shared.clone());
+            let sources = diff.files.iter().flat_map(|it| self.store.sources(it));
+            let sources: HashSet<_> = sources.cloned().collect();
+            let is_shown =
+                |key: &&SharedKey| sources.contains(&FindingSource::Shared((*key).clone()));
+            let shown = self.pending_keys.iter().filter(is_shown);
+            self.check_shared(snapshot, shown.cloned().collect(), None);
+            if sources.contains(&FindingSource::Workspace) {
+                self.check_workspace(snapshot);
+            }
+            commit_with_shared_files(&mut self.store, snapshot, &diff.files);
+            if diff.stack_list_changed {
+                self.update_cross_stack(snapshot);
+            }
+        }
+        for path in &diff.files {
+            self.store.mark_edited(path);
+        }
+    }
+
+    /// Updates the findings that need several stacks.
+    pub(crate) fn update_cross_stack(&mut self, snapshot: &Snapshot) {
+        let keys = std::mem::take(&mut self.pending_keys);
+        self.check_shared(snapshot, keys.into_iter().collect(), None);
+        self.check_workspace(snapshot);
+        commit_with_shared_files(&mut self.store, snapshot, &BTreeSet::new());
+    }
+
+    /// The findings of each file.
+    pub(crate) fn by_file(&self) -> &FindingsByFile {
+        &self.store.by_file
+    }
+
+    /// The files whose findings changed or moved since the last call.
+    pub(crate) fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
+        self.store.take_changed()
+    }
+
+    fn check_all_files(&mut self, snapshot: &Snapshot) {
+        let files = snapshot.editable_files().map(|file| file.path.clone());
+        let unread = snapshot.unread_workspace_file();
+        let unread = unread.map(|(path, _)| path).into_iter();
+        let unread = unread.chain(snapshot.unread_paths.keys());
+        self.check_files(snapshot, files.chain(unread.cloned()));
+    }
+
+    fn check_files(&mut self, snapshot: &Snapshot, paths: impl Iterator<Item = Arc<Path>>) {
+        let paths: Vec<_> = paths.filter(|it| is_editable(it)).collect();
+        self.check_files_alone(snapshot, &paths);
+        let check_file = |path: Arc<Path>| {
+            let is_checked = is_checked_alone(snapshot, &path);
+            let findings = self.run_checks(snapshot, |scope| match scope {
+                CheckScope::File(check) if is_checked => check(snapshot, &path),
+                _ => Vec::new(),
+            });
+            (FindingSource::File(path), findings)
+        };
+        let findings = paths.into_par_iter().map(check_file);
+        let findings = findings.filter(|it| self.store.is_changed_by(it)).collect();
+        self.store_all(findings);
+    }
+
+    /// Checks single files without their stacks. These findings count only for code that no stack
+    /// evaluates.
+    fn check_files_alone(&mut self, snapshot: &Snapshot, paths: &[Arc<Path>]) {
+        let check_file = |path: &Arc<Path>| {
+            let mut findings = StackFindings::new(None);
+            let file = snapshot
+                .file(path)
+                .filter(|_| is_checked_alone(snapshot, path));
+            for check in &self.checks {
+                if let CheckScope::StackOrFile(_, run) = check.scope
+                    && let Some(file) = file
+                {
+                    findings.code = check.code;
+                    run(snapshot, file)
+                        .into_iter()
+                        .for_each(|it| findings.report(it));
+                }
+            }
+            (Reporter::File(path.clone()), findings)
+        };
+        let by_file = paths.par_iter().map(check_file);
+        let by_file = by_file.filter(|it| self.merged.is_changed_by(it)).collect();
+        self.merge_and_store(snapshot, by_file);
+    }
+
+    fn check_stacks(
+        &mut self,
+        snapshot: &Snapshot,
+        stacks: Vec<StackId>,
+        cache: Option<&FindingCache>,
+    ) {
+        let is_bulk_change = stacks.len() > MAX_ACTIVE_STACKS;
+        let check_stack = |stack: StackId| {
+            let mut findings = StackFindings::new(Some(stack.name()));
+            let Some(planned) = snapshot.stacks.get(stack) else {
+                return findings;
+            };
+            for check in &self.checks {
+                if let CheckScope::Stack(run) | CheckScope::StackOrFile(run, _) = check.scope {
+                    findings.code = check.code;
+                    run(snapshot, stack, &mut findings);
+                }
+            }
+            if planned.unit.is_some() {
+                findings = findings.into_written(snapshot, stack);
+            }
+            if is_bulk_change {
+                // The parsed bodies of that many stacks would need too much memory.
+                planned.drop_root_bodies();
+            }
+            findings
+        };
+        let by_stack = stacks.into_par_iter().map(|stack| {
+            let findings = cached(cache, |it| it.stack_key(stack), || check_stack(stack));
+            (Reporter::Stack(stack), findings)
+        });
+        let by_stack = by_stack.collect();
+        self.merge_and_store(snapshot, by_stack);
+    }
+
+    fn merge_and_store(&mut self, snapshot: &Snapshot, results: Vec<(Reporter, StackFindings)>) {
+        let mut changed_keys: HashSet<_> = results
+            .into_iter()
+            .flat_map(|(reporter, findings)| self.merged.replace(&reporter, findings))
+            .collect();
+        changed_keys.extend(self.merged.conditional_keys.iter().cloned());
+        let findings = changed_keys.into_iter().map(|key| {
+            let merged = self.merged.merged(&key).into_iter().collect();
+            let findings = self.apply_settings(snapshot, merged);
+            (FindingSource::Stacks(key), findings)
+        });
+        let findings = findings.collect();
+        self.store_all(findings);
+    }
+
+    fn check_shared(
+        &mut self,
+        snapshot: &Snapshot,
+        keys: Vec<SharedKey>,
+        cache: Option<&FindingCache>,
+    ) {
+        let check_key = |key: SharedKey| {
+            let group = key.object().and_then(|key| snapshot.duplicate_group(key));
+            let run = |check: &Check| match (&check.scope, group) {
+                (CheckScope::Duplicate(run), Some(group)) => run(snapshot, group),
+                (CheckScope::Shared(run), _) => run(snapshot, &key),
+                _ => Vec::new(),
+            };
+            let run_all = || self.checks.iter().copied().flat_map(run).collect();
+            let findings = cached(cache, |it| it.shared_key(&key), run_all);
+            let findings = self.apply_settings(snapshot, findings);
+            (FindingSource::Shared(key), findings)
+        };
+        let findings = keys.into_par_iter().map(check_key);
+        let findings = findings.filter(|it| self.store.is_changed_by(it)).collect();
+        self.store_all(findings);
+    }
+
+    fn check_workspace(&mut self, snapshot: &Snapshot) {
+        let findings = self.run_checks(snapshot, |scope| match scope {
+            CheckScope::Workspace(check) => check(snapshot),
+            _ => Vec::new(),
+        });
+        self.store.replace(&FindingSource::Workspace, findings);
+    }
+
+    fn store_all(&mut self, findings: Vec<(FindingSource, Vec<Finding>)>) {
+        for (source, findings) in findings {
+            self.store.replace(&source, findings);
+        }
+    }
+
+    /// Calls `run` with each enabled check and applies the settings to what it finds.
+    fn run_checks(
+        &self,
+        snapshot: &Snapshot,
+        run: impl Fn(&CheckScope) -> Vec<Finding>,
+    ) -> Vec<Finding> {
+        let findings = self.checks.iter().flat_map(|check| run(&check.scope));
+        self.apply_settings(snapshot, findings.collect())
+    }
+
+    fn apply_settings(&self, snapshot: &Snapshot, mut findings: Vec<Finding>) -> Vec<Finding> {
+        for finding in &mut findings {
+            finding.move_to_written_text(snapshot);
+        }
+        findings.retain(|it| !self.settings.excludes(snapshot, it));
+        for finding in &mut findings {
+            self.settings.apply_severity(finding);
+            state_age::append_state_age(snapshot, &self.settings.states, finding);
+            state_age::append_published_age(&self.settings.states, finding);
+            if let Some(generator) = snapshot.generator(&finding.location.path) {
+                finding.notes.push(generator.describe());
+            }
+        }
+        findings
+    }
+}
+
+/// Text in a Terragrunt file counts only if it reaches a unit.
+fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
+    !snapshot.is_skipped(path) && !snapshot.is_terragrunt_file(path)
+}
+
+pub(super) fn enabled_checks(settings: &Settings) -> impl Iterator<Item = &'static Check> {
+    ALL.iter().filter(|it| !settings.is_off(it))
+}

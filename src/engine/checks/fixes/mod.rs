@@ -1,0 +1,171 @@
+//! Quick fixes: edits that resolve a finding.
+
+pub(super) mod forget_fix;
+pub(super) mod keep_fix;
+mod lister;
+pub(super) mod object_editor;
+pub(super) mod output_fix;
+pub(super) mod read_fix;
+pub(super) mod tag_fix;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::text::{Source, Span};
+use crate::engine::analysis::Snapshot;
+use crate::identity::Mode;
+use crate::identity::comment::IGNORE_TRUE;
+use crate::inputs::config::{BlockRef, is_override};
+use crate::inputs::project::is_editable;
+use crate::inputs::settings::SettingsFix;
+use crate::language::eval::Location;
+use crate::language::syntax::CommentPosition;
+
+use super::Finding;
+
+pub(crate) use lister::{FixLister, list_fixes};
+
+/// A change that a user can apply.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Fix {
+    /// What the fix does.
+    pub title: String,
+    /// The edits. They do not overlap.
+    pub edits: Vec<Edit>,
+    /// Whether the fix keeps the meaning that the user intended, so that it can be applied without
+    /// asking.
+    pub is_safe: bool,
+}
+
+impl Fix {
+    /// Whether the fix edits only files that no tool overwrites.
+    pub(crate) fn is_lasting(&self, snapshot: &Snapshot) -> bool {
+        let mut paths = self.edits.iter().map(|edit| &edit.location.path);
+        paths.all(|path| {
+            is_editable(path)
+                && snapshot.generator(path).is_none()
+                && !snapshot.is_generated_in_memory(path)
+        })
+    }
+
+    pub(super) fn in_settings(path: &Arc<Path>, fix: SettingsFix) -> Self {
+        Self {
+            title: fix.title,
+            edits: vec![Edit::new(Location::new(path, fix.span), fix.new_text)],
+            is_safe: fix.is_safe,
+        }
+    }
+
+    /// Adds to the title how many stacks use the edited file, if there are several.
+    pub(crate) fn with_stack_count(mut self, snapshot: &Snapshot) -> Self {
+        let edit = self.edits.first();
+        let file = edit.and_then(|it| snapshot.file(&it.location.path));
+        let stacks = file.map_or(0, |file| snapshot.stacks_of(file).len());
+        if stacks > 1 {
+            self.title += &format!(" in all {stacks} stacks that use it");
+        }
+        self
+    }
+}
+
+/// Replaces one piece of text.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub struct Edit {
+    /// The old text. An empty span inserts.
+    pub location: Location,
+    /// The new text.
+    pub new_text: String,
+}
+
+impl Edit {
+    pub(super) fn new(location: Location, new_text: impl Into<String>) -> Self {
+        Self {
+            location,
+            new_text: new_text.into(),
+        }
+    }
+}
+
+/// The indentation before an offset. `None` if other text stands before it on its line.
+pub(super) fn indent_before(source: &Source, offset: u32) -> Option<&str> {
+    let indent = source.slice(source.line_start(offset)..offset);
+    indent.trim().is_empty().then_some(indent)
+}
+
+/// Adds an ignore comment to the block with the finding.
+pub(super) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    let block = snapshot.block_at(&finding.location);
+    Vec::from_iter(block.and_then(|it| ignore_comment_fix(&it)))
+}
+
+/// Adds an ignore comment above a block and above its other comments. `None` if the block is
+/// already ignored, if the file is not editable or is an override file, or if the block does not
+/// start its line.
+pub fn ignore_comment_fix(block: &BlockRef) -> Option<Fix> {
+    let (file, block) = (&block.file, block.block());
+    let syntax = file.syntax()?;
+    let name = file.path.file_name()?.to_str()?;
+    let (mode, resource_type, resource_name) = block.resource()?;
+    if block.is_opted_out || !is_editable(&file.path) || is_override(name) {
+        return None;
+    }
+    let source = file.source();
+    let indent = indent_before(source, block.span.start)?;
+    let comments = syntax.comments_near(block.span.start).into_iter();
+    let first_line = comments
+        .filter(|comment| comment.position == CommentPosition::Above(block.id))
+        .map(|comment| comment.span.start)
+        .chain([block.span.start])
+        .map(|offset| source.line_start(offset))
+        .min()?;
+    let insert_at = Location::new(&file.path, Span::empty_at(first_line as usize));
+    let comment = format!("{indent}# {IGNORE_TRUE}{}", source.line_ending());
+    let data = if mode == Mode::Data { "data." } else { "" };
+    Some(Fix {
+        title: format!("Ignore {data}{resource_type}.{resource_name} in gantrycd"),
+        edits: vec![Edit::new(insert_at, comment)],
+        is_safe: false,
+    })
+}
+
+/// Removes an ignore comment. Other text in the same comment stays. A line that becomes empty is
+/// removed, too.
+pub(super) fn remove_comment_fix(snapshot: &Snapshot, location: &Location) -> Option<Fix> {
+    let file = snapshot.file(&location.path)?;
+    let mut comments = file
+        .syntax()?
+        .comments_near(location.span.start)
+        .into_iter();
+    let comment = comments.find(|it| it.span.contains(location.span))?.span;
+    let source = file.source();
+    let text = source.text();
+    let mut span = location.span.range();
+    let is_only_markers = |text: &str| text.trim().trim_matches(['#', '/', '*']).trim().is_empty();
+    if is_only_markers(&text[comment.range().start..span.start])
+        && is_only_markers(&text[span.end..comment.range().end])
+    {
+        span = comment.range();
+    }
+    let line_start = source.line_start(span.start as u32) as usize;
+    let rest = &text[span.end..];
+    let line_end = rest
+        .find('\n')
+        .map_or(text.len(), |offset| span.end + offset + 1);
+    let (before, after) = (&text[line_start..span.start], &text[span.end..line_end]);
+    if is_only_markers(before) && after.trim().is_empty() && !before.contains("/*") {
+        span = line_start..line_end;
+    } else if !after.trim().is_empty() {
+        // Code follows: keep the space before the comment, and remove the one after it.
+        span.end = line_end - after.trim_start_matches([' ', '\t']).len();
+    } else if !before.trim().is_empty() {
+        span.start = line_start + before.trim_end().len();
+    }
+    let removed = Location::new(&location.path, Span::new(span.start, span.end));
+    Some(Fix {
+        title: "Remove the ignore comment".to_owned(),
+        edits: vec![Edit::new(removed, "")],
+        is_safe: false,
+    })
+}

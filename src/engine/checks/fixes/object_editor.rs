@@ -1,0 +1,235 @@
+//! Edits entries of an HCL object and keeps the layout of `terraform fmt`.
+//!
+//! `terraform fmt` aligns the `=` of entries on successive lines:
+//! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclwrite/format.go#L200>. If the entries next to
+//! an edited one were aligned before, they are aligned again.
+
+use std::sync::Arc;
+
+use unicode_segmentation::UnicodeSegmentation;
+
+use crate::base::text::{Source, Span};
+use crate::inputs::config::ConfigFile;
+use crate::language::eval::Location;
+use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
+
+use super::Edit;
+use super::indent_before;
+
+/// An object in a file.
+pub(crate) struct ObjectEditor<'a> {
+    file: &'a Arc<ConfigFile>,
+    source: &'a Source,
+    span: Span,
+    entries: &'a [EntryExpression],
+}
+
+/// The layout of an entry that has its own lines.
+#[derive(Clone, Copy)]
+struct EntryLayout {
+    line: u32,
+    /// Differs from `line` only if the value is a heredoc.
+    last_line: u32,
+    key: Span,
+    /// The spaces between the key and the `=`.
+    gap: Span,
+    /// The width of the key in characters.
+    width: usize,
+}
+
+impl<'a> ObjectEditor<'a> {
+    /// `None` if the expression is not an object, or if the file is JSON.
+    pub(crate) fn new(file: &'a Arc<ConfigFile>, expression: &'a Expression) -> Option<Self> {
+        file.syntax()?;
+        let ExpressionKind::Object(entries) = &expression.kind else {
+            return None;
+        };
+        Some(Self {
+            file,
+            source: file.source(),
+            span: expression.span,
+            entries,
+        })
+    }
+
+    fn line(&self, offset: u32) -> u32 {
+        self.source.position(offset, Default::default()).line
+    }
+
+    fn edit(&self, span: Span, new_text: impl Into<String>) -> Edit {
+        Edit::new(Location::new(&self.file.path, span), new_text)
+    }
+
+    /// Replaces the key of an entry. `key` includes its quotes.
+    pub(crate) fn replace_key(&self, index: usize, key: &str) -> Vec<Edit> {
+        let old_key = self.entries[index].key.span();
+        let mut edits = vec![self.edit(old_key, key)];
+        let layouts = self.entry_layouts();
+        if let Some(entry) = layouts.iter().find(|layout| layout.key == old_key)
+            && let Some((others, gap)) = self.align(&layouts, entry.line, Some(old_key), Some(key))
+        {
+            edits.extend(others);
+            edits.extend(self.resize_gap(entry.gap, gap));
+        }
+        edits
+    }
+
+    /// Removes an entry. `None` if other code is on its lines and the entry has no comma.
+    pub(crate) fn remove(&self, index: usize) -> Option<Vec<Edit>> {
+        let entry = &self.entries[index];
+        let key = entry.key.span();
+        let text = self.source.text();
+        let (start, end) = (key.start as usize, entry.value.span.end as usize);
+        let after_value = text[end..].trim_start_matches([' ', '\t']);
+        let after_comma = after_value.strip_prefix(',').unwrap_or(after_value);
+        let rest = after_comma.trim_start_matches([' ', '\t']);
+        let ends_line = rest.starts_with('\n') || rest.starts_with("\r\n");
+        if indent_before(self.source, key.start).is_none() || !ends_line {
+            let before = text[..start].trim_end();
+            let span = match before.strip_suffix(',') {
+                Some(before) if before.len() > self.span.start as usize => {
+                    Span::new(before.len(), end)
+                }
+                _ if after_value.starts_with(',') => Span::new(start, text.len() - rest.len()),
+                _ if before.ends_with('{') && after_value.starts_with('}') => {
+                    Span::new(before.len(), text.len() - after_value.len())
+                }
+                _ => return None,
+            };
+            return Some(vec![self.edit(span, "")]);
+        }
+        let line_start = self.source.line_start(key.start) as usize;
+        let line_end = text.len() - rest.len() + rest.find('\n')? + 1;
+        let mut edits = vec![self.edit(Span::new(line_start, line_end), "")];
+        let layouts = self.entry_layouts();
+        if let Some(entry) = layouts.iter().find(|layout| layout.key == key) {
+            let aligned = self.align(&layouts, entry.line, Some(key), None);
+            edits.extend(aligned.into_iter().flat_map(|(others, _)| others));
+        }
+        Some(edits)
+    }
+
+    /// Adds an entry after the last one. `key` includes its quotes. `None` if the object has
+    /// several lines and other code is before its closing brace.
+    pub(crate) fn insert(&self, key: &str, value: &str) -> Option<Vec<Edit>> {
+        let text = self.source.text();
+        let (open, close) = (self.span.start as usize + 1, self.span.end as usize - 1);
+        if self.line(self.span.start) == self.line(close as u32) {
+            let inner = text[open..close].trim_end();
+            let at = open + inner.len();
+            if inner.is_empty() {
+                let edit = self.edit(Span::new(at, close), format!(" {key} = {value} "));
+                return Some(vec![edit]);
+            }
+            let needs_comma = !self.entries.is_empty() && !inner.ends_with(',');
+            let comma = if needs_comma { "," } else { "" };
+            let new_text = format!("{comma} {key} = {value}");
+            return Some(vec![self.edit(Span::empty_at(at), new_text)]);
+        }
+        let close_indent = indent_before(self.source, close as u32)?;
+        let mut edits = Vec::from_iter(self.missing_comma(close));
+        let line_above = self.line(close as u32) - 1;
+        let layouts = self.entry_layouts();
+        let mut spaces = 1;
+        if let Some((others, gap)) = self.align(&layouts, line_above, None, Some(key)) {
+            edits.extend(others);
+            spaces = gap;
+        }
+        let last_key = self.entries.last().map(|entry| entry.key.span().start);
+        let indent = last_key
+            .and_then(|offset| indent_before(self.source, offset))
+            .map_or_else(|| format!("{close_indent}  "), str::to_owned);
+        let (gap, line_end) = (" ".repeat(spaces), self.source.line_ending());
+        let close_line = self.source.line_start(close as u32) as usize;
+        let new_text = format!("{indent}{key}{gap}= {value}{line_end}");
+        edits.push(self.edit(Span::empty_at(close_line), new_text));
+        Some(edits)
+    }
+
+    /// Adds a comma after the last entry if the others have one. HCL also accepts a new line
+    /// instead, so nothing is added after a heredoc or before other text.
+    fn missing_comma(&self, close: usize) -> Option<Edit> {
+        let text = self.source.text();
+        let [first, second, ..] = self.entries else {
+            return None;
+        };
+        let between = first.value.span.end as usize..second.key.span().start as usize;
+        let last = &self.entries.last()?.value;
+        let end = last.span.end as usize;
+        let rest = text[end..close].trim_start();
+        let is_free = rest.is_empty() || rest.starts_with('#') || rest.starts_with("//");
+        let is_missing = text[between].contains(',') && is_free && !is_heredoc(last);
+        is_missing.then(|| self.edit(Span::empty_at(end), ","))
+    }
+
+    /// Aligns the entries around a line with a new key. `old_key` is replaced or removed. Returns
+    /// the edits of the other entries, and the number of spaces after the new key. `None` if the
+    /// entries were not aligned before.
+    fn align(
+        &self,
+        layouts: &[EntryLayout],
+        line: u32,
+        old_key: Option<Span>,
+        new_key: Option<&str>,
+    ) -> Option<(Vec<Edit>, usize)> {
+        let adjacent = adjacent_layouts(layouts, line);
+        let widest = adjacent.iter().map(|it| it.width).max().unwrap_or(0);
+        let mut gaps = adjacent.iter().map(|entry| entry.width + entry.gap.len());
+        if !gaps.all(|end| end == widest + 1) {
+            return None;
+        }
+        let others = || adjacent.iter().filter(|entry| Some(entry.key) != old_key);
+        let new_width = new_key.map(text_width);
+        let widest = others().map(|it| it.width).chain(new_width).max()?;
+        let edits = others().filter_map(|it| self.resize_gap(it.gap, widest - it.width + 1));
+        Some((edits.collect(), widest + 1 - new_width.unwrap_or(0)))
+    }
+
+    fn resize_gap(&self, gap: Span, spaces: usize) -> Option<Edit> {
+        (gap.len() != spaces).then(|| self.edit(gap, " ".repeat(spaces)))
+    }
+
+    /// The entries that have their own lines, in order.
+    fn entry_layouts(&self) -> Vec<EntryLayout> {
+        let layouts = self.entries.iter().filter_map(|entry| {
+            let key = entry.key.span();
+            let between = self.source.slice(key.end..entry.value.span.start);
+            let gap = between.len() - between.trim_start_matches(' ').len();
+            let line = self.line(key.start);
+            let last_line = self.line(entry.value.span.end.saturating_sub(1));
+            let has_own_lines = (line == last_line || is_heredoc(&entry.value))
+                && indent_before(self.source, key.start).is_some()
+                && between[gap..].starts_with('=');
+            has_own_lines.then(|| EntryLayout {
+                line,
+                last_line,
+                key,
+                gap: Span::new(key.end as usize, key.end as usize + gap),
+                width: text_width(self.source.slice(key)),
+            })
+        });
+        layouts.collect()
+    }
+}
+
+/// Whether a key is written as in the file's own syntax. Inside a template of a JSON file, its
+/// quotes are escaped.
+pub(crate) fn is_unescaped(file: &ConfigFile, key: Span) -> bool {
+    file.syntax().is_some() || file.source().slice(key).starts_with('"')
+}
+
+/// The entries on successive lines around `line`.
+fn adjacent_layouts(layouts: &[EntryLayout], line: u32) -> &[EntryLayout] {
+    let mut groups = layouts.chunk_by(|a, b| a.last_line + 1 == b.line);
+    let has_line = |layout: &EntryLayout| layout.line == line || layout.last_line == line;
+    let group = groups.find(|group| group.iter().any(has_line));
+    group.unwrap_or_default()
+}
+
+fn is_heredoc(value: &Expression) -> bool {
+    matches!(&value.kind, ExpressionKind::Template(it) if it.is_heredoc)
+}
+
+fn text_width(text: &str) -> usize {
+    text.graphemes(true).count()
+}

@@ -1,0 +1,171 @@
+//! Changes the name of an output in the stacks that read it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::base::text::nearest::nearest;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
+use crate::engine::checks::allow::allow_fix;
+use crate::engine::claims::MissingOutput;
+use crate::engine::plan::{Action, OutputRead};
+use crate::language::eval::Location;
+
+use super::{Edit, Fix};
+
+/// The address of an output in findings.
+pub(in crate::engine::checks) fn output_address(output: &MissingOutput) -> String {
+    format!("output.{}", output.name)
+}
+
+/// The line of an open file at which the user deleted or renamed the output.
+fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
+    let root = snapshot.stacks.get(output.owner)?.module()?;
+    snapshot.deleted_block_location(&root.directory, &["output", output.name])
+}
+
+/// The location of the user's edit in an open file: the header of the renamed output, or else the line
+/// of the deleted one.
+pub(in crate::engine::checks) fn edit_location(
+    snapshot: &Snapshot,
+    output: &MissingOutput,
+) -> Option<Location> {
+    let line = deletion_location(snapshot, output)?;
+    let renamed = find_new_name(snapshot, output).and_then(|name| {
+        snapshot
+            .block_at(&line)
+            .filter(|block| block.block().label() == Some(name))
+    });
+    Some(renamed.map_or(line, |block| block.header_location()))
+}
+
+/// The new name of an output that was probably renamed.
+pub(in crate::engine::checks) fn find_new_name<'a>(
+    snapshot: &'a Snapshot,
+    output: &MissingOutput,
+) -> Option<&'a str> {
+    let unrecorded = &snapshot.stacks.get(output.owner)?.outputs.unrecorded;
+    let names: Vec<_> = unrecorded.iter().map(|name| name.as_str()).collect();
+    let in_place = deletion_location(snapshot, output).and_then(|line| snapshot.block_at(&line));
+    let in_place = in_place.and_then(|block| {
+        let header = Some(block.block()).filter(|header| header.keyword == "output")?;
+        names
+            .iter()
+            .copied()
+            .find(|name| header.label() == Some(name))
+    });
+    if output.harm.is_none() {
+        // The next block also takes the place of a deleted one. If it has readers, it is not new.
+        return in_place.filter(|name| {
+            !snapshot
+                .claims
+                .output_readers(output.state)
+                .contains_key(name)
+        });
+    }
+    match names[..] {
+        [only] => Some(only),
+        _ => in_place.or_else(|| Some(nearest(output.name, names)?.word)),
+    }
+}
+
+/// The output that the readers probably mean.
+pub(in crate::engine::checks) fn suggest_name<'a>(
+    snapshot: &'a Snapshot,
+    output: &MissingOutput,
+) -> Option<&'a str> {
+    let planned = snapshot.stacks.get(output.owner)?.outputs.planned();
+    find_new_name(snapshot, output).or_else(|| Some(nearest(output.name, planned)?.word))
+}
+
+/// The fixes of a finding about a broken reader.
+pub(in crate::engine::checks) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    let fixes = [output_fix(snapshot, finding), allow_fix(snapshot, finding)];
+    fixes.into_iter().flatten().collect()
+}
+
+/// The fix of a finding about an output, in its owner or in a reader.
+fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
+    let stack = &snapshot.stacks[snapshot.stack_id(finding.stack.as_ref()?)?];
+    let read = stack.reads_at(&finding.location).first();
+    let state = read
+        .map(|read| &*read.state)
+        .or(stack.state_address.as_ref());
+    let name = finding.address.as_ref()?.strip_prefix("output.")?;
+    let output = snapshot.claims.find_missing_output(state?, name)?;
+    rename_fix(snapshot, &output).or_else(|| spelling_fix(snapshot, &output, read?))
+}
+
+fn spelling_fix(snapshot: &Snapshot, output: &MissingOutput, read: &OutputRead) -> Option<Fix> {
+    let name = suggest_name(snapshot, output)?;
+    can_rename(snapshot, &read.location, name).then(|| Fix {
+        title: format!("Change to {name}"),
+        edits: vec![Edit::new(read.location.clone(), name)],
+        is_safe: false,
+    })
+}
+
+fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
+    let name = find_new_name(snapshot, output)?;
+    let readers = snapshot.claims.states.readers(output.state).iter();
+    let reads = readers
+        .map(|reader| &snapshot.stacks[*reader])
+        .filter(|reader| reader.state_address.as_ref() != Some(output.state))
+        .flat_map(|reader| reader.reads_of_output(output.state, output.name));
+    let locations: BTreeSet<_> = reads.map(|read| &read.location).collect();
+    // Several readers may link to one file.
+    let edited: BTreeSet<_> = locations
+        .into_iter()
+        .filter(|location| can_rename(snapshot, location, name))
+        .map(|location| {
+            Location::new(
+                &snapshot.resolve_symlink(&location.path).into(),
+                location.span,
+            )
+        })
+        .collect();
+    let owner = output.owner;
+    (!edited.is_empty()).then(|| Fix {
+        title: format!(
+            "Update the readers of {} to {name} (apply {owner} first)",
+            output.name
+        ),
+        edits: edited
+            .into_iter()
+            .map(|location| Edit::new(location, name))
+            .collect(),
+        is_safe: false,
+    })
+}
+
+/// Whether a name is written at a location, and each state that is read there has the new name. A
+/// shared module can read another state in each stack.
+fn can_rename(snapshot: &Snapshot, location: &Location, name: &str) -> bool {
+    let path = snapshot.resolve_symlink(&location.path);
+    let links = snapshot
+        .symlinks
+        .iter()
+        .filter(|(_, target)| ***target == *path);
+    let names = links.map(|(link, _)| link.clone()).chain([Arc::from(path)]);
+    let locations: Vec<_> = names
+        .map(|name| Location::new(&name, location.span))
+        .collect();
+    let file = snapshot.file(&location.path);
+    let stacks = file
+        .map(|file| snapshot.stacks_of(file))
+        .unwrap_or_default();
+    let mut reads = stacks.into_iter().flat_map(|stack| {
+        let stack = &snapshot.stacks[stack];
+        locations
+            .iter()
+            .flat_map(move |location| stack.reads_at(location))
+    });
+    reads.all(|read| {
+        let mut owners = snapshot.claims.states.owners(&read.state).iter();
+        read.is_literal
+            && owners.any(|owner| {
+                let action = snapshot.claims.facts(*owner).outputs.actions.get(name);
+                action.is_some_and(|action| *action != Action::Destroy)
+            })
+    })
+}

@@ -1,0 +1,369 @@
+//! The quick fix "Read it here, manage it in STACK": it turns a resource into a data source.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Edit, Finding, Fix, unreached_tag};
+use crate::engine::claims::{ClaimIndex, ObjectKey, RowRef};
+use crate::engine::plan::IdentityAfter;
+use crate::engine::plan::rows::argument_values;
+use crate::identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ProviderRules};
+use crate::inputs::config::{BlockRef, MergedBlock, Module, ReferencedPart};
+use crate::inputs::project::StackId;
+use crate::language::eval::Location;
+use crate::language::syntax::string_literal;
+
+use super::forget_fix::{can_forget, removed_block, takes_blocks, write_lines};
+
+/// If more stacks manage the object, only the first ones are offered.
+const MAX_OWNERS: usize = 5;
+
+/// The fix does not copy a `for_each` expression that has more bytes than this.
+const LONG_FOR_EACH: usize = 200;
+
+/// The names of arguments, with their values as source text.
+type Arguments<'a> = Vec<(&'a str, String)>;
+
+/// One fix for each other stack that manages all instances of the block with the finding.
+pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    let Some(resource) = ReadableResource::at(snapshot, &finding.location) else {
+        return Vec::new();
+    };
+    let owners = resource.owners(finding.claim_index(snapshot));
+    let Some(edits) = owners.first().and_then(|_| resource.edits()) else {
+        return Vec::new();
+    };
+    let fixes = owners.into_iter().take(MAX_OWNERS).map(|owner| Fix {
+        title: format!("Read it here, manage it in {owner}"),
+        edits: edits.clone(),
+        is_safe: false,
+    });
+    fixes.collect()
+}
+
+/// A resource block whose type has a data source.
+struct ReadableResource<'a> {
+    snapshot: &'a Snapshot,
+    module: &'a Module,
+    resource: &'a MergedBlock,
+    data_source: &'static DataSourceType,
+    /// Its rows after the next apply, in all stacks.
+    rows: Vec<RowRef>,
+    /// Whether a state may have the resource. Without a `removed` block, the fix would destroy it.
+    may_be_recorded: bool,
+}
+
+impl<'a> ReadableResource<'a> {
+    fn at(snapshot: &'a Snapshot, location: &Location) -> Option<Self> {
+        let block = snapshot.block_at(location)?;
+        let (_, resource_type, _) = block.resource()?;
+        let data_source = ProviderRules::for_type(resource_type)
+            .behavior
+            .data_source(resource_type)?;
+        let mut rows = snapshot.rows_of(&block.file, block.id());
+        let may_be_recorded = rows.iter().any(|at| {
+            let stack = snapshot.stack(*at);
+            stack.record(at.row).is_some() || stack.completeness.state.is_partial()
+        });
+        rows.retain(|row| snapshot.row(*row).change.identity_after != IdentityAfter::Gone);
+        let first = *rows.first()?;
+        let (stack, id) = (snapshot.stack(first), snapshot.row(first).resource_id?);
+        Some(Self {
+            snapshot,
+            module: stack.node_module(id.module_node),
+            resource: stack.resource(id),
+            data_source,
+            rows,
+            may_be_recorded,
+        })
+    }
+
+    /// The stacks that manage the objects of all rows, and that the fix does not change.
+    fn owners(&self, claims: &ClaimIndex) -> BTreeSet<StackId> {
+        let users = self.snapshot.stacks_of(&self.resource.base().file);
+        let mut owners = &self.owners_of(claims, self.rows[0]).unwrap_or_default() - &users;
+        for row in &self.rows[1..] {
+            if !owners.is_empty() {
+                owners = &owners & &self.owners_of(claims, *row).unwrap_or_default();
+            }
+        }
+        owners
+    }
+
+    fn owners_of(&self, claims: &ClaimIndex, at: RowRef) -> Option<BTreeSet<StackId>> {
+        let snapshot = self.snapshot;
+        let claim = snapshot.row(at).planned_claim()?;
+        let group = claims.duplicates.get(&ObjectKey {
+            id: claim.id.clone(),
+            realm: claim.realm.clone(),
+            resource_type: snapshot.address(at).resource_type.clone(),
+        })?;
+        // The user set a realm that misses this resource, so the objects probably differ.
+        if group
+            .planned
+            .rows
+            .iter()
+            .any(|row| !row.stack.is_elsewhere() && unreached_tag(snapshot, *row).is_some())
+        {
+            return None;
+        }
+        // A stack that wants to create an existing object does not manage it.
+        let manages = |row: &&RowRef| {
+            row.stack.is_elsewhere()
+                || group.recorded.rows.is_empty()
+                || snapshot.row(**row).change.on_conflict.is_none()
+        };
+        Some(
+            group
+                .planned
+                .rows
+                .iter()
+                .filter(|row| claims.compares(at.stack, row.stack))
+                .filter(manages)
+                .map(|row| row.stack)
+                .collect(),
+        )
+    }
+
+    fn edits(&self) -> Option<Vec<Edit>> {
+        let (snapshot, module, block) = (self.snapshot, self.module, self.resource.base());
+        let (_, resource_type, name) = block.resource()?;
+        let nodes = snapshot.nodes_of_file(&block.file);
+        if !takes_blocks(snapshot, &block.file)
+            || self.resource.has_overrides()
+            || self.resource.lifecycle("enabled").is_some()
+            || module.has_data_source(resource_type, name)
+            || self.may_delay_data_sources()
+            || snapshot.instance_count(block)? != self.rows.len()
+            || self.may_be_recorded
+                && !nodes
+                    .iter()
+                    .all(|it| can_forget(&snapshot.stacks[it.stack]))
+        {
+            return None;
+        }
+        let mut text = format!(
+            "data {resource_type:?} {name:?} {{\n{}}}",
+            self.data_body()?
+        );
+        if self.may_be_recorded {
+            text += &format!("\n\n{}", removed_block(&format!("{resource_type}.{name}")));
+        }
+        let mut edits = self.replace_block(&text);
+        for reference in module.references_to(block)? {
+            let Location { path, span } = &reference.location;
+            if !self.data_source.has(&reference.part) || snapshot.has_other_names(path) {
+                return None;
+            }
+            edits.push(Edit::new(
+                Location::new(path, Span::empty_at(span.range().start)),
+                "data.",
+            ));
+        }
+        // Terraform refuses an import into a resource that is not declared.
+        for import in self.imports().values() {
+            edits.push(takes_blocks(snapshot, &import.file).then(|| delete_block(import))?);
+        }
+        Some(edits)
+    }
+
+    /// Replaces the block with a text. A long `for_each` stays where it is, because the output
+    /// repeats the fix for each instance.
+    fn replace_block(&self, text: &str) -> Vec<Edit> {
+        let (file, block) = (
+            &self.resource.base().file,
+            self.resource.base().block().span,
+        );
+        let around_keys = self.resource.attribute("for_each").and_then(|each| {
+            let keys = self.source_text("for_each")?;
+            let (before, after) = text
+                .split_once(&keys)
+                .filter(|_| keys.len() > LONG_FOR_EACH)?;
+            let start = each.value.span.start;
+            Some(vec![
+                write_lines(file, (block.start..start).into(), before),
+                write_lines(file, (start + keys.len() as u32..block.end).into(), after),
+            ])
+        });
+        around_keys.unwrap_or_else(|| vec![write_lines(file, block, text)])
+    }
+
+    /// Whether the fix may delay the read of a data source until the apply. Its values are then
+    /// unknown in the plan, so Terraform may replace the resources that use them.
+    fn may_delay_data_sources(&self) -> bool {
+        let mut nodes = self
+            .snapshot
+            .nodes_of_file(&self.resource.base().file)
+            .iter();
+        ["count", "for_each", "region"]
+            .iter()
+            .any(|it| self.waits_for_resource(it))
+            || nodes.any(|at| {
+                let tree = self.snapshot.stacks.lazy(at.stack).tree.as_ref();
+                tree.is_some_and(|it| it.has_depends_on_above(at.node))
+            })
+    }
+
+    /// Whether a data source with this argument would wait for the changes of a managed resource.
+    fn waits_for_resource(&self, argument: &str) -> bool {
+        let argument = self.resource.attribute(argument);
+        argument.is_some_and(|it| self.module.refers_to_resource(&it.value))
+    }
+
+    /// The `import` blocks of all rows.
+    fn imports(&self) -> BTreeMap<Location, BlockRef> {
+        let mut imports = BTreeMap::new();
+        for row in &self.rows {
+            let address = self.snapshot.planned_address(*row);
+            let blocks = self.snapshot.stack(*row).imports_of(address).into_iter();
+            imports.extend(blocks.map(|block| (block.header_location(), block)));
+        }
+        imports
+    }
+
+    fn data_body(&self) -> Option<String> {
+        let kept = |names: &[&'static str]| -> Arguments {
+            names
+                .iter()
+                .filter_map(|name| Some((*name, self.source_text(name)?)))
+                .collect()
+        };
+        let mut lookup = self
+            .lookup_by_arguments()
+            .or_else(|| self.lookup_by_arn())?;
+        lookup.extend(kept(&["region"]));
+        let paragraphs = [kept(&["provider", "count", "for_each"]), lookup];
+        let paragraphs = paragraphs.iter().filter(|it| !it.is_empty());
+        Some(
+            paragraphs
+                .map(format_arguments)
+                .collect::<Vec<_>>()
+                .join("\n"),
+        )
+    }
+
+    fn source_text(&self, name: &str) -> Option<String> {
+        let argument = self.resource.attribute(name)?;
+        Some(
+            argument
+                .file
+                .source()
+                .slice(argument.value.span)
+                .trim_end()
+                .to_owned(),
+        )
+    }
+
+    fn lookup_by_arguments(&self) -> Option<Arguments<'static>> {
+        let copy = |(name, source): (&'static String, &String)| {
+            // If the block has `name_prefix`, an unknown `name` may be null.
+            let has_prefix = self
+                .resource
+                .attribute(&format!("{source}_prefix"))
+                .is_some();
+            let may_be_null = |rows: &[RowRef]| {
+                let addresses = rows.iter().map(|row| self.snapshot.planned_address(*row));
+                argument_values(self.snapshot.stack(rows[0]), addresses, source).any(|value| {
+                    value.is_none_or(|value| value.is_null() || has_prefix && !value.is_known())
+                })
+            };
+            let mut by_stack = self.rows.chunk_by(|a, b| a.stack == b.stack);
+            // With `ignore_changes`, the object may have another name than the argument says.
+            let is_ignored =
+                self.may_be_recorded && self.resource.may_ignore_changes(&|it, _| it == source);
+            let text = self
+                .source_text(source)
+                .filter(|_| !self.waits_for_resource(source))?;
+            (!is_ignored && !by_stack.any(may_be_null)).then_some((&**name, text))
+        };
+        let lookup: Arguments = self
+            .data_source
+            .lookup
+            .iter()
+            .map(copy)
+            .collect::<Option<_>>()?;
+        (!lookup.is_empty()).then_some(lookup)
+    }
+
+    /// Finds the objects by literals. `None` if an instance has different objects in two modules.
+    fn lookup_by_arn(&self) -> Option<Arguments<'static>> {
+        let (name, part) = self.data_source.fallback.as_ref()?;
+        let mut literals = BTreeMap::new();
+        for row in &self.rows {
+            let arn = self.planned_arn(*row)?;
+            let literal = string_literal(match part {
+                IdPart::Whole => arn,
+                IdPart::Last => arn.rsplit(['/', ':']).next()?,
+            });
+            let key = &self.snapshot.planned_address(*row).key;
+            if *literals.entry(key).or_insert_with(|| literal.clone()) != literal {
+                return None;
+            }
+        }
+        let entries = literals.iter().map(|(key, literal)| match key {
+            Some(InstanceKey::Name(key)) => format!("{} = {literal}", string_literal(key)),
+            _ => literal.clone(),
+        });
+        let entries = entries.collect::<Vec<_>>().join(", ");
+        let value = match literals.keys().next()? {
+            None => entries,
+            Some(InstanceKey::Index(_)) => format!("[{entries}][count.index]"),
+            Some(InstanceKey::Name(_)) => format!("{{ {entries} }}[each.key]"),
+        };
+        Some(vec![(name, value)])
+    }
+
+    fn planned_arn(&self, at: RowRef) -> Option<&'a str> {
+        let row = self.snapshot.row(at);
+        let arn = match row.planned_claim()? {
+            claim if claim.origin != IdOrigin::Declared => &claim.id,
+            _ => self
+                .snapshot
+                .stack(at)
+                .record(at.row)?
+                .row
+                .attributes
+                .arn
+                .as_ref()?,
+        };
+        Arn::parse(arn).is_ok().then_some(arn)
+    }
+}
+
+impl DataSourceType {
+    fn has(&self, part: &ReferencedPart) -> bool {
+        match part {
+            ReferencedPart::Nothing => true,
+            ReferencedPart::Attribute(name) => self.attributes.split(' ').any(|it| *it == **name),
+            ReferencedPart::Everything => false,
+        }
+    }
+}
+
+/// Writes arguments like `terraform fmt`, which aligns neighbouring values of one line.
+fn format_arguments(arguments: &Arguments) -> String {
+    let mut text = String::new();
+    for aligned in arguments.chunk_by(|(_, a), (_, b)| !a.contains('\n') && !b.contains('\n')) {
+        let width = aligned
+            .iter()
+            .map(|(name, _)| name.len())
+            .max()
+            .unwrap_or(0);
+        for (name, value) in aligned {
+            text += &format!("  {name:width$} = {value}\n");
+        }
+    }
+    text
+}
+
+/// Deletes a block and the blank lines after it.
+fn delete_block(block: &BlockRef) -> Edit {
+    let (text, span) = (block.file.source().text(), block.block().span.range());
+    let rest = text[span.end..].trim_start_matches(['\r', '\n']);
+    write_lines(
+        &block.file,
+        Span::new(span.start, text.len() - rest.len()),
+        "",
+    )
+}

@@ -1,0 +1,60 @@
+//! Moves findings and fixes from code that Terragrunt generates to the text that a person wrote.
+
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::StackId;
+
+use super::{Finding, Fix, RelatedLocation};
+
+impl Finding {
+    pub(super) fn move_to_written_text(&mut self, snapshot: &Snapshot) {
+        let related = self.related.iter_mut().map(|related| &mut related.location);
+        for location in related.chain([&mut self.location]) {
+            if snapshot.is_generated_in_memory(&location.path) {
+                *location = snapshot.written_location(location.clone());
+            }
+        }
+    }
+
+    /// Names a unit whose finding lies in a Terragrunt file that other units may share.
+    pub(super) fn add_related_unit(&mut self, snapshot: &Snapshot, stack: StackId) {
+        let unit = snapshot.stacks.lazy(stack).unit.as_ref();
+        if let Some(unit) = unit.filter(|unit| unit.location.path != self.location.path)
+            && snapshot.is_terragrunt_file(&self.location.path)
+        {
+            let message = format!("the unit {stack} uses this");
+            self.related
+                .insert(0, RelatedLocation::new(message, unit.location.clone()));
+        }
+    }
+}
+
+impl Fix {
+    /// The fix as edits of written text. `None` if an edit of generated code has no certain place
+    /// there, or its text could mean something else in a template.
+    pub(super) fn into_written(mut self, snapshot: &Snapshot) -> Option<Self> {
+        for edit in &mut self.edits {
+            if !snapshot.is_generated_in_memory(&edit.location.path) {
+                continue;
+            }
+            let old_text = snapshot
+                .source(&edit.location.path)?
+                .slice(edit.location.span);
+            let written = snapshot.written_location(edit.location.clone());
+            let source = snapshot.file(&written.path)?.source();
+            // In a quoted string, the line has the quote that opens it.
+            let before = source.slice(source.line_start(written.span.start)..written.span.start);
+            let is_quoted = before.matches('"').count() % 2 == 1;
+            let is_plain = |text: &str| !text.contains(['\n', '\\', '$', '%']);
+            if old_text.is_empty()
+                || source.slice(written.span) != old_text
+                || !is_plain(old_text)
+                || !is_plain(&edit.new_text)
+                || edit.new_text.contains('"') && (is_quoted || before.contains('\\'))
+            {
+                return None;
+            }
+            edit.location = written;
+        }
+        Some(self)
+    }
+}

@@ -1,0 +1,179 @@
+//! Turns a snapshot into findings. A check reports only what is certain.
+//!
+//! [`rules`] has the checks, and [`fixes`] the quick fixes that they share. The other files run the
+//! checks, and update their findings after an edit.
+
+mod allow;
+mod elsewhere;
+mod finding;
+mod finding_cache;
+mod finding_store;
+mod findings;
+mod fixes;
+mod generated_code;
+mod preview;
+mod rules;
+mod settings;
+mod shared_files;
+mod stack_findings;
+mod state_age;
+#[cfg(test)]
+mod tests;
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+pub(crate) use elsewhere::published_age;
+pub use finding::{Finding, RelatedLocation, Severity};
+pub(crate) use finding_cache::FindingCache;
+pub use finding_store::FindingsByFile;
+pub use findings::Findings;
+pub use fixes::{Edit, Fix, ignore_comment_fix};
+pub(crate) use fixes::{FixLister, list_fixes};
+pub(crate) use preview::preview_findings;
+pub(crate) use rules::tags::emulator_without_realm::uses_emulator;
+pub use rules::{ALL, UnreachedTag, find_cycles, unreached_tag};
+pub use settings::CHECK_CODES;
+pub(crate) use settings::has_settings_errors;
+pub use state_age::format_age;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{DuplicateGroup, SharedKey};
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::StackId;
+use crate::inputs::settings::Settings;
+
+use finding::FixData;
+use stack_findings::StackFindings;
+
+/// One kind of finding.
+pub struct Check {
+    /// The stable code.
+    pub code: &'static str,
+    /// The help page, in Markdown.
+    pub page: &'static str,
+    /// The default severity.
+    pub severity: Severity,
+    scope: CheckScope,
+    /// Computes the quick fixes of a finding when a user asks for them.
+    fixes: fn(&Snapshot, &Finding) -> Vec<Fix>,
+}
+
+/// The part of the workspace that one run of a check covers.
+enum CheckScope {
+    /// One file.
+    File(fn(&Snapshot, &Arc<Path>) -> Vec<Finding>),
+    /// One stack. Findings of several stacks at one location are merged.
+    Stack(fn(&Snapshot, StackId, &mut StackFindings)),
+    /// Like `Stack`. The second function checks one file alone, for code that no stack evaluates.
+    StackOrFile(
+        fn(&Snapshot, StackId, &mut StackFindings),
+        fn(&Snapshot, &ConfigFile) -> Vec<Finding>,
+    ),
+    /// One group of duplicates.
+    Duplicate(fn(&Snapshot, &DuplicateGroup) -> Vec<Finding>),
+    /// The users of one object or state. It runs again if one of their stacks was planned again.
+    Shared(fn(&Snapshot, &SharedKey) -> Vec<Finding>),
+    /// All stacks together.
+    Workspace(fn(&Snapshot) -> Vec<Finding>),
+}
+
+impl Check {
+    /// Whether the check compares several stacks.
+    pub(crate) fn is_cross_stack(&self) -> bool {
+        matches!(
+            self.scope,
+            CheckScope::Duplicate(_) | CheckScope::Shared(_) | CheckScope::Workspace(_)
+        )
+    }
+
+    /// What the check finds, as one sentence of Markdown: the first paragraph of its help page.
+    pub fn summary(&self) -> &'static str {
+        self.page.split("\n\n").nth(1).unwrap_or_default()
+    }
+
+    /// What the check finds and why it matters: the introduction of its help page, in Markdown.
+    pub fn description(&self) -> &'static str {
+        let text = self.page.split_once("\n\n").map_or("", |(_, it)| it);
+        let end = text.find("\n\nIts severity is");
+        &text[..end.unwrap_or(text.len())]
+    }
+
+    /// The check with this code.
+    pub fn by_code(code: &str) -> Option<&'static Check> {
+        ALL.iter().find(|check| check.code == code)
+    }
+
+    /// The default severity in an editor. Syntax errors are only hints there, because Terraform's
+    /// own language server reports them too.
+    pub fn severity_in_editor(&self) -> Severity {
+        if self.code == rules::inputs::syntax::CHECK.code {
+            Severity::Hint
+        } else {
+            self.severity
+        }
+    }
+}
+
+/// Runs all checks. Returns the findings sorted by file and location. `editor` are the settings of
+/// an editor, which override `gantrycd.hcl`.
+pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
+    Findings::new(snapshot, editor).into_vec()
+}
+
+/// Removes findings that are repeated because a file is also reachable by symbolic links. Prefers
+/// the finding at the real path. Editors need all of them, since they know a file by the path that
+/// was opened.
+pub fn dedup_symlinks(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
+    if snapshot.symlinks.is_empty() {
+        return;
+    }
+    let key = |finding: &Finding| {
+        let real_path = snapshot.resolve_symlink(&finding.location.path);
+        (real_path.to_owned(), finding.location.span, finding.code)
+    };
+    let mut paths: HashMap<_, Arc<Path>> = HashMap::new();
+    for finding in &*findings {
+        let path = &finding.location.path;
+        let shown = paths.entry(key(finding)).or_insert_with(|| path.clone());
+        if snapshot.resolve_symlink(path) == &**path {
+            shown.clone_from(path);
+        }
+    }
+    findings.retain(|finding| paths.get(&key(finding)) == Some(&finding.location.path));
+}
+
+/// For checks without quick fixes, and for those with a prepared fix.
+fn no_fixes(_: &Snapshot, _: &Finding) -> Vec<Fix> {
+    Vec::new()
+}
+
+/// More related locations than these are only counted.
+const MAX_RELATED: usize = 20;
+
+/// Keeps the first related locations. The last one says how many are left out.
+fn limit_related(mut related: Vec<RelatedLocation>) -> Vec<RelatedLocation> {
+    let omitted = related.len().saturating_sub(MAX_RELATED);
+    related.truncate(MAX_RELATED);
+    append_omitted_count(&mut related, omitted);
+    related
+}
+
+fn append_omitted_count(related: &mut [RelatedLocation], omitted: usize) {
+    if let Some(last) = related.last_mut().filter(|_| omitted > 0) {
+        last.message += &format!(", and {omitted} more");
+    }
+}
+
+/// Writes a list of `count` names as a sentence has it: `a`, `a and b`, `a, b and 7 more`. Takes
+/// only the names that it needs.
+fn join_names(count: usize, names: impl IntoIterator<Item = String>) -> String {
+    let named = if count > 3 { 2 } else { count };
+    let names: Vec<_> = names.into_iter().take(named).collect();
+    match (&names[..], count - named) {
+        (rest, more @ 1..) => format!("{} and {more} more", rest.join(", ")),
+        ([rest @ .., last], _) if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
+        (names, _) => names.concat(),
+    }
+}

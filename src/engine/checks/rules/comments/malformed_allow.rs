@@ -1,0 +1,115 @@
+//! A `gantrycd-ls: allow` comment names no check, or an unknown one.
+//!
+//! An unknown code hides nothing. The other codes of the comment still apply. The form is
+//! `# gantrycd-ls: allow CODE[, CODE] [-- reason]`.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- main.tf
+//! # gantrycd-ls: allow dependency-cylce -- the network is applied twice
+//!                      ^^^^^^^^^^^^^^^^ malformed-allow: did you mean `dependency-cycle`?
+//! data "aws_lb" "public" {}
+//! ```
+//!
+//! # Fixed
+//!
+//! ```hcl
+//! #- main.tf
+//! # gantrycd-ls: allow dependency-cycle -- the network is applied twice
+//! data "aws_lb" "public" {}
+//! ```
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::text::nearest::nearest;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{
+    CHECK_CODES, Check, CheckScope, Edit, Finding, Fix, Severity, no_fixes,
+};
+use crate::inputs::config::{ALLOW, AllowComment, ConfigFile};
+use crate::language::eval::Location;
+
+pub(crate) const CHECK: Check = Check {
+    code: "malformed-allow",
+    page: include_str!("../../../../../docs/checks/malformed-allow.md"),
+    severity: Severity::Warning,
+    scope: CheckScope::File(check),
+    fixes: no_fixes,
+};
+
+fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
+    let Some(file) = snapshot.file(path) else {
+        return Vec::new();
+    };
+    let comments = file.allow_comments().iter();
+    comments
+        .filter_map(|comment| check_comment(file, comment))
+        .collect()
+}
+
+/// Reports only the first unknown word: the others may be a reason without `--`.
+fn check_comment(file: &ConfigFile, comment: &AllowComment) -> Option<Finding> {
+    let usage = format!("write `{ALLOW} CODE, CODE -- reason`");
+    if comment.codes.is_empty() {
+        let location = Location::new(&file.path, comment.keyword);
+        return Some(
+            CHECK
+                .finding(location, "This comment has no effect")
+                .with_label("it names no check")
+                .with_help(usage),
+        );
+    }
+    let mut codes = comment
+        .codes
+        .iter()
+        .map(|span| (*span, file.source().slice(*span)));
+    let (span, code) = codes.find(|(_, code)| Check::by_code(code).is_none())?;
+    let location = Location::new(&file.path, span);
+    let finding = CHECK
+        .finding(location.clone(), format!("There is no check `{code}`"))
+        .with_label("this hides nothing");
+    Some(match nearest(code, CHECK_CODES.iter().copied()) {
+        Some(near) => finding
+            .with_help(format!("did you mean `{}`?", near.word))
+            .with_fix(Fix {
+                title: format!("Change `{code}` to `{}`", near.word),
+                edits: vec![Edit::new(location, near.word)],
+                is_safe: false,
+            }),
+        None => finding.with_help(usage),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::{check, check_action};
+
+    #[test]
+    fn missing_and_unknown_codes_are_reported() {
+        check(
+            r##"
+#- main.tf
+# gantrycd-ls: allow -- later
+  ^^^^^^^^^^^^^^^^^^ malformed-allow: it names no check
+# gantrycd-ls: allow syntax because é says so
+                            ^^^^^^^ malformed-allow: -- reason
+# gantrycd-ls: allows nothing, and "gantrycd-ls: allow x" is prose
+# gantrycd-ls: allow unused-ignore, malformed-ignore -- ignore this
+locals {
+  text = "# gantrycd-ls: allow nothing"
+}
+"##,
+        );
+    }
+
+    #[test]
+    fn a_typo_is_corrected() {
+        check_action(
+            "#- main.tf\n# gantrycd-ls: allow bare_$0null\nlocals {}\n",
+            "Change",
+            "# gantrycd-ls: allow bare-null\nlocals {}\n",
+        );
+    }
+}

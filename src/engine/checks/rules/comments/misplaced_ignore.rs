@@ -1,0 +1,258 @@
+//! An ignore comment is in a place where it has no effect.
+//!
+//! The comment excludes one `resource` or `data` block. It must be directly above the block, at the
+//! end of its first line, or directly in its body. Above a `module` block, it does not exclude the
+//! resources of the module.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- main.tf
+//! # gantrycd:resource-identity: ignore=true
+//!   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it belongs to no resource or data block
+//!
+//! resource "aws_autoscaling_group" "web" {
+//!   min_size = 1
+//! }
+//! ```
+//!
+//! # Fixed
+//!
+//! ```hcl
+//! #- main.tf
+//! # gantrycd:resource-identity: ignore=true
+//! resource "aws_autoscaling_group" "web" {
+//!   min_size = 1
+//! }
+//! ```
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, fixes};
+use crate::identity::comment::IgnoreDirective;
+use crate::inputs::config::{BlockRef, ConfigFile, IgnoreComment, is_override};
+use crate::language::eval::Location;
+use crate::language::syntax::CommentPosition;
+
+pub(crate) const CHECK: Check = Check {
+    code: "misplaced-ignore",
+    page: include_str!("../../../../../docs/checks/misplaced-ignore.md"),
+    severity: Severity::Warning,
+    scope: CheckScope::File(check),
+    fixes,
+};
+
+fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
+    let Some(file) = snapshot.file(path) else {
+        return Vec::new();
+    };
+    let findings = file.comments.iter().filter_map(|comment| {
+        let reason = misplaced_reason(file, comment)?;
+        let finding = CHECK.finding(
+            Location::new(path, comment.span),
+            "This comment has no effect",
+        );
+        Some(finding.with_label(reason).with_help(
+            "write it directly above a resource or data block, at the end of its first line, or \
+             directly in its body",
+        ))
+    });
+    findings.collect()
+}
+
+/// Why a valid comment has no effect in its place. `None` if it has one.
+fn misplaced_reason(file: &ConfigFile, comment: &IgnoreComment) -> Option<String> {
+    if !matches!(comment.directive, IgnoreDirective::Ignore { .. }) {
+        return None;
+    }
+    let id = match comment.placement {
+        CommentPosition::Above(id)
+        | CommentPosition::HeaderLine(id)
+        | CommentPosition::Body(id) => id,
+        CommentPosition::Nested(_) => return Some("it is in a nested block or value".to_owned()),
+        CommentPosition::Elsewhere => {
+            return Some("it belongs to no resource or data block".to_owned());
+        }
+    };
+    let block = file.find_block(id)?;
+    let name = file.path.file_name().and_then(|it| it.to_str());
+    match block.keyword {
+        _ if block.resource().is_some() => name
+            .is_some_and(is_override)
+            .then(|| "it is in an override file".to_owned()),
+        "module" => Some("it does not exclude the resources of the module".to_owned()),
+        keyword => Some(format!("a {keyword} block has no identity")),
+    }
+}
+
+fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    let mut fixes = Vec::from_iter(move_comment_fix(snapshot, finding));
+    fixes.extend(fixes::remove_comment_fix(snapshot, &finding.location));
+    fixes
+}
+
+/// Moves the comment above the block that it is in, or above the next block if only blank lines and
+/// comments are between them.
+fn move_comment_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
+    let file = snapshot.file(&finding.location.path)?;
+    let mut comments = file.comments.iter();
+    let comment = comments.find(|comment| comment.span == finding.location.span)?;
+    let IgnoreDirective::Ignore { ignore: true, .. } = comment.directive else {
+        return None;
+    };
+    let target = match comment.placement {
+        CommentPosition::Nested(id) => id,
+        CommentPosition::Elsewhere => file.syntax()?.block_after_space(comment.span.start)?,
+        _ => return None,
+    };
+    let ignore_fix = fixes::ignore_comment_fix(&BlockRef::new(file, target))?;
+    let mut edits = fixes::remove_comment_fix(snapshot, &finding.location)?.edits;
+    edits.extend(ignore_fix.edits);
+    let (_, resource_type, name) = file.find_block(target)?.resource()?;
+    Some(Fix {
+        title: format!("Move the ignore comment above {resource_type}.{name}"),
+        edits,
+        is_safe: false,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::{TWO_STACKS, actions, check, check_action};
+
+    #[test]
+    fn fix_moves_the_comment_above_its_block() {
+        let after =
+            "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {BODY}\n";
+        for (before, body) in [
+            (
+                "# $0gantrycd:resource-identity: ignore=true\n\nresource \"aws_vpc\" \"v\" {}\n",
+                "",
+            ),
+            (
+                "resource \"aws_vpc\" \"v\" {\n  timeouts {\n    # é\n    # gantrycd:resource-identity: $0ignore=true\n  }\n}\n",
+                "\n  timeouts {\n    # é\n  }\n",
+            ),
+            (
+                "resource \"aws_vpc\" \"v\" {\n  tags = {\n    a = 1 # gantrycd:resource-identity: ignore=true$0\n  }\n}\n",
+                "\n  tags = {\n    a = 1\n  }\n",
+            ),
+            (
+                "resource \"aws_vpc\" \"v\" {\n  a = 1\n} // gantrycd:$0resource-identity: ignore=true\n",
+                "\n  a = 1\n",
+            ),
+        ] {
+            let after = after.replace("BODY", body);
+            let blank = if before.starts_with('#') { "\n" } else { "" };
+            check_action(
+                &format!("#- main.tf\n{before}"),
+                "Move the ignore comment above aws_vpc.v",
+                &format!("{blank}{after}"),
+            );
+        }
+    }
+
+    #[test]
+    fn only_removal_without_a_target_block() {
+        for text in [
+            "# $0gantrycd:resource-identity: ignore=true\nmodule \"m\" {\n  source = \"./m\"\n}\n",
+            "# $0gantrycd:resource-identity: ignore=true\n",
+            "# $0gantrycd:resource-identity: ignore=true\n\nlocals {}\n",
+            "# $0gantrycd:resource-identity: ignore=false\n\nresource \"aws_vpc\" \"v\" {}\n",
+            "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {\n  a = { # $0gantrycd:resource-identity: ignore=true\n  }\n}\n",
+        ] {
+            let offered = actions(&format!("#- main.tf\n{text}"));
+            assert_eq!(offered, ["Remove the ignore comment"], "{text}");
+        }
+    }
+
+    #[test]
+    fn at_a_block_of_an_override_file() {
+        check(
+            r#"
+#- main.tf
+resource "aws_vpc" "v" {}
+#- main_override.tf
+# gantrycd:resource-identity: ignore=true
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it is in an override file
+resource "aws_vpc" "v" {}
+"#,
+        );
+    }
+
+    #[test]
+    fn silent_in_valid_positions() {
+        check(
+            r#"
+#- main.tf
+# tfsec:ignore:aws-x
+# gantrycd:resource-identity: ignore=true
+# checkov:skip=CKV_AWS_1: reason
+resource "aws_vpc" "above" {}
+
+/* gantrycd:resource-identity: ignore=true */
+# tflint-ignore: all
+data "aws_vpc" "above" {}
+
+resource "aws_vpc" "line" { # gantrycd:resource-identity: ignore=true
+}
+resource "aws_vpc" "one_line" {} # gantrycd:resource-identity: ignore=true
+# gantrycd:resource-identity: ignore=false
+resource "aws_vpc" "body" {
+  # gantrycd:resource-identity: ignore=true
+  cidr_block = "10.0.0.0/16"
+}
+"#,
+        );
+    }
+
+    #[test]
+    fn reported_in_other_positions() {
+        check(
+            r#"
+#- main.tf
+# gantrycd:resource-identity: ignore=true
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it belongs to no resource or data block
+
+resource "aws_vpc" "blank_line" {}
+
+# gantrycd:resource-identity: ignore=true
+  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it does not exclude the resources of the module
+module "m" {
+  source = "./m"
+}
+
+provider "aws" { # gantrycd:resource-identity: ignore=true
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: a provider block has no identity
+}
+
+resource "aws_vpc" "deep" {
+  timeouts {
+    # gantrycd:resource-identity: ignore=true
+      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it is in a nested block or value
+  }
+  tags = {
+    # gantrycd:resource-identity: ignore=false
+      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: nested
+  }
+} # gantrycd:resource-identity: ignore=true
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
+#- m/main.tf
+"#,
+        );
+    }
+
+    #[test]
+    fn once_in_a_module_of_two_stacks() {
+        check(&format!(
+            r#"{TWO_STACKS}#- m/main.tf
+locals {{
+  # é gantrycd:resource-identity: ignore=true
+      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
+}}
+"#
+        ));
+    }
+}

@@ -1,0 +1,185 @@
+//! A file has a syntax error.
+//!
+//! gantrycd-ls ignores the code with the error, and values that depend on it are unknown. It
+//! analyses the rest of the file. In an editor this is only a hint, because Terraform's own
+//! language server reports the error, too.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- main.tf
+//! resource "aws_vpc" "main" {
+//!   cidr_block = "10.0.0.0/16
+//!                ^^^^^^^^^^^^ syntax: This quote is not closed
+//! }
+//! ```
+//!
+//! # Fixed
+//!
+//! ```hcl
+//! #- main.tf
+//! resource "aws_vpc" "main" {
+//!   cidr_block = "10.0.0.0/16"
+//! }
+//! ```
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::text::capitalize;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::inputs::github::paths::is_settings_file;
+use crate::language::eval::Location;
+use crate::language::syntax::SyntaxError;
+
+pub(crate) const CHECK: Check = Check {
+    code: "syntax",
+    page: include_str!("../../../../../docs/checks/syntax.md"),
+    severity: Severity::Warning,
+    scope: CheckScope::File(check),
+    fixes: no_fixes,
+};
+
+fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
+    // The checks workspace-file and github-settings report the errors in their files.
+    let workspace_file = snapshot.workspace_file();
+    let file = snapshot
+        .file(path)
+        .filter(|_| !is_settings_file(path))
+        .filter(|_| workspace_file.is_none_or(|file| file.path != *path));
+    let errors = file.into_iter().flat_map(|it| it.main_syntax_errors());
+    let findings = errors.map(|(error, span)| {
+        let mut finding = CHECK
+            .finding(Location::new(path, span), capitalize(&error.to_string()))
+            .with_note("values that depend on this code are unknown");
+        if error.limit().is_some() || matches!(error, SyntaxError::InvalidYaml(_)) {
+            // Terraform accepts deeper nesting than our parser, and GitHub some invalid YAML.
+            finding.severity = Severity::Hint;
+        }
+        finding
+    });
+    findings.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::check;
+
+    #[test]
+    fn unclosed_delimiters() {
+        check(
+            r#"
+#- a.tf
+resource "aws_vpc" "quote" {
+  cidr_block = "10.0.0.0/16
+               ^^^^^^^^^^^^ syntax: This quote is not closed on its line. Note: values that depend on this code are unknown.
+}
+#- b.tf
+resource "aws_vpc" "bracket" {
+  tags = {
+         ^ syntax: This bracket is not closed.
+    Name = "x"
+
+resource "aws_vpc" "next" {}
+#- c.tf
+locals {
+  x = [1, 2))
+           ^ syntax
+}
+#- d.tf
+locals {
+  text = <<EOT
+         ^^^^^ syntax: This heredoc has no line with only its end marker
+    text
+}
+#- e.tf
+/* not closed
+^^^^^^^^^^^^^ syntax
+resource "aws_vpc" "v" {}
+"#,
+        );
+    }
+
+    #[test]
+    fn unclosed_block_is_reported_at_its_brace() {
+        for rest in ["", "\nresource \"aws_vpc\" \"next\" {}\n"] {
+            check(&format!(
+                "#- main.tf\nresource \"aws_vpc\" \"v\" {{\n                       ^ syntax: This bracket is not closed.\n  cidr_block = 1\n{rest}"
+            ));
+        }
+    }
+
+    #[test]
+    fn one_finding_for_each_block() {
+        check(
+            r#"
+#- main.tf
+locals {
+  a = )
+      ^ syntax: A value is missing here
+  b = 1 +
+  c = ]
+}
+resource "aws_vpc" "v" {
+  cidr_block = = "x"
+               ^ syntax
+}
+"#,
+        );
+    }
+
+    #[test]
+    fn invalid_json() {
+        check(
+            "#- main.tf.json\n{ \"resource\": [ }\n                ^ syntax: This is not a JSON object\n",
+        );
+    }
+
+    #[test]
+    fn one_finding_for_a_binary_file() {
+        let text = "#- terraform.tfvars\n\0BINARY\0\u{1}{]\n\u{2}) ${\n\"x\n= =\n";
+        let fixture = crate::fixture::Fixture::new(text);
+        let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
+        assert_eq!(findings.len(), 1, "{findings:#?}");
+    }
+
+    /// Found in public repositories.
+    #[test]
+    fn silent_for_commented_out_blocks() {
+        let old = "resource \"aws_vpc\" \"old\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"a/b\" }\n}\n";
+        for comment in [
+            format!("/*\n{old}/*\n*/\n"),
+            format!("/*\n{old}# see /* here\n*/\n"),
+            format!("/*\n{old}*/locals {{}}\n"),
+            format!("/*\n{old}*/# foo\n"),
+            format!("locals {{}} /*\n{old} /* */\n"),
+            format!("locals {{}}/*\n{old}*/\n"),
+        ] {
+            check(&format!(
+                "#- main.tf\n{comment}resource \"aws_vpc\" \"new\" {{}}\n"
+            ));
+        }
+    }
+
+    #[test]
+    fn silent_for_valid_syntax() {
+        check(
+            r#"
+#- main.tf
+locals {
+  twice  = { a = 1, a = 2 }
+  lines  = [for x in [1] :
+    x
+    if x > 0]
+  nested = [[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]
+  text   = <<-EOT
+    it's "quoted" { and ( not closed
+      EOT is not the end
+    EOT
+}
+/* { */ # [
+"#,
+        );
+    }
+}

@@ -1,0 +1,89 @@
+//! A configuration file or a directory cannot be read.
+//!
+//! Its resources and stacks are unknown, so gantrycd-ls cannot find the harm that they do or suffer.
+//! Without this finding, a pipeline would pass although it checked only a part of the repository.
+//!
+//! - If the permission is denied, run gantrycd-ls as a user who may read the path.
+//! - If a link is broken, create its target before the check, or remove the link.
+//! - If the file is in UTF-16, save it as UTF-8. Terraform does not read UTF-16 either.
+//! - If a directory has no stacks, add it to `exclude` in `gantrycd.hcl`.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- network/main.tf (UTF-16)
+//! resource "aws_vpc" "main" {}
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unreadable-file: save it as UTF-8
+//! ```
+//!
+//! # Fixed
+//!
+//! Save it as UTF-8.
+//!
+//! ```hcl
+//! #- network/main.tf
+//! resource "aws_vpc" "main" {}
+//! ```
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::language::eval::Location;
+
+pub(crate) const CHECK: Check = Check {
+    code: "unreadable-file",
+    page: include_str!("../../../../../docs/checks/unreadable-file.md"),
+    severity: Severity::Warning,
+    scope: CheckScope::File(check),
+    fixes: no_fixes,
+};
+
+fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
+    let Some(unread) = snapshot.unread_paths.get(path) else {
+        return Vec::new();
+    };
+    let (noun, content) = if unread.is_directory {
+        ("directory", "stacks and states")
+    } else {
+        ("file", "resources")
+    };
+    let title = format!("The {noun} {} cannot be read", snapshot.relative(path));
+    let finding = CHECK
+        .finding(Location::new(path, Span::empty_at(0)), title)
+        .with_label(unread.reason.clone())
+        .with_note(format!("the {content} in it are not checked"));
+    vec![finding]
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::analysis::Analyzer;
+    use crate::engine::checks::Findings;
+    use crate::fixture::Fixture;
+    use crate::inputs::settings::Settings;
+
+    #[test]
+    fn the_finding_comes_and_goes_with_the_problem() {
+        let fixture = Fixture::new("#- a/main.tf\nlocals {}\n#- a/more.tf\nlocals {}\n");
+        let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+        let settings = Settings::default();
+        let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
+        for (file, content, expected) in [
+            ("a/more.tf", &b"\xff\xfe#\0\n\0"[..], 1),
+            // Its values are unknown, but it hides no resource.
+            ("a/terraform.tfvars", b"\xff\xfe#\0\n\0", 1),
+            // Terraform accepts such a comment.
+            ("a/more.tf", b"# \xe9\n", 0),
+        ] {
+            std::fs::write(fixture.path(file), content).unwrap();
+            workspace.reload();
+            let (snapshot, diff) = analyzer.update(&mut workspace);
+            findings.update_single_stack(&snapshot, &diff, &settings);
+            let codes: Vec<_> = findings.by_file().all().map(|it| it.code).collect();
+            assert_eq!(codes, vec!["unreadable-file"; expected], "{file}");
+        }
+    }
+}

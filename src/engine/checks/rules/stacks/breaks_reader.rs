@@ -1,0 +1,70 @@
+//! The next apply removes an object or an output that another stack reads.
+//!
+//! The apply succeeds, and then each plan of the other stack fails. Change the reader first, or keep
+//! the object with a `removed` block.
+//!
+//! For objects, this is reported in two cases:
+//!
+//! - A data source reads the object by its name or id. It is not reported if the data source
+//!   searches with a filter, if its block is deleted or changed too, or if a new object may get the
+//!   same name.
+//! - A whole argument of a resource, or an element of its list, is the ARN or the full id. This is a
+//!   warning, because no plan fails. Tags, descriptions and policy documents do not count.
+//!
+//! An output is reported if the state has it, and the configuration no longer declares it. The same
+//! references count as for `missing-output`. After you rename an output, a quick fix updates its
+//! readers. Apply the owner before them.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- live/events/main.tf
+//! resource "aws_sns_topic" "sales" {
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ breaks-reader: destroys a topic that live/orders reads
+//!   count = 0
+//!   name  = "sales"
+//! }
+//! #- live/events/terraform.tfstate
+//! aws_sns_topic.sales[0] arn=arn:aws:sns:eu-west-1:111122223333:sales
+//! #- live/orders/main.tf
+//! data "aws_sns_topic" "sales" {
+//!   name = "sales"
+//! }
+//! #- live/orders/terraform.tfstate
+//! data.aws_sns_topic.sales arn=arn:aws:sns:eu-west-1:111122223333:sales
+//! ```
+//!
+//! # Fixed
+//!
+//! The stack `live/orders` reads another topic.
+//!
+//! ```hcl
+//! #- live/orders/main.tf
+//! data "aws_sns_topic" "sales" {
+//!   name = "orders"
+//! }
+//! ```
+
+mod objects;
+pub(super) mod outputs;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::output_fix::reader_fixes;
+use crate::engine::checks::{Check, CheckScope, Finding, Severity};
+use crate::engine::claims::SharedKey;
+
+pub(crate) const CHECK: Check = Check {
+    code: "breaks-reader",
+    page: include_str!("../../../../../docs/checks/breaks-reader.md"),
+    severity: Severity::Error,
+    scope: CheckScope::Shared(check),
+    fixes: reader_fixes,
+};
+
+fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
+    match key {
+        SharedKey::Object(object) => objects::check(snapshot, object),
+        SharedKey::Overlap(_) => Vec::new(),
+        SharedKey::State(state) => outputs::check(snapshot, state),
+    }
+}

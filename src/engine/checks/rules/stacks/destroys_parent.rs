@@ -1,0 +1,97 @@
+//! The next apply destroys an object that contains a resource of another stack.
+//!
+//! Azure deletes a resource group with everything in it, and AWS deletes a security group with its
+//! rules. The plan shows only the parent. For other parents, the cloud or the provider refuses, and
+//! the apply fails halfway. The message says which, or names both.
+//!
+//! Move or delete the contents first, or keep the parent with a `removed` block.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- live/network/main.tf
+//! resource "aws_route53_zone" "shop" {
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ destroys-parent: a resource of live/web
+//!   count = 0
+//!   name  = "shop.example"
+//! }
+//! #- live/network/terraform.tfstate
+//! aws_route53_zone.shop[0] arn=arn:aws:route53:::hostedzone/Z0123456789
+//! #- live/web/main.tf
+//! resource "aws_route53_record" "www" {
+//!   zone_id = "Z0123456789"
+//! }
+//! #- live/web/terraform.tfstate
+//! aws_route53_record.www .zone_id=Z0123456789
+//! ```
+//!
+//! # Fixed
+//!
+//! The stack `live/network` forgets the zone instead.
+//!
+//! ```hcl
+//! #- live/network/main.tf
+//! removed {
+//!   from = aws_route53_zone.shop
+//!   lifecycle {
+//!     destroy = false
+//!   }
+//! }
+//! ```
+
+use crate::engine::checks::{Check, CheckScope, Finding, Severity};
+use crate::engine::claims::Harm;
+use crate::identity::overlap::{OverlapEffect, OverlapRelation};
+
+use super::overlap::{self, OverlapWording};
+
+pub(crate) const CHECK: Check = Check {
+    code: "destroys-parent",
+    page: include_str!("../../../../../docs/checks/destroys-parent.md"),
+    severity: Severity::Error,
+    scope: CheckScope::Shared(|snapshot, key| {
+        overlap::findings(snapshot, key, OverlapRelation::Parent, finding)
+    }),
+    fixes: overlap::fixes,
+};
+
+fn finding(wording: &OverlapWording) -> Option<Finding> {
+    let (overlap, noun) = (wording.overlap, wording.noun());
+    let (_, stacks) = wording.stack_names();
+    let contents = match overlap.others.len() {
+        1 => "a resource".to_owned(),
+        count => format!("{count} resources"),
+    };
+    let title = match overlap.harm {
+        Harm::Fails => format!("The next apply fails because of {contents} in {stacks}"),
+        _ => format!("The next apply destroys {contents} of {stacks}"),
+    };
+    let setting = overlap
+        .used
+        .rule()
+        .protected_by
+        .and_then(|path| path.rsplit('.').next());
+    let result = match (overlap.harm, setting) {
+        (Harm::Fails, Some(setting)) => {
+            format!("`{setting}` is on, so the provider refuses to delete the {noun}")
+        }
+        (Harm::Fails, None) => format!("the {noun} cannot be deleted while it is in use"),
+        (_, Some(setting)) if overlap.used.effect != OverlapEffect::Deletes => {
+            format!("the contents are deleted with it, unless `{setting}` makes the apply fail")
+        }
+        _ if overlap.used.effect == OverlapEffect::DeletesOrFails => {
+            "the contents are deleted with it, or the apply fails".to_owned()
+        }
+        _ => "the contents are deleted with it".to_owned(),
+    };
+    let key = wording
+        .key()
+        .map(|key| format!(" with {key}"))
+        .unwrap_or_default();
+    let finding = wording
+        .finding(&CHECK, title, &format!("is in the {noun}"))
+        .with_note(format!("the {noun}{key} contains {}", wording.row_names()))
+        .with_note(result)
+        .with_help(format!("change {stacks} first, or keep the {noun}"));
+    Some(wording.with_removal(finding))
+}

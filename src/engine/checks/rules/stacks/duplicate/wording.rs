@@ -1,0 +1,182 @@
+//! Puts the harm of a duplicate into words: title, label, notes and help.
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
+use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
+use crate::engine::checks::{Check, Finding, Severity, join_names};
+use crate::engine::claims::{DuplicateGroup, Harm, RowRef, Timing};
+use crate::engine::plan::{
+    Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun,
+};
+use crate::language::eval::Location;
+
+use super::{DuplicateTexts, have_one_identity};
+
+/// The finding of one row of a duplicate, before it has words.
+pub(super) struct DuplicateWording<'a> {
+    pub(super) snapshot: &'a Snapshot,
+    pub(super) group: &'a DuplicateGroup,
+    pub(super) check: &'a Check,
+    pub(super) texts: &'a DuplicateTexts,
+    pub(super) row: RowRef,
+    pub(super) location: &'a Location,
+}
+
+impl DuplicateWording<'_> {
+    pub(super) fn finding(&self) -> Finding {
+        let own = self.group.harm_by(self.row).map(|harm| (self.row, harm));
+        // A further stack that creates the object changes nothing for those that share it already.
+        let concerns_all = self.group.is_loss() || self.group.timing() == Timing::AfterApply;
+        let other = self.group.causes.first().filter(|_| concerns_all);
+        let mut finding = match own.or(other.copied()) {
+            Some((cause, harm)) if harm.is_loss() => self.loss(cause, harm).with_harm(harm),
+            Some((cause, harm)) => self.conflict(cause, harm).with_harm(harm),
+            None if self.group.harm.is_some() => self.overwriting().with_harm(Harm::Overwrites),
+            None => self.ending().with_severity(Severity::Information),
+        };
+        finding.is_cause = own.is_some();
+        finding
+    }
+
+    /// An apply destroys or renames the object.
+    fn loss(&self, cause: RowRef, harm: Harm) -> Finding {
+        let (verb, noun) = (harm.as_str(), self.noun());
+        let change = describe_change(self.snapshot, cause);
+        let finding = if cause == self.row {
+            let (_, keepers) = self.names(&self.group.keepers, cause);
+            self.titled(format!(
+                "The next apply {verb} {} of {keepers}",
+                with_article(noun)
+            ))
+            .with_label(change)
+        } else {
+            self.titled(format!("{} {verb} this {noun}", self.apply_of(cause)))
+                .with_note(change)
+        };
+        finding.with_help(describe_keep_fix(self.snapshot, cause).unwrap_or(
+            "undo the change, or first remove the object from one state with a `removed` block",
+        ))
+    }
+
+    /// An apply creates or imports an object that another resource has or creates.
+    fn conflict(&self, cause: RowRef, harm: Harm) -> Finding {
+        let (noun, apply, fails) = (self.noun(), self.apply_of(cause), harm == Harm::Fails);
+        let rows = &self.group.claimants().rows;
+        let has_object = |row: &&RowRef| {
+            if row.stack.is_elsewhere() {
+                return true;
+            }
+            let row = self.snapshot.row(**row);
+            row.change.action == Action::Import
+                || row
+                    .recorded_claim()
+                    .is_some_and(|claim| claim.id == self.group.id)
+        };
+        let owners = rows.iter().filter(|row| **row != cause).filter(has_object);
+        let owner = owners.min_by_key(|row| !row.stack.is_elsewhere());
+        let title = match owner.map(|owner| self.name(*owner, cause)) {
+            Some(owner) if fails => format!("{apply} fails, because {owner} has this {noun}"),
+            Some(owner) => format!("{apply} takes over this {noun} from {owner}"),
+            None if !self.group.claimants().across_stacks => return self.overwriting(),
+            None => {
+                let (_, others) = self.names(rows, self.row);
+                let result = if fails { "fails" } else { "takes over" };
+                format!("The second apply {result}: this {noun} is also in {others}")
+            }
+        };
+        let change = &self.snapshot.row(cause).change;
+        let needs_equal_settings = change.on_conflict == Some(OnConflict::AdoptsIfEqual);
+        let finding =
+            self.titled(title).with_notes(needs_equal_settings.then(|| {
+                format!("the apply takes over this {noun}, or fails if its settings differ")
+            }));
+        if change.action == Action::Import {
+            finding.with_help("to move the object, replace its old block by a `removed` block with `destroy = false`")
+        } else {
+            finding.with_help(format!(
+                "choose another name, or manage the {noun} only once"
+            ))
+        }
+    }
+
+    /// The duplicate stays, starts with new tags, or ends in an unknown way.
+    fn overwriting(&self) -> Finding {
+        let changes_only_realm =
+            || have_one_identity(self.snapshot, self.group, ResolvedRow::recorded_claim);
+        let next_apply = match self.group.timing() {
+            Timing::AfterApply if !changes_only_realm() => Some("the next apply causes this"),
+            Timing::UntilApply => {
+                Some("the next apply may destroy the object; `check --plan` shows if it does")
+            }
+            Timing::AfterApply | Timing::Always => None,
+        };
+        self.titled(self.also_managed())
+            .with_notes(next_apply)
+            .with_note(self.texts.consequence)
+            .with_help(self.texts.help)
+    }
+
+    /// The configuration ends the duplicate, and no stack loses the object.
+    fn ending(&self) -> Finding {
+        let protected = ChangeEvidence::Prediction(PlanReason::PreventDestroy);
+        let rows = self.group.claimants().rows.iter();
+        let mut rows = rows.filter(|row| !row.stack.is_elsewhere());
+        match rows.find(|row| self.snapshot.row(**row).change.evidence == protected) {
+            Some(row) => self
+                .titled(self.also_managed())
+                .with_note(format!(
+                    "the next plan of {} fails, because `prevent_destroy` protects the object",
+                    row.stack
+                ))
+                .with_help(self.texts.help),
+            None => self
+                .titled(format!("{} until the next apply", self.also_managed()))
+                .with_note("the next apply resolves this"),
+        }
+    }
+
+    fn also_managed(&self) -> String {
+        let (count, others) = self.names(&self.group.claimants().rows, self.row);
+        let verb = if count == 1 { "manages" } else { "manage" };
+        format!("{others} also {verb} this {}", self.noun())
+    }
+
+    fn titled(&self, title: String) -> Finding {
+        self.check.finding(self.location.clone(), title)
+    }
+
+    fn noun(&self) -> &str {
+        object_noun(&self.group.resource_type)
+    }
+
+    fn apply_of(&self, cause: RowRef) -> String {
+        if cause.stack == self.row.stack {
+            "The next apply".to_owned()
+        } else {
+            format!("The next apply of {}", cause.stack)
+        }
+    }
+
+    /// The number and the list of the names of `rows`, as `viewer` sees them.
+    fn names(&self, rows: &[RowRef], viewer: RowRef) -> (usize, String) {
+        let mut others: Vec<_> = rows.iter().copied().filter(|row| *row != viewer).collect();
+        if others.iter().any(|row| row.stack.is_elsewhere()) {
+            others.retain(|row| row.stack.is_elsewhere());
+        }
+        if others.iter().any(|row| row.stack != viewer.stack) {
+            others.retain(|row| row.stack != viewer.stack);
+            others.dedup_by_key(|row| row.stack);
+        }
+        let names = others.iter().map(|row| self.name(*row, viewer));
+        (others.len(), join_names(others.len(), names))
+    }
+
+    /// The stack of a row, or its address if `viewer` is in the same stack.
+    fn name(&self, row: RowRef, viewer: RowRef) -> String {
+        if row.stack == viewer.stack {
+            self.snapshot.address(row).to_string()
+        } else {
+            row.stack.to_string()
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! A stack of another repository manages the same object.
+//!
+//! It is `duplicate-identity` between repositories, and needs the
+//! [organization index](../organization-index.md). The finding rests on what the other repository has
+//! published, so it is never an error.
+//!
+//! - If both states have the object already, it is information: the pipeline of another repository
+//!   must not fail yours.
+//! - If your next apply creates the duplicate, or destroys the object of the other stack, it is a
+//!   warning.
+//!
+//! A note links to the line in the other repository, and says when it was published and whom to ask.
+//! Agree on one stack that manages the object. In the other one, replace the resource by a `removed`
+//! block with `destroy = false`, and read it with a data source.
+//!
+//! # Example
+//!
+//! The folder `github.com/acme/payments` stands for a repository that has published its stack.
+//!
+//! ```hcl
+//! #- live/web/main.tf
+//! resource "aws_sqs_queue" "orders" {
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-elsewhere: of live/orders in github.com/acme/payments
+//!   name = "orders"
+//! }
+//! #- live/web/terraform.tfstate
+//! aws_sqs_queue.orders arn=arn:aws:sqs:eu-west-1:111122223333:orders
+//! #- github.com/acme/payments/live/orders/terraform.tfstate
+//! aws_sqs_queue.this arn=arn:aws:sqs:eu-west-1:111122223333:orders
+//! ```
+//!
+//! # Fixed
+//!
+//! The stack `live/web` removed the queue from its state without destroying it, and reads it now.
+//!
+//! ```hcl
+//! #- live/web/main.tf
+//! data "aws_sqs_queue" "orders" {
+//!   name = "orders"
+//! }
+//! #- live/web/terraform.tfstate
+//! data.aws_sqs_queue.orders arn=arn:aws:sqs:eu-west-1:111122223333:orders
+//! ```
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Check, CheckScope, Finding, Severity};
+use crate::engine::claims::SharedKey;
+
+use super::{duplicate, duplicate_identity};
+
+pub(crate) const CHECK: Check = Check {
+    code: "duplicate-elsewhere",
+    page: include_str!("../../../../../docs/checks/duplicate-elsewhere.md"),
+    severity: Severity::Warning,
+    scope: CheckScope::Shared(check),
+    fixes: duplicate_identity::CHECK.fixes,
+};
+
+fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
+    let Some((claims, object)) = snapshot.claims_elsewhere().zip(key.object()) else {
+        return Vec::new();
+    };
+    let Some(group) = claims.duplicates.get(object) else {
+        return Vec::new();
+    };
+    let others = if group.is_loss() {
+        &group.keepers
+    } else {
+        &group.claimants().rows
+    };
+    if !others.iter().any(|row| row.stack.is_elsewhere()) {
+        return Vec::new();
+    }
+    let texts = &duplicate_identity::TEXTS;
+    let mut findings = duplicate::findings(snapshot, claims, group, &CHECK, texts);
+    // `duplicate-identity` warns the other stacks of this workspace of a loss.
+    findings.retain(|finding| finding.is_cause || !group.is_loss());
+    findings
+}

@@ -1,0 +1,218 @@
+//! Two resources of one stack are the same object.
+//!
+//! Either the object was imported twice, or `count` or `for_each` repeats one id. gantrycd cannot
+//! tell which of the resources manages the object. Keep one of them, or give each its own id.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- network/main.tf
+//! resource "aws_subnet" "private" {
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_subnet.private[0] of network is the same
+//!   count = 2
+//!   tags = {
+//!     "gantrycd:resource-identity" = "net/private"
+//!   }
+//! }
+//! #- network/terraform.tfstate
+//! aws_subnet.private[0] id=net/private
+//! aws_subnet.private[1] id=net/private
+//! ```
+//!
+//! # Fixed
+//!
+//! After the next apply, each instance has its own id.
+//!
+//! ```hcl
+//! #- network/main.tf
+//! resource "aws_subnet" "private" {
+//!   count = 2
+//!   tags = {
+//!     "gantrycd:resource-identity" = "net/private-${count.index}"
+//!   }
+//! }
+//! #- network/terraform.tfstate
+//! aws_subnet.private[0] id=net/private-0
+//! aws_subnet.private[1] id=net/private-1
+//! ```
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::{self, tag_fix};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
+use crate::engine::claims::DuplicateGroup;
+
+use super::duplicate;
+
+pub(crate) const CHECK: Check = Check {
+    code: "duplicate-in-stack",
+    page: include_str!("../../../../../docs/checks/duplicate-in-stack.md"),
+    severity: Severity::Warning,
+    scope: CheckScope::Duplicate(check),
+    fixes,
+};
+
+fn check(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<Finding> {
+    if group.claimants().across_stacks {
+        return Vec::new();
+    }
+    let texts = duplicate::DuplicateTexts {
+        relation: "is the same object as",
+        consequence: "gantrycd cannot tell which of them manages it",
+        help: "give each its own id, or replace one by a `removed` block; a plain deletion would destroy the object",
+    };
+    duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &texts)
+}
+
+fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    duplicate::fixes(snapshot, finding, || {
+        let mut fixes = fixes::ignore_fixes(snapshot, finding);
+        fixes.extend(tag_fix::opt_out_fix(snapshot, finding));
+        fixes
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::check;
+
+    #[test]
+    fn one_object_at_two_addresses() {
+        check(
+            r#"
+#- a/main.tf
+resource "aws_iam_policy" "one" {}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.one of a is the same object as aws_iam_policy.two[0] of a: arn:aws:iam::111122223333:policy/p (aws_iam_policy, no realm). Note: gantrycd cannot tell which of them manages it. Help: give each its own id
+resource "aws_iam_policy" "two" {
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_iam_policy.two[0] of a is the same object as aws_iam_policy.one of a
+  count = 2
+}
+#- a/terraform.tfstate
+aws_iam_policy.one arn=arn:aws:iam::111122223333:policy/p
+aws_iam_policy.two[0] arn=arn:aws:iam::111122223333:policy/p
+aws_iam_policy.two[1] arn=arn:aws:iam::111122223333:policy/q
+"#,
+        );
+    }
+
+    #[test]
+    fn count_over_one_declared_id_is_one_finding() {
+        check(
+            r#"
+#- a/main.tf
+resource "aws_subnet" "s" {
+^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: aws_subnet.s[0] of a is the same object as aws_subnet.s[1] of a and aws_subnet.s[2] of a
+  count = 3
+  tags  = { "gantrycd:resource-identity" = "net/a" }
+}
+#- a/terraform.tfstate
+aws_subnet.s[0] id=net/a
+aws_subnet.s[1] id=net/a
+aws_subnet.s[2] id=net/a
+"#,
+        );
+    }
+
+    #[test]
+    fn deposed_and_current_object_at_one_address_are_no_duplicate() {
+        check(
+            r#"
+#- a/main.tf
+resource "aws_lb" "l" {}
+#- a/terraform.tfstate
+aws_lb.l id=lb
+aws_lb.l id=lb deposed=745ba0c6
+"#,
+        );
+    }
+
+    #[test]
+    fn through_evaluation_before_the_first_apply() {
+        check(
+            r#"
+#- a/main.tf
+terraform {
+  backend "s3" {}
+}
+locals {
+  id = join("/", ["net", "é"])
+}
+resource "aws_subnet" "s" {
+^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: net/é (aws_subnet, no realm). Note: the next apply causes this.
+  for_each = toset(["a", "b"])
+  tags     = { "gantrycd:resource-identity" = local.id }
+}
+"#,
+        );
+    }
+
+    #[test]
+    fn one_finding_per_stack_in_a_shared_module() {
+        let stack = |name: &str| {
+            format!(
+                "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- {name}/terraform.tfstate\nmodule.m.aws_vpc.v[0] id={name}\nmodule.m.aws_vpc.v[1] id={name}\n"
+            )
+        };
+        check(&format!(
+            r#"{}{}#- m/main.tf
+variable "id" {{}}
+resource "aws_vpc" "v" {{
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: a (aws_vpc, no realm)
+^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: b (aws_vpc, no realm)
+  count = 2
+  tags  = {{ "gantrycd:resource-identity" = var.id }}
+}}
+"#,
+            stack("a"),
+            stack("b")
+        ));
+    }
+
+    #[test]
+    fn in_json() {
+        check(
+            r#"
+#- main.tf.json
+{"resource": {"aws_vpc": {"v": {"count": 2}}}}
+                          ^^^ duplicate-in-stack
+#- terraform.tfstate
+aws_vpc.v[0] id=net
+aws_vpc.v[1] id=net
+"#,
+        );
+    }
+
+    #[test]
+    fn silent_for_different_objects() {
+        check(
+            r#"
+#- main.tf
+resource "aws_vpc" "by_key" {
+  for_each = toset(["a", "b"])
+  tags     = { "gantrycd:resource-identity" = each.key }
+}
+resource "aws_vpc" "by_realm" {
+  tags = { "gantrycd:resource-identity" = "a", "gantrycd:resource-identity-realm" = "r" }
+}
+resource "aws_subnet" "of_another_type" {
+  tags = { "gantrycd:resource-identity" = "a" }
+}
+resource "aws_vpc" "opted_out" {
+  count = 2
+  tags  = { "gantrycd:resource-identity" = "null" }
+}
+# gantrycd:resource-identity: ignore=true
+resource "aws_vpc" "ignored" {
+  tags = { "gantrycd:resource-identity" = "a" }
+}
+#- terraform.tfstate
+aws_vpc.by_key["a"] id=a
+aws_vpc.by_key["b"] id=b
+aws_vpc.by_realm id=a realm=r
+aws_subnet.of_another_type id=a
+aws_vpc.opted_out[0] id=null
+aws_vpc.opted_out[1] id=null
+aws_vpc.ignored id=a
+"#,
+        );
+    }
+}

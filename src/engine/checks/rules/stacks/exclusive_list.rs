@@ -1,0 +1,153 @@
+//! A list in one stack removes a resource of another stack.
+//!
+//! Some arguments own all children of an object: the `route` blocks of a route table, the roles of an
+//! `aws_iam_policy_attachment`, or the members of a Google IAM binding. Each apply deletes the
+//! children that the list lacks, without any edit. The other stack then creates them again.
+//!
+//! Replace the list by resources that add one child each, add the child to the list, or put the
+//! argument into `ignore_changes`.
+//!
+//! It is not reported if the configuration does not set the list, or if an unknown entry may be the
+//! child. If the list is in another repository, the finding is at the child.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- live/access/main.tf
+//! terraform {
+//!   backend "gcs" {}
+//! }
+//! resource "google_project_iam_binding" "sql" {
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ exclusive-list: removes a grant of live/orders
+//!   project = "shop-prod"
+//!   role    = "roles/cloudsql.client"
+//!   members = ["group:dba@shop.example"]
+//! }
+//! #- live/orders/main.tf
+//! resource "google_project_iam_member" "sql" {
+//!   project = "shop-prod"
+//!   role    = "roles/cloudsql.client"
+//!   member  = "group:orders@shop.example"
+//! }
+//! #- live/orders/terraform.tfstate
+//! google_project_iam_member.sql .project=shop-prod .role=roles/cloudsql.client .member=group:orders@shop.example
+//! ```
+//!
+//! # Fixed
+//!
+//! Each stack adds only its own member.
+//!
+//! ```hcl
+//! #- live/access/main.tf
+//! terraform {
+//!   backend "gcs" {}
+//! }
+//! resource "google_project_iam_member" "sql" {
+//!   project = "shop-prod"
+//!   role    = "roles/cloudsql.client"
+//!   member  = "group:dba@shop.example"
+//! }
+//! ```
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::elsewhere::ProblemOrigin;
+use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
+use crate::engine::checks::{Check, CheckScope, Finding, Severity};
+use crate::engine::claims::{Overlap, RowRef, SharedKey};
+use crate::engine::plan::object_noun;
+use crate::identity::TagScheme;
+use crate::identity::overlap::OverlapRelation;
+
+use super::harm_wording::with_article;
+use super::overlap::{self, OverlapWording};
+
+pub(crate) const CHECK: Check = Check {
+    code: "exclusive-list",
+    page: include_str!("../../../../../docs/checks/exclusive-list.md"),
+    severity: Severity::Error,
+    scope: CheckScope::Shared(check),
+    fixes: overlap::fixes,
+};
+
+fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
+    let mut findings = overlap::findings(snapshot, key, OverlapRelation::List, finding);
+    if snapshot.claims_elsewhere().is_some() {
+        let overlaps = overlap::reported_overlaps(snapshot, key, OverlapRelation::List);
+        for overlap in overlaps.iter().filter(|it| it.cause.stack.is_elsewhere()) {
+            let children = overlap.others.iter();
+            findings.extend(children.filter_map(|row| child_finding(snapshot, overlap, *row)));
+        }
+    }
+    findings
+}
+
+/// The list is in another repository, so the finding is at the child.
+fn child_finding(snapshot: &Snapshot, overlap: &Overlap, child: RowRef) -> Option<Finding> {
+    let (list, rule) = (overlap.cause, overlap.used.rule());
+    let address = snapshot.address(child);
+    let noun = rule
+        .noun
+        .unwrap_or_else(|| object_noun(&address.resource_type));
+    let title = format!("Each apply of {} removes this {noun}", list.stack);
+    let origin = ProblemOrigin::planned_if(snapshot.stack(child).record(child.row).is_none());
+    let mut finding = CHECK
+        .finding(snapshot.location(child)?, title)
+        .with_harm(overlap.harm)
+        .with_row(snapshot, child)
+        .with_note(format!(
+            "`{}` of {} owns each {noun}, and lacks {address}",
+            rule.list?,
+            snapshot.describe_row(list)
+        ))
+        .with_help(format!("add the {noun} to that list instead"));
+    finding.harmed_stacks = [child.stack].into();
+    Some(finding.with_rows_elsewhere(snapshot, [list], origin))
+}
+
+fn finding(wording: &OverlapWording) -> Option<Finding> {
+    let (overlap, noun) = (wording.overlap, wording.noun());
+    let (_, stacks) = wording.stack_names();
+    let apply = if overlap.meets_recorded_use {
+        "The next apply"
+    } else {
+        "A later apply"
+    };
+    let title = format!("{apply} removes {} of {stacks}", with_article(noun));
+    let finding = wording.finding(&CHECK, title, &format!("manages {}", with_article(noun)));
+    let object = wording
+        .key()
+        .map(|key| format!(" for {key}"))
+        .unwrap_or_default();
+    if wording.is_removal() {
+        let help = describe_keep_fix(wording.snapshot, overlap.cause);
+        let note = format!(
+            "destroying this resource removes each {noun}{object}, including {}",
+            wording.row_names()
+        );
+        return Some(wording.with_removal(finding).with_note(note).with_help(
+            help.unwrap_or("undo the change, or first remove the resource with a `removed` block"),
+        ));
+    }
+    let scheme = TagScheme::for_type(&wording.snapshot.address(overlap.cause).resource_type);
+    let list = overlap.used.rule().list?;
+    let (list, help) = match overlap.used.rule.child_types().next() {
+        _ if scheme.all == Some(list) => (
+            scheme.own,
+            "add the key to `ignore_tags` of the provider".to_owned(),
+        ),
+        Some(additive) => (
+            list,
+            format!("use {additive} instead, or add `{list}` to `ignore_changes`"),
+        ),
+        None => (
+            list,
+            format!("add the {noun} to `{list}`, or add `{list}` to `ignore_changes`"),
+        ),
+    };
+    Some(
+        finding
+            .with_label(format!("`{list}` owns each {noun}{object}"))
+            .with_note(format!("the list lacks {}", wording.row_names()))
+            .with_help(help),
+    )
+}

@@ -1,0 +1,15 @@
+//! Checks that compare stacks.
+
+pub(crate) mod breaks_reader;
+pub(crate) mod dependency_cycle;
+pub(crate) mod destroys_parent;
+mod duplicate;
+pub(crate) mod duplicate_elsewhere;
+pub(crate) mod duplicate_identity;
+pub(crate) mod duplicate_in_stack;
+pub(crate) mod exclusive_list;
+mod harm_wording;
+pub(crate) mod missing_output;
+mod overlap;
+pub(crate) mod same_slot;
+pub(crate) mod shared_state;

@@ -1,0 +1,140 @@
+//! Several stacks fill a place that holds only one thing.
+//!
+//! A slot is a unique name, a setting of an object, or a setting of an account. A bucket has one
+//! notification configuration, and a zone has one record for each name and type. A second resource
+//! makes the apply fail, or overwrites the first one, although its plan shows only a creation.
+//!
+//! Stacks can share some slots, such as a grant of Google Cloud or an enabled API. These are reported
+//! when one stack destroys its resource, because the other stack loses the grant too.
+//!
+//! Manage the slot in one stack, and remove it from the other with a `removed` block and
+//! `destroy = false`. If both resources have one identity, the finding is `duplicate-identity`.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- live/images/main.tf
+//! resource "aws_s3_bucket_notification" "images" {
+//!   bucket = "shop-uploads"
+//! }
+//! #- live/images/terraform.tfstate
+//! aws_s3_bucket_notification.images .bucket=shop-uploads
+//! #- live/invoices/main.tf
+//! terraform {
+//!   backend "s3" {}
+//! }
+//! resource "aws_s3_bucket_notification" "invoices" {
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ same-slot: takes over this notification from live/images
+//!   bucket = "shop-uploads"
+//! }
+//! ```
+//!
+//! # Fixed
+//!
+//! The stack `live/invoices` uses another bucket.
+//!
+//! ```hcl
+//! #- live/invoices/main.tf
+//! terraform {
+//!   backend "s3" {}
+//! }
+//! resource "aws_s3_bucket_notification" "invoices" {
+//!   bucket = "shop-invoices"
+//! }
+//! ```
+
+use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
+use crate::engine::checks::{Check, CheckScope, Finding, Severity};
+use crate::engine::claims::Harm;
+use crate::engine::plan::Action;
+use crate::identity::overlap::{OverlapEffect, OverlapRelation};
+
+use super::harm_wording::with_article;
+use super::overlap::{self, OverlapWording};
+
+pub(in crate::engine::checks) const CHECK: Check = Check {
+    code: "same-slot",
+    page: include_str!("../../../../../docs/checks/same-slot.md"),
+    severity: Severity::Error,
+    scope: CheckScope::Shared(|snapshot, key| {
+        overlap::findings(snapshot, key, OverlapRelation::Slot, finding)
+    }),
+    fixes: overlap::fixes,
+};
+
+fn finding(wording: &OverlapWording) -> Option<Finding> {
+    let (overlap, noun) = (wording.overlap, wording.noun());
+    let verb = if overlap.meets_recorded_use {
+        "manages it"
+    } else {
+        "creates it too"
+    };
+    let mut finding = wording
+        .finding(&CHECK, title(wording), verb)
+        .with_note(describe_slot(wording));
+    finding.is_cause = overlap.harm != Harm::Overwrites;
+    Some(match overlap.used.action {
+        Action::Destroy => {
+            let help = describe_keep_fix(wording.snapshot, overlap.cause);
+            wording.with_removal(finding).with_help(help.unwrap_or(
+                "undo the change, or first remove the resource from one state with a `removed` block",
+            ))
+        }
+        Action::Import => finding.with_help(
+            "to move the object, replace its old block by a `removed` block with `destroy = false`",
+        ),
+        Action::Create => finding
+            .with_notes((overlap.used.effect == OverlapEffect::AdoptsIfEqual).then(|| {
+                format!("the apply takes over this {noun}, or fails if its settings differ")
+            }))
+            .with_help(format!("manage the {noun} in only one stack, or use another one")),
+        _ => finding
+            .with_note("each apply in one stack overwrites the changes of the other")
+            .with_help(
+                "replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
+            ),
+    })
+}
+
+fn title(wording: &OverlapWording) -> String {
+    let (overlap, noun) = (wording.overlap, wording.noun());
+    let (count, stacks) = wording.stack_names();
+    let (has, manages) = if count == 1 {
+        ("has", "manages")
+    } else {
+        ("have", "manage")
+    };
+    match (overlap.harm, overlap.meets_recorded_use) {
+        (Harm::Destroys, _) => {
+            format!("The next apply destroys {} of {stacks}", with_article(noun))
+        }
+        (Harm::Fails, true) => format!("The next apply fails, because {stacks} {has} this {noun}"),
+        (Harm::Fails, false) => format!("The second apply fails: this {noun} is also in {stacks}"),
+        (Harm::TakesOver, true) => format!("The next apply takes over this {noun} from {stacks}"),
+        (Harm::TakesOver, false) => {
+            format!("The second apply takes over this {noun}, which is also in {stacks}")
+        }
+        _ => format!("{stacks} also {manages} this {noun}"),
+    }
+}
+
+/// `only one policy exists for bucket "logs", and aws_s3_bucket_policy.logs of live/a is for the same one`
+fn describe_slot(wording: &OverlapWording) -> String {
+    let scope = match wording.overlap.used.rule().scope {
+        Some("region") => " in an account and region",
+        Some("account") => " in an account",
+        _ => "",
+    };
+    let verb = if wording.overlap.others.len() == 1 {
+        "is"
+    } else {
+        "are"
+    };
+    let key = wording.key().map(|key| format!(" for {key}"));
+    format!(
+        "only one {} exists{}{scope}, and {} {verb} for the same one",
+        wording.noun(),
+        key.unwrap_or_default(),
+        wording.row_names()
+    )
+}

@@ -1,0 +1,376 @@
+//! A gantrycd tag or label has the value `null`.
+//!
+//! Terraform ignores a tag whose value is null, so the tag sets nothing. To opt a resource out,
+//! write `"null"` in quotes. A realm must be a name; without one, remove the line.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- main.tf
+//! resource "aws_sqs_queue" "jobs" {
+//!   tags = {
+//!     "gantrycd:resource-identity" = null
+//!                                    ^^^^ bare-null
+//!   }
+//! }
+//! ```
+//!
+//! # Fixed
+//!
+//! ```hcl
+//! #- main.tf
+//! resource "aws_sqs_queue" "jobs" {
+//!   tags = {
+//!     "gantrycd:resource-identity" = "null"
+//!   }
+//! }
+//! ```
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::object_editor::{ObjectEditor, is_unescaped};
+use crate::engine::checks::{
+    Check, CheckScope, Edit, Finding, Fix, FixData, Severity, StackFindings,
+};
+use crate::engine::plan::{IgnoredTags, SectionTags};
+use crate::identity::TagScheme;
+use crate::inputs::project::{StackId, is_editable};
+use crate::language::eval::Location;
+use crate::language::syntax::{ExpressionKind, string_literal};
+
+use super::tag_keys;
+
+pub(crate) const CHECK: Check = Check {
+    code: "bare-null",
+    page: include_str!("../../../../../docs/checks/bare-null.md"),
+    severity: Severity::Warning,
+    scope: CheckScope::Stack(check),
+    fixes: |snapshot, finding| Vec::from_iter(fix(snapshot, finding)),
+};
+
+fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
+    let stack = &snapshot.stacks[stack];
+    let mut counts = tag_keys::ResourceCounts::default();
+    let mut check_tags = |tags: &SectionTags, scheme, ignored: &IgnoredTags| {
+        for (key, tag) in tags.with_keys(scheme) {
+            if tag.is_absent()
+                && !ignored.may_ignore(key)
+                && let Some(location) = tag.key.as_ref()
+                && let Some(finding) = finding(snapshot, scheme, key, location)
+            {
+                findings.report_for_resources(finding, counts.take(snapshot, stack, location));
+            }
+        }
+    };
+    for configured in &stack.resource_configs {
+        if !configured.own_tags.is_empty()
+            && tag_keys::check_tags_read(snapshot, stack, configured).is_ok()
+        {
+            check_tags(
+                &configured.own_tags,
+                configured.scheme,
+                &configured.provider.ignored_tags,
+            );
+        }
+    }
+    for provider in tag_keys::supported_providers(snapshot, stack) {
+        check_tags(
+            &provider.default_tags,
+            provider.scheme,
+            &provider.ignored_tags,
+        );
+    }
+}
+
+/// `None` if the value is another expression whose result is null.
+fn finding(
+    snapshot: &Snapshot,
+    scheme: &TagScheme,
+    key: &str,
+    key_location: &Location,
+) -> Option<Finding> {
+    let entry = snapshot
+        .file(&key_location.path)?
+        .entry_at(key_location.span)?;
+    let value = &entry.entry().value;
+    if !matches!(value.kind, ExpressionKind::Null) || !is_editable(&key_location.path) {
+        return None;
+    }
+    let noun = scheme.noun;
+    let (help, fix_data) = if key == scheme.identity_key {
+        (
+            "to opt out, write `\"null\"` in quotes".to_owned(),
+            FixData::None,
+        )
+    } else {
+        (
+            format!("write the name of a realm in quotes, or remove the {noun}"),
+            FixData::RealmKey(scheme.realm_key.into()),
+        )
+    };
+    let location = Location::new(&key_location.path, value.span);
+    let finding = CHECK
+        .finding(location, format!("Terraform ignores this {noun}"))
+        .with_label(format!("{key} is null"))
+        .with_help(help);
+    Some(Finding {
+        fix_data,
+        ..finding
+    })
+}
+
+fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
+    let path = &finding.location.path;
+    let file = snapshot.file(path)?;
+    let found = file.entry_at(finding.location.span)?;
+    if let FixData::RealmKey(name) = &finding.fix_data {
+        return Some(Fix {
+            title: format!("Remove {name} = null"),
+            edits: ObjectEditor::new(file, &found.object)?.remove(found.index)?,
+            is_safe: true,
+        });
+    }
+    let key = found.entry().key.span();
+    is_unescaped(file, key).then(|| Fix {
+        title: "Write \"null\" in quotes to opt out".to_owned(),
+        edits: vec![Edit::new(finding.location.clone(), string_literal("null"))],
+        // In default tags, it would opt out a whole stack.
+        is_safe: !tag_keys::reaches_default_tags(snapshot, &Location::new(path, key)),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::{Fixture, actions, check, check_action};
+
+    #[test]
+    fn reported_at_the_null() {
+        check(
+            r#"
+#- main.tf
+resource "aws_sqs_queue" "q" {
+  tags = {
+    Name                               = null
+    "gantrycd:resource-identity"       = null
+                                         ^^^^ bare-null: gantrycd:resource-identity is null. Help: to opt out, write `"null"` in quotes.
+    "gantrycd:resource-identity-realm" = null
+                                         ^^^^ bare-null: gantrycd:resource-identity-realm is null. Help: write the name of a realm in quotes, or remove the tag.
+  }
+}
+provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity" = null }
+                                            ^^^^ bare-null
+  }
+}
+"#,
+        );
+    }
+
+    #[test]
+    fn through_locals_and_functions_and_once_for_two_stacks() {
+        check(
+            r#"
+#- a/main.tf
+module "m" {
+  source = "../m"
+  tags   = { "gantrycd:resource-identity" : null }
+                                            ^^^^ bare-null
+}
+#- b/main.tf
+module "m" {
+  source = "../m"
+  tags   = {}
+}
+#- m/main.tf
+variable "tags" {
+  type = map(string)
+}
+locals {
+  common = merge(var.tags, { Name = "ü", "gantrycd:resource-identity-realm" = null })
+                                                                              ^^^^ bare-null
+}
+resource "aws_sqs_queue" "q" {
+  count = 2
+  tags  = local.common
+}
+"#,
+        );
+    }
+
+    #[test]
+    fn in_json() {
+        check(
+            r#"
+#- main.tf.json
+{"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource-identity": null}}}}}
+                                                                             ^^^^ bare-null
+"#,
+        );
+    }
+
+    #[test]
+    fn silent_if_not_literal_or_not_read() {
+        check(
+            r#"
+#- main.tf
+variable "optional" {
+  default = null
+}
+locals {
+  unused  = { "gantrycd:resource-identity" = null }
+  nothing = null
+}
+resource "aws_sqs_queue" "variable" {
+  tags = { "gantrycd:resource-identity" = var.optional }
+}
+resource "aws_sqs_queue" "local" {
+  tags = { "gantrycd:resource-identity" = local.nothing }
+}
+resource "aws_sqs_queue" "conditional" {
+  tags = { "gantrycd:resource-identity" = true ? null : "x" }
+}
+resource "aws_sqs_queue" "no_map" {
+  tags = null
+}
+resource "aws_sqs_queue" "quoted" {
+  tags = { "gantrycd:resource-identity" = "null" }
+}
+resource "aws_sqs_queue" "overlaid" {
+  tags = merge({ "gantrycd:resource-identity" = null }, { "gantrycd:resource-identity" = "x" })
+}
+# gantrycd:resource-identity: ignore=true
+resource "aws_sqs_queue" "ignored" {
+  tags = { "gantrycd:resource-identity" = null }
+}
+resource "azuread_thing" "other" {
+  tags = { Name = "gantrycd:resource-identity = null" }
+}
+data "aws_vpc" "filter" {
+  tags = { "gantrycd:resource-identity" = null }
+}
+"#,
+        );
+    }
+
+    #[test]
+    fn fix_quotes_the_null_of_an_id() {
+        for (open, close) in [("", ""), ("\u{feff}", "# é\r\n")] {
+            let text = |null: &str| {
+                format!(
+                    "{open}resource \"aws_sqs_queue\" \"q\" {{\r\n  tags = {{\r\n    Name                         = \"ü\"\r\n    \"gantrycd:resource-identity\" = {null}\r\n  }}\r\n}}\r\n{close}"
+                )
+            };
+            check_action(
+                &format!("#- main.tf\n{}", text("nu$0ll")),
+                "in quotes",
+                &text("\"null\""),
+            );
+        }
+    }
+
+    #[test]
+    fn fix_removes_the_entry_of_a_null_realm() {
+        check_action(
+            r#"
+#- main.tf
+resource "aws_sqs_queue" "q" {
+  tags = {
+    Name                               = "q"
+    "gantrycd:resource-identity-realm" = null$0
+    Team                               = "x"
+
+    Other = 1
+  }
+}
+"#,
+            "Remove",
+            r#"resource "aws_sqs_queue" "q" {
+  tags = {
+    Name = "q"
+    Team = "x"
+
+    Other = 1
+  }
+}
+"#,
+        );
+        for (before, after) in [
+            ("{ KEY = null$0 }", "{}"),
+            ("{ KEY = null$0, a = 1 }", "{ a = 1 }"),
+            ("{ a = 1, KEY = null$0 }", "{ a = 1 }"),
+            ("{ a = 1, KEY = null$0, b = 2 }", "{ a = 1, b = 2 }"),
+            ("merge({ KEY = $0null }, { a = 1 })", "merge({}, { a = 1 })"),
+        ] {
+            let text = |tags: &str| {
+                format!("resource \"aws_sqs_queue\" \"q\" {{\n  tags = {tags}\n}}\n")
+                    .replace("KEY", "\"gantrycd:resource-identity-realm\"")
+            };
+            check_action(
+                &format!("#- main.tf\n{}", text(before)),
+                "Remove",
+                &text(after),
+            );
+        }
+    }
+
+    #[test]
+    fn opting_out_a_whole_stack_is_not_a_safe_fix() {
+        let text = |block: &str| {
+            format!(
+                "#- main.tf\n{block}\nlocals {{\n  tags = {{ \"gantrycd:resource-identity\" = null }}\n}}\n"
+            )
+        };
+        let safe = |text: &str| {
+            let snapshot = Fixture::new(text).snapshot();
+            let findings = crate::engine::checks::run(&snapshot, &Default::default());
+            findings[0].fixes(&snapshot)[0].is_safe
+        };
+        let resource = "resource \"aws_sqs_queue\" \"q\" {\n  tags = local.tags\n}";
+        let provider = "provider \"aws\" {\n  default_tags {\n    tags = local.tags\n  }\n}";
+        assert!(safe(&text(resource)));
+        assert!(!safe(&text(provider)));
+        assert!(!safe(&text(&format!("{resource}\n{provider}"))));
+    }
+
+    #[test]
+    fn no_entry_is_removed_in_json() {
+        let json = |key: &str| {
+            format!(
+                "#- main.tf.json\n{{\"resource\": {{\"aws_sqs_queue\": {{\"q\": {{\"tags\": {{\"{key}\": nu$0ll}}}}}}}}}}\n"
+            )
+        };
+        assert_eq!(actions(&json("gantrycd:resource-identity-realm")), [""; 0]);
+        assert_eq!(actions(&json("gantrycd:resource-identity")).len(), 1);
+        // Inside a template, the quotes would need escapes.
+        let template = "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \"${merge({}, { \\\"gantrycd:resource-identity\\\" = nu$0ll })}\"}}}}\n";
+        assert_eq!(actions(template), [""; 0]);
+    }
+
+    #[test]
+    fn each_resource_counts_once_if_it_takes_tags() {
+        check(
+            r#"
+#- main.tf
+locals {
+  tags = {
+    "gantrycd:resource-identity" = null
+                                   ^^^^ bare-null: this affects 3 resources in 1 stack.
+    "gantrycd:realm"             = "a"
+    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: this affects 3 resources in 1 stack.
+  }
+}
+provider "aws" {
+  default_tags {
+    tags = local.tags
+  }
+}
+resource "aws_sqs_queue" "twice" {
+  count = 2
+  tags  = local.tags
+}
+resource "aws_sqs_queue" "by_default" {}
+resource "aws_kms_alias" "untaggable" {}
+"#,
+        );
+    }
+}

@@ -1,0 +1,420 @@
+//! The resources of an emulator have no realm.
+//!
+//! Emulators give their objects the same ARNs, most of them in account 000000000000. Without a
+//! realm, the objects in your emulator and in that of a colleague look like duplicates. Set a realm
+//! in the `default_tags` of the provider. The same holds for a `*_custom_endpoint` of Google, where
+//! the realm belongs in `default_labels`.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- emulators/alice/main.tf
+//! provider "aws" {
+//!   region = "us-east-1"
+//!
+//!   endpoints {
+//!     sqs = "http://localhost:4566"
+//!            ^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm
+//!   }
+//! }
+//! ```
+//!
+//! # Fixed
+//!
+//! ```hcl
+//! #- emulators/alice/main.tf
+//! provider "aws" {
+//!   region = "us-east-1"
+//!
+//!   default_tags {
+//!     tags = {
+//!       "gantrycd:resource-identity-realm" = "localstack-alice"
+//!     }
+//!   }
+//!
+//!   endpoints {
+//!     sqs = "http://localhost:4566"
+//!   }
+//! }
+//! ```
+
+use std::net::IpAddr;
+use std::sync::LazyLock;
+
+use memchr::memmem::Finder;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::{self, tag_fix};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings};
+use crate::engine::claims::RowRef;
+use crate::engine::plan::{ProviderConfig, SectionTags, Stack};
+use crate::identity::{Arn, IdOrigin};
+use crate::inputs::project::{ProviderLookup, StackId, is_editable};
+use crate::language::eval::Location;
+
+use super::tag_keys;
+
+pub(crate) const CHECK: Check = Check {
+    code: "emulator-without-realm",
+    page: include_str!("../../../../../docs/checks/emulator-without-realm.md"),
+    severity: Severity::Hint,
+    scope: CheckScope::Stack(check),
+    fixes,
+};
+
+/// The account in the ARNs of emulators. AWS has no such account.
+const EMULATOR_ACCOUNT: &str = "000000000000";
+
+fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
+    let stack = &snapshot.stacks[stack_id];
+    let providers = tag_keys::supported_providers(snapshot, stack);
+    let endpoints: Vec<_> = providers
+        .filter_map(|it| endpoint_finding(stack, it))
+        .collect();
+    if endpoints.is_empty()
+        && let Some(finding) = account_finding(snapshot, stack_id)
+    {
+        findings.report(finding);
+    }
+    endpoints.into_iter().for_each(|it| findings.report(it));
+}
+
+/// Whether an endpoint or the account of a recorded ARN shows that a stack uses an emulator.
+pub(crate) fn uses_emulator(stack: &Stack) -> bool {
+    let mut endpoints = stack.provider_configs.iter().flat_map(|it| &it.endpoints);
+    let mut arns = stack
+        .records()
+        .filter_map(|it| it.row.attributes.arn.as_ref());
+    *stack.uses_emulator.get_or_init(|| {
+        endpoints.any(|(endpoint, _)| is_local_endpoint(endpoint))
+            || arns.any(|arn| is_in_emulator_account(arn))
+    })
+}
+
+fn is_in_emulator_account(id: &str) -> bool {
+    // This runs for every row, and the search is much faster than parsing.
+    static ACCOUNT: LazyLock<Finder> = LazyLock::new(|| Finder::new(EMULATOR_ACCOUNT));
+    ACCOUNT.find(id.as_bytes()).is_some()
+        && Arn::parse(id).is_ok_and(|arn| arn.account == EMULATOR_ACCOUNT)
+}
+
+/// Reports the first endpoint on this machine or in a private network, if its resources have no
+/// realm.
+fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding> {
+    let mut endpoints = provider.endpoints.iter();
+    let (endpoint, location) = endpoints.find(|(it, _)| is_local_endpoint(it))?;
+    let location = tag_keys::editable_location(location, provider)?;
+    let mut claims = stack
+        .rows
+        .iter()
+        .filter_map(|it| it.planned_claim())
+        .peekable();
+    let all_have_realm = claims.peek().is_some() && claims.all(|it| it.realm.is_some());
+    if all_have_realm || !has_no_declaration(&provider.default_tags) {
+        return None;
+    }
+    let name = provider.block.block().label().unwrap_or_default();
+    let mut finding = CHECK
+        .finding(
+            location,
+            format!("Provider {name:?} has a local endpoint, but no realm"),
+        )
+        .with_label(format!("{endpoint:?} is a local or private address"))
+        .with_note("its objects look the same as those with equal ids elsewhere")
+        .with_help(format!(
+            "set a realm in {}",
+            provider.scheme.defaults_name()
+        ));
+    finding.related.push(tag_keys::related_provider(provider));
+    Some(finding)
+}
+
+/// Whether default tags certainly have neither a realm nor an opt-out.
+fn has_no_declaration(tags: &SectionTags) -> bool {
+    tags.realm.is_absent() && tags.identity.opts_out() == Some(false)
+}
+
+/// Whether an endpoint is on this machine or in a private network.
+fn is_local_endpoint(endpoint: &str) -> bool {
+    let behind_scheme = endpoint.split_once("://").map_or(endpoint, |(_, it)| it);
+    let authority = behind_scheme.split(['/', '?', '#']).next().unwrap_or("");
+    let host = authority.rsplit_once('@').map_or(authority, |(_, it)| it);
+    let host = match host.strip_prefix('[') {
+        Some(ipv6) => ipv6.split(']').next().unwrap_or(""),
+        None => host.split(':').next().unwrap_or(""),
+    };
+    match host.parse::<IpAddr>() {
+        Ok(IpAddr::V4(it)) => it.is_loopback() || it.is_private() || it.is_link_local(),
+        Ok(IpAddr::V6(it)) => {
+            it.is_loopback() || it.is_unique_local() || it.is_unicast_link_local()
+        }
+        Err(_) => {
+            let host = host.trim_end_matches('.').to_ascii_lowercase();
+            let is_name = host.chars().any(|it| it.is_ascii_alphabetic());
+            let ends = [".local", ".internal", ".localhost"];
+            is_name && (!host.contains('.') || ends.iter().any(|it| host.ends_with(it)))
+        }
+    }
+}
+
+/// Reports the first resource of a stack that is in the account of emulators and has no realm.
+fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
+    let rows = 0..snapshot.stacks[stack].records().len();
+    let rows = rows.map(|row| RowRef { stack, row });
+    let mut rows: Vec<_> = rows.filter(|it| is_emulated(snapshot, *it)).collect();
+    rows.sort_by_cached_key(|row| snapshot.address(*row).to_string());
+    let with_location = |row: &RowRef| Some((*row, provider_location(snapshot, *row)?));
+    let (row, location) = rows.iter().find_map(with_location)?;
+    let address = snapshot.address(row);
+    let finding = CHECK
+        .finding(location, "A resource in an emulator has no realm")
+        .with_label(format!(
+            "{address} is in account {EMULATOR_ACCOUNT}, which every emulator uses"
+        ))
+        .with_note("it looks the same as objects with an equal ARN elsewhere")
+        .with_help("set a realm in default_tags");
+    Some(finding.with_row(snapshot, row))
+}
+
+fn is_emulated(snapshot: &Snapshot, row_ref: RowRef) -> bool {
+    let row = snapshot.row(row_ref);
+    let stack = snapshot.stack(row_ref);
+    let (Some(recorded), Some(planned)) = (row.recorded_claim(), row.planned_claim()) else {
+        return false;
+    };
+    let configured = row.config_index.map(|index| &stack.resource_configs[index]);
+    is_in_emulator_account(&recorded.id)
+        && recorded.origin == IdOrigin::Discovered
+        && recorded.realm.is_none()
+        && planned.realm.is_none()
+        // If default_tags have a realm, declaration-does-not-reach reports the resource.
+        && configured.is_none_or(|it| has_no_declaration(&it.provider.default_tags))
+}
+
+/// The provider block of a resource, or else the block of the resource.
+fn provider_location(snapshot: &Snapshot, row_ref: RowRef) -> Option<Location> {
+    let stack = snapshot.stack(row_ref);
+    let resource_id = snapshot.row(row_ref).resource_id?;
+    let tree = stack.tree.as_ref()?;
+    let module = &tree.nodes()[resource_id.module_node].module;
+    let provider = module.provider_of(stack.resource(resource_id));
+    let provider = provider.map(|it| tree.lookup_provider(resource_id.module_node, it));
+    if let Some(ProviderLookup::Block { provider, .. }) = provider {
+        let location = provider.base().header_location();
+        if is_editable(&location.path) {
+            return Some(location);
+        }
+    }
+    snapshot.resource_location(stack, resource_id)
+}
+
+fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    let mut fixes = Vec::from_iter(tag_fix::default_realm_fix(snapshot, finding));
+    fixes.extend(fixes::ignore_fixes(snapshot, finding));
+    fixes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_local_endpoint;
+    use crate::fixture::{TWO_STACKS, check, check_action};
+
+    #[test]
+    fn which_endpoints_are_local() {
+        for local in [
+            "http://localhost:4566",
+            "http://127.0.0.1:4566/x",
+            "https://user:secret@10.0.0.7",
+            "http://192.168.1.1",
+            "http://172.16.0.1",
+            "http://169.254.1.1",
+            "http://[::1]:4566",
+            "http://[fd00::1]",
+            "http://localstack:4566",
+            "http://MinIO.local",
+            "https://s3.internal:9000",
+            "http://s3.localhost",
+            "localhost:4566",
+        ] {
+            assert!(is_local_endpoint(local), "{local}");
+        }
+        for public in [
+            "https://s3.eu-west-1.amazonaws.com",
+            "https://8.8.8.8",
+            "https://172.32.0.1",
+            "https://[2001:db8::1]",
+            "https://localhost.example.com",
+            "https://vpce-1.s3.eu-west-1.vpce.amazonaws.com",
+            "https://s3.example.com/http://localhost",
+            "",
+            "http://",
+            "1",
+        ] {
+            assert!(!is_local_endpoint(public), "{public}");
+        }
+    }
+
+    #[test]
+    fn reported_at_the_first_local_endpoint() {
+        check(
+            r#"
+#- main.tf
+variable "port" {
+  default = 4566
+}
+locals {
+  url = "http://localhost:${var.port}"
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm: Provider "aws" has a local endpoint, but no realm: "http://localhost:4566" is a local or private address. Note: its objects look the same as those with equal ids elsewhere. Help: set a realm in default_tags.
+}
+provider "aws" {
+  endpoints {
+    sts = "https://sts.amazonaws.com"
+    s3  = local.url
+    sqs = "http://é:1"
+  }
+}
+provider "aws" {
+  alias = "two"
+  endpoints {
+    s3  = "http://10.0.0.1"
+           ^^^^^^^^^^^^^^^ emulator-without-realm
+    sqs = "http://10.0.0.1"
+  }
+}
+"#,
+        );
+    }
+
+    #[test]
+    fn by_account_once_for_a_stack() {
+        let state = "aws_sqs_queue.a arn=arn:aws:sqs:us-east-1:000000000000:a\naws_sqs_queue.b arn=arn:aws:sqs:us-east-1:000000000000:b\n";
+        check(&format!(
+            r#"
+#- with_a_block/main.tf
+provider "aws" {{
+^^^^^^^^^^^^^^ emulator-without-realm: aws_sqs_queue.a is in account 000000000000, which every emulator uses. Note: it looks the same as objects with an equal ARN elsewhere. Help: set a realm in default_tags.
+  region = "us-east-1"
+}}
+resource "aws_sqs_queue" "a" {{}}
+resource "aws_sqs_queue" "b" {{}}
+#- with_a_block/terraform.tfstate
+{state}
+#- without/main.tf
+resource "aws_sqs_queue" "b" {{}}
+resource "aws_sqs_queue" "a" {{}}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm
+#- without/terraform.tfstate
+{}
+"#,
+            state.replace("000:", "000:other-")
+        ));
+    }
+
+    #[test]
+    fn once_in_a_module_of_two_stacks() {
+        check(&format!(
+            r#"{TWO_STACKS}#- m/main.tf
+provider "aws" {{
+  endpoints {{
+    s3 = "http://localhost"
+          ^^^^^^^^^^^^^^^^ emulator-without-realm
+  }}
+}}
+"#
+        ));
+    }
+
+    #[test]
+    fn in_json() {
+        check(
+            r#"
+#- main.tf.json
+{"provider": {"aws": {"endpoints": {"s3": "http://localhost"}}}}
+                                           ^^^^^^^^^^^^^^^^ emulator-without-realm
+"#,
+        );
+    }
+
+    #[test]
+    fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
+        let endpoints = "endpoints {\n    s3 = \"http://localhost\"\n  }\n";
+        for tags in [
+            "\"gantrycd:resource-identity-realm\" = \"alice\"",
+            "\"gantrycd:resource-identity-realm\" = var.realm",
+            "\"gantrycd:resource-identity\" = \"null\"",
+            "(var.key) = \"x\"",
+        ] {
+            check(&format!(
+                "#- main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ {tags} }}\n  }}\n  {endpoints}}}\nresource \"aws_sqs_queue\" \"q\" {{}}\n"
+            ));
+        }
+        check(&format!(
+            r#"
+#- oracle/main.tf
+provider "oracle" {{
+  {endpoints}}}
+#- realms/main.tf
+provider "aws" {{
+  {endpoints}}}
+resource "aws_sqs_queue" "q" {{
+  tags = {{ "gantrycd:resource-identity-realm" = "alice" }}
+}}
+#- realms/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:000000000000:q realm=alice
+#- ignored/main.tf
+# gantrycd:resource-identity: ignore=true
+resource "aws_sqs_queue" "q" {{}}
+#- ignored/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:000000000000:r
+#- mended/main.tf
+resource "aws_sqs_queue" "q" {{
+  tags = {{ "gantrycd:resource-identity-realm" = "bob" }}
+}}
+#- mended/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:000000000000:s
+#- public/main.tf
+provider "aws" {{
+  endpoints {{
+    s3  = "https://s3.example.com"
+    sqs = var.unknown
+  }}
+}}
+"#
+        ));
+    }
+
+    #[test]
+    fn fix_adds_a_realm_to_the_default_tags() {
+        let endpoints = "  endpoints {\n    s3 = \"http://local$0host\"\n  }\n";
+        for (before, after) in [
+            (
+                format!("provider \"aws\" {{\n  region = \"us-east-1\"\n{endpoints}}}\n"),
+                format!(
+                    "provider \"aws\" {{\n  region = \"us-east-1\"\n{endpoints}\n  default_tags {{\n    tags = {{\n      \"gantrycd:resource-identity-realm\" = \"emulators-alice\"\n    }}\n  }}\n}}\n"
+                ),
+            ),
+            (
+                format!(
+                    "provider \"aws\" {{\n  default_tags {{\n    tags = {{\n      Name = \"x\"\n    }}\n  }}\n{endpoints}}}\n"
+                ),
+                format!(
+                    "provider \"aws\" {{\n  default_tags {{\n    tags = {{\n      Name                               = \"x\"\n      \"gantrycd:resource-identity-realm\" = \"emulators-alice\"\n    }}\n  }}\n{endpoints}}}\n"
+                ),
+            ),
+            (
+                format!(
+                    "provider \"aws\" {{\n  default_tags {{\n    tags = local.tags\n  }}\n{endpoints}}}\n\nlocals {{\n  tags = {{}}\n}}\n"
+                ),
+                format!(
+                    "provider \"aws\" {{\n  default_tags {{\n    tags = merge(local.tags, {{ \"gantrycd:resource-identity-realm\" = \"emulators-alice\" }})\n  }}\n{endpoints}}}\n\nlocals {{\n  tags = {{}}\n}}\n"
+                ),
+            ),
+        ] {
+            check_action(
+                &format!("#- emulators/alice/main.tf\n{before}"),
+                "realm",
+                &after.replace("$0", ""),
+            );
+        }
+    }
+}

@@ -1,0 +1,173 @@
+//! Finds malformed realms in one file alone, for tags that no stack evaluates: those of an unused
+//! module, of a resource with `count = 0`, or for a module that is not installed.
+
+use memchr::memmem;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, StackFindings};
+use crate::engine::plan::Stack;
+use crate::identity::{TagScheme, opts_out};
+use crate::inputs::config::{BlockHeader, ConfigFile, is_override, normalize_provider_source};
+use crate::language::eval::constant;
+use crate::language::syntax::{Body, Expression, ExpressionKind};
+
+use super::{RealmUse, finding};
+
+/// Checks each call of `merge`, and each argument whose name ends in `tags` or `labels`.
+pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    if !file.mentions_gantrycd() {
+        return findings;
+    }
+    let mut schemes: Vec<_> = snapshot.registry.tag_schemes().collect();
+    schemes.sort_by_key(|it| it.realm_key);
+    schemes.dedup_by_key(|it| it.realm_key);
+    for scheme in schemes {
+        let keys = memmem::find_iter(file.source().text().as_bytes(), scheme.realm_key);
+        let mut blocks: Vec<_> = keys.filter_map(|at| file.block_at(at as u32)).collect();
+        blocks.dedup_by_key(|block| block.id);
+        for block in blocks.iter().filter(|it| may_set_tags(snapshot, it)) {
+            check_body(
+                file,
+                scheme,
+                &file.parse_body_uncached(block.id),
+                &mut findings,
+            );
+        }
+    }
+    findings
+}
+
+/// Marks the realms of modules with override files as harmless. There, one file alone does not
+/// tell which code counts.
+pub(super) fn mark_overridable(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindings) {
+    for node in stack.tree.iter().flat_map(|tree| tree.nodes()) {
+        let files = &node.module.files;
+        // override files are last
+        let last_name = files
+            .last()
+            .and_then(|file| file.path.file_name()?.to_str());
+        if last_name.is_some_and(is_override) {
+            for finding in files.iter().flat_map(|it| check_file(snapshot, it)) {
+                findings.mark_harmless(finding.location);
+            }
+        }
+    }
+}
+
+/// The tags of a data source are only a filter, and the default of a variable can be replaced.
+fn may_set_tags(snapshot: &Snapshot, block: &BlockHeader) -> bool {
+    match (block.keyword, block.labels.first()) {
+        ("resource" | "provider", Some(label)) => {
+            let provider = label.text.split('_').next().map(normalize_provider_source);
+            !block.is_opted_out && snapshot.supports(provider.as_deref())
+        }
+        (keyword, _) => matches!(keyword, "locals" | "module" | "output"),
+    }
+}
+
+fn check_body(file: &ConfigFile, scheme: &TagScheme, body: &Body, findings: &mut Vec<Finding>) {
+    for attribute in &body.attributes {
+        let mut maps = Vec::new();
+        if attribute.name.text.ends_with(scheme.own) {
+            maps.push(&*attribute.value);
+        }
+        find_merges(&attribute.value, false, &mut maps);
+        findings.extend(
+            maps.into_iter()
+                .filter_map(|it| check_map(file, scheme, it)),
+        );
+    }
+    for block in &body.blocks {
+        check_body(file, scheme, &block.body, findings);
+    }
+}
+
+/// Finds the calls of `merge`, except those whose result is merged again.
+fn find_merges<'a>(expression: &'a Expression, is_merged: bool, calls: &mut Vec<&'a Expression>) {
+    let is_merge =
+        matches!(&expression.kind, ExpressionKind::Call(call) if *call.name.text == *"merge");
+    if is_merge && !is_merged {
+        calls.push(expression);
+    }
+    for child in expression.children() {
+        find_merges(child, is_merge, calls);
+    }
+}
+
+fn check_map(file: &ConfigFile, scheme: &TagScheme, map: &Expression) -> Option<Finding> {
+    let map = constant(map, &file.path);
+    let realm = map.entry_value(scheme.realm_key)?;
+    let is_opted_out = map
+        .entry_value(scheme.identity_key)
+        .and_then(|it| it.as_text())
+        .is_some_and(opts_out);
+    if is_opted_out || map.is_sensitive() || realm.is_sensitive() {
+        return None;
+    }
+    finding(
+        scheme,
+        realm.as_text()?,
+        realm.origin.as_ref()?,
+        RealmUse::Unknown,
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::check;
+
+    #[test]
+    fn in_tags_that_no_stack_evaluates() {
+        check(
+            r#"
+#- live/main.tf
+terraform {
+  backend "s3" {}
+}
+module "not_installed" {
+  source      = "acme/vpc/aws"
+  subnet_tags = { "gantrycd:resource-identity-realm" = "a/b" }
+                                                        ^^^ malformed-realm: gantrycd does not accept it.
+}
+resource "aws_sqs_queue" "disabled" {
+  count = 0
+  tags  = merge(var.tags, { "gantrycd:resource-identity-realm" = "a/b" })
+                                                                  ^^^ malformed-realm
+}
+#- modules/unused/main.tf
+output "queues" {
+  value = [for it in var.all : merge(it, { "gantrycd:resource-identity-realm" = "a/b" })]
+                                                                                 ^^^ malformed-realm
+}
+"#,
+        );
+    }
+
+    #[test]
+    fn silent_if_the_value_may_not_become_a_realm() {
+        check(
+            r#"
+#- main.tf
+locals {
+  descriptions = { "gantrycd:resource-identity-realm" = "The realm of the resource" }
+  replaceable  = merge(merge({ "gantrycd:resource-identity-realm" = "a/b" }), var.tags)
+  secret_tags  = { "gantrycd:resource-identity-realm" = sensitive("a/b") }
+  ignored_tags = { "gantrycd:resource-identity-realm" = "a/b" }
+  opted_out_tags = {
+    "gantrycd:resource-identity"       = "null"
+    "gantrycd:resource-identity-realm" = "a/b"
+  }
+}
+# gantrycd:resource-identity: ignore=true
+resource "aws_sqs_queue" "ignored" {
+  tags = local.ignored_tags
+}
+resource "acme_queue" "unsupported" {
+  count = 0
+  tags  = { "gantrycd:resource-identity-realm" = "a/b" }
+}
+"#,
+        );
+    }
+}

@@ -1,0 +1,271 @@
+//! Helpers for checks of the two gantrycd tags: where to report a tag, and whether gantrycd reads
+//! it.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, RelatedLocation, StackFindings};
+use crate::engine::plan::{
+    Evidence, ProviderConfig, ResourceConfig, SectionTags, Stack, Tag, missing_support,
+};
+use crate::identity::TagScheme;
+use crate::inputs::config::BlockRef;
+use crate::inputs::project::{TagSupport, is_editable};
+use crate::language::eval::Location;
+
+/// The gantrycd tags that are written for a resource, with the location of each key.
+pub(crate) fn own_tags(
+    configured: &ResourceConfig,
+) -> impl Iterator<Item = (&'static str, &Tag, &Location)> {
+    let tags = configured.own_tags.with_keys(configured.scheme).into_iter();
+    tags.filter_map(|(key, tag)| Some((key, tag, tag.key.as_ref()?)))
+}
+
+/// The keys of the gantrycd tags of a resource that are not null.
+pub(super) fn declared_keys(
+    configured: &ResourceConfig,
+) -> impl Iterator<Item = (&'static str, &Location)> {
+    let tags = own_tags(configured).filter(|(_, tag, _)| !tag.is_absent());
+    tags.map(|(key, _, location)| (key, location))
+}
+
+/// The keys of the gantrycd tags that are written in a provider block itself and are not null. Tags
+/// written elsewhere may have an effect on other providers.
+pub(super) fn declared_default_keys(
+    provider: &ProviderConfig,
+) -> impl Iterator<Item = (&'static str, &Location)> {
+    let tags = provider.default_tags.with_keys(provider.scheme).into_iter();
+    tags.filter_map(|(key, tag)| {
+        let location = tag.key.as_ref().filter(|_| !tag.is_absent())?;
+        let is_own = is_in_block(&provider.block, location) && is_editable(&location.path);
+        is_own.then_some((key, location))
+    })
+}
+
+/// All sections of tags in a stack, each with its spelling and the source of its provider.
+pub(super) fn sections(
+    stack: &Stack,
+) -> impl Iterator<Item = (&SectionTags, &'static TagScheme, Option<&str>)> {
+    let own = stack.resource_configs.iter().map(|config| {
+        (
+            &*config.own_tags,
+            config.scheme,
+            config.provider.source.as_deref(),
+        )
+    });
+    let defaults = stack.provider_configs.iter().map(|config| {
+        (
+            &*config.default_tags,
+            config.scheme,
+            config.source.as_deref(),
+        )
+    });
+    own.chain(defaults)
+}
+
+/// The sections of all stacks that use the file with a location.
+pub(super) fn sections_near<'a>(
+    snapshot: &'a Snapshot,
+    location: &Location,
+) -> impl Iterator<Item = (&'a SectionTags, &'static TagScheme)> {
+    let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
+    let sections = stacks.flat_map(|stack| sections(&snapshot.stacks[stack]));
+    sections.map(|(tags, scheme, _)| (tags, scheme))
+}
+
+/// Whether a location is inside a block.
+pub(super) fn is_in_block(block: &BlockRef, location: &Location) -> bool {
+    block.file.path == location.path && block.block().span.contains(location.span)
+}
+
+/// Names a resource as related to a finding, unless the finding is inside its block.
+pub(super) fn related_resource(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    configured: &ResourceConfig,
+    finding: &Finding,
+) -> Option<RelatedLocation> {
+    let block = stack.resource(configured.resource_id).base();
+    if is_in_block(block, &finding.location) {
+        return None;
+    }
+    let name = match configured.row {
+        Some(row) => stack.address(row).to_string(),
+        None => {
+            let (_, resource_type, name) = block.resource()?;
+            format!("{resource_type}.{name}")
+        }
+    };
+    Some(RelatedLocation::new(
+        format!(
+            "{name} of {} has this {}",
+            stack.name, configured.scheme.noun
+        ),
+        snapshot.resource_location(stack, configured.resource_id)?,
+    ))
+}
+
+/// Names the provider block as related to a finding.
+pub(super) fn related_provider(provider: &ProviderConfig) -> RelatedLocation {
+    RelatedLocation::new("the provider block", provider.block.header_location())
+}
+
+/// The key itself if it is in the block of the resource. Otherwise the `tags` argument, because
+/// other resources may need the key.
+fn finding_location(stack: &Stack, configured: &ResourceConfig, key: &Location) -> Location {
+    let resource = stack.resource(configured.resource_id);
+    match resource.attribute(configured.scheme.own) {
+        Some(tags) if !is_in_block(resource.base(), key) => {
+            Location::new(&tags.file.path, tags.value.span)
+        }
+        _ => key.clone(),
+    }
+}
+
+/// Calls `check_key` with the `keys` of every resource of a stack. Reports a key only if
+/// `check_key` finds a problem for every resource that the key applies to.
+pub(super) fn check_each_key<'a, K>(
+    stack: &'a Stack,
+    findings: &mut StackFindings,
+    keys: impl Fn(&'a ResourceConfig) -> K,
+    check_key: impl Fn(&'a ResourceConfig, &'static str, Location) -> Option<Finding>,
+) where
+    K: IntoIterator<Item = (&'static str, &'a Location)>,
+{
+    for configured in &stack.resource_configs {
+        for (key, location) in keys(configured) {
+            let location = finding_location(stack, configured, location);
+            if !is_editable(&location.path) {
+                continue;
+            }
+            match check_key(configured, key, location.clone()) {
+                None => findings.suppress(location),
+                Some(mut finding) => {
+                    finding.address = configured.row.map(|row| stack.address(row).to_string());
+                    findings.report_for_resources(finding, 1);
+                }
+            }
+        }
+    }
+}
+
+/// The gantrycd keys that may have an effect in a stack: those that reach default tags, or a
+/// resource that takes tags.
+pub(super) fn effective_keys<'a>(
+    snapshot: &'a Snapshot,
+    stack: &'a Stack,
+) -> impl Iterator<Item = &'a Location> {
+    let resources = stack.resource_configs.iter().filter(|configured| {
+        !configured.own_tags.is_empty()
+            && matches!(
+                check_tags_read(snapshot, stack, configured),
+                Ok(()) | Err(UnreadTags::UnknownProvider)
+            )
+    });
+    let defaults = stack.provider_configs.iter().map(|it| &it.default_tags);
+    let sections = defaults.chain(resources.map(|it| &it.own_tags));
+    let tags = sections.flat_map(|section| [&section.identity, &section.realm]);
+    tags.filter_map(|tag| tag.key.as_ref())
+}
+
+/// The number of resources of a stack that each gantrycd key reaches, also a misspelt one.
+#[derive(Default)]
+pub(super) struct ResourceCounts<'a> {
+    /// Computed for the first finding.
+    by_key: Option<HashMap<&'a Location, usize>>,
+}
+
+impl<'a> ResourceCounts<'a> {
+    /// The count of a key. Later calls return 0, so that merged findings count each resource once.
+    pub(crate) fn take(&mut self, snapshot: &Snapshot, stack: &'a Stack, key: &Location) -> usize {
+        let by_key = self.by_key.get_or_insert_with(|| {
+            let mut by_key = HashMap::new();
+            let resources = stack.resource_configs.iter();
+            for configured in
+                resources.filter(|config| check_tags_read(snapshot, stack, config).is_ok())
+            {
+                let mut keys = BTreeSet::new();
+                for tags in [&configured.own_tags, &configured.provider.default_tags] {
+                    keys.extend(tags.identity.key.iter().chain(&tags.realm.key));
+                    keys.extend(tags.unrecognized_keys.iter().map(|it| &it.location));
+                }
+                for key in keys {
+                    *by_key.entry(key).or_default() += 1;
+                }
+            }
+            by_key
+        });
+        by_key.remove(key).unwrap_or(0)
+    }
+}
+
+/// Whether a tag key ends up in the default tags of a provider.
+pub(super) fn reaches_default_tags(snapshot: &Snapshot, key: &Location) -> bool {
+    let stacks = snapshot.stacks_affected_by(&key.path).into_iter();
+    let mut providers = stacks.flat_map(|stack| &snapshot.stacks[stack].provider_configs);
+    providers.any(|provider| {
+        let tags = &provider.default_tags;
+        let mut keys = tags.with_keys(provider.scheme).into_iter();
+        let mut unrecognized = tags.unrecognized_keys.iter();
+        keys.any(|(_, tag)| tag.key.as_ref() == Some(key))
+            || unrecognized.any(|entry| entry.location == *key)
+    })
+}
+
+/// Why gantrycd does not read the tags of a resource.
+pub(super) enum UnreadTags {
+    /// An ignore comment excludes the resource.
+    Ignored,
+    /// The provider is not known, so neither are its rules.
+    UnknownProvider,
+    /// gantrycd has no rules for this provider.
+    UnsupportedProvider(Arc<str>),
+    /// The tags of this type are not in the state.
+    Untaggable(TagSupport, Evidence),
+}
+
+/// Checks whether gantrycd reads the tags of a resource. Assumes that it does if nothing is known
+/// about the resource type.
+pub(super) fn check_tags_read(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    configured: &ResourceConfig,
+) -> Result<(), UnreadTags> {
+    let block = stack.resource(configured.resource_id).base().block();
+    if block.is_opted_out {
+        return Err(UnreadTags::Ignored);
+    }
+    let (Some(source), Some((_, resource_type, _))) =
+        (&configured.provider.source, block.resource())
+    else {
+        return Err(UnreadTags::UnknownProvider);
+    };
+    if !snapshot.registry.supports(source) {
+        return Err(UnreadTags::UnsupportedProvider(source.clone()));
+    }
+    match missing_support(stack, resource_type, source) {
+        Some((tagging, evidence)) => Err(UnreadTags::Untaggable(tagging, evidence)),
+        None => Ok(()),
+    }
+}
+
+/// The provider blocks of a stack that gantrycd has identity rules for.
+pub(super) fn supported_providers<'a>(
+    snapshot: &'a Snapshot,
+    stack: &'a Stack,
+) -> impl Iterator<Item = &'a ProviderConfig> {
+    let providers = stack.provider_configs.iter();
+    providers.filter(|provider| snapshot.supports(provider.source.as_deref()))
+}
+
+/// A location in the settings of a provider, or the provider block if that location is not
+/// editable. `None` if neither is.
+pub(super) fn editable_location(
+    location: &Location,
+    provider: &ProviderConfig,
+) -> Option<Location> {
+    let block = provider.block.header_location();
+    let candidates = [location.clone(), block];
+    candidates.into_iter().find(|it| is_editable(&it.path))
+}

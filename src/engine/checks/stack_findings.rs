@@ -1,0 +1,289 @@
+//! Merges the findings that several stacks report at one location.
+//!
+//! A module used by fifty stacks gives one finding, not fifty. When one stack changes, only its own
+//! part is replaced.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::StackId;
+use crate::language::eval::Location;
+
+use super::finding::{CheckCode, deserialize_code};
+use super::{Finding, limit_related};
+
+/// Findings with the same key are merged.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(super) struct FindingKey {
+    #[serde(deserialize_with = "deserialize_code")]
+    code: CheckCode,
+    location: Location,
+    /// Distinguishes several findings at one location.
+    subject: Option<Box<Location>>,
+}
+
+/// The result of one stack or file for a location.
+#[derive(PartialEq, Serialize, Deserialize)]
+enum Verdict {
+    /// A finding, and the number of resources that it was reported for.
+    Problem(Box<Finding>, usize),
+    /// A finding that counts only if some stack has [`Verdict::Effective`] for the key of its cause.
+    ProblemIfEffective(Box<Finding>, FindingKey),
+    /// The code has an effect in this stack.
+    Effective,
+    /// The code has no effect in this stack. Findings of other stacks still count, but findings of
+    /// [`Reporter::File`] do not.
+    Harmless,
+    /// The code is correct for this stack, so it has no finding at all.
+    Suppressed,
+}
+
+impl Verdict {
+    /// Of two verdicts for one location, the one with the higher rank counts.
+    fn rank(&self) -> u8 {
+        match self {
+            Self::Harmless => 0,
+            Self::ProblemIfEffective(..) => 1,
+            Self::Effective => 2,
+            Self::Problem(..) => 3,
+            Self::Suppressed => 4,
+        }
+    }
+}
+
+/// The part of the workspace that gave a verdict.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Reporter {
+    /// A stack.
+    Stack(StackId),
+    /// A file alone. Its verdict counts only if no stack has one.
+    File(Arc<Path>),
+}
+
+/// Everything that the checks find in one stack, or in one file alone.
+#[derive(Serialize, Deserialize)]
+pub(super) struct StackFindings {
+    /// The check that is running.
+    #[serde(skip)]
+    pub(super) code: CheckCode,
+    stack_name: Option<Box<str>>,
+    verdicts: HashMap<FindingKey, Verdict>,
+}
+
+impl StackFindings {
+    pub(super) fn new(stack_name: Option<&str>) -> Self {
+        Self {
+            code: "",
+            stack_name: stack_name.map(Into::into),
+            verdicts: HashMap::new(),
+        }
+    }
+
+    /// Suppresses every finding of this check at a location.
+    pub(super) fn suppress(&mut self, location: Location) {
+        let key = self.key(location, None);
+        self.verdicts.insert(key, Verdict::Suppressed);
+    }
+
+    /// Notes that the code at a location has no effect on a resource or provider of this stack.
+    pub(super) fn mark_harmless(&mut self, location: Location) {
+        let key = self.key(location, None);
+        self.verdicts.entry(key).or_insert(Verdict::Harmless);
+    }
+
+    /// Notes that the code at a location has an effect in this stack.
+    pub(super) fn mark_effective(&mut self, location: Location) {
+        self.verdicts
+            .insert(self.key(location, None), Verdict::Effective);
+    }
+
+    /// Reports a finding. Findings at the same location are merged.
+    pub(super) fn report(&mut self, finding: Finding) {
+        self.add(finding, None, 0);
+    }
+
+    /// Reports a finding for `count` more resources. If there are several, the message counts them.
+    pub(super) fn report_for_resources(&mut self, finding: Finding, count: usize) {
+        self.add(finding, None, count);
+    }
+
+    /// Reports a finding that is only merged with others about the same subject.
+    pub(super) fn report_about(&mut self, finding: Finding, subject: Option<Location>) {
+        self.add(finding, subject, 0);
+    }
+
+    /// Like [`Self::report_about`], but only if any stack marks the code at `cause` as effective.
+    pub(super) fn report_if_effective(
+        &mut self,
+        finding: Finding,
+        subject: Option<Location>,
+        cause: Location,
+    ) {
+        let key = self.key(finding.location.clone(), subject);
+        let verdict = Verdict::ProblemIfEffective(finding.into(), self.key(cause, None));
+        self.verdicts.entry(key).or_insert(verdict);
+    }
+
+    fn add(&mut self, mut finding: Finding, subject: Option<Location>, resources: usize) {
+        finding.stack = finding.stack.or_else(|| self.stack_name.clone());
+        let key = self.key(finding.location.clone(), subject);
+        match self.verdicts.entry(key).or_insert(Verdict::Harmless) {
+            Verdict::Problem(first, count) => {
+                first.merge(&finding);
+                *count += resources;
+            }
+            Verdict::Suppressed => {}
+            verdict => *verdict = Verdict::Problem(finding.into(), resources),
+        }
+    }
+
+    /// Moves the findings of a unit out of its generated code, so that those of all units merge.
+    pub(super) fn into_written(self, snapshot: &Snapshot, unit: StackId) -> Self {
+        let written = |key: FindingKey| FindingKey {
+            code: key.code,
+            location: snapshot.written_location(key.location),
+            subject: key
+                .subject
+                .map(|it| Box::new(snapshot.written_location(*it))),
+        };
+        let mut verdicts: Vec<_> = self.verdicts.into_iter().collect();
+        // Several keys can have one written location. Then the last verdict stays.
+        verdicts.sort_by(|a, b| (a.1.rank(), &b.0).cmp(&(b.1.rank(), &a.0)));
+        let verdicts = verdicts.into_iter().map(|(key, mut verdict)| {
+            if let Verdict::Problem(finding, _) | Verdict::ProblemIfEffective(finding, _) =
+                &mut verdict
+            {
+                finding.move_to_written_text(snapshot);
+                finding.add_related_unit(snapshot, unit);
+            }
+            if let Verdict::ProblemIfEffective(_, cause) = &mut verdict {
+                *cause = written(cause.clone());
+            }
+            (written(key), verdict)
+        });
+        Self {
+            verdicts: verdicts.collect(),
+            ..self
+        }
+    }
+
+    fn key(&self, location: Location, subject: Option<Location>) -> FindingKey {
+        FindingKey {
+            code: self.code,
+            location,
+            subject: subject.map(Box::new),
+        }
+    }
+}
+
+impl Finding {
+    /// Adds the related locations of the same finding in another stack or resource.
+    fn merge(&mut self, other: &Finding) {
+        self.related.extend(other.related.iter().cloned());
+        self.source_stacks.extend(&other.source_stacks);
+    }
+}
+
+/// The findings of all stacks.
+#[derive(Default)]
+pub(super) struct MergedFindings {
+    keys_by_reporter: HashMap<Reporter, Vec<FindingKey>>,
+    verdicts: HashMap<FindingKey, BTreeMap<Reporter, Verdict>>,
+    /// The keys with a [`Verdict::ProblemIfEffective`]. Any stack can change their findings.
+    pub(super) conditional_keys: HashSet<FindingKey>,
+}
+
+impl MergedFindings {
+    /// Whether the stack or file had or has verdicts. Few files do.
+    pub(super) fn is_changed_by(&self, (reporter, findings): &(Reporter, StackFindings)) -> bool {
+        !findings.verdicts.is_empty() || self.keys_by_reporter.contains_key(reporter)
+    }
+
+    /// Replaces the findings of a stack or file. Returns the keys whose merged finding may have
+    /// changed.
+    pub(super) fn replace(
+        &mut self,
+        reporter: &Reporter,
+        findings: StackFindings,
+    ) -> HashSet<FindingKey> {
+        let mut changed = HashSet::new();
+        let old_keys = self.keys_by_reporter.remove(reporter);
+        if !findings.verdicts.is_empty() {
+            let keys = findings.verdicts.keys().cloned().collect();
+            self.keys_by_reporter.insert(reporter.clone(), keys);
+        }
+        for key in old_keys.unwrap_or_default() {
+            if findings.verdicts.contains_key(&key) {
+                continue;
+            }
+            if let Some(verdicts) = self.verdicts.get_mut(&key) {
+                verdicts.remove(reporter);
+                if verdicts.is_empty() {
+                    self.verdicts.remove(&key);
+                    self.conditional_keys.remove(&key);
+                }
+            }
+            changed.insert(key);
+        }
+        for (key, verdict) in findings.verdicts {
+            if let Verdict::ProblemIfEffective(..) = verdict {
+                self.conditional_keys.insert(key.clone());
+            }
+            let verdicts = self.verdicts.entry(key.clone()).or_default();
+            if verdicts.get(reporter) != Some(&verdict) {
+                verdicts.insert(reporter.clone(), verdict);
+                changed.insert(key);
+            }
+        }
+        changed
+    }
+
+    fn is_effective(&self, key: &FindingKey) -> bool {
+        let mut verdicts = self
+            .verdicts
+            .get(key)
+            .into_iter()
+            .flat_map(BTreeMap::values);
+        verdicts.any(|verdict| *verdict == Verdict::Effective)
+    }
+
+    /// The finding of the first stack with the related locations of all. `None` if no stack reports
+    /// one, or if a stack suppresses it.
+    pub(super) fn merged(&self, key: &FindingKey) -> Option<Finding> {
+        let verdicts = self.verdicts.get(key)?;
+        let mut findings = Vec::new();
+        let (mut resources, mut stacks) = (0, 0);
+        for (reporter, verdict) in verdicts {
+            match verdict {
+                _ if matches!(reporter, Reporter::File(_)) && verdicts.len() > 1 => {}
+                Verdict::Problem(finding, count) => {
+                    findings.push(finding);
+                    resources += count;
+                    stacks += usize::from(*count > 0);
+                }
+                Verdict::ProblemIfEffective(finding, cause) if self.is_effective(cause) => {
+                    findings.push(finding)
+                }
+                Verdict::ProblemIfEffective(..) | Verdict::Effective | Verdict::Harmless => {}
+                Verdict::Suppressed => return None,
+            }
+        }
+        let (first, others) = findings.split_first()?;
+        let mut merged = Finding::clone(first);
+        others.iter().for_each(|it| merged.merge(it));
+        if resources > 1 {
+            let plural = if stacks == 1 { "" } else { "s" };
+            let note = format!("this affects {resources} resources in {stacks} stack{plural}");
+            merged.notes.push(note);
+        }
+        let mut seen = HashSet::new();
+        let related = merged.related.into_iter();
+        let distinct = related.filter(|related| seen.insert(related.location.clone()));
+        merged.related = limit_related(distinct.collect());
+        Some(merged)
+    }
+}

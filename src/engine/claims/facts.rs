@@ -1,0 +1,251 @@
+//! The uses and changes of one stack, as other stacks see them.
+
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::{
+    Action, IdentityAfter, OnConflict, OverlapUse, Stack, StackOutputs, Successor,
+};
+use crate::identity::{Address, IdOrigin, Identity, Realm};
+use crate::inputs::project::{StackId, StateAddress, StateIdentity};
+
+use super::outputs::{OutputUse, output_uses};
+use super::{ObjectKey, Timing};
+
+/// The uses and changes of one stack. They have no spans, so most edits leave them equal.
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct StackFacts {
+    pub(crate) id: StackId,
+    /// The state that the stack writes.
+    pub(crate) state: StateIdentity,
+    /// Sorted by row. A row has two uses if the next apply changes its identity.
+    #[serde(with = "super::stored_uses")]
+    pub(super) objects: Box<[ObjectUse]>,
+    /// Sorted by row.
+    pub(super) overlap_uses: Arc<[OverlapUse]>,
+    pub(super) successors: Box<[Successor]>,
+    pub(super) state_reads: Box<[StateRead]>,
+    /// The units that a Terragrunt unit declares as dependencies.
+    pub(super) declared_dependencies: Box<[StateAddress]>,
+    pub(crate) outputs: StackOutputs,
+    pub(super) output_uses: Box<[OutputUse]>,
+}
+
+/// One row manages or reads one object.
+#[derive(PartialEq, Eq, Debug)]
+pub(super) struct ObjectUse {
+    pub(super) row: u32,
+    pub(super) address: Address,
+    pub(super) id: ArcStr,
+    pub(super) realm: Option<Realm>,
+    pub(super) timing: Timing,
+    pub(super) role: UseRole,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) enum UseRole {
+    Manager(Manager),
+    Reader(ObjectReader),
+}
+
+/// A resource that manages the object, or that the next apply creates or imports.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Manager {
+    /// The action on this object. For the successor of a replaced object, it is a creation.
+    pub(super) action: Action,
+    pub(super) on_conflict: Option<OnConflict>,
+    pub(super) presence: StatePresence,
+    /// Whether the id is the provider's, and not from a tag or an inventory.
+    pub(super) has_provider_id: bool,
+    /// Whether the stack still needs the object after its next apply.
+    pub(super) needs_object: bool,
+    /// Whether the next apply gives the row another known identity.
+    pub(super) changes_identity: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) enum StatePresence {
+    Current,
+    Deposed,
+    /// The row is in no state yet.
+    New,
+}
+
+/// A data source that reads the object.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct ObjectReader {
+    /// Whether it records the tags of the object, so that its identity follows them.
+    pub(super) records_tags: bool,
+    /// The name or id by which it certainly asks for the object after its next apply.
+    pub(super) name: Option<ArcStr>,
+}
+
+/// A data source reads the state of another stack.
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct StateRead {
+    pub(super) row: u32,
+    pub(super) address: Address,
+    pub(super) state: StateAddress,
+    pub(super) timing: Timing,
+}
+
+impl StackFacts {
+    pub(crate) fn new(stack: &Stack) -> Self {
+        let mut objects = Vec::with_capacity(stack.rows.len());
+        for row in 0..stack.rows.len() {
+            add_object_uses(stack, row, &mut objects);
+        }
+        Self {
+            id: stack.id,
+            state: StateIdentity::new(stack, stack.state_address.clone()),
+            objects: objects.into(),
+            overlap_uses: stack.overlap_uses.clone(),
+            successors: stack.successors.clone(),
+            state_reads: state_reads(stack).collect(),
+            declared_dependencies: declared_dependencies(stack).collect(),
+            outputs: stack.outputs.clone(),
+            output_uses: output_uses(stack),
+        }
+    }
+
+    pub(super) fn uses_of_row(&self, row: u32) -> &[ObjectUse] {
+        let rest = &self.objects[self.objects.partition_point(|object| object.row < row)..];
+        &rest[..rest.iter().take_while(|object| object.row == row).count()]
+    }
+
+    /// The states that the stack reads.
+    pub(super) fn read_states(&self) -> impl Iterator<Item = &StateAddress> {
+        // A data source without a certain instance has no row, but its outputs can be referenced.
+        let by_state = self.output_uses.chunk_by(|a, b| a.state == b.state);
+        let with_rows = self.state_reads.iter().map(|read| &read.state);
+        let with_outputs = by_state.map(|uses| &*uses[0].state);
+        with_rows
+            .chain(with_outputs)
+            .chain(&self.declared_dependencies)
+    }
+}
+
+impl ObjectUse {
+    pub(super) fn key(&self) -> ObjectKey {
+        ObjectKey {
+            id: self.id.clone(),
+            realm: self.realm.clone(),
+            resource_type: self.address.resource_type.clone(),
+        }
+    }
+}
+
+fn add_object_uses(stack: &Stack, row: usize, uses: &mut Vec<ObjectUse>) {
+    let resolved = &stack.rows[row];
+    let mut add = |identity: &Identity, timing, role| {
+        uses.push(ObjectUse {
+            row: row as u32,
+            address: stack.address(row).clone(),
+            id: identity.id.clone(),
+            realm: identity.realm.clone(),
+            timing,
+            role,
+        });
+    };
+    for (identity, timing) in with_timing(resolved.recorded_claim(), resolved.planned_claim()) {
+        add(
+            identity,
+            timing,
+            UseRole::Manager(Manager::new(stack, row, identity, timing)),
+        );
+    }
+    for (identity, timing) in with_timing(resolved.lookup.as_deref(), resolved.planned_lookup()) {
+        add(
+            identity,
+            timing,
+            UseRole::Reader(ObjectReader::new(stack, row, timing)),
+        );
+    }
+}
+
+/// Joins a recorded and a planned identity if they are equal.
+fn with_timing<'a>(
+    recorded: Option<&'a Identity>,
+    planned: Option<&'a Identity>,
+) -> impl Iterator<Item = (&'a Identity, Timing)> {
+    let identities = match (recorded, planned) {
+        (Some(a), Some(b)) if (&a.id, &a.realm) == (&b.id, &b.realm) => {
+            [Some((a, Timing::Always)), None]
+        }
+        _ => [
+            recorded.zip(Some(Timing::UntilApply)),
+            planned.zip(Some(Timing::AfterApply)),
+        ],
+    };
+    identities.into_iter().flatten()
+}
+
+impl Manager {
+    fn new(stack: &Stack, row: usize, identity: &Identity, timing: Timing) -> Self {
+        let resolved = &stack.rows[row];
+        let has_provider_id = identity.origin == IdOrigin::Discovered;
+        let has_id_already = resolved
+            .recorded_claim()
+            .is_some_and(|claim| claim.id == identity.id);
+        let action = match resolved.change.action {
+            Action::Replace | Action::Rename | Action::Forget if !timing.is_recorded() => {
+                Action::Create
+            }
+            action => action,
+        };
+        Self {
+            action,
+            // Equal ids in tags cause no conflict in the cloud.
+            on_conflict: resolved
+                .change
+                .on_conflict
+                .filter(|_| has_provider_id && !has_id_already),
+            presence: match stack.record(row) {
+                Some(record) if record.row.deposed.is_some() => StatePresence::Deposed,
+                Some(_) => StatePresence::Current,
+                None => StatePresence::New,
+            },
+            has_provider_id,
+            needs_object: timing.is_planned() || resolved.keeps_object(),
+            changes_identity: timing == Timing::UntilApply && resolved.planned_claim().is_some(),
+        }
+    }
+}
+
+impl ObjectReader {
+    fn new(stack: &Stack, row: usize, timing: Timing) -> Self {
+        Self {
+            name: stack.rows[row]
+                .lookup_name
+                .clone()
+                .filter(|_| timing.is_planned()),
+            records_tags: stack.record(row).is_some_and(|record| {
+                record.row.attributes.tags.is_some() || record.inventory_verdict.is_some()
+            }),
+        }
+    }
+}
+
+fn declared_dependencies(stack: &Stack) -> impl Iterator<Item = StateAddress> {
+    let declared = stack.unit.iter().flat_map(|unit| &unit.dependencies);
+    let foreign = declared.filter(|it| it.directory != stack.directory);
+    foreign.map(|it| StateAddress::Unit(it.directory.to_path_buf()))
+}
+
+fn state_reads(stack: &Stack) -> impl Iterator<Item = StateRead> {
+    stack.remote_states.iter().filter_map(|read| {
+        let is_own_state = stack.state_address.as_ref() == Some(&read.address);
+        let row = read.row.filter(|_| !is_own_state)?;
+        // Only a state can show that the data source is new.
+        let is_recorded = stack.state.is_none() || stack.record(row).is_some();
+        let is_planned = stack.rows[row].change.identity_after != IdentityAfter::Gone;
+        Some(StateRead {
+            row: row as u32,
+            address: stack.address(row).clone(),
+            state: read.address.clone(),
+            timing: Timing::new(is_recorded, is_planned),
+        })
+    })
+}

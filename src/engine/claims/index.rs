@@ -1,0 +1,343 @@
+//! Joins the facts of all stacks by object and by state.
+//!
+//! New facts of a stack update only the objects whose uses differ. Cloning the index is cheap, so
+//! each snapshot has its own.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use imbl::{OrdMap, OrdSet};
+use rayon::prelude::*;
+use rustc_hash::FxHashMap;
+
+use crate::identity::overlap::OverlapKey;
+use crate::inputs::project::StackId;
+
+use super::facts::{ObjectUse, UseRole};
+use super::families::Families;
+use super::object_uses::ObjectUses;
+use super::state_owners::StateUsers;
+use super::table::{ClaimEntry, ClaimTable, SortedEntries, object_hash};
+use super::{DuplicateGroup, ObjectKey, Overlap, SharedKey, StackDependency, StackFacts};
+
+/// Fewer objects are not worth another thread.
+const OBJECTS_PER_TASK: usize = 64;
+
+/// The facts of all stacks, and the duplicates and dependencies between them.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct ClaimIndex {
+    stacks: Arc<FxHashMap<StackId, Arc<StackFacts>>>,
+    pub(super) entries: ClaimTable,
+    /// Like `entries`, for the keys of slots, lists and parents.
+    pub(super) key_entries: ClaimTable,
+    pub(crate) overlaps: OrdMap<OverlapKey, Arc<[Overlap]>>,
+    pub(crate) states: StateUsers,
+    pub(crate) duplicates: OrdMap<ObjectKey, Arc<DuplicateGroup>>,
+    pub(super) families: Families,
+    /// The objects that an apply destroys, replaces or renames.
+    pub(crate) removed_objects: OrdSet<ObjectKey>,
+    /// The duplicates and the removed objects that each stack uses.
+    watched_objects: OrdMap<StackId, OrdSet<ObjectKey>>,
+    /// By the stack of the reader, sorted by address.
+    pub(super) dependencies: OrdMap<StackId, Arc<[StackDependency]>>,
+    /// Whether it can also have stacks of other repositories. See [`Self::compares`].
+    is_between_repositories: bool,
+}
+
+/// The changes of an index update.
+#[derive(Default)]
+pub(crate) struct ClaimIndexDiff {
+    /// The objects and states whose findings may have changed or moved.
+    pub(crate) shared: BTreeSet<SharedKey>,
+    pub(crate) dependencies_changed: bool,
+}
+
+/// The facts of one stack before and after an update. `None` if the stack is new or gone.
+pub(super) struct FactsChange {
+    pub(super) stack: StackId,
+    pub(super) old: Option<Arc<StackFacts>>,
+    pub(super) new: Option<Arc<StackFacts>>,
+}
+
+impl ClaimIndex {
+    pub(crate) fn facts(&self, stack: StackId) -> &StackFacts {
+        &self.stacks[&stack]
+    }
+
+    pub(crate) fn shared_facts(&self, stack: StackId) -> Option<Arc<StackFacts>> {
+        self.stacks.get(&stack).cloned()
+    }
+
+    /// A copy to which the stacks of other repositories can be added.
+    pub(crate) fn for_other_repositories(&self) -> Self {
+        Self {
+            is_between_repositories: true,
+            ..self.clone()
+        }
+    }
+
+    /// Whether this index reports the harm between two stacks. The index with other repositories
+    /// leaves the harm within the workspace to the index without them.
+    pub(crate) fn compares(&self, a: StackId, b: StackId) -> bool {
+        !self.is_between_repositories || a.is_elsewhere() != b.is_elsewhere()
+    }
+
+    pub(crate) fn has_stack(&self, stack: StackId) -> bool {
+        self.stacks.contains_key(&stack)
+    }
+
+    /// All objects and states that can have a finding.
+    pub(crate) fn shared_keys(&self) -> impl Iterator<Item = SharedKey> {
+        let objects = self.duplicates.keys().chain(&self.removed_objects);
+        let states = self.states.addresses().cloned().map(SharedKey::State);
+        let overlaps = self.overlaps.keys().copied().map(SharedKey::Overlap);
+        objects
+            .cloned()
+            .map(SharedKey::Object)
+            .chain(overlaps)
+            .chain(states)
+    }
+
+    /// Sets the facts of some stacks. `None` removes a stack.
+    pub(crate) fn update(
+        &mut self,
+        stacks: Vec<(StackId, Option<Arc<StackFacts>>)>,
+    ) -> ClaimIndexDiff {
+        let mut diff = ClaimIndexDiff::default();
+        let mut changes = Vec::new();
+        for (stack, new) in stacks {
+            let old = self.stacks.get(&stack).cloned();
+            // The blocks of the stack may have moved, also if its facts are equal.
+            let watched = self.watched_objects.get(&stack).into_iter().flatten();
+            diff.shared.extend(watched.cloned().map(SharedKey::Object));
+            for facts in old.iter().chain(&new) {
+                let states = facts.state.addresses().chain(facts.read_states());
+                diff.shared.extend(states.cloned().map(SharedKey::State));
+                diff.shared
+                    .extend(self.overlapping_keys(facts).map(SharedKey::Overlap));
+            }
+            if old != new {
+                changes.push(FactsChange { stack, old, new });
+            }
+        }
+        if !changes.is_empty() {
+            self.apply_changes(&changes, &mut diff);
+        }
+        diff
+    }
+
+    fn apply_changes(&mut self, changes: &[FactsChange], diff: &mut ClaimIndexDiff) {
+        let old = DifferingUses::new(changes, |change| (&change.old, &change.new));
+        let new = DifferingUses::new(changes, |change| (&change.new, &change.old));
+        let before = self.clone();
+        self.entries.replace(&old.entries, &new.entries);
+        let mut readers = BTreeSet::new();
+        for change in changes {
+            let stacks = Arc::make_mut(&mut self.stacks);
+            match &change.new {
+                Some(facts) => stacks.insert(change.stack, facts.clone()),
+                None => stacks.remove(&change.stack),
+            };
+            readers.insert(change.stack);
+            readers.extend(self.states.update(change));
+        }
+        let mut objects = before.relevant_objects(old);
+        objects.append(&mut self.relevant_objects(new));
+        let updates = Vec::from_iter(&objects)
+            .into_par_iter()
+            .with_min_len(OBJECTS_PER_TASK);
+        let updates = updates.map(|key| (key, self.examine_object(key)));
+        for (key, update) in updates.collect::<Vec<_>>() {
+            readers.extend(&update.readers);
+            self.update_object(&before, key, update);
+        }
+        objects.retain(|key| before.is_watched(key) || self.is_watched(key));
+        let relatives = self.update_families(&objects);
+        diff.shared
+            .extend(objects.into_iter().chain(relatives).map(SharedKey::Object));
+        let keys = self.update_overlaps(changes);
+        diff.shared.extend(keys.into_iter().map(SharedKey::Overlap));
+        diff.dependencies_changed = self.update_dependencies(&readers);
+    }
+
+    /// Leaves out the objects that have only one use and stay. These are nearly all.
+    fn relevant_objects(&self, uses: DifferingUses) -> BTreeSet<ObjectKey> {
+        let shared = self.entries.filter_shared(&uses.entries).into_par_iter();
+        let shared = shared
+            .with_min_len(OBJECTS_PER_TASK)
+            .flat_map_iter(|entry| {
+                let uses = self.facts(entry.stack).uses_of_row(entry.row);
+                uses.iter().map(ObjectUse::key)
+            });
+        let mut keys: Vec<_> = shared.collect();
+        keys.extend(uses.removed);
+        keys.dedup();
+        keys.into_iter().collect()
+    }
+
+    fn examine_object(&self, key: &ObjectKey) -> ObjectUpdate {
+        let ObjectUses { managers, readers } = self.object_uses(key);
+        ObjectUpdate {
+            duplicate: DuplicateGroup::new(key, &managers).map(Arc::new),
+            is_removed: managers.iter().any(|it| removes_object(it.object)),
+            readers: readers.iter().map(|reader| reader.stack.id).collect(),
+        }
+    }
+
+    fn update_object(&mut self, before: &Self, key: &ObjectKey, update: ObjectUpdate) {
+        match update.duplicate {
+            Some(group) => self.duplicates.insert(key.clone(), group),
+            None => self.duplicates.remove(key),
+        };
+        if update.is_removed {
+            self.removed_objects.insert(key.clone());
+        } else {
+            self.removed_objects.remove(key);
+        }
+        for stack in before.watching_stacks(key) {
+            self.watched_objects.entry(stack).or_default().remove(key);
+        }
+        for stack in self.watching_stacks(key) {
+            self.watched_objects
+                .entry(stack)
+                .or_default()
+                .insert(key.clone());
+        }
+    }
+
+    fn is_watched(&self, key: &ObjectKey) -> bool {
+        self.duplicates.contains_key(key) || self.removed_objects.contains(key)
+    }
+
+    /// The stacks in which an edit can change or move a finding about the object.
+    fn watching_stacks(&self, key: &ObjectKey) -> Vec<StackId> {
+        if !self.is_watched(key) {
+            return Vec::new();
+        }
+        let uses = self.object_uses(key);
+        let mut stacks = Vec::from_iter(uses.managers.iter().map(|manager| manager.stack.id));
+        if self.removed_objects.contains(key) {
+            stacks.extend(uses.readers.iter().map(|reader| reader.stack.id));
+        }
+        stacks
+    }
+}
+
+/// Whether the next apply can take the object away from a reader.
+fn removes_object(object: &ObjectUse) -> bool {
+    matches!(object.role, UseRole::Manager(manager) if manager.action.removes_object())
+}
+
+/// The new results for one object.
+struct ObjectUpdate {
+    duplicate: Option<Arc<DuplicateGroup>>,
+    is_removed: bool,
+    readers: Vec<StackId>,
+}
+
+type OptionalFacts = Option<Arc<StackFacts>>;
+
+/// The object uses of the rows that an update changes. One value has the old uses or the new ones.
+struct DifferingUses {
+    entries: SortedEntries,
+    /// The objects that these uses remove.
+    removed: Vec<ObjectKey>,
+}
+
+impl DifferingUses {
+    /// `select` returns the facts to collect uses from, then the facts to compare them with.
+    fn new(
+        changes: &[FactsChange],
+        select: fn(&FactsChange) -> (&OptionalFacts, &OptionalFacts),
+    ) -> Self {
+        let by_stack = changes.par_iter().map(select).filter_map(|(facts, other)| {
+            let facts = facts.as_deref()?;
+            let (mut entries, mut removed) = (Vec::new(), Vec::new());
+            for object in differing_uses(facts, other.as_deref()) {
+                let resource_type = &object.address.resource_type;
+                entries.push(ClaimEntry {
+                    hash: object_hash(&object.id, object.realm.as_ref(), resource_type),
+                    is_reader: matches!(object.role, UseRole::Reader(_)),
+                    stack: facts.id,
+                    row: object.row,
+                });
+                removed.extend(removes_object(object).then(|| object.key()));
+            }
+            Some((entries, removed))
+        });
+        let (entries, removed): (Vec<_>, Vec<_>) = by_stack.unzip();
+        Self {
+            entries: SortedEntries::new(entries.concat()),
+            removed: removed.concat(),
+        }
+    }
+}
+
+fn differing_uses<'a>(
+    facts: &'a StackFacts,
+    other: Option<&'a StackFacts>,
+) -> impl Iterator<Item = &'a ObjectUse> {
+    // If the stack now writes a different state, all its uses count as changed.
+    let other = other.filter(|other| other.state == facts.state);
+    let rows = facts.objects.chunk_by(|a, b| a.row == b.row);
+    rows.filter(move |uses| other.is_none_or(|other| other.uses_of_row(uses[0].row) != *uses))
+        .flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::text::Source;
+    use crate::engine::analysis::Analyzer;
+    use crate::engine::claims::Harm;
+    use crate::fixture::Fixture;
+
+    /// `b` destroys a bucket that `c` manages and `d` reads.
+    const WORKSPACE: &str = r#"
+#- b/main.tf
+terraform {
+  backend "s3" { secret_key = "hunter2" }
+}
+#- b/terraform.tfstate
+aws_s3_bucket.x arn=arn:aws:s3:::logs
+#- c/terraform.tfstate
+aws_s3_bucket.x arn=arn:aws:s3:::logs
+#- d/main.tf
+data "aws_s3_bucket" "x" { bucket = "logs" }
+#- d/terraform.tfstate
+data.aws_s3_bucket.x arn=arn:aws:s3:::logs
+"#;
+
+    #[test]
+    fn stored_facts_give_the_same_harm_without_their_stacks() {
+        let snapshot = Fixture::new(WORKSPACE).snapshot();
+        let mut index = ClaimIndex::default();
+        for stack in snapshot.stacks.iter().rev() {
+            let stored = serde_json::to_string(snapshot.claims.facts(stack.id)).unwrap();
+            assert!(!stored.contains("hunter2"));
+            index.update(vec![(stack.id, serde_json::from_str(&stored).unwrap())]);
+        }
+        assert_eq!(index.duplicates, snapshot.claims.duplicates);
+        assert!(index.dependencies().eq(snapshot.dependencies()));
+        let (key, group) = index.duplicates.get_min().unwrap();
+        assert_eq!(group.harm, Some(Harm::Destroys));
+        assert_eq!(index.removals(key)[0].broken_readers[0].stack.name(), "d");
+
+        index.update(vec![(StackId::new("b"), None)]);
+        assert!(index.duplicates.is_empty() && index.removed_objects.is_empty());
+        assert_eq!(index.dependencies().count(), 1);
+    }
+
+    #[test]
+    fn a_new_stack_and_a_comment_leave_other_results_alone() {
+        let fixture = Fixture::new(WORKSPACE);
+        let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+        let (before, _) = analyzer.update(&mut workspace);
+        let backend = Source::new("terraform {\n  backend \"s3\" {}\n}\n");
+        workspace.open_document(&fixture.path("a/main.tf"), backend);
+        workspace.open_document(&fixture.path("b/notes.tf"), Source::new("# a comment\n"));
+        let (after, diff) = analyzer.update(&mut workspace);
+        assert!(diff.stack_list_changed && !diff.dependencies_changed);
+        assert!(before.claims.duplicates.ptr_eq(&after.claims.duplicates));
+    }
+}

@@ -1,0 +1,64 @@
+//! The keys of rows, objects and states.
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::identity::Realm;
+use crate::identity::overlap::OverlapKey;
+use crate::inputs::project::{StackId, StateAddress};
+
+/// A row of a snapshot.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct RowRef {
+    pub stack: StackId,
+    /// Position in [`Stack::rows`](crate::engine::plan::Stack::rows).
+    pub row: usize,
+}
+
+/// A row, or a whole stack.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct RowOrStack {
+    pub stack: StackId,
+    pub(super) row: Option<usize>,
+}
+
+impl RowOrStack {
+    /// `None` for a whole stack.
+    pub fn row(self) -> Option<RowRef> {
+        let stack = self.stack;
+        self.row.map(|row| RowRef { stack, row })
+    }
+}
+
+impl From<RowRef> for RowOrStack {
+    fn from(RowRef { stack, row }: RowRef) -> Self {
+        let row = Some(row);
+        Self { stack, row }
+    }
+}
+
+/// Identifies a cloud object. All claims on it have the same key.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct ObjectKey {
+    pub id: ArcStr,
+    pub realm: Option<Realm>,
+    pub resource_type: ArcStr,
+}
+
+/// An object or a state that several stacks can use.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum SharedKey {
+    Object(ObjectKey),
+    /// A slot, a list or a parent.
+    Overlap(OverlapKey),
+    State(StateAddress),
+}
+
+impl SharedKey {
+    pub(crate) fn object(&self) -> Option<&ObjectKey> {
+        match self {
+            SharedKey::Object(key) => Some(key),
+            SharedKey::Overlap(_) | SharedKey::State(_) => None,
+        }
+    }
+}

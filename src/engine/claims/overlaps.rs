@@ -1,0 +1,273 @@
+//! Finds the resources of different stacks that fight over a slot, a list or a parent.
+
+use std::collections::BTreeSet;
+
+use rayon::prelude::*;
+
+use crate::engine::plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
+use crate::identity::overlap::{OverlapEffect, OverlapKey, OverlapRelation, OverlapRole};
+use crate::inputs::project::OtherClaim;
+
+use super::index::FactsChange;
+use super::table::{ClaimEntry, SortedEntries};
+use super::{ClaimIndex, Harm, RowRef, StackFacts, Usage, harm};
+
+/// The next apply of one resource harms resources of other stacks.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Overlap {
+    pub(crate) cause: RowRef,
+    /// The use by which it does so.
+    pub(crate) used: OverlapUse,
+    pub(crate) harm: Harm,
+    /// Sorted, and never empty.
+    pub(crate) others: Vec<RowRef>,
+    /// Whether a row in `others` already uses the key in its state.
+    pub(crate) meets_recorded_use: bool,
+}
+
+/// One use of a key, with its stack.
+#[derive(Clone, Copy)]
+pub(super) struct KeyUser<'a> {
+    pub(super) stack: &'a StackFacts,
+    pub(super) used: &'a OverlapUse,
+}
+
+impl Overlap {
+    pub(crate) fn relation(&self) -> OverlapRelation {
+        self.used.role().relation()
+    }
+
+    pub(crate) fn rows(&self) -> impl Iterator<Item = RowRef> {
+        [self.cause].into_iter().chain(self.others.iter().copied())
+    }
+}
+
+impl ClaimIndex {
+    /// Updates the table of keys and the overlaps. The facts must be the new ones already. Returns
+    /// the keys whose overlaps changed.
+    pub(super) fn update_overlaps(&mut self, changes: &[FactsChange]) -> Vec<OverlapKey> {
+        let old = changes.iter().filter_map(|change| change.old.as_deref());
+        let new = changes.iter().filter_map(|change| change.new.as_deref());
+        let [old_entries, new_entries] = [
+            SortedEntries::new(old.clone().flat_map(key_entries).collect()),
+            SortedEntries::new(new.clone().flat_map(key_entries).collect()),
+        ];
+        self.key_entries.replace(&old_entries, &new_entries);
+
+        // The identities and the state of a stack decide too, so equal uses can have other results.
+        let shared = [old_entries, new_entries].map(|it| self.key_entries.filter_shared(&it));
+        let shared = shared.iter().flatten().map(|entry| entry.hash.into());
+        let keys: BTreeSet<_> = shared
+            .filter(|key| self.has_several_stacks(*key))
+            .chain(old.chain(new).flat_map(|it| self.overlapping_keys(it)))
+            .collect();
+        let changed: Vec<_> = keys
+            .into_par_iter()
+            .map(|key| (key, self.find_overlaps(key)))
+            .filter(|(key, overlaps)| self.overlaps_of_key(*key) != overlaps)
+            .collect();
+        let mut keys = Vec::new();
+        for (key, overlaps) in changed {
+            if overlaps.is_empty() {
+                self.overlaps.remove(&key);
+            } else {
+                self.overlaps.insert(key, overlaps.into());
+            }
+            keys.push(key);
+        }
+        keys
+    }
+
+    /// The keys of a stack that have an overlap, also one between other stacks.
+    pub(super) fn overlapping_keys(&self, facts: &StackFacts) -> impl Iterator<Item = OverlapKey> {
+        let keys = facts.overlap_uses.iter().map(|used| used.key);
+        keys.filter(|key| self.overlaps.contains_key(key))
+    }
+
+    fn has_several_stacks(&self, key: OverlapKey) -> bool {
+        let entries = self.key_entries.with_hash(key.into());
+        entries.first().map(|it| it.stack) != entries.last().map(|it| it.stack)
+    }
+
+    pub(crate) fn overlaps_of_key(&self, key: OverlapKey) -> &[Overlap] {
+        self.overlaps.get(&key).map_or(&[], |overlaps| overlaps)
+    }
+
+    /// Sorted by stack and row.
+    pub(super) fn key_users(&self, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
+        let entries = self.key_entries.with_hash(key.into()).iter();
+        entries.flat_map(move |entry| {
+            let stack = self.facts(entry.stack);
+            let uses = overlap_uses_of_row(&stack.overlap_uses, entry.row as usize).iter();
+            uses.filter(move |used| used.key == key)
+                .map(move |used| KeyUser { stack, used })
+        })
+    }
+
+    fn find_overlaps(&self, key: OverlapKey) -> Vec<Overlap> {
+        let users: Vec<_> = self.key_users(key).collect();
+        let causes = users.iter().filter_map(|cause| match cause.used.role() {
+            OverlapRole::Slot => cause.slot_overlap(&users),
+            OverlapRole::List => cause.list_overlap(&users),
+            OverlapRole::Parent => cause.parent_overlap(&users),
+            OverlapRole::Child | OverlapRole::Content => None,
+        });
+        causes.collect()
+    }
+}
+
+fn key_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
+    facts.overlap_uses.iter().map(|used| ClaimEntry {
+        hash: used.key.into(),
+        is_reader: false,
+        stack: facts.id,
+        row: used.row,
+    })
+}
+
+impl<'a> KeyUser<'a> {
+    pub(super) fn row(&self) -> RowRef {
+        RowRef {
+            stack: self.stack.id,
+            row: self.used.row as usize,
+        }
+    }
+
+    fn slot_overlap(&self, users: &[Self]) -> Option<Overlap> {
+        let (action, effect) = (self.used.action, self.used.effect);
+        let is_loss = action == Action::Destroy;
+        // A stack that fills the slot again has no certain order for the two steps.
+        if is_loss && self.starts_again(users) || !is_loss && effect == OverlapEffect::Shares {
+            return None;
+        }
+        let on_conflict = Some(match effect {
+            OverlapEffect::Fails => OnConflict::Fails,
+            _ => OnConflict::Adopts,
+        });
+        let action = if action == Action::Replace {
+            Action::Update
+        } else {
+            action
+        };
+        let harm = harm(action, Usage::Manages { on_conflict })?;
+        let others = self.others(users).filter(|other| match action {
+            Action::Create | Action::Import => true,
+            _ if other.used.action == Action::Import => is_loss,
+            // Two objects cannot have one unique name, so one of the states is outdated.
+            _ if effect == OverlapEffect::Fails && self.has_id() && other.has_id() => false,
+            _ => !other.used.is_new(),
+        });
+        self.overlap(harm, others)
+    }
+
+    fn list_overlap(&self, users: &[Self]) -> Option<Overlap> {
+        if self.used.action == Action::Destroy && self.starts_again(users) {
+            return None;
+        }
+        let listed = self.used.entries();
+        let others = self.others(users).filter(|other| {
+            let mut entries = other.used.entries().iter();
+            (self.used.stays() || !other.used.is_new())
+                && entries.any(|entry| !listed.iter().any(|it| it.may_equal(entry)))
+        });
+        self.overlap(Harm::Destroys, others)
+    }
+
+    fn parent_overlap(&self, users: &[Self]) -> Option<Overlap> {
+        if !matches!(self.used.action, Action::Destroy | Action::Replace) {
+            return None;
+        }
+        // The finding of a duplicate says that these stacks lose the parent itself.
+        let managers = users
+            .iter()
+            .filter(|user| user.used.role() == OverlapRole::Parent);
+        let managers = managers.filter(|user| user.used.stays() && user.has_identity_of(self));
+        let managers: BTreeSet<_> = managers.map(|user| user.stack.id).collect();
+        let contents = self.others(users).filter(|other| {
+            other.used.role() == OverlapRole::Content
+                && !other.used.is_new()
+                && !managers.contains(&other.stack.id)
+        });
+        let has_content = |effect| {
+            contents
+                .clone()
+                .any(|content| content.used.effect == effect)
+        };
+        let may_refuse = has_content(OverlapEffect::DeletesOrFails);
+        let is_refused = has_content(OverlapEffect::Fails)
+            || may_refuse && self.used.effect == OverlapEffect::Fails;
+        let mut overlap = self.overlap(
+            if is_refused {
+                Harm::Fails
+            } else {
+                Harm::Destroys
+            },
+            contents,
+        )?;
+        if may_refuse && self.used.rule().protected_by.is_none() {
+            overlap.used.effect = OverlapEffect::DeletesOrFails;
+        }
+        Some(overlap)
+    }
+
+    fn overlap(&self, harm: Harm, others: impl Iterator<Item = Self>) -> Option<Overlap> {
+        let others: Vec<_> = others.collect();
+        let mut rows: Vec<_> = others.iter().map(Self::row).collect();
+        rows.dedup();
+        (!rows.is_empty()).then(|| Overlap {
+            cause: self.row(),
+            used: self.used.clone(),
+            harm,
+            others: rows,
+            meets_recorded_use: others.iter().any(|other| !other.used.is_new()),
+        })
+    }
+
+    /// The uses that other stacks certainly have after their next apply, without duplicates of this
+    /// resource.
+    fn others(&self, users: &[Self]) -> impl Iterator<Item = Self> + Clone {
+        users.iter().copied().filter(move |other| {
+            other.used.stays()
+                && !other.stack.state.is_same(&self.stack.state)
+                && !self.may_repeat(other)
+                && !other.may_repeat(self)
+                && !self.has_identity_of(other)
+        })
+    }
+
+    /// Whether another resource of this stack starts the same use.
+    fn starts_again(&self, users: &[Self]) -> bool {
+        users.iter().any(|user| {
+            user.stack.id == self.stack.id
+                && user.used.is_new()
+                && user.used.role() == self.used.role()
+        })
+    }
+
+    /// Whether this is a new resource of a stack that may be the other stack under another name.
+    fn may_repeat(&self, other: &Self) -> bool {
+        let claim = OtherClaim {
+            // Facts have no address for a use, so this assumes the case without a finding.
+            has_same_address: true,
+            is_recorded: !other.used.is_new(),
+        };
+        let (state, other) = (&self.stack.state, &other.stack.state);
+        self.used.is_new()
+            && (state.may_be_applied_as(other, claim) || state.is_unfetched_checkout_of(other))
+    }
+
+    fn has_id(&self) -> bool {
+        !self.stack.uses_of_row(self.used.row).is_empty()
+    }
+
+    /// Whether both rows claim one object, so that the check for duplicates reports them.
+    pub(super) fn has_identity_of(&self, other: &Self) -> bool {
+        let others = other.stack.uses_of_row(other.used.row);
+        let mut own = self.stack.uses_of_row(self.used.row).iter();
+        own.any(|own| {
+            others
+                .iter()
+                .any(|it| it.id == own.id && it.key() == own.key())
+        })
+    }
+}

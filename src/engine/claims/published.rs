@@ -1,0 +1,218 @@
+//! Translates between [`StackFacts`] and the rows of the organization index.
+
+mod other_stack;
+
+use std::collections::BTreeSet;
+
+use arcstr::ArcStr;
+
+use crate::engine::plan::OverlapUse;
+use crate::identity::naming::{hash_name, id_has_name};
+use crate::identity::overlap::{OverlapKey, OverlapRole};
+use crate::inputs::project::StateAddress;
+use crate::inputs::published::{
+    IndexKey, IndexUsage, PublishedObject, PublishedOverlap, ReadBy, STATE_TYPE,
+};
+
+use super::facts::{ObjectUse, UseRole};
+use super::{ObjectKey, StackFacts};
+
+pub(crate) use other_stack::{OtherStack, OtherStacks, OtherUse};
+
+/// The thing behind a key of the index.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum IndexSubject {
+    Object(ObjectKey),
+    /// Each role has its own key. So one content does not fetch the thousands of others in its parent.
+    Overlap(OverlapKey, OverlapRole),
+    /// The values of a [`StateAddress::Remote`]. Local paths are equal in many repositories.
+    State(Box<[Box<str>]>),
+    Output(Box<[Box<str>]>, ArcStr),
+}
+
+/// A use that the state of a stack has now.
+pub(crate) struct RecordedUse {
+    pub subject: IndexSubject,
+    pub usage: IndexUsage,
+    /// `None` for a state that the stack writes, and for outputs.
+    pub row: Option<usize>,
+}
+
+impl IndexSubject {
+    pub(crate) fn state(address: &StateAddress) -> Option<Self> {
+        remote_values(address).map(Self::State)
+    }
+
+    pub(crate) fn output(address: &StateAddress, name: &str) -> Option<Self> {
+        Some(Self::Output(remote_values(address)?, name.into()))
+    }
+
+    pub(crate) fn key(&self) -> IndexKey {
+        match self {
+            Self::Object(object) => object_key(object),
+            Self::Overlap(key, role) => {
+                let key = format!("{:016x}", u64::from(*key));
+                IndexKey::new(["overlap", role.as_str(), &key])
+            }
+            Self::State(values) => IndexKey::for_object(STATE_TYPE, None, &state_id(values)),
+            Self::Output(values, name) => IndexKey::new(["output", &state_id(values), name]),
+        }
+    }
+
+    /// The type and the identity, if its rows have these columns.
+    pub(crate) fn published_object(&self) -> Option<PublishedObject> {
+        match self {
+            Self::Object(object) => Some(PublishedObject {
+                id: object.id.as_str().into(),
+                realm: object.realm.as_ref().map(|realm| realm.as_str().into()),
+                resource_type: object.resource_type.as_str().into(),
+            }),
+            Self::State(values) => Some(PublishedObject {
+                id: state_id(values).into(),
+                realm: None,
+                resource_type: STATE_TYPE.into(),
+            }),
+            Self::Overlap(..) | Self::Output(..) => None,
+        }
+    }
+}
+
+fn remote_values(address: &StateAddress) -> Option<Box<[Box<str>]>> {
+    match address {
+        StateAddress::Remote(values) => Some(values.clone()),
+        StateAddress::File(_) | StateAddress::Unit(_) => None,
+    }
+}
+
+fn state_id(values: &[Box<str>]) -> String {
+    IndexKey::new(values.iter().map(|value| &**value)).to_string()
+}
+
+fn object_key(object: &ObjectKey) -> IndexKey {
+    let realm = object.realm.as_ref().map(|realm| realm.as_str());
+    IndexKey::for_object(&object.resource_type, realm, &object.id)
+}
+
+/// The roles of the other resources that can matter to a role.
+fn counterparts(role: OverlapRole) -> &'static [OverlapRole] {
+    match role {
+        OverlapRole::Slot => &[OverlapRole::Slot],
+        OverlapRole::List => &[OverlapRole::List, OverlapRole::Child],
+        OverlapRole::Child => &[OverlapRole::List],
+        OverlapRole::Parent => &[OverlapRole::Parent, OverlapRole::Content],
+        OverlapRole::Content => &[OverlapRole::Parent],
+    }
+}
+
+impl StackFacts {
+    /// Everything that the stack may share with another one, now or after its next apply.
+    pub(crate) fn index_subjects(&self) -> impl Iterator<Item = IndexSubject> {
+        let objects = self.objects.iter().map(|it| IndexSubject::Object(it.key()));
+        let overlaps = self.overlap_uses.iter().flat_map(|used| {
+            let roles = counterparts(used.role()).iter();
+            roles.map(|role| IndexSubject::Overlap(used.key, *role))
+        });
+        let states = self.state.address.iter().chain(self.read_states());
+        let outputs = self.declared_outputs().chain(self.read_outputs());
+        objects
+            .chain(overlaps)
+            .chain(states.filter_map(IndexSubject::state))
+            .chain(outputs.map(|used| used.subject))
+    }
+
+    /// The uses to publish. They say nothing about the next apply.
+    pub(crate) fn recorded_uses(&self) -> impl Iterator<Item = RecordedUse> {
+        let objects = self.objects.iter().filter(|it| it.timing.is_recorded());
+        // A list that the next apply removes has no known entries.
+        let overlaps = self
+            .overlap_uses
+            .iter()
+            .filter(|used| !used.is_new() && (used.stays() || used.role() != OverlapRole::List));
+        let written = self.state.address.as_ref().and_then(IndexSubject::state);
+        let written = written.map(|subject| RecordedUse {
+            subject,
+            usage: IndexUsage::WritesState {
+                has_all_outputs: self.outputs.is_complete,
+            },
+            row: None,
+        });
+        let reads = self.state_reads.iter().filter(|it| it.timing.is_recorded());
+        let reads = reads.filter_map(|read| {
+            Some(RecordedUse {
+                subject: IndexSubject::state(&read.state)?,
+                usage: IndexUsage::ReadsState,
+                row: Some(read.row as usize),
+            })
+        });
+        objects
+            .map(recorded_object)
+            .chain(overlaps.map(|used| self.recorded_overlap(used)))
+            .chain(written)
+            .chain(reads)
+            .chain(self.declared_outputs())
+            .chain(self.read_outputs())
+    }
+
+    fn recorded_overlap(&self, used: &OverlapUse) -> RecordedUse {
+        let mut objects = self.uses_of_row(used.row).iter();
+        let object = objects.find(|object| object.timing.is_recorded());
+        RecordedUse {
+            subject: IndexSubject::Overlap(used.key, used.role()),
+            usage: IndexUsage::Overlaps(PublishedOverlap {
+                key: used.key,
+                rule: used.rule.stable_id(),
+                effect: used.rule().effect,
+                entries: used.entries().to_vec(),
+                object: object.map(|object| object_key(&object.key())),
+            }),
+            row: Some(used.row as usize),
+        }
+    }
+
+    /// Also the outputs that are only declared: a state lacks an output whose value is null.
+    fn declared_outputs(&self) -> impl Iterator<Item = RecordedUse> {
+        self.outputs.actions.keys().filter_map(|name| {
+            Some(RecordedUse {
+                subject: IndexSubject::output(self.state.address.as_ref()?, name)?,
+                usage: IndexUsage::DeclaresOutput,
+                row: None,
+            })
+        })
+    }
+
+    fn read_outputs(&self) -> impl Iterator<Item = RecordedUse> {
+        let mut seen = BTreeSet::new();
+        // In reverse, a required use comes before the optional use of the same output.
+        let uses = self.output_uses.iter().rev();
+        let uses = uses.filter(move |used| seen.insert((&used.state, &used.name)));
+        uses.filter_map(|used| {
+            Some(RecordedUse {
+                subject: IndexSubject::output(&used.state, &used.name)?,
+                usage: IndexUsage::ReadsOutput {
+                    is_required: used.is_required,
+                },
+                row: None,
+            })
+        })
+    }
+}
+
+fn recorded_object(object: &ObjectUse) -> RecordedUse {
+    let usage = match &object.role {
+        UseRole::Manager(manager) => IndexUsage::Manages {
+            is_declared: !manager.has_provider_id,
+        },
+        UseRole::Reader(reader) => IndexUsage::Reads {
+            by: match &reader.name {
+                None => ReadBy::Search,
+                Some(name) if id_has_name(&object.id, name) => ReadBy::Id,
+                Some(name) => ReadBy::Name(hash_name(name).into()),
+            },
+        },
+    };
+    RecordedUse {
+        subject: IndexSubject::Object(object.key()),
+        usage,
+        row: Some(object.row as usize),
+    }
+}

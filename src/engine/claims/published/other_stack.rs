@@ -1,0 +1,239 @@
+//! Builds the facts of a stack of another repository from its published rows.
+//!
+//! They have only the uses that this checkout asked for, and no changes: nothing is known about the
+//! next apply elsewhere.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+
+use crate::engine::claims::facts::{
+    Manager, ObjectReader, ObjectUse, StatePresence, StateRead, UseRole,
+};
+use crate::engine::claims::outputs::OutputUse;
+use crate::engine::claims::{ObjectKey, StackFacts, Timing};
+use crate::engine::plan::{Action, OverlapUse, StackOutputs};
+use crate::identity::{Address, Mode, ModulePath};
+use crate::inputs::project::{StackId, StateAddress, StateIdentity};
+use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
+
+use super::IndexSubject;
+
+/// The stacks of other repositories that share something with this checkout.
+#[derive(PartialEq, Eq, Default, Debug)]
+pub(crate) struct OtherStacks {
+    pub stacks: BTreeMap<StackId, OtherStack>,
+    /// The age of the last answer in words, while the index does not answer.
+    pub outdated_by: Option<String>,
+}
+
+#[derive(PartialEq, Eq, Debug)]
+pub(crate) struct OtherStack {
+    pub facts: Arc<StackFacts>,
+    /// A row of the facts is the position of the first use of its resource.
+    pub uses: Vec<OtherUse>,
+}
+
+/// A published row, with the thing that its key stands for.
+#[derive(PartialEq, Eq, Debug)]
+pub(crate) struct OtherUse {
+    pub subject: IndexSubject,
+    pub row: Arc<IndexRow>,
+}
+
+/// Tells the resources of a stack apart. A hidden repository shows no addresses.
+#[derive(PartialEq, Eq, Hash)]
+enum ResourceKey<'a> {
+    Address(&'a str, bool),
+    Object(IndexKey),
+    Position(usize),
+}
+
+impl OtherStack {
+    /// `answered_outputs` lists the outputs of a state for which the index has answered, also without rows.
+    pub(crate) fn new<'a>(
+        state: StateIdentity,
+        id: StackId,
+        uses: Vec<OtherUse>,
+        answered_outputs: impl Fn(&[Box<str>]) -> &'a [ArcStr],
+    ) -> Self {
+        let mut facts = FactsBuilder::default();
+        let mut rows = HashMap::new();
+        for (position, used) in uses.iter().enumerate() {
+            let row = *rows.entry(used.resource_key(position)).or_insert(position);
+            facts.add(row as u32, used, &answered_outputs);
+        }
+        Self {
+            facts: Arc::new(facts.finish(id, state)),
+            uses,
+        }
+    }
+}
+
+impl OtherUse {
+    fn resource_key(&self, position: usize) -> ResourceKey<'_> {
+        let details = &self.row.details;
+        match (&details.usage, &self.row.address) {
+            (IndexUsage::ReadsOutput { .. }, _) => ResourceKey::Position(position),
+            (_, Some(address)) => ResourceKey::Address(address, details.lifecycle.is_deposed),
+            (IndexUsage::Manages { .. }, None) => ResourceKey::Object(self.row.key),
+            (IndexUsage::Overlaps(overlap), None) => overlap
+                .object
+                .map_or(ResourceKey::Position(position), ResourceKey::Object),
+            (_, None) => ResourceKey::Position(position),
+        }
+    }
+
+    /// The published address, or a substitute of the right type.
+    fn address(&self, row: u32, resource_type: &ArcStr) -> Address {
+        let published = self.row.address.as_deref().and_then(Address::parse);
+        let published = published.filter(|address| address.resource_type == *resource_type);
+        published.unwrap_or_else(|| Address {
+            module: ModulePath::default(),
+            mode: Mode::Managed,
+            resource_type: resource_type.clone(),
+            name: row.to_string().into(),
+            key: None,
+        })
+    }
+
+    fn manager(&self, is_declared: bool) -> UseRole {
+        let is_deposed = self.row.details.lifecycle.is_deposed;
+        UseRole::Manager(Manager {
+            action: Action::Keep,
+            on_conflict: None,
+            presence: if is_deposed {
+                StatePresence::Deposed
+            } else {
+                StatePresence::Current
+            },
+            has_provider_id: !is_declared,
+            needs_object: !is_deposed,
+            changes_identity: false,
+        })
+    }
+}
+
+#[derive(Default)]
+struct FactsBuilder {
+    objects: Vec<ObjectUse>,
+    /// The objects of resources with an overlap. The checkout may not know them.
+    overlapping_objects: BTreeMap<u32, ObjectUse>,
+    overlap_uses: Vec<OverlapUse>,
+    written_state: Option<StateAddress>,
+    state_reads: Vec<StateRead>,
+    outputs: StackOutputs,
+    output_uses: Vec<OutputUse>,
+}
+
+impl FactsBuilder {
+    fn add<'a>(
+        &mut self,
+        row: u32,
+        used: &OtherUse,
+        answered_outputs: impl Fn(&[Box<str>]) -> &'a [ArcStr],
+    ) {
+        match (&used.subject, &used.row.details.usage) {
+            (IndexSubject::Object(object), IndexUsage::Manages { is_declared }) => {
+                let role = used.manager(*is_declared);
+                self.objects.push(object_use(row, used, object, role));
+            }
+            (IndexSubject::Object(object), IndexUsage::Reads { by }) => {
+                let role = reader(object, by);
+                self.objects.push(object_use(row, used, object, role));
+            }
+            (IndexSubject::Overlap(..), IndexUsage::Overlaps(overlap)) => {
+                self.add_overlap(row, used, overlap);
+            }
+            (IndexSubject::State(values), IndexUsage::WritesState { has_all_outputs }) => {
+                self.written_state = Some(StateAddress::Remote(values.clone()));
+                // An output is missing only if the index was asked for it.
+                for name in answered_outputs(values).iter().filter(|_| *has_all_outputs) {
+                    let action = self.outputs.actions.entry(name.clone());
+                    action.or_insert(Action::Destroy);
+                }
+            }
+            (IndexSubject::State(values), IndexUsage::ReadsState) => {
+                self.state_reads.push(StateRead {
+                    row,
+                    address: used.address(row, &arcstr::literal!("terraform_remote_state")),
+                    state: StateAddress::Remote(values.clone()),
+                    timing: Timing::Always,
+                });
+            }
+            (IndexSubject::Output(_, name), IndexUsage::DeclaresOutput) => {
+                self.outputs.actions.insert(name.clone(), Action::Keep);
+            }
+            (IndexSubject::Output(values, name), IndexUsage::ReadsOutput { is_required }) => {
+                self.output_uses.push(OutputUse {
+                    state: Arc::new(StateAddress::Remote(values.clone())),
+                    name: name.clone(),
+                    is_required: *is_required,
+                    is_mocked_without_outputs: false,
+                });
+            }
+            // No publisher writes this use for such a key.
+            _ => {}
+        }
+    }
+
+    fn add_overlap(&mut self, row: u32, used: &OtherUse, overlap: &PublishedOverlap) {
+        self.overlap_uses
+            .extend(OverlapUse::from_published(row, overlap));
+        if let Some(key) = overlap.object {
+            let unknown = ObjectKey {
+                id: key.to_string().into(),
+                realm: None,
+                resource_type: ArcStr::new(),
+            };
+            let object = object_use(row, used, &unknown, used.manager(false));
+            self.overlapping_objects.insert(row, object);
+        }
+    }
+
+    fn finish(mut self, id: StackId, mut state: StateIdentity) -> StackFacts {
+        for object in &self.objects {
+            self.overlapping_objects.remove(&object.row);
+        }
+        self.objects.extend(self.overlapping_objects.into_values());
+        self.objects.sort_by_key(|object| object.row);
+        self.overlap_uses.sort_by_key(|used| used.row);
+        self.output_uses.sort();
+        state.address = self.written_state;
+        self.outputs.are_recorded = true;
+        StackFacts {
+            id,
+            state,
+            objects: self.objects.into(),
+            overlap_uses: self.overlap_uses.into(),
+            successors: Box::default(),
+            state_reads: self.state_reads.into(),
+            declared_dependencies: Box::default(),
+            outputs: self.outputs,
+            output_uses: self.output_uses.into(),
+        }
+    }
+}
+
+fn object_use(row: u32, used: &OtherUse, object: &ObjectKey, role: UseRole) -> ObjectUse {
+    ObjectUse {
+        row,
+        address: used.address(row, &object.resource_type),
+        id: object.id.clone(),
+        realm: object.realm.clone(),
+        timing: Timing::Always,
+        role,
+    }
+}
+
+fn reader(object: &ObjectKey, by: &ReadBy) -> UseRole {
+    UseRole::Reader(ObjectReader {
+        records_tags: false,
+        name: match by {
+            ReadBy::Search => None,
+            ReadBy::Id => Some(object.id.clone()),
+            ReadBy::Name(hash) => Some(ArcStr::from(&**hash)),
+        },
+    })
+}

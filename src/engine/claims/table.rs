@@ -1,0 +1,176 @@
+//! Finds the rows that use an id. The table is small, cheap to clone and cheap to update.
+//!
+//! It consists of sorted shards, and an update copies only the shards that change.
+
+use std::collections::BTreeMap;
+use std::hash::BuildHasher;
+use std::sync::Arc;
+
+use rayon::prelude::*;
+use rustc_hash::FxBuildHasher;
+
+use crate::identity::Realm;
+use crate::inputs::project::StackId;
+
+/// The number of leading bits of a hash that choose the shard.
+const SHARD_BITS: u32 = 12;
+/// Fewer shards are not worth another thread.
+const SHARDS_PER_TASK: usize = 256;
+
+/// One row's use of an object or a key. Different objects or keys can have the same hash.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct ClaimEntry {
+    pub(super) hash: u64,
+    /// Sorts managers before readers, so that a search for managers skips the readers.
+    pub(super) is_reader: bool,
+    pub(super) stack: StackId,
+    pub(super) row: u32,
+}
+
+/// The upper 32 bits hash the id. The lower 32 bits hash the realm and the type, because emulators
+/// repeat ids across realms.
+pub(super) fn object_hash(id: &str, realm: Option<&Realm>, resource_type: &str) -> u64 {
+    FxBuildHasher.hash_one(id) << 32 | FxBuildHasher.hash_one((realm, resource_type)) >> 32
+}
+
+/// Entries in the order of a table.
+pub(super) struct SortedEntries(Vec<ClaimEntry>);
+
+impl SortedEntries {
+    pub(super) fn new(mut entries: Vec<ClaimEntry>) -> Self {
+        entries.par_sort_unstable();
+        Self(entries)
+    }
+
+    fn by_shard(&self) -> impl Iterator<Item = (usize, &[ClaimEntry])> {
+        let parts = self
+            .0
+            .chunk_by(|a, b| shard_index(a.hash) == shard_index(b.hash));
+        parts.map(|part| (shard_index(part[0].hash), part))
+    }
+}
+
+/// Sorted by hash, role, stack and row.
+#[derive(Clone, Debug)]
+pub(super) struct ClaimTable(Arc<Vec<Arc<[ClaimEntry]>>>);
+
+impl Default for ClaimTable {
+    fn default() -> Self {
+        Self(Arc::new(vec![Arc::default(); 1 << SHARD_BITS]))
+    }
+}
+
+fn shard_index(hash: u64) -> usize {
+    (hash >> (u64::BITS - SHARD_BITS)) as usize
+}
+
+impl ClaimTable {
+    pub(super) fn with_hash(&self, hash: u64) -> &[ClaimEntry] {
+        self.in_range(hash, hash)
+    }
+
+    /// The entries that may have this id, in any realm and of any type.
+    pub(super) fn with_id(&self, id: &str) -> &[ClaimEntry] {
+        let (hash, lower_half) = (object_hash(id, None, ""), u64::from(u32::MAX));
+        self.in_range(hash & !lower_half, hash | lower_half)
+    }
+
+    /// Both hashes must be in one shard.
+    fn in_range(&self, first: u64, last: u64) -> &[ClaimEntry] {
+        let shard = &self.0[shard_index(first)];
+        let rest = &shard[shard.partition_point(|entry| entry.hash < first)..];
+        &rest[..rest.partition_point(|entry| entry.hash <= last)]
+    }
+
+    /// Those of the entries whose hash occurs several times in the table. These are few.
+    pub(super) fn filter_shared(&self, entries: &SortedEntries) -> Vec<ClaimEntry> {
+        let mut shared = Vec::new();
+        for (shard, wanted) in entries.by_shard() {
+            let groups = self.0[shard].chunk_by(|a, b| a.hash == b.hash);
+            for group in groups.filter(|group| group.len() > 1) {
+                let hash = group[0].hash;
+                let rest = &wanted[wanted.partition_point(|entry| entry.hash < hash)..];
+                shared.extend(rest.iter().take_while(|entry| entry.hash == hash));
+            }
+        }
+        shared
+    }
+
+    /// Removes `old` and inserts `new`.
+    pub(super) fn replace(&mut self, old: &SortedEntries, new: &SortedEntries) {
+        let mut changes: BTreeMap<usize, (&[ClaimEntry], &[ClaimEntry])> = BTreeMap::new();
+        for (shard, part) in old.by_shard() {
+            changes.entry(shard).or_default().0 = part;
+        }
+        for (shard, part) in new.by_shard() {
+            changes.entry(shard).or_default().1 = part;
+        }
+        let changes = Vec::from_iter(changes.into_iter().filter(|(_, (old, new))| old != new));
+        let changes = changes.into_par_iter().with_min_len(SHARDS_PER_TASK);
+        let shards = changes.map(|(shard, (old, new))| {
+            let kept = self.0[shard].iter();
+            let kept = kept.filter(|entry| old.binary_search(entry).is_err());
+            let mut entries: Vec<_> = kept.chain(new).copied().collect();
+            entries.sort();
+            entries.dedup();
+            (shard, Arc::from(entries))
+        });
+        for (shard, entries) in shards.collect::<Vec<_>>() {
+            Arc::make_mut(&mut self.0)[shard] = entries;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn entry(hash: u64, row: u32) -> ClaimEntry {
+        ClaimEntry {
+            hash: hash << 50,
+            is_reader: false,
+            stack: StackId::new("a"),
+            row,
+        }
+    }
+
+    fn sorted(entries: &[ClaimEntry]) -> SortedEntries {
+        SortedEntries::new(entries.to_vec())
+    }
+
+    fn table(entries: &[ClaimEntry]) -> ClaimTable {
+        let mut table = ClaimTable::default();
+        table.replace(&sorted(&[]), &sorted(entries));
+        table
+    }
+
+    #[test]
+    fn replaced_entries_leave_no_trace() {
+        let all: Vec<_> = (0..500).map(|row| entry(row % 40, row as u32)).collect();
+        let (old, kept) = all.split_at(200);
+        let new: Vec<_> = (0..30)
+            .map(|row| entry(row * 3, 1000 + row as u32))
+            .collect();
+        let mut shards = table(&all);
+        let before = shards.clone();
+        shards.replace(&sorted(old), &sorted(&new));
+        assert_eq!(shards.0, table(&[kept, &new].concat()).0);
+        assert_eq!(before.0, table(&all).0, "a clone is left alone");
+        let same_hash = shards.with_hash(3 << 50);
+        assert!(same_hash.iter().all(|entry| entry.hash == 3 << 50) && same_hash.contains(&new[1]));
+        assert_eq!(shards.0.concat().len(), 330);
+    }
+
+    #[test]
+    fn only_entries_with_a_repeated_hash_are_shared() {
+        let table = table(&[
+            entry(1, 0),
+            entry(2, 1),
+            entry(2, 2),
+            entry(9, 3),
+            entry(9, 4),
+        ]);
+        let asked = sorted(&[entry(1, 0), entry(2, 2), entry(3, 5), entry(9, 6)]);
+        assert_eq!(table.filter_shared(&asked), [entry(2, 2), entry(9, 6)]);
+    }
+}

@@ -1,0 +1,364 @@
+//! Evaluates the expressions of one stack: variables, locals, module inputs and outputs, and the
+//! instances of `count` and `for_each`.
+//!
+//! Each value is evaluated once, when it is needed. A value that depends on itself is unknown.
+
+mod blocks;
+mod computed;
+mod instances;
+mod nested_blocks;
+mod object_references;
+mod patterns;
+mod placement;
+mod read_files;
+mod references;
+mod scope;
+mod stack_limits;
+mod unknown_references;
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::Hash;
+use std::path::PathBuf;
+use std::rc::Rc;
+
+use compact_str::CompactString;
+use rustc_hash::FxHashMap;
+
+use crate::base::text::Span;
+use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
+use crate::inputs::project::{FileStamp, InputVariables, ModuleTree};
+use crate::language::eval::{Value, ValueEntry, evaluate};
+use crate::language::syntax::{BlockId, Expression};
+
+use super::DataFiles;
+use super::stack::Stack;
+
+use instances::{InstancePaths, ModuleInstance, RepetitionKey};
+use placement::PlacementCache;
+use scope::EvaluationScope;
+use stack_limits::StackLimits;
+
+pub(super) use blocks::{BlockInstance, ServingBlock};
+pub(super) use instances::is_repeated;
+pub(crate) use instances::{BlockInstances, Repetition};
+pub(super) use object_references::LastingObjects;
+pub(super) use placement::PlacedProvider;
+pub(super) use placement::StatePlacement;
+pub(crate) use read_files::find_read_files;
+pub(super) use stack_limits::LimitUse;
+pub use unknown_references::{UnknownReason, UnknownReference};
+
+/// A block in a module instance: the instance, the address of the file, and the block.
+type BlockKey = (usize, usize, BlockId);
+
+fn block_key(instance: usize, block: &MergedBlock) -> BlockKey {
+    let declared = block.base();
+    let file = std::ptr::from_ref(&*declared.file) as usize;
+    (instance, file, declared.id())
+}
+
+/// The evaluator of one stack.
+pub(crate) struct Evaluation<'a> {
+    tree: &'a ModuleTree,
+    /// The values of the root module's variables.
+    inputs: &'a InputVariables,
+    /// Has the Terraform workspace, the tool and the state.
+    stack: &'a Stack,
+    placements: PlacementCache,
+    /// `None` unless references to objects are resolved.
+    lasting_objects: Option<LastingObjects<'a>>,
+    symbol_patterns: patterns::SymbolPatterns,
+    instances: RefCell<Vec<ModuleInstance>>,
+    /// The position in `instances`, by parent instance, node and key.
+    instance_ids: RefCell<FxHashMap<(usize, usize, RepetitionKey), usize>>,
+    /// By module node. `None` if its instances are unknown.
+    instance_paths: RefCell<FxHashMap<usize, Option<InstancePaths>>>,
+    /// Shared by all blocks with neither `count` nor `for_each`.
+    single_instance: BlockInstances,
+    block_instances: RefCell<FxHashMap<BlockKey, BlockInstances>>,
+    /// The instances that count for [`Limit::Instances`](crate::base::limits::Limit::Instances).
+    instance_count: Cell<usize>,
+    /// The values of resources and module calls with `count` or `for_each`.
+    repeated_values: RefCell<FxHashMap<BlockKey, Value>>,
+    /// The attributes of the other resources.
+    attribute_values: RefCell<FxHashMap<(BlockKey, CompactString), Value>>,
+    /// `None` while the symbol is evaluated.
+    symbol_values: RefCell<FxHashMap<(usize, ModuleSymbol), Option<Value>>>,
+    /// The modules whose outputs were used.
+    modules_with_used_outputs: RefCell<BTreeSet<u32>>,
+    /// The files that expressions read, each with its stamp before the first read.
+    file_dependencies: RefCell<BTreeMap<PathBuf, Option<FileStamp>>>,
+    pub(super) data_files: RefCell<DataFiles>,
+    /// The unknown references so far. `None` if they are not collected.
+    unknown_references: RefCell<Option<Vec<UnknownReference>>>,
+    /// The expressions whose evaluation has not ended, by module instance and file.
+    active_expressions: RefCell<Vec<(usize, usize, Span)>>,
+    /// The number of evaluations that stopped at a cycle or because they were too deep.
+    cut_count: Cell<usize>,
+    limits: Rc<StackLimits>,
+}
+
+/// A name that is defined in a module.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+enum ModuleSymbol {
+    Variable(CompactString),
+    Local(CompactString),
+    Output(CompactString),
+}
+
+impl<'a> Evaluation<'a> {
+    pub(crate) fn new(tree: &'a ModuleTree, inputs: &'a InputVariables, stack: &'a Stack) -> Self {
+        let root = ModuleInstance {
+            module_node: 0,
+            parent: None,
+            repetition: Repetition::Single,
+        };
+        Self {
+            tree,
+            inputs,
+            stack,
+            placements: PlacementCache::default(),
+            lasting_objects: None,
+            symbol_patterns: RefCell::default(),
+            single_instance: [Repetition::Single].into_iter().collect(),
+            instances: RefCell::new(vec![root]),
+            instance_ids: RefCell::default(),
+            instance_paths: RefCell::default(),
+            block_instances: RefCell::default(),
+            instance_count: Cell::new(0),
+            repeated_values: RefCell::default(),
+            attribute_values: RefCell::default(),
+            symbol_values: RefCell::default(),
+            modules_with_used_outputs: RefCell::default(),
+            file_dependencies: RefCell::default(),
+            data_files: RefCell::default(),
+            unknown_references: RefCell::default(),
+            active_expressions: RefCell::default(),
+            cut_count: Cell::new(0),
+            limits: Rc::default(),
+        }
+    }
+
+    /// An evaluation of the same stack with other inputs. Both share one budget.
+    pub(super) fn with_inputs(&self, inputs: &'a InputVariables) -> Self {
+        Self {
+            limits: self.limits.clone(),
+            ..Self::new(self.tree, inputs, self.stack)
+        }
+    }
+
+    /// The files that expressions read, with their stamps. `None` for a missing file.
+    pub(crate) fn file_dependencies(&self) -> impl Iterator<Item = (PathBuf, Option<FileStamp>)> {
+        self.file_dependencies.take().into_iter()
+    }
+
+    pub(super) fn modules_with_used_outputs(&self) -> BTreeSet<u32> {
+        self.modules_with_used_outputs.take()
+    }
+
+    /// Evaluates an argument of a block.
+    pub(crate) fn evaluate(
+        &self,
+        instance: usize,
+        repetition: &Repetition,
+        argument: Argument<'_>,
+    ) -> Value {
+        self.evaluate_expression(instance, repetition, argument.file, &argument.value)
+    }
+
+    /// Evaluates an expression inside of an argument.
+    pub(super) fn evaluate_expression(
+        &self,
+        instance: usize,
+        repetition: &Repetition,
+        file: &ConfigFile,
+        expression: &Expression,
+    ) -> Value {
+        self.evaluate_in_loop((instance, repetition), file, &[], expression)
+    }
+
+    /// Evaluates an expression for one element of the loops around it.
+    pub(super) fn evaluate_in_loop(
+        &self,
+        (instance, repetition): (usize, &Repetition),
+        file: &ConfigFile,
+        loop_variables: &[ValueEntry],
+        expression: &Expression,
+    ) -> Value {
+        let scope = EvaluationScope {
+            evaluation: self,
+            instance,
+            repetition,
+            file,
+            loop_variables,
+        };
+        self.evaluate_in(&scope, expression)
+    }
+
+    fn evaluate_in(&self, scope: &EvaluationScope, expression: &Expression) -> Value {
+        let file = std::ptr::from_ref(scope.file) as usize;
+        let key = (scope.instance, file, expression.span);
+        if self.active_expressions.borrow().contains(&key) {
+            self.count_cut();
+            return Value::unknown();
+        }
+        self.active_expressions.borrow_mut().push(key);
+        let value = evaluate(expression, scope, &scope.file.path);
+        self.active_expressions.borrow_mut().pop();
+        value
+    }
+
+    fn count_cut(&self) {
+        self.cut_count.set(self.cut_count.get() + 1);
+    }
+
+    /// Computes a result once. A result is not stored if a cycle or the depth of the enclosing
+    /// expressions stopped its evaluation. It may be known elsewhere.
+    fn compute_once<K: Eq + Hash, T: Clone>(
+        &self,
+        cache: &RefCell<FxHashMap<K, T>>,
+        key: K,
+        compute: impl FnOnce() -> T,
+    ) -> T {
+        if let Some(known) = cache.borrow().get(&key) {
+            return known.clone();
+        }
+        let cuts = self.cut_count.get();
+        let result = compute();
+        if cuts == self.cut_count.get() || self.active_expressions.borrow().is_empty() {
+            cache.borrow_mut().insert(key, result.clone());
+        }
+        result
+    }
+
+    /// The value of a symbol. `None` if it is undeclared or depends on itself.
+    fn symbol_value(&self, instance: usize, symbol: ModuleSymbol) -> Option<Value> {
+        let key = (instance, symbol);
+        if let Some(known) = self.symbol_values.borrow().get(&key) {
+            if known.is_none() {
+                self.count_cut();
+            }
+            return known.clone();
+        }
+        // Marks the symbol while it is evaluated, so that a cycle ends here.
+        self.symbol_values.borrow_mut().insert(key.clone(), None);
+        let value = match &key.1 {
+            ModuleSymbol::Variable(name) => self.variable_value(instance, name),
+            ModuleSymbol::Local(name) => {
+                let module = &self.tree.nodes()[self.module_node(instance)].module;
+                let local = module.local(name);
+                local.map(|it| self.evaluate(instance, &Repetition::Single, it))
+            }
+            ModuleSymbol::Output(name) => self.output_value(instance, name),
+        };
+        let value = value.map(|value| self.keep(value));
+        let mut values = self.symbol_values.borrow_mut();
+        match &value {
+            Some(_) => values.insert(key, value.clone()),
+            None => values.remove(&key),
+        };
+        value
+    }
+
+    fn output_value(&self, instance: usize, name: &str) -> Option<Value> {
+        let module = &self.tree.nodes()[self.module_node(instance)].module;
+        let output = module.outputs.get(name)?;
+        let value = output.attribute("value")?;
+        let value = self.evaluate(instance, &Repetition::Single, value);
+        let value = match output.type_constraint() {
+            Some(constraint) => constraint.apply(&value, self.budget()),
+            None if output.is_complete() => value,
+            // The text with the syntax error may have a type.
+            None => Value::unknown(),
+        };
+        Some(value.with_marks(output.sensitive_mark()))
+    }
+
+    fn variable_value(&self, instance: usize, name: &str) -> Option<Value> {
+        let module_instance = self.instance_data(instance);
+        let node = &self.tree.nodes()[module_instance.module_node];
+        let variable = node.module.variables.get(name)?;
+        let input = || match (&node.caller, module_instance.parent) {
+            (Some((_, call)), Some(parent)) => match call.attribute(name) {
+                Some(argument) => {
+                    Some(self.evaluate(parent, &module_instance.repetition, argument))
+                }
+                None if call.is_complete() => None,
+                None => Some(Value::unknown()),
+            },
+            _ => self.inputs.input(name),
+        };
+        let default = |default: Argument<'_>| self.evaluate(instance, &Repetition::Single, default);
+        Some(variable.variable_value(input, default, self.budget()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::Fixture;
+    use crate::identity::Address;
+
+    /// The value of an argument in the only stack. `None` if a part of it is unknown.
+    pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<String> {
+        let fixture = Fixture::new(fixture);
+        let snapshot = fixture.snapshot();
+        let address = Address::parse(address).unwrap();
+        let value = snapshot.argument_value(snapshot.stacks[0].id, &address, argument)?;
+        value.as_text().map(str::to_owned)
+    }
+
+    #[test]
+    fn cycles_and_long_chains_terminate() {
+        let mut chain = String::new();
+        for at in 0..10_000 {
+            chain += &format!("locals {{\n  l{at} = local.l{}\n}}\n", at + 1);
+        }
+        let circles = format!(
+            r#"
+#- main.tf
+locals {{
+  a = local.b
+  b = "${{local.a}}"
+  self = {{ x = local.self }}
+}}
+variable "v" {{
+  default = "v"
+}}
+module "m" {{
+  source = "./m"
+  count  = length(module.m)
+  in     = module.m[0].out
+}}
+module "n" {{
+  source = "./m"
+  in     = module.n.out
+}}
+resource "aws_x" "r" {{
+  for_each = aws_x.r
+  name     = aws_x.r["a"].name
+}}
+resource "aws_x" "t" {{
+  name  = aws_x.t.name
+  a     = local.a
+  self  = local.self.x
+  m     = module.m[0].out
+  n     = module.n.out
+  chain = local.l0
+  fine  = var.v
+}}
+{chain}
+#- m/main.tf
+variable "in" {{}}
+output "out" {{
+  value = var.in
+}}
+"#
+        );
+        for argument in ["name", "a", "self", "m", "n", "chain"] {
+            assert_eq!(text(&circles, "aws_x.t", argument), None, "{argument}");
+        }
+        assert_eq!(text(&circles, r#"aws_x.r["a"]"#, "name"), None);
+        assert_eq!(text(&circles, "aws_x.t", "fine").as_deref(), Some("v"));
+    }
+}

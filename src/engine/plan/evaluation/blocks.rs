@@ -1,0 +1,208 @@
+//! Evaluates one instance of a block: its arguments, its nested blocks and its provider.
+
+use crate::base::text::Span;
+use crate::identity::{Address, InstanceKey};
+use crate::inputs::config::{ConfigFile, MergedBlock, ProviderInstance, ProviderRef};
+use crate::inputs::project::ProviderLookup;
+use crate::language::eval::{Type, Value};
+use crate::language::syntax::{Body, Expression, ExpressionKind};
+
+use super::scope::EvaluationScope;
+use super::{Evaluation, Repetition};
+
+/// One instance of a `resource`, `data`, `module` or `provider` block.
+#[derive(Clone)]
+pub(in crate::engine::plan) struct BlockInstance<'a> {
+    pub block: &'a MergedBlock,
+    pub module_instance: usize,
+    pub repetition: Repetition,
+}
+
+/// The provider block that serves a resource.
+pub(in crate::engine::plan) enum ServingBlock<'a> {
+    Known(BlockInstance<'a>),
+    /// The default configuration without a block.
+    Implicit,
+    Unknown,
+}
+
+impl<'a> Evaluation<'a> {
+    /// The instance of a block with this key.
+    pub(in crate::engine::plan) fn block_instance<'b>(
+        &self,
+        module_instance: usize,
+        block: &'b MergedBlock,
+        key: &Option<InstanceKey>,
+    ) -> BlockInstance<'b> {
+        BlockInstance {
+            block,
+            module_instance,
+            repetition: self.find_repetition(module_instance, block, key),
+        }
+    }
+
+    /// The `module` block that calls a module instance. `None` for the root module.
+    pub(in crate::engine::plan) fn calling_block(
+        &self,
+        instance: usize,
+    ) -> Option<BlockInstance<'a>> {
+        let called = self.instance_data(instance);
+        Some(BlockInstance {
+            block: &self.tree.nodes()[called.module_node].caller.as_ref()?.1,
+            module_instance: called.parent?,
+            repetition: called.repetition,
+        })
+    }
+
+    /// The resource at an address. `None` if no block declares it.
+    pub(in crate::engine::plan) fn resource_at(
+        &self,
+        address: &Address,
+    ) -> Option<BlockInstance<'a>> {
+        let module_instance = self.find_instance(&address.module)?;
+        let module = &self.tree.nodes()[self.module_node(module_instance)].module;
+        let block = module.resource(address.mode, &address.resource_type, &address.name)?;
+        Some(self.block_instance(module_instance, block, &address.key))
+    }
+
+    /// The value of an argument. It is null if the block does not set it.
+    pub(in crate::engine::plan) fn argument(&self, instance: &BlockInstance, name: &str) -> Value {
+        match instance.block.attribute(name) {
+            Some(it) => self.evaluate(instance.module_instance, &instance.repetition, it),
+            None if instance.block.is_complete() => Value::null(Type::Unknown),
+            None => Value::unknown(),
+        }
+    }
+
+    /// The value of an argument in the only nested block with a keyword, which may be `dynamic`. It
+    /// is null without such a block, and unknown if there are several.
+    pub(in crate::engine::plan) fn nested_argument(
+        &self,
+        instance: &BlockInstance,
+        keyword: &str,
+        name: &str,
+    ) -> Value {
+        let block = instance.block;
+        let value = match (
+            &block.blocks(keyword)[..],
+            &block.dynamic_blocks(keyword)[..],
+        ) {
+            // An argument in place of the block is a mistake.
+            ([], []) if block.is_complete() && block.attribute(keyword).is_none() => {
+                Some(Value::null(Type::Unknown))
+            }
+            ([(file, nested)], []) => self.scope(instance, file).body_argument(&nested.body, name),
+            ([], [(file, dynamic)]) => {
+                self.scope(instance, file)
+                    .dynamic_argument(&dynamic.body, keyword, name)
+            }
+            _ => None,
+        };
+        value.unwrap_or_else(Value::unknown)
+    }
+
+    pub(super) fn scope<'s>(
+        &'s self,
+        instance: &'s BlockInstance,
+        file: &'s ConfigFile,
+    ) -> EvaluationScope<'s> {
+        EvaluationScope {
+            evaluation: self,
+            instance: instance.module_instance,
+            repetition: &instance.repetition,
+            file,
+            loop_variables: &[],
+        }
+    }
+
+    /// The provider configuration that a resource names, with its key if that is known.
+    pub(in crate::engine::plan) fn provider_of(
+        &self,
+        resource: &BlockInstance,
+    ) -> Option<ProviderRef> {
+        let module = &self.tree.nodes()[self.module_node(resource.module_instance)].module;
+        let mut provider = module.provider_of(resource.block)?;
+        if let ProviderInstance::Computed(_) = provider.instance
+            && let Some(argument) = resource.block.attribute("provider")
+            && let Some(key) = self
+                .scope(resource, argument.file)
+                .provider_key(&argument.value)
+        {
+            provider.instance = ProviderInstance::Named(key);
+        }
+        Some(provider)
+    }
+
+    /// The provider block that a reference in a module instance leads to.
+    pub(in crate::engine::plan) fn serving_block(
+        &self,
+        instance: usize,
+        wanted: Option<&ProviderRef>,
+    ) -> ServingBlock<'a> {
+        let lookup = |provider: &ProviderRef| {
+            self.tree
+                .lookup_provider(self.module_node(instance), provider.clone())
+        };
+        let (node, provider, key) = match wanted.map(lookup) {
+            Some(ProviderLookup::Block {
+                node,
+                provider,
+                instance,
+            }) => (node, provider, instance),
+            Some(ProviderLookup::Implicit) => return ServingBlock::Implicit,
+            Some(ProviderLookup::Unknown) | None => return ServingBlock::Unknown,
+        };
+        let key = match key {
+            ProviderInstance::Single => None,
+            ProviderInstance::Named(key) => Some(key),
+            ProviderInstance::Computed(span) => self.passed_provider_key(instance, node, span),
+        };
+        let key = key.map(|key| InstanceKey::Name((*key).into()));
+        let above = self.enclosing_instance(instance, node);
+        let above = above.unwrap_or_else(|| self.any_instance(node));
+        ServingBlock::Known(self.block_instance(above, provider, &key))
+    }
+
+    /// The key of the provider at `span`, in the call of the module `node` that leads to `instance`.
+    fn passed_provider_key(&self, instance: usize, node: usize, span: Span) -> Option<Box<str>> {
+        let mut call = self.calling_block(instance)?;
+        while self.module_node(call.module_instance) != node {
+            call = self.calling_block(call.module_instance)?;
+        }
+        let providers = call.block.attribute("providers")?;
+        let passed = providers.value.entry_at(span)?;
+        self.scope(&call, providers.file)
+            .provider_key(&passed.entry().value)
+    }
+}
+
+impl EvaluationScope<'_> {
+    /// The key in `provider.alias[key]`.
+    fn provider_key(&self, reference: &Expression) -> Option<Box<str>> {
+        let ExpressionKind::Index(_, key) = &reference.kind else {
+            return None;
+        };
+        Some(self.evaluation.evaluate_in(self, key).as_text()?.into())
+    }
+
+    fn body_argument(&self, body: &Body, name: &str) -> Option<Value> {
+        if let Some(value) = body.attribute(name) {
+            return Some(self.evaluation.evaluate_in(self, value));
+        }
+        // A block in place of the argument is a mistake.
+        (body.errors.is_empty() && body.blocks.is_empty()).then(|| Value::null(Type::Unknown))
+    }
+
+    /// An argument in the content of a `dynamic` block that creates at most one block.
+    fn dynamic_argument(&self, dynamic: &Body, keyword: &str, name: &str) -> Option<Value> {
+        let iterators = self.iterators(dynamic, keyword)?;
+        if iterators.len() != 1 {
+            return iterators.is_empty().then(|| Value::null(Type::Unknown));
+        }
+        let scope = EvaluationScope {
+            loop_variables: &iterators,
+            ..*self
+        };
+        scope.body_argument(&dynamic.blocks("content").next()?.body, name)
+    }
+}

@@ -1,0 +1,363 @@
+//! Expands `count` and `for_each` of modules and blocks into instances.
+
+use std::rc::Rc;
+
+use rustc_hash::FxHashMap;
+
+use crate::base::limits::Limit;
+use crate::identity::{InstanceKey, ModulePath, ModuleStep};
+use crate::inputs::config::{Argument, MergedBlock};
+use crate::language::eval::{Value, ValueData, ValueEntry, ValueOrigin};
+
+use super::{Evaluation, block_key};
+
+/// An instance of a module.
+#[derive(Clone, Debug)]
+pub(super) struct ModuleInstance {
+    pub(super) module_node: usize,
+    pub(super) parent: Option<usize>,
+    pub(super) repetition: Repetition,
+}
+
+/// The instances of one module node, with their paths.
+pub(crate) type InstancePaths = Vec<(usize, ModulePath)>;
+
+/// An instance of a block.
+#[derive(Clone, Debug)]
+pub(crate) enum Repetition {
+    /// The block has neither `count` nor `for_each`.
+    Single,
+    /// The instance with this key.
+    Keyed(InstanceKey, EachObject),
+    /// Any instance.
+    Unknown,
+}
+
+/// Distinguishes the instances of one block.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(super) enum RepetitionKey {
+    Single,
+    Keyed(InstanceKey),
+    Unknown,
+}
+
+/// The value of `each` in an instance.
+#[derive(Clone, Debug)]
+pub(crate) struct EachObject {
+    pub(super) value: Value,
+    /// The location of the key in the configuration.
+    pub(super) key_origin: Option<ValueOrigin>,
+}
+
+impl EachObject {
+    /// For an instance of which only the key is known.
+    fn unknown() -> Self {
+        Self {
+            value: Value::unknown(),
+            key_origin: None,
+        }
+    }
+}
+
+/// All instances of a block.
+#[derive(Clone, Debug)]
+pub(crate) enum BlockInstances {
+    Known(Rc<KnownInstances>),
+    Unknown,
+}
+
+/// The instances of a block. Their keys are unique.
+#[derive(Debug)]
+pub(crate) struct KnownInstances {
+    /// In order.
+    pub(crate) all: Vec<Repetition>,
+    by_key: FxHashMap<InstanceKey, usize>,
+}
+
+impl KnownInstances {
+    /// Whether the block has neither `count` nor `for_each`.
+    fn is_single(&self) -> bool {
+        matches!(self.all[..], [Repetition::Single])
+    }
+
+    pub(in crate::engine::plan) fn get(&self, key: &InstanceKey) -> Option<&Repetition> {
+        Some(&self.all[*self.by_key.get(key)?])
+    }
+}
+
+impl FromIterator<Repetition> for BlockInstances {
+    fn from_iter<T: IntoIterator<Item = Repetition>>(all: T) -> Self {
+        let instances: Vec<Repetition> = all.into_iter().collect();
+        let keys = instances.iter().enumerate();
+        let by_key = keys.filter_map(|(at, repetition)| Some((repetition.key()?.clone(), at)));
+        let by_key = by_key.collect();
+        BlockInstances::Known(Rc::new(KnownInstances {
+            all: instances,
+            by_key,
+        }))
+    }
+}
+
+impl Evaluation<'_> {
+    /// The module instance with this path in the state. `None` if the configuration does not have
+    /// it.
+    pub(in crate::engine::plan) fn find_instance(&self, path: &ModulePath) -> Option<usize> {
+        path.steps()
+            .iter()
+            .try_fold(0, |caller, step| self.called_instance(caller, step))
+    }
+
+    /// The instance that one step of a path leads to.
+    pub(in crate::engine::plan) fn called_instance(
+        &self,
+        caller: usize,
+        (name, key): &ModuleStep,
+    ) -> Option<usize> {
+        let child = self.called_node(caller, name)?;
+        Some(self.intern_instance(caller, child, |call| {
+            self.find_repetition(caller, call, key)
+        }))
+    }
+
+    /// Represents all instances of a module, without a key.
+    pub(crate) fn any_instance(&self, node: usize) -> usize {
+        let Some((caller, call)) = &self.tree.nodes()[node].caller else {
+            return 0;
+        };
+        let parent = self.any_instance(*caller);
+        let repetition = if is_repeated(call) {
+            Repetition::Unknown
+        } else {
+            Repetition::Single
+        };
+        self.intern_instance(parent, node, |_| repetition)
+    }
+
+    /// The instance of `node` that contains `instance`, or `instance` itself.
+    pub(super) fn enclosing_instance(&self, mut instance: usize, node: usize) -> Option<usize> {
+        loop {
+            let current = self.instance_data(instance);
+            if current.module_node == node {
+                return Some(instance);
+            }
+            instance = current.parent?;
+        }
+    }
+
+    /// All instances of a module with their paths. `None` if they are unknown.
+    pub(crate) fn module_instances(&self, node: usize) -> Option<InstancePaths> {
+        let Some((caller, call)) = &self.tree.nodes()[node].caller else {
+            return Some(vec![(0, ModulePath::default())]);
+        };
+        let all = self.compute_once(&self.instance_paths, node, || {
+            let name = &self.tree.nodes()[node].name;
+            let mut all = Vec::new();
+            for (parent, path) in self.module_instances(*caller)? {
+                let BlockInstances::Known(keys) = self.block_instances(parent, call) else {
+                    return None;
+                };
+                for repetition in keys.all.iter().cloned() {
+                    let key = repetition.key().cloned();
+                    let steps = path.steps().iter().cloned();
+                    let path = steps.chain([(name.clone(), key)]).collect();
+                    all.push((self.intern_instance(parent, node, |_| repetition), path));
+                }
+            }
+            Some(all)
+        })?;
+        let has_steps = self.budget().spend_stack_steps(all.len());
+        if !has_steps {
+            self.report_refusal(self.any_instance(*caller), || call.base().header_location());
+        }
+        has_steps.then_some(all)
+    }
+
+    pub(super) fn instance_data(&self, instance: usize) -> ModuleInstance {
+        self.instances.borrow()[instance].clone()
+    }
+
+    pub(in crate::engine::plan) fn module_node(&self, instance: usize) -> usize {
+        self.instances.borrow()[instance].module_node
+    }
+
+    pub(super) fn called_node(&self, instance: usize, name: &str) -> Option<usize> {
+        self.tree.child(self.module_node(instance), name)
+    }
+
+    pub(in crate::engine::plan) fn intern_instance(
+        &self,
+        parent: usize,
+        node: usize,
+        repetition: impl FnOnce(&MergedBlock) -> Repetition,
+    ) -> usize {
+        let repetition = match &self.tree.nodes()[node].caller {
+            Some((_, call)) => repetition(call),
+            None => Repetition::Single,
+        };
+        let mut instances = self.instances.borrow_mut();
+        let mut instance_ids = self.instance_ids.borrow_mut();
+        let key = (parent, node, repetition.to_repetition_key());
+        *instance_ids.entry(key).or_insert_with(|| {
+            instances.push(ModuleInstance {
+                module_node: node,
+                parent: Some(parent),
+                repetition,
+            });
+            instances.len() - 1
+        })
+    }
+
+    /// The instance of a block with this key.
+    pub(in crate::engine::plan) fn find_repetition(
+        &self,
+        instance: usize,
+        block: &MergedBlock,
+        key: &Option<InstanceKey>,
+    ) -> Repetition {
+        let known = match self.block_instances(instance, block) {
+            BlockInstances::Known(known) => Some(known),
+            BlockInstances::Unknown => None,
+        };
+        let known = known.as_deref();
+        let Some(key) = key else {
+            return if known.is_some_and(KnownInstances::is_single) {
+                Repetition::Single
+            } else {
+                Repetition::Unknown
+            };
+        };
+        let each = match known.and_then(|it| it.get(key)) {
+            Some(Repetition::Keyed(_, each)) => each.clone(),
+            _ => EachObject::unknown(),
+        };
+        Repetition::Keyed(key.clone(), each)
+    }
+
+    /// The instances of a block, from its `count` or `for_each`.
+    pub(crate) fn block_instances(&self, instance: usize, block: &MergedBlock) -> BlockInstances {
+        self.compute_once(&self.block_instances, block_key(instance, block), || {
+            // The root module's blocks do not count here: the size of its files bounds their number.
+            let has_room = instance == 0 || self.add_instances(1);
+            let instances = has_room.then(|| self.evaluate_instances(instance, block));
+            self.report_refusal(instance, || block.base().header_location());
+            instances.unwrap_or(BlockInstances::Unknown)
+        })
+    }
+
+    /// Whether the instance limit is reached. Called modules then get no further instances.
+    pub(in crate::engine::plan) fn lacks_room_for_instances(&self) -> bool {
+        self.instance_count.get() == Limit::Instances.maximum()
+    }
+
+    fn evaluate_instances(&self, instance: usize, block: &MergedBlock) -> BlockInstances {
+        let evaluated = |it: Argument| self.evaluate(instance, &Repetition::Single, it);
+        // In a called module, the block itself is already counted.
+        let fits = |count: usize| self.add_instances(count.saturating_sub(instance.min(1)));
+        if let Some(count) = block.attribute("count") {
+            let count = evaluated(count);
+            let known = count.as_integer().filter(|_| !count.is_sensitive());
+            return match known.filter(|count| usize::try_from(*count).is_ok_and(fits)) {
+                Some(count) => {
+                    let keyed =
+                        |index| Repetition::Keyed(InstanceKey::Index(index), EachObject::unknown());
+                    (0..count).map(keyed).collect()
+                }
+                None => BlockInstances::Unknown,
+            };
+        }
+        let Some(each) = block.attribute("for_each") else {
+            return match self.is_enabled(instance, block) {
+                Some(true) if block.is_complete() => self.single_instance.clone(),
+                Some(false) if block.is_complete() => std::iter::empty().collect(),
+                _ => BlockInstances::Unknown,
+            };
+        };
+        let each = evaluated(each);
+        if !fits(each.children().count()) {
+            return BlockInstances::Unknown;
+        }
+        BlockInstances::from_for_each(&self.keep(each))
+    }
+
+    /// Whether OpenTofu's `enabled` argument keeps the only instance of a block:
+    /// <https://opentofu.org/docs/language/meta-arguments/enabled>.
+    pub(super) fn is_enabled(&self, instance: usize, block: &MergedBlock) -> Option<bool> {
+        self.lifecycle_flag(instance, block, ("enabled", true))
+    }
+
+    /// A boolean argument of the `lifecycle` block, with its default. `None` if it is unknown.
+    pub(in crate::engine::plan) fn lifecycle_flag(
+        &self,
+        instance: usize,
+        block: &MergedBlock,
+        (name, default): (&str, bool),
+    ) -> Option<bool> {
+        let Some(flag) = block.lifecycle(name) else {
+            return Some(default);
+        };
+        let flag = self.evaluate(instance, &Repetition::Single, flag);
+        flag.as_bool().filter(|_| !flag.is_sensitive())
+    }
+}
+
+impl BlockInstances {
+    /// The instances that a `for_each` value creates.
+    pub(in crate::engine::plan) fn from_for_each(each: &Value) -> Self {
+        // Terraform refuses a sensitive `for_each`, because keys are visible.
+        if each.is_sensitive() {
+            return BlockInstances::Unknown;
+        }
+        let keyed = |name: &str, value: &Value, key: Option<ValueOrigin>| {
+            let value = value.clone();
+            Repetition::Keyed(
+                InstanceKey::Name(name.into()),
+                EachObject {
+                    value,
+                    key_origin: key,
+                },
+            )
+        };
+        match &each.data {
+            ValueData::Map(_, entries) | ValueData::Object(entries) => {
+                let entry = |entry: &ValueEntry| {
+                    let written = entry.key_location.clone().map(ValueOrigin::literal);
+                    keyed(&entry.key, &entry.value, written)
+                };
+                entries.iter().map(entry).collect()
+            }
+            ValueData::Set(_, elements) => {
+                let element = |element: &Value| {
+                    let key = element.as_text().filter(|_| !element.is_sensitive())?;
+                    Some(keyed(key, element, element.origin.clone()))
+                };
+                let keys: Option<BlockInstances> = elements.iter().map(element).collect();
+                keys.unwrap_or(BlockInstances::Unknown)
+            }
+            _ => BlockInstances::Unknown,
+        }
+    }
+}
+
+impl Repetition {
+    pub(in crate::engine::plan) fn key(&self) -> Option<&InstanceKey> {
+        match self {
+            Repetition::Keyed(key, _) => Some(key),
+            Repetition::Single | Repetition::Unknown => None,
+        }
+    }
+
+    fn to_repetition_key(&self) -> RepetitionKey {
+        match self {
+            Repetition::Keyed(key, _) => RepetitionKey::Keyed(key.clone()),
+            Repetition::Single => RepetitionKey::Single,
+            Repetition::Unknown => RepetitionKey::Unknown,
+        }
+    }
+}
+
+/// Whether a block has `count` or `for_each`, or could have them.
+pub(in crate::engine::plan) fn is_repeated(block: &MergedBlock) -> bool {
+    !block.is_complete()
+        || block.attribute("count").is_some()
+        || block.attribute("for_each").is_some()
+}

@@ -1,0 +1,122 @@
+//! Evaluates nested blocks to the list of objects that the provider gets.
+
+use crate::language::eval::{Type, Value, ValueData, ValueEntry};
+use crate::language::syntax::{Body, ExpressionKind, NestedBlock};
+
+use super::scope::EvaluationScope;
+use super::{BlockInstance, Evaluation};
+
+impl Evaluation<'_> {
+    /// The value of an argument, or the nested blocks with this keyword as a tuple of objects. It is
+    /// null if there is neither, also if a `dynamic` block creates no block.
+    pub(in crate::engine::plan) fn argument_or_blocks(
+        &self,
+        instance: &BlockInstance,
+        name: &str,
+    ) -> Value {
+        let block = instance.block;
+        if block.attribute(name).is_some() || !block.is_complete() {
+            return self.argument(instance, name);
+        }
+        let mut objects = Vec::new();
+        for (file, nested) in block
+            .blocks(name)
+            .into_iter()
+            .chain(block.dynamic_blocks(name))
+        {
+            if self
+                .scope(instance, file)
+                .add_objects(&nested, &mut objects)
+                .is_none()
+            {
+                return Value::unknown();
+            }
+        }
+        if objects.is_empty() {
+            Value::null(Type::Unknown)
+        } else {
+            Value::tuple(objects)
+        }
+    }
+}
+
+impl EvaluationScope<'_> {
+    /// Adds an object for each block that a nested block stands for. `None` if their number is unknown.
+    fn add_objects(&self, block: &NestedBlock, objects: &mut Vec<Value>) -> Option<()> {
+        if !block.is_dynamic() {
+            objects.push(self.body_object(&block.body));
+            return Some(());
+        }
+        let content = &block.body.blocks("content").next()?.body;
+        for iterator in self.iterators(&block.body, block.effective_keyword())? {
+            let scope = EvaluationScope {
+                loop_variables: &[self.loop_variables, &[iterator]].concat(),
+                ..*self
+            };
+            objects.push(scope.body_object(content));
+        }
+        Some(())
+    }
+
+    /// The value of the iterator of a `dynamic` block for each block that it creates.
+    pub(super) fn iterators(&self, dynamic: &Body, keyword: &str) -> Option<Vec<ValueEntry>> {
+        let each = self
+            .evaluation
+            .evaluate_in(self, dynamic.attribute("for_each")?);
+        let name = match dynamic.attribute("iterator").map(|it| &it.kind) {
+            None => keyword,
+            Some(ExpressionKind::Variable(name)) => name,
+            Some(_) => return None,
+        };
+        let iterator = |key: Value, value: &Value| {
+            let entries = vec![
+                ValueEntry::new("key", key),
+                ValueEntry::new("value", value.clone()),
+            ];
+            ValueEntry::new(name, Value::object(entries).with_marks(each.marks))
+        };
+        let elements = each.elements().iter();
+        Some(match &each.data {
+            _ if !dynamic.errors.is_empty() => return None,
+            ValueData::Set(..) => elements.map(|it| iterator(it.clone(), it)).collect(),
+            ValueData::Tuple(_) | ValueData::List(..) => (0..)
+                .zip(elements)
+                .map(|(index, element)| iterator(Value::integer(index), element))
+                .collect(),
+            ValueData::Object(entries) | ValueData::Map(_, entries) => entries
+                .iter()
+                .map(|entry| iterator(Value::text(&entry.key), &entry.value))
+                .collect(),
+            ValueData::Null(_) => Vec::new(),
+            _ => return None,
+        })
+    }
+
+    fn body_object(&self, body: &Body) -> Value {
+        if !body.errors.is_empty() {
+            return Value::unknown();
+        }
+        let arguments = body.attributes.iter().map(|attribute| {
+            let value = self.evaluation.evaluate_in(self, &attribute.value);
+            ValueEntry::new(&attribute.name.text, value)
+        });
+        let mut entries: Vec<_> = arguments.collect();
+        let mut keywords: Vec<_> = body
+            .blocks
+            .iter()
+            .map(|it| it.effective_keyword())
+            .collect();
+        keywords.sort_unstable();
+        keywords.dedup();
+        for keyword in keywords {
+            let mut objects = Vec::new();
+            let blocks = body.blocks.iter();
+            let value = blocks
+                .filter(|block| block.effective_keyword() == keyword)
+                .try_for_each(|block| self.add_objects(block, &mut objects))
+                .map_or_else(Value::unknown, |()| Value::tuple(objects));
+            entries.push(ValueEntry::new(keyword, value));
+        }
+        Value::object(entries)
+    }
+}

@@ -1,0 +1,99 @@
+//! Resolves the computed attributes through which one block names the object of another, such as
+//! `aws_s3_bucket.logs.id`.
+//!
+//! Only the keys of overlaps use these values. They assume that no change replaces the object, except
+//! those that the planner knows. That is too weak for an identity, or for `count`.
+
+use std::rc::Rc;
+
+use rustc_hash::FxHashMap;
+
+use crate::identity::overlap::OverlapType;
+use crate::identity::{Address, Mode, ModuleStep, RowAttributes};
+use crate::language::eval::Value;
+
+use super::{BlockInstance, Evaluation, Repetition};
+
+/// The recorded attributes of the objects that stay, by their address after `moved` blocks.
+pub(in crate::engine::plan) type LastingObjects<'a> = Rc<FxHashMap<Address, &'a RowAttributes>>;
+
+impl<'a> Evaluation<'a> {
+    /// An evaluation with the same inputs that also resolves references to objects.
+    pub(in crate::engine::plan) fn with_objects(&self, objects: LastingObjects<'a>) -> Self {
+        Self {
+            lasting_objects: Some(objects),
+            ..self.with_inputs(self.inputs)
+        }
+    }
+
+    /// Takes over what the results of another evaluation depend on.
+    pub(in crate::engine::plan) fn add_dependencies(&self, other: &Self) {
+        let mut modules = self.modules_with_used_outputs.borrow_mut();
+        modules.extend(other.modules_with_used_outputs());
+        let mut files = self.file_dependencies.borrow_mut();
+        for (path, stamp) in other.file_dependencies() {
+            files.entry(path).or_insert(stamp);
+        }
+        if other.depends_on_all_modules() {
+            self.placements.lacks_witness.set(true);
+        }
+    }
+
+    /// The attributes of a type that [`Self::referenced_attribute`] may know.
+    pub(super) fn referenced_attributes(&self, resource_type: &str) -> Vec<&'static str> {
+        let known = self
+            .lasting_objects
+            .as_ref()
+            .and(OverlapType::find(resource_type));
+        let references = known.into_iter().flat_map(OverlapType::references);
+        references.map(|(name, _)| name).collect()
+    }
+
+    pub(super) fn referenced_attribute(
+        &self,
+        resource: &BlockInstance,
+        name: &str,
+    ) -> Option<Value> {
+        let objects = self.lasting_objects.as_ref()?;
+        let (mode, resource_type, _) = resource.block.base().resource()?;
+        let mut references = OverlapType::find(resource_type)?.references();
+        match references.find(|(attribute, _)| *attribute == name)? {
+            (_, Some(keyword)) if resource.block.has_blocks(&[keyword]) => {
+                Some(self.argument_or_blocks(resource, keyword))
+            }
+            (_, Some(argument)) => {
+                let (instance, repetition) = (resource.module_instance, &resource.repetition);
+                Some(self.attribute_value(instance, repetition, resource.block, argument))
+            }
+            (_, None) => {
+                let recorded = objects.get(&self.instance_address(resource)?).copied();
+                let is_new = recorded.is_none() && mode == Mode::Managed;
+                let predicted = is_new.then(|| self.predict_id(resource)).flatten();
+                OverlapType::recorded_reference(recorded.or(predicted.as_ref())?, name)
+                    .map(Value::text)
+            }
+        }
+    }
+
+    /// `None` if the key of the resource or of a module call is unknown.
+    fn instance_address(&self, resource: &BlockInstance) -> Option<Address> {
+        let known_key = |repetition: &Repetition| {
+            (!matches!(repetition, Repetition::Unknown)).then(|| repetition.key().cloned())
+        };
+        let mut steps: Vec<ModuleStep> = Vec::new();
+        let mut instance = resource.module_instance;
+        while let Some(call) = self.calling_block(instance) {
+            let name = self.tree.nodes()[self.module_node(instance)].name.clone();
+            steps.push((name, known_key(&call.repetition)?));
+            instance = call.module_instance;
+        }
+        let (mode, resource_type, name) = resource.block.base().resource()?;
+        Some(Address {
+            module: steps.into_iter().rev().collect(),
+            mode,
+            resource_type: resource_type.into(),
+            name: name.into(),
+            key: known_key(&resource.repetition)?,
+        })
+    }
+}

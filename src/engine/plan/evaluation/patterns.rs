@@ -1,0 +1,206 @@
+//! Finds the known parts of a text whose value is unknown.
+//!
+//! `"/${var.project}/web"` is never `/shop/app`, whichever value the variable gets.
+
+use std::cell::RefCell;
+
+use rustc_hash::FxHashMap;
+
+use crate::inputs::config::Argument;
+use crate::language::eval::{Location, TextPattern, Value};
+use crate::language::syntax::{Call, Expression, ExpressionKind, TemplatePart};
+
+use super::scope::EvaluationScope;
+use super::{BlockInstance, Evaluation, ModuleSymbol, Repetition};
+
+/// The patterns of variables and locals, by module instance. Most names share a few of them.
+pub(super) type SymbolPatterns = RefCell<FxHashMap<(usize, ModuleSymbol), TextPattern>>;
+
+impl Evaluation<'_> {
+    /// The known parts of an argument. `None` if it is not set. A value that may be null has no known parts.
+    pub(in crate::engine::plan) fn argument_pattern(
+        &self,
+        instance: &BlockInstance,
+        name: &str,
+    ) -> Option<TextPattern> {
+        let argument = instance.block.attribute(name)?;
+        Some(self.pattern_in(instance.module_instance, &instance.repetition, &argument))
+    }
+
+    fn pattern_in(
+        &self,
+        instance: usize,
+        repetition: &Repetition,
+        argument: &Argument,
+    ) -> TextPattern {
+        let scope = EvaluationScope {
+            evaluation: self,
+            instance,
+            repetition,
+            file: argument.file,
+            loop_variables: &[],
+        };
+        scope.pattern(&argument.value)
+    }
+
+    fn append_symbol(&self, instance: usize, symbol: ModuleSymbol, pattern: &mut TextPattern) {
+        let key = (instance, symbol);
+        if let Some(known) = self.symbol_patterns.borrow().get(&key) {
+            return pattern.append(known);
+        }
+        // Marks the symbol while it is read, so that a cycle ends here.
+        self.symbol_patterns
+            .borrow_mut()
+            .insert(key.clone(), TextPattern::unknown());
+        let value = self.symbol_value(instance, key.1.clone());
+        let found = known_or(value.as_ref(), || self.definition_pattern(instance, &key.1));
+        pattern.append(&found);
+        self.symbol_patterns.borrow_mut().insert(key, found);
+    }
+
+    fn definition_pattern(&self, instance: usize, symbol: &ModuleSymbol) -> Option<TextPattern> {
+        let called = self.instance_data(instance);
+        let node = &self.tree.nodes()[called.module_node];
+        match symbol {
+            ModuleSymbol::Local(name) => {
+                Some(self.pattern_in(instance, &Repetition::Single, &node.module.local(name)?))
+            }
+            ModuleSymbol::Variable(name) => {
+                let (input, caller) = (node.caller.as_ref()?.1.attribute(name)?, called.parent?);
+                let constraint = node.module.variables.get(name)?.attribute("type");
+                constraint
+                    .is_none_or(|it| keeps_text(&it.value))
+                    .then(|| self.pattern_in(caller, &called.repetition, &input))
+            }
+            ModuleSymbol::Output(_) => None,
+        }
+    }
+}
+
+/// Whether the conversion to a type leaves every text as it is.
+fn keeps_text(constraint: &Expression) -> bool {
+    matches!(&constraint.kind, ExpressionKind::Variable(name) if matches!(&**name, "string" | "any"))
+}
+
+/// The text of a value, or else its known parts.
+fn known_or(value: Option<&Value>, parts: impl FnOnce() -> Option<TextPattern>) -> TextPattern {
+    match value.and_then(Value::to_visible_text) {
+        Some(text) => TextPattern::from(&*text),
+        None => parts()
+            .filter(TextPattern::has_text)
+            .unwrap_or_else(TextPattern::unknown),
+    }
+}
+
+/// The variable or the local that an expression names.
+fn named_symbol(expression: &Expression) -> Option<ModuleSymbol> {
+    let ExpressionKind::Attribute(source, name) = &expression.kind else {
+        return None;
+    };
+    match &source.kind {
+        ExpressionKind::Variable(root) if **root == *"var" => {
+            Some(ModuleSymbol::Variable(name.text.clone()))
+        }
+        ExpressionKind::Variable(root) if **root == *"local" => {
+            Some(ModuleSymbol::Local(name.text.clone()))
+        }
+        _ => None,
+    }
+}
+
+fn is_directive(part: &TemplatePart) -> bool {
+    matches!(part, TemplatePart::If(..) | TemplatePart::For(_))
+}
+
+impl EvaluationScope<'_> {
+    fn pattern(&self, expression: &Expression) -> TextPattern {
+        let mut pattern = TextPattern::default();
+        self.append(expression, &mut pattern);
+        pattern
+    }
+
+    fn append(&self, expression: &Expression, pattern: &mut TextPattern) {
+        let budget = self.evaluation.budget();
+        if budget
+            .descend(|| self.append_parts(expression, pattern))
+            .is_none()
+        {
+            pattern.push_gap();
+        }
+        let location = || Location::new(&self.file.path, expression.span);
+        self.evaluation.report_refusal(self.instance, location);
+    }
+
+    /// Plain templates and symbols bypass the evaluator, which also records where values come from.
+    fn append_parts(&self, expression: &Expression, pattern: &mut TextPattern) {
+        if let ExpressionKind::Template(template) = &expression.kind
+            && !template.parts.iter().any(is_directive)
+        {
+            for part in &template.parts {
+                match part {
+                    TemplatePart::Literal(text, _) => pattern.push_text(text),
+                    TemplatePart::Interpolation(inner) => self.append(inner, pattern),
+                    TemplatePart::If(..) | TemplatePart::For(_) => pattern.push_gap(),
+                }
+            }
+        } else if let Some(symbol) = named_symbol(expression) {
+            self.evaluation
+                .append_symbol(self.instance, symbol, pattern);
+        } else {
+            let value = self.evaluation.evaluate_in(self, expression);
+            pattern.append(&known_or(Some(&value), || self.known_parts(expression)));
+        }
+    }
+
+    fn known_parts(&self, expression: &Expression) -> Option<TextPattern> {
+        match &expression.kind {
+            ExpressionKind::Parenthesis(inner) => Some(self.pattern(inner)),
+            ExpressionKind::Conditional(parts) => {
+                let [condition, then, otherwise] = &**parts;
+                let is_true = self.evaluation.evaluate_in(self, condition).as_bool()?;
+                Some(self.pattern(if is_true { then } else { otherwise }))
+            }
+            ExpressionKind::Call(call) if !call.expands_last => self.call_pattern(call),
+            _ => None,
+        }
+    }
+
+    fn call_pattern(&self, call: &Call) -> Option<TextPattern> {
+        let mut pattern = TextPattern::default();
+        match (&*call.name.text, &call.arguments[..]) {
+            ("coalesce", choices) => {
+                let choice = choices.iter().find(|choice| {
+                    let value = self.evaluation.evaluate_in(self, choice);
+                    !value.is_null() && value.as_text() != Some("")
+                });
+                self.append(choice?, &mut pattern);
+            }
+            ("format", [format, values @ ..]) => {
+                let format = self
+                    .evaluation
+                    .evaluate_in(self, format)
+                    .to_visible_text()?;
+                let mut texts = format.split('%');
+                pattern.push_text(texts.next()?);
+                for (index, text) in texts.enumerate() {
+                    self.append(values.get(index)?, &mut pattern);
+                    pattern.push_text(text.strip_prefix('s')?);
+                }
+            }
+            ("join", [separator, list]) => {
+                let ExpressionKind::Tuple(elements) = &list.kind else {
+                    return None;
+                };
+                for part in elements.iter().flat_map(|it| [separator, it]).skip(1) {
+                    self.append(part, &mut pattern);
+                }
+            }
+            ("lower", [text]) => {
+                pattern = self.pattern(text);
+                pattern.make_lowercase();
+            }
+            _ => return None,
+        }
+        Some(pattern)
+    }
+}

@@ -1,0 +1,361 @@
+//! Finds the placement of a provider configuration: the one that its block sets, or else the one
+//! that its recorded rows show.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use rustc_hash::FxHashMap;
+
+use crate::identity::{
+    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, RowAttributes, StateRow,
+};
+use crate::inputs::config::{ProviderRef, provider_name};
+use crate::language::eval::Location;
+
+use super::{BlockInstance, Evaluation, Repetition, ServingBlock};
+
+/// A configuration of a provider that has rules.
+pub(in crate::engine::plan) struct PlacedProvider {
+    key: ProviderKey,
+    pub source: String,
+    pub rules: &'static ProviderRules,
+    /// The parts that its block sets to known values.
+    pub configured: Placement,
+    /// Whether it names its own endpoints, so that its objects may be in an emulator.
+    pub has_endpoints: bool,
+}
+
+/// The module instance, header and key of a provider block. `None` without a block.
+type ProviderKey = Option<(usize, Location, Option<InstanceKey>)>;
+
+/// A module instance, and a reference to a provider in it.
+type ProviderInModule = (usize, ProviderRef);
+
+/// The name of a provider, and a part of its placement.
+type PartKey = (&'static str, PlacementPart);
+
+/// The value on which some rows agree. `None` if they have none, or several.
+type CommonValue = Option<Arc<str>>;
+
+/// The values on which all rows of a state agree. An edit of the configuration leaves them valid.
+#[derive(Default, Debug)]
+pub(in crate::engine::plan) struct StatePlacement(Mutex<FxHashMap<PartKey, CommonValue>>);
+
+#[derive(Default)]
+pub(super) struct PlacementCache {
+    providers: RefCell<FxHashMap<ProviderInModule, Option<Rc<PlacedProvider>>>>,
+    /// The same configurations by their block. Many modules use one.
+    blocks: RefCell<FxHashMap<ProviderKey, Rc<PlacedProvider>>>,
+    of_stack: RefCell<FxHashMap<PartKey, CommonValue>>,
+    /// Whether a search found no block that inherits its provider's placement.
+    pub(super) lacks_witness: Cell<bool>,
+    by_provider: RefCell<FxHashMap<PartKey, FxHashMap<ProviderKey, CommonValue>>>,
+}
+
+impl<'a> Evaluation<'a> {
+    /// The configuration that serves a resource. `None` if it is unknown, or has no rules.
+    pub(in crate::engine::plan) fn placed_provider(
+        &self,
+        resource: &BlockInstance,
+    ) -> Option<Rc<PlacedProvider>> {
+        self.named_provider(resource.module_instance, &self.provider_of(resource)?)
+    }
+
+    /// The configuration that a reference in a module instance leads to.
+    pub(in crate::engine::plan) fn named_provider(
+        &self,
+        instance: usize,
+        wanted: &ProviderRef,
+    ) -> Option<Rc<PlacedProvider>> {
+        let key = (instance, wanted.clone());
+        let cache = &self.placements.providers;
+        if let Some(known) = cache.borrow().get(&key) {
+            return known.clone();
+        }
+        // Marks the configuration while it is evaluated, so that a cycle ends here.
+        cache.borrow_mut().insert(key.clone(), None);
+        let provider = self.read_provider(key.0, &key.1);
+        cache.borrow_mut().insert(key, provider.clone());
+        provider
+    }
+
+    pub(in crate::engine::plan) fn read_provider(
+        &self,
+        instance: usize,
+        wanted: &ProviderRef,
+    ) -> Option<Rc<PlacedProvider>> {
+        let module = &self.tree.nodes()[self.module_node(instance)].module;
+        let source = module.provider_source(&wanted.name)?;
+        let rules = ProviderRules::in_any_registry(&source)?;
+        let serving = self.serving_block(instance, Some(wanted));
+        let key = provider_key(&serving)?;
+        if let Some(known) = self.placements.blocks.borrow().get(&key)
+            && known.source == source
+        {
+            return Some(known.clone());
+        }
+        let (configured, has_endpoints) = match &serving {
+            ServingBlock::Known(it) => (
+                self.configured_placement(rules, it),
+                it.block.has_blocks(&["endpoints"]) || self.may_select_other_cloud(rules, it),
+            ),
+            ServingBlock::Implicit | ServingBlock::Unknown => (Placement::default(), false),
+        };
+        let provider = Rc::new(PlacedProvider {
+            key: key.clone(),
+            source,
+            rules,
+            configured,
+            has_endpoints,
+        });
+        self.placements
+            .blocks
+            .borrow_mut()
+            .insert(key, provider.clone());
+        Some(provider)
+    }
+
+    /// The attributes with the id of a new object, if its arguments and its provider decide that id.
+    pub(in crate::engine::plan) fn predict_id(
+        &self,
+        resource: &BlockInstance,
+    ) -> Option<RowAttributes> {
+        let (_, resource_type, _) = resource.block.base().resource()?;
+        let provider = self
+            .placed_provider(resource)
+            .filter(|it| !it.has_endpoints)?;
+        provider.rules.behavior.predict_id(
+            resource_type,
+            &|name| self.argument(resource, name),
+            &|part| self.placement(&provider, part),
+        )
+    }
+
+    /// Whether the provider configuration of an address may select another cloud with the same ids.
+    /// An address without a `resource` block uses the default configuration of the root module.
+    pub(in crate::engine::plan) fn may_be_in_other_cloud(&self, address: &Address) -> bool {
+        let rules = ProviderRules::for_type(&address.resource_type);
+        let (instance, wanted) = match self.resource_at(address) {
+            Some(resource) => (resource.module_instance, self.provider_of(&resource)),
+            None => (0, Some(ProviderRef::from_name(rules.name))),
+        };
+        let ServingBlock::Known(provider) = self.serving_block(instance, wanted.as_ref()) else {
+            return false;
+        };
+        self.may_select_other_cloud(rules, &provider)
+    }
+
+    fn may_select_other_cloud(&self, rules: &ProviderRules, provider: &BlockInstance) -> bool {
+        let argument = |name: &str| self.argument(provider, name);
+        let mut names = provider.block.attribute_names().into_iter();
+        names.any(|name| rules.behavior.may_select_other_cloud(&name, &argument))
+    }
+
+    fn configured_placement(&self, rules: &ProviderRules, block: &BlockInstance) -> Placement {
+        rules
+            .behavior
+            .configured_placement(&|name| match name.split_once('.') {
+                Some((keyword, name)) => self.nested_argument(block, keyword, name),
+                None => self.argument(block, name),
+            })
+    }
+
+    /// A part of the placement: the configured one, else the only one in the provider's rows.
+    pub(in crate::engine::plan) fn placement(
+        &self,
+        provider: &PlacedProvider,
+        part: PlacementPart,
+    ) -> Option<Arc<str>> {
+        if let Some(value) = self.evident_placement(provider, part) {
+            return Some(value);
+        }
+        self.recorded_values(provider.rules, part).next()?;
+        let (cache, key) = (&self.placements.by_provider, (provider.rules.name, part));
+        if !cache.borrow().contains_key(&key) {
+            // The key of a provider may depend on a placement. Such a cycle ends here.
+            cache.borrow_mut().insert(key, FxHashMap::default());
+            let values = self.values_by_provider(provider.rules, part);
+            cache.borrow_mut().insert(key, values);
+        }
+        cache.borrow().get(&key)?.get(&provider.key)?.clone()
+    }
+
+    /// As [`Self::placement`], but only if the result does not need the block of every row.
+    pub(super) fn evident_placement(
+        &self,
+        provider: &PlacedProvider,
+        part: PlacementPart,
+    ) -> Option<Arc<str>> {
+        if let Some(configured) = provider.configured.get(part) {
+            return Some(configured.clone());
+        }
+        let (cache, key) = (&self.placements.of_stack, (provider.rules.name, part));
+        if let Some(known) = cache.borrow().get(&key) {
+            return known.clone();
+        }
+        // The argument of a resource may depend on the placement. Such a cycle ends here.
+        cache.borrow_mut().insert(key, None);
+        let value = self.value_of_stack(provider.rules, part);
+        cache.borrow_mut().insert(key, value.clone());
+        value
+    }
+
+    /// Whether a result depends on the providers of the resources in all modules.
+    pub(in crate::engine::plan) fn depends_on_all_modules(&self) -> bool {
+        !self.placements.by_provider.borrow().is_empty() || self.placements.lacks_witness.get()
+    }
+
+    /// The value that holds for the whole stack.
+    fn value_of_stack(&self, rules: &'static ProviderRules, part: PlacementPart) -> CommonValue {
+        if part != PlacementPart::Partition && !self.has_one_configuration(rules) {
+            return None;
+        }
+        let value = self.value_of_state(rules, part)?;
+        if rules.behavior.placement_argument(part).is_none() {
+            return Some(value);
+        }
+        let mut rows = self.recorded_values(rules, part);
+        let Some(witness) = rows.find_map(|(row, _)| self.inheriting_block(rules, row, part))
+        else {
+            self.placements.lacks_witness.set(true);
+            return None;
+        };
+        // An edit of this block affects all modules, like that of a used output.
+        let mut node = self.module_node(witness.module_instance);
+        while let Some((caller, _)) = self.tree.nodes()[node].caller {
+            self.modules_with_used_outputs
+                .borrow_mut()
+                .insert(node as u32);
+            node = caller;
+        }
+        Some(value)
+    }
+
+    fn value_of_state(&self, rules: &'static ProviderRules, part: PlacementPart) -> CommonValue {
+        let mut known = self.stack.state_placement.0.lock();
+        let value = known.entry((rules.name, part)).or_insert_with(|| {
+            let mut values = self.recorded_values(rules, part).map(|(_, value)| value);
+            let first = values.next()?;
+            values.all(|other| other == first).then(|| first.into())
+        });
+        value.clone()
+    }
+
+    /// The block of a row, if it certainly takes this part of its placement from its provider.
+    fn inheriting_block(
+        &self,
+        rules: &ProviderRules,
+        row: &StateRow,
+        part: PlacementPart,
+    ) -> Option<BlockInstance<'a>> {
+        let resource = self.resource_at(&row.address)?;
+        let argument = rules.behavior.placement_argument(part);
+        let overrides = match row.address.mode {
+            Mode::Managed => argument.as_slice(),
+            Mode::Data => {
+                rules
+                    .behavior
+                    .placement_source(&row.address.resource_type)?
+                    .selectors
+            }
+        };
+        let inherits = overrides
+            .iter()
+            .all(|name| self.argument(&resource, name).is_null());
+        inherits.then_some(resource)
+    }
+
+    /// Whether the default configuration of the root module is the only one.
+    fn has_one_configuration(&self, rules: &ProviderRules) -> bool {
+        self.tree.nodes().iter().all(|node| {
+            node.module.providers().iter().all(|provider| {
+                let source = node.module.provider_source(provider_name(provider));
+                let is_default = provider.attribute("alias").is_none();
+                node.caller.is_none()
+                    && (is_default || source.is_some_and(|it| !rules.has_source(&it)))
+            })
+        })
+    }
+
+    /// All configurations of a provider. `None` if a called module has its own.
+    pub(in crate::engine::plan) fn root_configurations(
+        &self,
+        rules: &ProviderRules,
+    ) -> Option<Vec<ProviderRef>> {
+        let (root, called) = self.tree.nodes().split_first()?;
+        if called
+            .iter()
+            .any(|node| !node.module.providers().is_empty())
+        {
+            return None;
+        }
+        let mut configurations = vec![ProviderRef::from_name(rules.name)];
+        for block in root.module.providers() {
+            let name = provider_name(block);
+            if rules.has_source(&root.module.provider_source(name)?) {
+                let alias = self.argument(&self.block_instance(0, block, &None), "alias");
+                configurations.push(ProviderRef {
+                    alias: alias.as_text().map(Into::into),
+                    ..ProviderRef::from_name(name)
+                });
+            }
+        }
+        Some(configurations)
+    }
+
+    fn values_by_provider(
+        &self,
+        rules: &'static ProviderRules,
+        part: PlacementPart,
+    ) -> FxHashMap<ProviderKey, CommonValue> {
+        let mut values: FxHashMap<_, CommonValue> = FxHashMap::default();
+        for (row, value) in self.recorded_values(rules, part) {
+            let Some(resource) = self.inheriting_block(rules, row, part) else {
+                continue;
+            };
+            let wanted = self.provider_of(&resource);
+            if let Some(key) =
+                provider_key(&self.serving_block(resource.module_instance, wanted.as_ref()))
+            {
+                let common = values.entry(key).or_insert_with(|| Some(value.into()));
+                common.take_if(|common| **common != *value);
+            }
+        }
+        // Ignores a value that a root provider block names. An edit may have moved that block's
+        // rows to another provider configuration.
+        for block in self.tree.nodes()[0].module.providers() {
+            let named = self.configured_placement(rules, &self.block_instance(0, block, &None));
+            values.retain(|_, value| value.as_ref() != named.get(part));
+        }
+        values
+    }
+
+    /// The rows of a provider that show a part of their placement, with its value.
+    fn recorded_values(
+        &self,
+        rules: &'static ProviderRules,
+        part: PlacementPart,
+    ) -> impl Iterator<Item = (&'a StateRow, &'a str)> {
+        let rows = self.stack.records().map(|record| &record.row);
+        rows.filter(|row| rules.has_source(&row.provider))
+            .filter_map(move |row| Some((row, rules.behavior.recorded_placement(row, part)?)))
+    }
+}
+
+/// `None` if the block or its instance is unknown.
+fn provider_key(serving: &ServingBlock) -> Option<ProviderKey> {
+    match serving {
+        ServingBlock::Known(provider) if !matches!(provider.repetition, Repetition::Unknown) => {
+            let header = provider.block.base().header_location();
+            Some(Some((
+                provider.module_instance,
+                header,
+                provider.repetition.key().cloned(),
+            )))
+        }
+        ServingBlock::Implicit => Some(None),
+        _ => None,
+    }
+}

@@ -1,0 +1,317 @@
+//! Resolves references to resources and module outputs.
+
+use crate::identity::{InstanceKey, Mode};
+use crate::inputs::config::MergedBlock;
+use crate::language::eval::{ResolvedReference, Value, ValueData, ValueEntry};
+
+use super::computed::computed_attributes;
+use super::instances::{BlockInstances, Repetition, is_repeated};
+use super::{BlockInstance, Evaluation, ModuleSymbol, block_key};
+
+impl Evaluation<'_> {
+    /// The value of one `attribute` of a resource, or of the whole resource, as far as the
+    /// configuration defines it.
+    pub(super) fn resource_value(
+        &self,
+        instance: usize,
+        (mode, resource_type, name): (Mode, &str, &str),
+        attribute: Option<&str>,
+    ) -> Option<ResolvedReference> {
+        // `data.type.name.attribute`
+        let name_count = match mode {
+            Mode::Managed => 1,
+            Mode::Data => 2,
+        };
+        let module = &self.tree.nodes()[self.instance_data(instance).module_node].module;
+        let resource = module.resource(mode, resource_type, name)?;
+        if !is_repeated(resource) {
+            // A disabled resource is null.
+            if self.is_enabled(instance, resource) != Some(true) {
+                return None;
+            }
+            let Some(attribute) = attribute else {
+                let value = self.resource_object(instance, &Repetition::Single, resource);
+                return Some(ResolvedReference::new(value, name_count));
+            };
+            let key = (block_key(instance, resource), attribute.into());
+            let value = self.compute_once(&self.attribute_values, key, || {
+                self.keep(self.attribute_value(instance, &Repetition::Single, resource, attribute))
+            });
+            return Some(ResolvedReference::new(value, name_count + 1));
+        }
+        let value = self.repeated_value(instance, resource, |repetition| {
+            self.resource_object(instance, repetition, resource)
+        });
+        let value = value.unwrap_or_else(Value::unknown);
+        Some(ResolvedReference::new(value, name_count))
+    }
+
+    /// The values of all instances of a block. `None` if the instances are unknown.
+    fn repeated_value(
+        &self,
+        instance: usize,
+        block: &MergedBlock,
+        instance_value: impl Fn(&Repetition) -> Value,
+    ) -> Option<Value> {
+        let BlockInstances::Known(known) = self.block_instances(instance, block) else {
+            return None;
+        };
+        Some(
+            self.compute_once(&self.repeated_values, block_key(instance, block), || {
+                let values = known.all.iter().map(|repetition| {
+                    let value = instance_value(repetition);
+                    let fits = self.budget().keep(&value);
+                    fits.then_some((repetition, value))
+                });
+                let values: Option<Vec<_>> = values.collect();
+                values.map_or_else(Value::unknown, |values| combine_instances(block, values))
+            }),
+        )
+    }
+
+    /// The configured arguments of a resource. The provider adds the other attributes.
+    fn resource_object(
+        &self,
+        instance: usize,
+        repetition: &Repetition,
+        resource: &MergedBlock,
+    ) -> Value {
+        let mut names = resource.attribute_names();
+        if let Some((Mode::Data, data_type, _)) = resource.base().resource() {
+            names.extend(computed_attributes(data_type).iter().map(|it| (*it).into()));
+        }
+        if let Some((_, resource_type, _)) = resource.base().resource() {
+            names.extend(
+                self.referenced_attributes(resource_type)
+                    .into_iter()
+                    .map(Into::into),
+            );
+        }
+        let entries = names.into_iter().map(|name| {
+            let value = self.attribute_value(instance, repetition, resource, &name);
+            ValueEntry::new(&name, value)
+        });
+        Value::partial(entries.collect(), true)
+    }
+
+    pub(super) fn attribute_value(
+        &self,
+        instance: usize,
+        repetition: &Repetition,
+        resource: &MergedBlock,
+        attribute: &str,
+    ) -> Value {
+        const META: &[&str] = &["count", "for_each", "provider", "depends_on"];
+        if META.contains(&attribute) {
+            return Value::unknown();
+        }
+        let Some(argument) = resource.attribute(attribute) else {
+            if attribute == "output" && resource.base().block().label() == Some("terraform_data") {
+                return self.attribute_value(instance, repetition, resource, "input");
+            }
+            let resource = BlockInstance {
+                block: resource,
+                module_instance: instance,
+                repetition: repetition.clone(),
+            };
+            let computed = self.computed_attribute(&resource, attribute);
+            return computed.unwrap_or_else(Value::unknown);
+        };
+        let mode = resource.base().resource().map(|it| it.0);
+        // With `ignore_changes`, the value in the state counts.
+        if resource.may_ignore_changes(&|name, _| name == attribute) {
+            return Value::unknown();
+        }
+        let value = self.evaluate(instance, repetition, argument);
+        // Providers keep strings, unless the attribute has another type. They may complete other
+        // values.
+        match &value.data {
+            ValueData::Text(text) if !reads_as_another_type(text) => value,
+            // Providers add no tags. Whether `tags` is a map, and of which type, depends on the
+            // provider.
+            _ if attribute == "tags" && mode == Some(Mode::Managed) => recorded_tags(&value),
+            _ => Value::unknown(),
+        }
+    }
+
+    pub(super) fn module_output(
+        &self,
+        instance: usize,
+        call: &str,
+        names: &[&str],
+    ) -> Option<ResolvedReference> {
+        let child = self.called_node(instance, call)?;
+        self.modules_with_used_outputs
+            .borrow_mut()
+            .insert(child as u32);
+        let node = &self.tree.nodes()[child];
+        if node.is_outdated {
+            return None;
+        }
+        let (_, block) = node.caller.as_ref()?;
+        let outputs = |repetition: &Repetition| {
+            let module = &self.tree.nodes()[child].module;
+            let inner = self.intern_instance(instance, child, |_| repetition.clone());
+            let outputs = module.outputs.names().map(|name| {
+                let value = self.symbol_value(inner, ModuleSymbol::Output(name.into()));
+                ValueEntry::new(name, value.unwrap_or_else(Value::unknown))
+            });
+            if module.is_complete() {
+                Value::object(outputs.collect())
+            } else {
+                Value::partial(outputs.collect(), true)
+            }
+        };
+        let is_repeated = is_repeated(block);
+        if !is_repeated && self.is_enabled(instance, block) != Some(true) {
+            return None;
+        }
+        let value = match (is_repeated, names.first()) {
+            // Evaluates only this output, because the others may depend on the referring expression.
+            (false, Some(output)) => {
+                let inner = self.intern_instance(instance, child, |_| Repetition::Single);
+                let value = self.symbol_value(inner, ModuleSymbol::Output((*output).into()))?;
+                return Some(ResolvedReference::new(value, 2));
+            }
+            (false, None) => outputs(&Repetition::Single),
+            (true, _) => self.repeated_value(instance, block, outputs)?,
+        };
+        Some(ResolvedReference::new(value, 1))
+    }
+}
+
+/// The tags that a provider records. It removes null entries, and may turn other values into text.
+fn recorded_tags(value: &Value) -> Value {
+    let may_have_more = match &value.data {
+        ValueData::Object(_) | ValueData::Map(..) => false,
+        ValueData::Partial(partial) => !partial.all_keys_known(),
+        _ => return Value::unknown(),
+    };
+    let entries = value.entries().iter().filter(|it| !it.value.is_null());
+    let entries = entries.cloned().map(|mut entry| {
+        if matches!(entry.value.data, ValueData::Bool(_) | ValueData::Number(_)) {
+            entry.value = Value::unknown().with_marks(entry.value.marks);
+        }
+        entry
+    });
+    Value::partial(entries.collect(), may_have_more).with_marks(value.marks)
+}
+
+/// Whether a provider may convert a string to a number or a bool.
+fn reads_as_another_type(text: &str) -> bool {
+    matches!(text, "true" | "false") || text.parse::<f64>().is_ok()
+}
+
+/// Combines the values of all instances into a tuple or an object.
+fn combine_instances(block: &MergedBlock, instances: Vec<(&Repetition, Value)>) -> Value {
+    let instances = instances.into_iter();
+    if block.attribute("count").is_some() {
+        return Value::tuple(instances.map(|(_, value)| value).collect::<Vec<_>>());
+    }
+    let entry = |(repetition, value): (&Repetition, Value)| match repetition {
+        Repetition::Keyed(InstanceKey::Name(name), _) => Some(ValueEntry::new(name, value)),
+        _ => None,
+    };
+    match instances.map(entry).collect() {
+        Some(entries) => Value::object(entries),
+        None => Value::unknown(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::plan::evaluation::tests::text;
+
+    #[test]
+    fn values_that_a_provider_may_change_are_unknown() {
+        let value_of = |argument: &str| {
+            let text_of = format!(
+                r#"
+#- main.tf
+resource "aws_x" "a" {{
+  name    = "n"
+  port    = "080"
+  on      = "true"
+  count_  = 5
+  list    = ["a"]
+  ignored = "i"
+  tags    = {{ Team = "t", None = null, Id = aws_x.other.id }}
+  lifecycle {{
+    ignore_changes = [ignored]
+  }}
+}}
+resource "aws_x" "b" {{
+  it = {argument}
+}}
+"#
+            );
+            text(&text_of, "aws_x.b", "it")
+        };
+        assert_eq!(value_of("aws_x.a.name").as_deref(), Some("n"));
+        assert_eq!(value_of("aws_x.a.tags.Team").as_deref(), Some("t"));
+        assert_eq!(value_of(r#"aws_x.a.tags["Team"]"#).as_deref(), Some("t"));
+        for unknown in [
+            "aws_x.a.port",
+            "aws_x.a.on",
+            "aws_x.a.count_",
+            "aws_x.a.list[0]",
+            "aws_x.a.ignored",
+            "aws_x.a.arn",
+            "aws_x.a.tags.Id",
+            r#"try(aws_x.a.tags.None, "absent")"#,
+        ] {
+            let found = value_of(unknown);
+            assert!(
+                found.is_none() || found.as_deref() == Some("absent"),
+                "{unknown}"
+            );
+        }
+    }
+
+    #[test]
+    fn values_of_blocks_that_may_be_disabled_are_unknown() {
+        let value_of = |enabled: &str, argument: &str| {
+            let text_of = format!(
+                r#"
+#- main.tf
+variable "on" {{}}
+locals {{
+  on = true
+}}
+resource "aws_x" "a" {{
+  name = "n"
+  lifecycle {{
+    enabled = {enabled}
+  }}
+}}
+module "m" {{
+  source = "./m"
+  lifecycle {{
+    enabled = {enabled}
+  }}
+}}
+resource "aws_x" "b" {{
+  it = {argument}
+}}
+#- m/main.tf
+output "name" {{
+  value = "n"
+}}
+"#
+            );
+            text(&text_of, "aws_x.b", "it")
+        };
+        for argument in ["aws_x.a.name", "module.m.name"] {
+            for enabled in ["true", "\"true\"", "\"1\"", "local.on", "!false"] {
+                let found = value_of(enabled, argument);
+                assert_eq!(found.as_deref(), Some("n"), "{enabled} {argument}");
+            }
+            let or_else = format!("try({argument}, \"none\")");
+            for enabled in ["false", "var.on", "null", "sensitive(true)", "aws_x.b.id"] {
+                for argument in [argument, &or_else] {
+                    assert_eq!(value_of(enabled, argument), None, "{enabled} {argument}");
+                }
+            }
+        }
+    }
+}

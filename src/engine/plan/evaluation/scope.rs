@@ -1,0 +1,295 @@
+//! Resolves names, paths and files for an expression.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::base::files::{self, is_encrypted};
+use crate::base::limits::Limit;
+use crate::base::text::{Source, Span};
+use crate::identity::{InstanceKey, Mode};
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::{FileStamp, is_local, normalize};
+use crate::inputs::settings::Tool;
+use crate::language::eval::{Budget, Location, Marks, ResolvedReference, Scope, Value, ValueEntry};
+
+use super::instances::Repetition;
+use super::{Evaluation, ModuleSymbol};
+
+/// The cost of listing a file or a directory.
+const STEPS_PER_ENTRY: usize = 20;
+
+/// The scope of an expression in a block of a module instance.
+pub(super) struct EvaluationScope<'a> {
+    pub(super) evaluation: &'a Evaluation<'a>,
+    pub(super) instance: usize,
+    pub(super) repetition: &'a Repetition,
+    pub(super) file: &'a ConfigFile,
+    /// The variables of enclosing `dynamic` blocks and `for` expressions, the innermost last.
+    pub(super) loop_variables: &'a [ValueEntry],
+}
+
+impl Scope for EvaluationScope<'_> {
+    fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference> {
+        let evaluation = self.evaluation;
+        let mut variables = self.loop_variables.iter();
+        if let Some(variable) = variables.rfind(|variable| *variable.key == *root) {
+            return Some(ResolvedReference::new(variable.value.clone(), 0));
+        }
+        let one = |value| Some(ResolvedReference::new(value, 1));
+        match (root, names) {
+            ("var", [name, ..]) => {
+                one(evaluation
+                    .symbol_value(self.instance, ModuleSymbol::Variable((*name).into()))?)
+            }
+            ("local", [name, ..]) => {
+                one(evaluation.symbol_value(self.instance, ModuleSymbol::Local((*name).into()))?)
+            }
+            ("each", ["key", ..]) => match self.repetition {
+                Repetition::Keyed(InstanceKey::Name(name), each) => one(Value {
+                    origin: each.key_origin.clone(),
+                    ..Value::text(name)
+                }),
+                _ => None,
+            },
+            ("each", ["value", ..]) => match self.repetition {
+                Repetition::Keyed(InstanceKey::Name(_), each) => one(each.value.clone()),
+                _ => None,
+            },
+            ("count", ["index", ..]) => match self.repetition {
+                Repetition::Keyed(InstanceKey::Index(index), _) => one(Value::integer(*index)),
+                _ => None,
+            },
+            ("path", ["module", ..]) => {
+                let node = evaluation.instance_data(self.instance).module_node;
+                one(Value::text(&evaluation.module_path(node)?))
+            }
+            ("path", ["root", ..]) => one(Value::text(".")),
+            ("path", ["cwd", ..]) => one(Value::text(self.working_directory()?)),
+            ("terraform", ["workspace", ..]) => {
+                one(Value::text(evaluation.stack.known_workspace()?))
+            }
+            ("module", [call, rest @ ..]) => evaluation.module_output(self.instance, call, rest),
+            ("data", [resource_type, name, rest @ ..]) => evaluation.resource_value(
+                self.instance,
+                (Mode::Data, resource_type, name),
+                rest.first().copied(),
+            ),
+            ("self" | "path" | "terraform" | "each" | "count" | "data" | "var" | "local", _) => {
+                None
+            }
+            (resource_type, [name, rest @ ..]) => evaluation.resource_value(
+                self.instance,
+                (Mode::Managed, resource_type, name),
+                rest.first().copied(),
+            ),
+            _ => None,
+        }
+    }
+
+    fn mark_unknown(&self, root: &str, names: &[&str], span: Span) -> Marks {
+        self.collect_reference(root, names, span)
+    }
+
+    fn budget(&self) -> Option<&Budget> {
+        Some(self.evaluation.budget())
+    }
+
+    fn report_limit(&self, limit: Limit, span: Span) {
+        let location = Location::new(&self.file.path, span);
+        self.evaluation.report_limit(limit, self.instance, location);
+    }
+
+    fn has_file(&self, path: &str) -> bool {
+        self.evaluation.find_file(path).is_some()
+    }
+
+    /// Reads a file of the configuration. A missing file is unknown, because it may be created
+    /// before Terraform runs.
+    fn file(&self, path: &str) -> Option<Arc<[u8]>> {
+        let (path, size) = self.evaluation.find_file(path)?;
+        if !self.evaluation.budget().check(Limit::FileSize, size) {
+            return None;
+        }
+        let bytes = files::read(&path).ok()?;
+        (!is_encrypted(&bytes)).then(|| bytes.into())
+    }
+
+    fn add_data_file(&self, path: &str, source: &Source) -> Option<Arc<Path>> {
+        let path: Arc<Path> = normalize(&self.evaluation.locate_file(path)).into();
+        let mut files = self.evaluation.data_files.borrow_mut();
+        files.insert(path.clone(), source.clone());
+        Some(path)
+    }
+
+    fn files_below(&self, directory: &str, depth: usize) -> Option<Vec<String>> {
+        let root = self.evaluation.working_directory();
+        let start = Some(root.join(directory)).filter(|it| it.starts_with(root))?;
+        if let Some(unit) = &self.evaluation.stack.unit
+            && *unit.directory != *root
+        {
+            // Terragrunt mixes the files of two directories.
+            let beside = unit.directory.join(directory);
+            self.evaluation.depend_on(&beside);
+            (!beside.exists()).then_some(())?;
+        }
+        self.evaluation.depend_on(&start);
+        let mut walk = ignore::WalkBuilder::new(&start);
+        walk.standard_filters(false)
+            .follow_links(true)
+            .max_depth(Some(depth));
+        let mut files = Vec::new();
+        for (count, entry) in walk.build().enumerate() {
+            let budget = self.evaluation.budget();
+            if !budget.check(Limit::ListedFiles, count)
+                || !budget.spend_stack_steps(STEPS_PER_ENTRY)
+            {
+                return None;
+            }
+            let entry = entry.ok()?;
+            if !entry.file_type()?.is_dir() {
+                let path = entry.path().strip_prefix(&start).ok()?;
+                files.push(path.to_str()?.replace(std::path::MAIN_SEPARATOR, "/"));
+            } else if entry.depth() < depth {
+                self.evaluation.depend_on(entry.path());
+            }
+        }
+        Some(files)
+    }
+
+    fn is_opentofu(&self) -> bool {
+        self.evaluation
+            .stack
+            .tool()
+            .is_some_and(|it| it.tool == Tool::Tofu)
+    }
+
+    fn working_directory(&self) -> Option<&str> {
+        // Terragrunt runs Terraform in a copy.
+        let is_known = self.evaluation.stack.unit.is_none();
+        self.evaluation
+            .working_directory()
+            .to_str()
+            .filter(|_| is_known)
+    }
+}
+
+impl Evaluation<'_> {
+    /// The path and the size of a regular file of the configuration.
+    fn find_file(&self, path: &str) -> Option<(PathBuf, usize)> {
+        let root = self.working_directory();
+        let path = self.locate_file(path);
+        // The home directory and absolute paths elsewhere do not belong to the configuration.
+        if !path.starts_with(root) && !path.starts_with(&self.stack.directory) {
+            return None;
+        }
+        self.depend_on(&path);
+        let metadata = std::fs::metadata(&path).ok().filter(|it| it.is_file())?;
+        Some((path, usize::try_from(metadata.len()).unwrap_or(usize::MAX)))
+    }
+
+    /// The absolute form of a path. A file beside `terragrunt.hcl` replaces that of the source.
+    fn locate_file(&self, path: &str) -> PathBuf {
+        let in_module = self.working_directory().join(path);
+        let unit = self.stack.unit.as_ref();
+        let Some(unit) = unit.filter(|_| !path.contains("..")) else {
+            return in_module;
+        };
+        let beside = unit.directory.join(path);
+        self.depend_on(&beside);
+        if beside.is_file() { beside } else { in_module }
+    }
+
+    /// Records that results depend on a file or a directory.
+    fn depend_on(&self, path: &Path) {
+        let mut dependencies = self.file_dependencies.borrow_mut();
+        dependencies
+            .entry(path.to_owned())
+            .or_insert_with(|| FileStamp::from_file_or_directory(path));
+    }
+
+    /// The value of `path.module`: the sources of the local calls, or the directory of an installed
+    /// module.
+    fn module_path(&self, node: usize) -> Option<String> {
+        let module_node = &self.tree.nodes()[node];
+        let Some((caller, _)) = module_node.caller else {
+            return Some(".".to_owned());
+        };
+        match module_node.source.as_deref().filter(|it| is_local(it)) {
+            Some(source) => Some(join_module_path(&self.module_path(caller)?, source)),
+            None => {
+                let root = &self.tree.nodes()[0].module.directory;
+                let below = module_node.module.directory.strip_prefix(root).ok()?;
+                Some(below.to_str()?.replace('\\', "/"))
+            }
+        }
+    }
+
+    /// The directory in which Terraform runs.
+    fn working_directory(&self) -> &Path {
+        &self.tree.nodes()[0].module.directory
+    }
+}
+
+/// Joins two paths without looking at the disk.
+fn join_module_path(base: &str, source: &str) -> String {
+    let mut names: Vec<&str> = Vec::new();
+    for name in base.split('/').chain(source.split(['/', '\\'])) {
+        match name {
+            "" | "." => {}
+            ".." if names.last().is_some_and(|last| *last != "..") => _ = names.pop(),
+            name => names.push(name),
+        }
+    }
+    if names.is_empty() {
+        ".".to_owned()
+    } else {
+        names.join("/")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::join_module_path;
+    use crate::engine::plan::evaluation::tests::text;
+
+    #[test]
+    fn only_files_of_the_configuration_are_read() {
+        let text_of = |argument: &str| {
+            let fixture = format!(
+                "#- a/main.tf\nresource \"aws_x\" \"b\" {{\n  it = {argument}\n}}\n#- a/x.txt\nhello\n#- b/y.txt\nthere\n"
+            );
+            text(&fixture, "aws_x.b", "it")
+        };
+        assert_eq!(
+            text_of(r#"trimspace(file("x.txt"))"#).as_deref(),
+            Some("hello")
+        );
+        assert_eq!(
+            text_of(r#"trimspace(file("${path.module}/../b/y.txt"))"#).as_deref(),
+            Some("there")
+        );
+        assert_eq!(text_of(r#"file("z.txt")"#), None);
+        assert_eq!(text_of(r#"fileexists("z.txt") ? "a" : "b""#), None);
+        assert_eq!(text_of(r#"file("/etc/hostname")"#), None);
+        assert_eq!(text_of(r#"file("~/.profile")"#), None);
+        assert_eq!(text_of(r#"try(file("/etc/hostname"), "none")"#), None);
+    }
+
+    /// Sources of nested calls, and the `path.module` that Terraform gives them.
+    #[test]
+    fn module_paths_are_built_from_sources() {
+        for (base, way, expected) in [
+            (".", "./m", "m"),
+            (".", "../m", "../m"),
+            (".", "../stack/m", "../stack/m"),
+            (".", "../", ".."),
+            ("m", "../n", "n"),
+            ("m", "..", "."),
+            ("../m", "../../n", "../../n"),
+            ("m", "./././a//b/", "m/a/b"),
+            (".terraform/modules/x", "./y", ".terraform/modules/x/y"),
+        ] {
+            assert_eq!(join_module_path(base, way), expected, "{base} {way}");
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Applies the limits to one stack, and records where it exceeds them.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use crate::base::limits::Limit;
+use crate::engine::plan::Stack;
+use crate::language::eval::{Budget, Location, Value};
+
+use super::Evaluation;
+
+/// The first location at which a stack exceeds each limit.
+pub(crate) type ExceededLimits = BTreeMap<Limit, Location>;
+
+/// Shared by the evaluations that plan one stack.
+#[derive(Default)]
+pub(super) struct StackLimits {
+    budget: Budget,
+    exceeded: RefCell<ExceededLimits>,
+}
+
+/// How near the plan of a stack came to the limits.
+#[derive(Default, Debug)]
+pub(in crate::engine::plan) struct LimitUse {
+    pub exceeded: ExceededLimits,
+    /// An upper bound for the highest use of any per-stack limit. 1 means that the limit is used up.
+    pub share: f64,
+}
+
+impl LimitUse {
+    /// Whether no limit has influenced the results.
+    pub fn is_within_limits(&self) -> bool {
+        self.exceeded.is_empty() && self.share <= 1.0
+    }
+}
+
+impl Stack {
+    /// The limits that make a part of the stack unknown.
+    pub(crate) fn exceeded_limits(&self) -> ExceededLimits {
+        let cut_call = self.tree.as_ref().and_then(|tree| {
+            let (node, limit) = tree.cut_node?;
+            let call = tree.nodes()[node].module.calls.blocks().next()?;
+            let location = tree.editable_location(node, call.base().header_location())?;
+            Some((limit, location))
+        });
+        let mut exceeded = self.limit_use.exceeded.clone();
+        exceeded.extend(cut_call);
+        exceeded
+    }
+}
+
+impl Evaluation<'_> {
+    pub(in crate::engine::plan) fn budget(&self) -> &Budget {
+        &self.limits.budget
+    }
+
+    /// The use of the limits by this evaluation and by one that shares its budget.
+    pub(in crate::engine::plan) fn limit_use(&self, other: &Self) -> LimitUse {
+        let instances = self.instance_count.get().max(other.instance_count.get());
+        let instance_share = instances as f64 / Limit::Instances.maximum() as f64;
+        LimitUse {
+            exceeded: self.limits.exceeded.take(),
+            share: self.budget().used_share().max(instance_share),
+        }
+    }
+
+    /// Records that a limit makes the code at a location in a module instance unknown.
+    pub(in crate::engine::plan) fn report_limit(
+        &self,
+        limit: Limit,
+        instance: usize,
+        location: Location,
+    ) {
+        if limit == Limit::EvaluationDepth {
+            self.count_cut();
+        }
+        let mut exceeded = self.limits.exceeded.borrow_mut();
+        exceeded.entry(limit).or_insert_with(|| {
+            let node = self.module_node(instance);
+            let editable = self.tree.editable_location(node, location.clone());
+            editable.unwrap_or(location)
+        });
+    }
+
+    /// Reports the limit that caused the budget's last refusal, if there was one.
+    pub(in crate::engine::plan) fn report_refusal(
+        &self,
+        instance: usize,
+        location: impl FnOnce() -> Location,
+    ) {
+        if let Some(limit) = self.budget().take_exceeded() {
+            self.report_limit(limit, instance, location());
+        }
+    }
+
+    /// Returns the value if it fits within the limits, and otherwise an unknown value.
+    pub(super) fn keep(&self, value: Value) -> Value {
+        if self.budget().keep(&value) {
+            value
+        } else {
+            Value::unknown().with_marks(value.marks)
+        }
+    }
+
+    /// Counts new instances. Returns false if the stack would have too many.
+    pub(in crate::engine::plan) fn add_instances(&self, count: usize) -> bool {
+        let total = self.instance_count.get().saturating_add(count);
+        let fits = self.budget().check(Limit::Instances, total);
+        if fits {
+            self.instance_count.set(total);
+        }
+        fits
+    }
+}

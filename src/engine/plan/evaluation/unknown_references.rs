@@ -1,0 +1,265 @@
+//! Explains why the value of a tag is unknown: collects the references that cause it.
+//!
+//! If a reference is unknown for a reason of its own, such as a variable without a value, it gets a
+//! mark. The evaluator passes the mark to every value that depends on the reference. The list may be
+//! incomplete, so an empty list proves nothing.
+
+use crate::base::text::Span;
+use crate::inputs::config::MergedBlock;
+use crate::language::eval::{Location, Marks};
+
+use super::Evaluation;
+use super::instances::is_repeated;
+use super::scope::EvaluationScope;
+
+/// A reference whose value is unknown.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct UnknownReference {
+    /// The reference as written: `var.realm`.
+    pub reference: Box<str>,
+    /// The declaration of the variable without a value, or the reference itself.
+    pub location: Location,
+    pub reason: UnknownReason,
+}
+
+/// Why the value of a reference is unknown.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum UnknownReason {
+    /// A root variable without any value.
+    NoValue,
+    /// A root variable that a file may set: one for `-var-file`, or one that cannot be read.
+    MayHaveValue,
+    /// Only the provider knows the value.
+    ProviderValue,
+    /// The instances of its block are unknown.
+    UnknownInstances,
+    /// Its module was not read.
+    UnreadModule,
+    /// It is declared nowhere.
+    Undeclared,
+    /// `terraform.workspace`.
+    RuntimeValue,
+}
+
+impl std::fmt::Display for UnknownReason {
+    /// Completes a sentence that begins with the reference.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            UnknownReason::NoValue => {
+                "has no default, and no .tfvars file or gantrycd.hcl gives a value"
+            }
+            UnknownReason::MayHaveValue => {
+                "may get its value from -var-file, a workflow or an unreadable file"
+            }
+            UnknownReason::ProviderValue => "is known only to the provider",
+            UnknownReason::UnknownInstances => "depends on unknown instances",
+            UnknownReason::UnreadModule => "belongs to a module that was not read",
+            UnknownReason::Undeclared => "is not declared",
+            UnknownReason::RuntimeValue => "is known only when Terraform runs",
+        })
+    }
+}
+
+/// The maximum length of the list.
+const MAX_REFERENCES: usize = 5;
+
+impl Evaluation<'_> {
+    /// From now on, collects the references that make values unknown. This costs time, so it is only
+    /// for explanations.
+    pub(crate) fn collect_unknown_references(&self) {
+        self.unknown_references.replace(Some(Vec::new()));
+    }
+
+    /// The collected references that gave a value its marks.
+    pub(crate) fn unknown_references(&self, marks: Marks) -> Vec<UnknownReference> {
+        let collected = self.unknown_references.borrow();
+        let collected = collected.as_deref().unwrap_or_default();
+        let numbers = marks.reference_numbers();
+        let mut references: Vec<_> = numbers.map(|number| collected[number].clone()).collect();
+        references.sort();
+        references.truncate(MAX_REFERENCES);
+        references
+    }
+}
+
+impl EvaluationScope<'_> {
+    /// Collects a reference and returns its mark. Equal references have the same mark.
+    pub(super) fn collect_reference(&self, root: &str, names: &[&str], span: Span) -> Marks {
+        if self.evaluation.unknown_references.borrow().is_none() {
+            return Marks::default();
+        }
+        let Some(unknown) = self.find_reason(root, names, span) else {
+            return Marks::default();
+        };
+        let mut collected = self.evaluation.unknown_references.borrow_mut();
+        let collected = collected.get_or_insert_default();
+        let number = collected.iter().position(|known| *known == unknown);
+        Marks::unknown_reference(number.unwrap_or_else(|| {
+            collected.push(unknown);
+            collected.len() - 1
+        }))
+    }
+
+    /// The reference and why it is unknown. `None` if the reference itself is not the cause, as in
+    /// a cycle.
+    fn find_reason(&self, root: &str, names: &[&str], span: Span) -> Option<UnknownReference> {
+        let evaluation = self.evaluation;
+        let instance = evaluation.instance_data(self.instance);
+        let node = &evaluation.tree.nodes()[instance.module_node];
+        let reason = match (root, names) {
+            ("var", [name, ..]) => {
+                if let Some(variable) = node.module.variables.get(name) {
+                    return Some(UnknownReference {
+                        reference: format!("var.{name}").into(),
+                        location: variable.base().header_location(),
+                        reason: self.find_variable_reason(name, variable)?,
+                    });
+                }
+                UnknownReason::Undeclared
+            }
+            ("local", [name, ..]) if node.module.local(name).is_none() => UnknownReason::Undeclared,
+            ("module", [call, ..]) => match evaluation.called_node(self.instance, call) {
+                Some(_) if node.module.calls.get(call).is_some_and(is_repeated) => {
+                    UnknownReason::UnknownInstances
+                }
+                Some(_) => return None,
+                None => UnknownReason::UnreadModule,
+            },
+            ("each" | "count", _) => UnknownReason::UnknownInstances,
+            ("terraform" | "path", _) => UnknownReason::RuntimeValue,
+            ("self" | "local", _) | (_, []) => return None,
+            _ => UnknownReason::ProviderValue,
+        };
+        Some(UnknownReference {
+            reference: self.file.source().slice(span).into(),
+            location: Location::new(&self.file.path, span),
+            reason,
+        })
+    }
+
+    fn find_variable_reason(&self, name: &str, variable: &MergedBlock) -> Option<UnknownReason> {
+        let evaluation = self.evaluation;
+        let instance = evaluation.instance_data(self.instance);
+        let caller = &evaluation.tree.nodes()[instance.module_node].caller;
+        let is_given = match caller {
+            Some((_, call)) => call.attribute(name).is_some(),
+            None if evaluation.inputs.values.contains_key(name)
+                || !evaluation.inputs.is_complete =>
+            {
+                return Some(UnknownReason::MayHaveValue);
+            }
+            None => false,
+        };
+        (!is_given && variable.attribute("default").is_none()).then_some(UnknownReason::NoValue)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::Fixture;
+    use crate::identity::Address;
+
+    const WORKSPACE: &str = r#"
+#- main.tf
+terraform {
+  backend "s3" {}
+}
+variable "none" {}
+variable "tags" {
+  type = map(string)
+}
+variable "byhand" {
+  default = "x"
+}
+variable "known" {
+  default = "known"
+}
+locals {
+  direct = { "gantrycd:resource-identity-realm" = var.none, Name = data.aws_x.d.name }
+  merged = merge(var.tags, { "gantrycd:resource-identity-realm" = "r" }, local.more)
+  more   = var.known == "known" ? { (var.none) = "x" } : local.direct
+  circle = local.circle
+}
+module "m" {
+  source = "./m"
+  in     = { realm = aws_x.other.realm }
+}
+module "away" {
+  source = "git::https://example.com/away"
+}
+resource "aws_x" "other" {}
+resource "aws_x" "r" {
+  tags = TAGS
+}
+#- byhand/other.tfvars
+byhand = "y"
+#- m/main.tf
+variable "in" {}
+output "tags" {
+  value = { for k, v in var.in : "gantrycd:resource-identity-${k}" => v }
+}
+"#;
+
+    /// `reference reason` for each unknown reference in the realm tag.
+    fn unknown(tags: &str) -> Vec<String> {
+        let fixture = Fixture::new(&WORKSPACE.replace("TAGS", tags));
+        let snapshot = fixture.snapshot();
+        let address = Address::parse("aws_x.r").unwrap();
+        let config = snapshot
+            .declared_config(snapshot.stacks[0].id, &address)
+            .unwrap();
+        let references = config.own_tags.realm.unknown_references();
+        references
+            .unwrap_or_default()
+            .iter()
+            .map(|it| format!("{} {:?}", it.reference, it.reason))
+            .collect()
+    }
+
+    #[test]
+    fn references_are_traced_to_their_unknown_source() {
+        for (tags, expected) in [
+            (
+                r#"{ "gantrycd:resource-identity-realm" = var.none, Name = aws_x.other.id }"#,
+                &["var.none NoValue"][..],
+            ),
+            ("local.direct", &["var.none NoValue"]),
+            ("local.merged", &["var.none NoValue"]),
+            ("merge({}, var.tags)", &["var.tags NoValue"]),
+            (
+                "merge({ Name = var.none }, tomap(var.tags))",
+                &["var.tags NoValue"],
+            ),
+            (
+                r#"{ "gantrycd:resource-identity-realm" = "${var.byhand}-${terraform.workspace}" }"#,
+                &[
+                    "terraform.workspace RuntimeValue",
+                    "var.byhand MayHaveValue",
+                ],
+            ),
+            ("data.aws_x.d.tags", &["data.aws_x.d.tags ProviderValue"]),
+            ("aws_x.other.tags", &["aws_x.other.tags ProviderValue"]),
+            ("module.m.tags", &["aws_x.other.realm ProviderValue"]),
+            ("module.away.tags", &["module.away.tags UnreadModule"]),
+            ("local.nowhere", &["local.nowhere Undeclared"]),
+            (
+                r#"{ "gantrycd:resource-identity-realm" = each.value }"#,
+                &["each.value UnknownInstances"],
+            ),
+        ] {
+            assert_eq!(unknown(tags), expected, "{tags}");
+        }
+    }
+
+    #[test]
+    fn known_or_untraceable_values_have_no_reason() {
+        for tags in [
+            r#"{ "gantrycd:resource-identity-realm" = var.known, Name = var.none }"#,
+            r#"{ Name = var.none }"#,
+            "local.circle",
+            "null",
+        ] {
+            assert!(unknown(tags).is_empty(), "{tags}: {:?}", unknown(tags));
+        }
+    }
+}

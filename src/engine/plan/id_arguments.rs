@@ -1,0 +1,161 @@
+//! Finds the arguments of a stack whose whole value is the full id of an object.
+//!
+//! To evaluate all arguments is slow. So a search in the text first shows which ids a stack may have,
+//! and both steps run only if some apply removes an object.
+
+use std::hash::Hasher;
+use std::sync::{Arc, LazyLock};
+
+use memchr::memmem::Finder;
+use rustc_hash::{FxHashSet, FxHasher};
+
+use crate::identity::Mode;
+use crate::identity::naming::{ID_PREFIXES, id_segments, is_free_text, is_same_id};
+use crate::inputs::project::StackInput;
+use crate::language::eval::{Location, Value};
+use crate::language::syntax::Body;
+
+use super::evaluation::{BlockInstance, Evaluation};
+use super::{IdentityAfter, Stack};
+
+/// An argument of a recorded resource is a full id, or a list with it.
+#[derive(Debug)]
+pub(crate) struct IdArgument {
+    id: Arc<str>,
+    pub(crate) row: usize,
+    pub(crate) name: Box<str>,
+    pub(crate) location: Location,
+}
+
+/// A hash of the last segment of an id, in lower case. The other segments are often interpolated.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct IdMention(u64);
+
+impl IdMention {
+    pub(crate) fn new(id: &str) -> Self {
+        let mut hasher = FxHasher::default();
+        for byte in id_segments(id).next_back().unwrap_or(id).bytes() {
+            hasher.write_u8(byte.to_ascii_lowercase());
+        }
+        Self(hasher.finish())
+    }
+}
+
+impl Stack {
+    pub(crate) fn arguments_with_id<'a>(
+        &'a self,
+        id: &'a str,
+    ) -> impl Iterator<Item = &'a IdArgument> {
+        self.id_arguments
+            .get_or_init(|| evaluate_arguments(self))
+            .iter()
+            .filter(move |argument| is_same_id(&argument.id, id))
+    }
+}
+
+fn starts_like_id(text: &str) -> bool {
+    ID_PREFIXES.iter().any(|prefix| text.starts_with(prefix))
+}
+
+/// The quoted texts that start like an id.
+fn quoted_ids(text: &str) -> impl Iterator<Item = &str> {
+    static FINDERS: LazyLock<[Finder; 3]> = LazyLock::new(|| {
+        ID_PREFIXES.map(|prefix| Finder::new(&format!("\"{prefix}")).into_owned())
+    });
+    let quotes = FINDERS
+        .iter()
+        .flat_map(|finder| finder.find_iter(text.as_bytes()));
+    quotes.filter_map(|quote| text[quote + 1..].split('"').next())
+}
+
+pub(super) fn find_mentions(stack: &StackInput) -> FxHashSet<IdMention> {
+    let mut mentions = FxHashSet::default();
+    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let mut seen = FxHashSet::default();
+    let nodes = nodes.filter(|node| seen.insert(Arc::as_ptr(&node.module)));
+    for file in nodes.flat_map(|node| &node.module.files) {
+        mentions.extend(quoted_ids(file.source().text()).map(IdMention::new));
+    }
+    let mut values: Vec<&Value> = stack.input_variables.values.values().collect();
+    while let Some(value) = values.pop() {
+        mentions.extend(
+            value
+                .as_text()
+                .filter(|text| starts_like_id(text))
+                .map(IdMention::new),
+        );
+        values.extend(value.children());
+    }
+    mentions
+}
+
+fn evaluate_arguments(stack: &Stack) -> Vec<IdArgument> {
+    let Some(tree) = &stack.tree else {
+        return Vec::new();
+    };
+    // The pipeline may pass another id than the default of a variable.
+    let inputs = stack
+        .input_variables
+        .without_defaults(&tree.nodes()[0].module);
+    let evaluation = Evaluation::new(tree, &inputs, stack);
+    let mut found = Vec::new();
+    for (at, row) in stack.rows.iter().enumerate() {
+        let address = row.moved_to.as_deref().unwrap_or(stack.address(at));
+        if address.mode == Mode::Managed
+            && row.change.identity_after != IdentityAfter::Gone
+            && let Some(instance) = evaluation.resource_at(address)
+            && !instance.block.base().is_opted_out()
+            && !instance.block.has_overrides()
+        {
+            add_arguments(
+                &evaluation,
+                (at, &instance),
+                &instance.block.base().body(),
+                &mut found,
+            );
+        }
+    }
+    found
+}
+
+fn add_arguments(
+    evaluation: &Evaluation,
+    (row, instance): (usize, &BlockInstance),
+    body: &Body,
+    found: &mut Vec<IdArgument>,
+) {
+    let file = &instance.block.base().file;
+    for attribute in &body.attributes {
+        let name = &attribute.name.text;
+        if is_free_text(name) || **name == *"for_each" {
+            continue;
+        }
+        let value = evaluation.evaluate_expression(
+            instance.module_instance,
+            &instance.repetition,
+            file,
+            &attribute.value,
+        );
+        let texts = value
+            .elements()
+            .iter()
+            .chain([&value])
+            .filter_map(Value::to_visible_text);
+        found.extend(
+            texts
+                .filter(|text| starts_like_id(text) && !value.is_sensitive())
+                .map(|id| IdArgument {
+                    id,
+                    row,
+                    name: name.as_str().into(),
+                    location: Location::new(&file.path, attribute.value.span),
+                }),
+        );
+    }
+    // A `dynamic` block may create no block at all.
+    for block in &body.blocks {
+        if !is_free_text(&block.keyword.text) && *block.keyword.text != *"dynamic" {
+            add_arguments(evaluation, (row, instance), &block.body, found);
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! A stack that is planned when it is first needed.
+
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
+
+use rustc_hash::FxHashSet;
+
+use crate::base::cache::Digest;
+use crate::identity::IdentityRegistry;
+use crate::inputs::project::{StackInput, StackTool};
+
+use super::id_arguments::find_mentions;
+use super::{DataFiles, IdMention, Stack, StackOutline, plan_stack};
+
+/// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned until
+/// a query needs its rows.
+pub struct LazyStack {
+    input: StackInput,
+    pub(crate) outline: StackOutline,
+    /// Stands for everything that planning reads. `None` if its results cannot be cached.
+    pub(crate) digest: Option<Digest>,
+    planning: Planning,
+    id_mentions: OnceLock<FxHashSet<IdMention>>,
+}
+
+enum Planning {
+    Done(Arc<Stack>),
+    /// The plan read no file except those that name the tool. So a later plan has the same result.
+    Deferred {
+        registry: Arc<IdentityRegistry>,
+        tool: Option<StackTool>,
+        stack: OnceLock<Arc<Stack>>,
+    },
+}
+
+/// The fields of the input can be used without a plan.
+impl Deref for LazyStack {
+    type Target = StackInput;
+
+    fn deref(&self) -> &StackInput {
+        &self.input
+    }
+}
+
+impl LazyStack {
+    pub(crate) fn planned(
+        stack: Stack,
+        registry: &IdentityRegistry,
+        digest: Option<Digest>,
+    ) -> Self {
+        Self {
+            input: stack.input.clone(),
+            outline: StackOutline::new(&stack, registry),
+            digest,
+            planning: Planning::Done(stack.into()),
+            id_mentions: OnceLock::new(),
+        }
+    }
+
+    pub(crate) fn deferred(
+        input: StackInput,
+        (outline, digest): (StackOutline, Digest),
+        registry: &Arc<IdentityRegistry>,
+        tool: Option<StackTool>,
+    ) -> Self {
+        Self {
+            input,
+            outline,
+            digest: Some(digest),
+            planning: Planning::Deferred {
+                registry: registry.clone(),
+                tool,
+                stack: OnceLock::new(),
+            },
+            id_mentions: OnceLock::new(),
+        }
+    }
+
+    /// Plans the stack if that has not happened yet.
+    pub(crate) fn force(&self) -> &Arc<Stack> {
+        match &self.planning {
+            Planning::Done(stack) => stack,
+            Planning::Deferred {
+                registry,
+                tool,
+                stack,
+            } => stack.get_or_init(|| {
+                let unplanned = Stack::new(self.input.clone()).with_tool(*tool);
+                let stack = plan_stack(unplanned, registry, None);
+                stack.drop_root_bodies();
+                stack.into()
+            }),
+        }
+    }
+
+    pub(crate) fn if_planned(&self) -> Option<&Arc<Stack>> {
+        match &self.planning {
+            Planning::Done(stack) => Some(stack),
+            Planning::Deferred { stack, .. } => stack.get(),
+        }
+    }
+
+    /// Whether planning with these inputs would give the same result.
+    pub(crate) fn has_same_inputs(&self, other: &StackInput) -> bool {
+        self.input == *other && self.file_dependencies_unchanged()
+    }
+
+    pub(crate) fn file_dependencies_unchanged(&self) -> bool {
+        match &self.planning {
+            Planning::Done(stack) => stack.file_dependencies_unchanged(),
+            Planning::Deferred { tool, .. } => *tool == self.read_tool(),
+        }
+    }
+
+    /// The files outside of the configuration in which its findings can be located.
+    pub(crate) fn data_files(&self) -> Option<&DataFiles> {
+        let files = match &self.planning {
+            Planning::Done(stack) => &stack.data_files,
+            Planning::Deferred { .. } => &self.unit.as_ref()?.data_files,
+        };
+        (!files.is_empty()).then_some(files)
+    }
+
+    /// The texts in the files and variables of the stack that start like an id.
+    pub(crate) fn id_mentions(&self) -> &FxHashSet<IdMention> {
+        self.id_mentions.get_or_init(|| find_mentions(self))
+    }
+}

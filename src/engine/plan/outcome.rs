@@ -1,0 +1,340 @@
+//! The reasons for predicted changes.
+
+use crate::identity;
+use crate::inputs::config::MissingFiles;
+
+use super::change::{Action, Change, IdentityAfter};
+use super::resource_config::ResourceConfig;
+
+/// The change of a resource, with the configuration behind it.
+#[derive(Debug)]
+pub struct PlannedOutcome {
+    pub change: Change,
+    /// The configuration of the resource, if it was needed.
+    pub config: Option<ResourceConfig>,
+    /// The row with its planned tags, if these decide its identity.
+    pub planned_row: Option<identity::StateRow>,
+}
+
+/// Why a resource will have its planned identity.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum PlanReason {
+    /// Its configured tags are known and decide.
+    Configured,
+    /// A relevant tag is unknown.
+    UnknownTags,
+    /// A relevant tag depends on the default of a variable. A recorded tag is stronger evidence.
+    DefaultsOnly,
+    /// The stack's configuration has no gantrycd tags.
+    NoGantrycdTags,
+    /// Its type has no tags in the state.
+    TakesNoTags,
+    /// Its block has `ignore_changes` for the tags.
+    IgnoresChanges,
+    /// Its provider has `ignore_tags` for the tags.
+    IgnoresTags,
+    /// The inventory contains only the result of the identity rules.
+    Inventory,
+    /// A plan reads the data source again.
+    DataSource,
+    /// An argument of a data source has the id of its object.
+    IdArgument,
+    /// The apply removes a deposed object from the state.
+    Deposed,
+    /// `count`, `for_each` or `enabled` of its block or of a module call excludes it.
+    InstanceExcluded(Exclusion),
+    /// A `removed` block covers it.
+    Removed,
+    /// The configuration does not declare it.
+    Undeclared,
+    /// Its block was not found, but some files could not be read.
+    BlockNotFound(MissingFiles),
+    /// The installed module differs from the called one.
+    OutdatedModule,
+    /// The stack has no configuration.
+    NoConfiguration,
+    /// It does not exist yet, and its own tag declares its id.
+    Declared,
+    /// It does not exist yet, and an `import` block names its id.
+    Imported,
+    /// It does not exist yet, and its arguments decide its id.
+    Named,
+    /// It does not exist yet. Its arguments decide a slot, a list or a parent, but no id.
+    OnlyKeys,
+    /// The apply replaces its tainted object.
+    Tainted,
+    /// The apply replaces its object, because this argument changes.
+    Replaced(&'static str),
+    /// The apply renames its object, because this argument changes.
+    Renamed(&'static str),
+    /// Its provider has another region or account than its object.
+    OtherRegionOrAccount,
+    /// A module call above it gained or lost `count`, and the tool is unknown.
+    UnknownTool,
+    /// Its block excludes it, but a file that could not be read may move it.
+    UnreadFiles(MissingFiles),
+    /// The configuration asks to destroy its object, but `prevent_destroy` makes the plan fail.
+    PreventDestroy,
+}
+
+impl PlanReason {
+    /// The name in JSON output.
+    pub fn name(self) -> &'static str {
+        match self {
+            PlanReason::Configured => "configured",
+            PlanReason::UnknownTags => "not-known",
+            PlanReason::DefaultsOnly => "defaults-only",
+            PlanReason::NoGantrycdTags => "unspoken",
+            PlanReason::TakesNoTags => "takes-no-tags",
+            PlanReason::IgnoresChanges => "ignores-changes",
+            PlanReason::IgnoresTags => "ignores-tags",
+            PlanReason::Inventory => "inventory",
+            PlanReason::DataSource => "data-source",
+            PlanReason::IdArgument => "reads",
+            PlanReason::Deposed => "deposed",
+            PlanReason::InstanceExcluded(_) => "counted-out",
+            PlanReason::Removed => "removed",
+            PlanReason::Undeclared => "undeclared",
+            PlanReason::BlockNotFound(_) => "unfound",
+            PlanReason::OutdatedModule => "outdated",
+            PlanReason::NoConfiguration => "no-configuration",
+            PlanReason::Declared => "declared",
+            PlanReason::Imported => "imported",
+            PlanReason::Named => "named",
+            PlanReason::OnlyKeys => "only-keys",
+            PlanReason::Tainted => "tainted",
+            PlanReason::Replaced(_) => "replaced",
+            PlanReason::Renamed(_) => "renamed",
+            PlanReason::OtherRegionOrAccount => "other-region-or-account",
+            PlanReason::UnknownTool => "unknown-tool",
+            PlanReason::UnreadFiles(_) => "unread-files",
+            PlanReason::PreventDestroy => "prevent-destroy",
+        }
+    }
+
+    /// See [`ChangeEvidence::describe_cause`](super::ChangeEvidence::describe_cause).
+    pub(super) fn describe_cause(self) -> Option<String> {
+        let cause = match self {
+            PlanReason::Deposed => "it is deposed",
+            PlanReason::InstanceExcluded(exclusion) => exclusion.describe(),
+            PlanReason::Removed => "a removed block covers it",
+            PlanReason::Undeclared => "its block is gone",
+            PlanReason::Tainted => "it is tainted",
+            PlanReason::Replaced(argument) | PlanReason::Renamed(argument) => {
+                return Some(format!("{argument} changes"));
+            }
+            _ => return None,
+        };
+        Some(cause.to_owned())
+    }
+
+    /// A sentence without its full stop.
+    pub fn describe(self, scheme: &identity::TagScheme) -> String {
+        let noun = scheme.noun;
+        let text: &str = match self {
+            PlanReason::Configured => &format!("from its configured {noun}s"),
+            PlanReason::UnknownTags => &format!(
+                "its configured {noun}s are unknown before the apply, so the recorded ones count"
+            ),
+            PlanReason::DefaultsOnly => &format!(
+                "its configured {noun}s depend on the default of a variable, which the environment can \
+                 override, so the recorded ones count"
+            ),
+            PlanReason::NoGantrycdTags => {
+                &format!("this stack's configuration has no gantrycd {noun}s")
+            }
+            PlanReason::TakesNoTags => &format!(
+                "its type has no {}, so no {noun} reaches the state",
+                scheme.all.unwrap_or(scheme.own)
+            ),
+            PlanReason::IgnoresChanges => &format!("ignore_changes keeps recorded {noun}s"),
+            PlanReason::IgnoresTags => &format!("ignore_tags of its provider may hide its {noun}s"),
+            PlanReason::Inventory => {
+                &format!("an inventory has the identity, but not the {noun}s behind it")
+            }
+            PlanReason::DataSource => "every plan reads the data source again",
+            PlanReason::IdArgument => "an argument has the id of its object",
+            PlanReason::Deposed => "its object is deposed",
+            PlanReason::InstanceExcluded(_) => "count, for_each or enabled excludes this instance",
+            PlanReason::UnreadFiles(MissingFiles::Terragrunt) => {
+                "its block excludes it, but Terragrunt may add a file that moves it"
+            }
+            PlanReason::UnreadFiles(MissingFiles::Unreadable) => {
+                "its block excludes it, but a file that could not be read may move it"
+            }
+            PlanReason::Removed => "a removed block covers it",
+            PlanReason::Undeclared => "the configuration does not declare it",
+            PlanReason::BlockNotFound(MissingFiles::Terragrunt) => {
+                "its block was not found, but Terragrunt may add files"
+            }
+            PlanReason::BlockNotFound(MissingFiles::Unreadable) => {
+                "its block was not found, but some files could not be read"
+            }
+            PlanReason::OutdatedModule => {
+                "the installed module differs from the called one, or its source is unknown, so the \
+                 recorded identity counts until the next init"
+            }
+            PlanReason::NoConfiguration => "its stack has no configuration in this workspace",
+            PlanReason::Declared => &format!("its own {noun} declares an id"),
+            PlanReason::Imported => "an import block names its id",
+            PlanReason::Named => "its arguments decide its id",
+            PlanReason::OnlyKeys => {
+                "its id is unknown, so only its arguments are compared with other stacks"
+            }
+            PlanReason::Tainted => "its object is tainted, so the apply replaces it",
+            PlanReason::Replaced(argument) => {
+                &format!("{argument} changes, so the apply replaces its object")
+            }
+            PlanReason::PreventDestroy => {
+                "the plan fails, because prevent_destroy protects its object"
+            }
+            PlanReason::Renamed(argument) => {
+                &format!("{argument} changes, so the apply renames its object")
+            }
+            PlanReason::OtherRegionOrAccount => {
+                "its provider has another region or account than its object"
+            }
+            PlanReason::UnknownTool => {
+                "a module call gained or lost count, so OpenTofu moves it and Terraform destroys it"
+            }
+        };
+        text.to_owned()
+    }
+}
+
+/// The argument that excludes a recorded instance.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Exclusion {
+    ZeroCount,
+    Count,
+    ForEach,
+    Disabled,
+    /// The instance has a key, but the block is not repeated.
+    NoRepetition,
+    ModuleCall,
+}
+
+impl Exclusion {
+    fn describe(self) -> &'static str {
+        match self {
+            Exclusion::ZeroCount => "count is 0",
+            Exclusion::Count => "count excludes it",
+            Exclusion::ForEach => "for_each lacks its key",
+            Exclusion::Disabled => "enabled is false",
+            Exclusion::NoRepetition => "its block has no count or for_each",
+            Exclusion::ModuleCall => "its module instance is gone",
+        }
+    }
+}
+
+impl PlannedOutcome {
+    pub(super) fn new(action: Action, identity_after: IdentityAfter, reason: PlanReason) -> Self {
+        Change::predicted(action, identity_after, reason).into()
+    }
+
+    pub(super) fn kept(reason: PlanReason) -> Self {
+        Self::new(Action::Keep, IdentityAfter::Unchanged, reason)
+    }
+
+    pub(super) fn destroyed(reason: PlanReason) -> Self {
+        Self::new(Action::Destroy, IdentityAfter::Gone, reason)
+    }
+
+    /// Without proof of a change, the recorded identity counts.
+    pub(super) fn unknown(reason: PlanReason) -> Self {
+        Self::new(Action::Unknown, IdentityAfter::Unchanged, reason)
+    }
+}
+
+impl From<Change> for PlannedOutcome {
+    fn from(change: Change) -> Self {
+        Self {
+            change,
+            config: None,
+            planned_row: None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::claims::RowRef;
+    use crate::fixture::Fixture;
+
+    /// The reason for the planned identity of the first row of stack `a`.
+    fn reason_name(configuration: &str, row: &str) -> &'static str {
+        let text = format!("#- a/main.tf\n{configuration}\n#- a/terraform.tfstate\n{row}\n");
+        let snapshot = Fixture::new(&text).snapshot();
+        snapshot
+            .planned_outcome(RowRef {
+                stack: snapshot.stacks[0].id,
+                row: 0,
+            })
+            .change
+            .reason()
+            .unwrap()
+            .name()
+    }
+
+    #[test]
+    fn reasons_of_planned_outcomes() {
+        let queue = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
+        let tagged = |tags: &str| format!("resource \"aws_sqs_queue\" \"q\" {{\n  {tags}\n}}");
+        let realm =
+            |value: &str| format!("tags = {{ \"gantrycd:resource-identity-realm\" = {value} }}");
+        let own = tagged(&realm("\"r\""));
+        let variable = "variable \"r\" {\n  default = \"r\"\n}\n";
+        let ignoring = "provider \"aws\" {\n  ignore_tags {\n    keys = [var.x]\n  }\n}\n";
+        let with = |more: &str| format!("{queue} {more}");
+        for (configuration, row, expected) in [
+            (own.clone(), queue.to_owned(), "configured"),
+            (
+                format!("{variable}{}", tagged(&realm("var.r"))),
+                queue.to_owned(),
+                "configured",
+            ),
+            // The state is stronger evidence than a default.
+            (
+                format!("{variable}{}", tagged(&realm("var.r"))),
+                with("realm=s"),
+                "defaults-only",
+            ),
+            (tagged(&realm("var.x")), queue.to_owned(), "not-known"),
+            (tagged(""), queue.to_owned(), "unspoken"),
+            (own.clone(), with("untaggable"), "takes-no-tags"),
+            (
+                tagged(&format!(
+                    "{}\n  lifecycle {{\n    ignore_changes = all\n  }}",
+                    realm("\"r\"")
+                )),
+                queue.to_owned(),
+                "ignores-changes",
+            ),
+            (format!("{ignoring}{own}"), queue.to_owned(), "ignores-tags"),
+            (tagged("count = 0"), queue.to_owned(), "counted-out"),
+            (own.clone(), with("deposed=abcd1234"), "deposed"),
+            (
+                "removed {\n  from = aws_sqs_queue.q\n}".to_owned(),
+                queue.to_owned(),
+                "removed",
+            ),
+            ("locals {}".to_owned(), queue.to_owned(), "undeclared"),
+            (
+                "resource \"aws_sqs_queue\" {".to_owned(),
+                queue.to_owned(),
+                "unfound",
+            ),
+            (
+                "data \"aws_sqs_queue\" \"q\" {}".to_owned(),
+                format!("data.{queue}"),
+                "data-source",
+            ),
+        ] {
+            assert_eq!(
+                reason_name(&configuration, &row),
+                expected,
+                "{configuration}\n{row}"
+            );
+        }
+    }
+}

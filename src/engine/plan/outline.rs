@@ -1,0 +1,81 @@
+//! The few results of a stack that queries about the whole workspace need.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::identity::{IdentityRegistry, Mode, NoIdentity, Realm};
+use crate::language::eval::Location;
+
+use super::{IdentityAfter, ResolvedRow, Stack};
+
+/// It is cached, so these queries plan no stack.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct StackOutline {
+    /// All realms of its rows after the next apply.
+    pub(crate) realms: BTreeSet<Realm>,
+    /// See [`Stack::realms_without_row`].
+    pub(crate) realms_without_row: BTreeSet<Box<str>>,
+    /// The managed resources of supported providers that have neither an identity nor a slot, and do
+    /// not opt out.
+    pub(crate) rows_not_compared: usize,
+    pub(crate) has_planned_claims: bool,
+}
+
+impl StackOutline {
+    pub(super) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
+        let not_compared = stack.rows.iter().enumerate().filter(|(index, row)| {
+            lacks_identity(row)
+                && !row.has_only_keys()
+                && !stack.has_slot(*index)
+                && stack.address(*index).mode == Mode::Managed
+        });
+        let without_row = stack.realms_without_row(registry);
+        Self {
+            realms: stack.realms.clone(),
+            realms_without_row: without_row.map(|(realm, _)| realm.into()).collect(),
+            rows_not_compared: not_compared.count(),
+            has_planned_claims: stack.rows.iter().any(|row| row.planned_claim().is_some()),
+        }
+    }
+}
+
+fn lacks_identity(row: &ResolvedRow) -> bool {
+    match (&row.claim, &row.change.identity_after) {
+        (Some(Ok(_)), _) | (_, IdentityAfter::Changed(Ok(_))) => false,
+        (_, IdentityAfter::Changed(Err(reason))) | (Some(Err(reason)), _) => !matches!(
+            reason,
+            NoIdentity::UnsupportedProvider
+                | NoIdentity::ProviderOff(_)
+                | NoIdentity::OptedOutByTag(_)
+                | NoIdentity::OptedOutByComment
+        ),
+        (None, identity_after) => *identity_after == IdentityAfter::UnknownId,
+    }
+}
+
+impl Stack {
+    /// The realms of provider blocks, and of resources that have no row.
+    pub(crate) fn realms_without_row<'a>(
+        &'a self,
+        registry: &'a IdentityRegistry,
+    ) -> impl Iterator<Item = (&'a str, Location)> {
+        let is_supported = |source: Option<&str>| source.is_some_and(|it| registry.supports(it));
+        let providers = self.provider_configs.iter().filter_map(move |provider| {
+            let realm = provider.default_tags.realm.as_realm(provider.scheme)?;
+            is_supported(provider.source.as_deref()).then_some((realm, &provider.block))
+        });
+        let configs = self.resource_configs.iter().filter(|it| it.row.is_none());
+        let resources = configs.filter_map(move |config| {
+            let realm = config.own_tags.realm.as_realm(config.scheme)?;
+            let block = self.resource(config.resource_id).base();
+            let counts = is_supported(config.provider.source.as_deref()) && !block.is_opted_out();
+            counts.then_some((realm, block))
+        });
+        providers
+            .chain(resources)
+            .map(|((realm, location), block)| {
+                (realm, location.unwrap_or_else(|| block.header_location()))
+            })
+    }
+}

@@ -1,0 +1,378 @@
+//! Finds the blocks that may read outputs, and decides whether Terraform evaluates their arguments.
+//!
+//! A block is parsed only if its text has a *carrier*: a name whose value contains the outputs of
+//! another state, such as `terraform_remote_state` or `local.network`.
+
+use std::collections::BTreeSet;
+
+use crate::engine::plan::Stack;
+use crate::engine::plan::evaluation::{Evaluation, Repetition};
+use crate::engine::plan::reuse::ReusableResults;
+use crate::inputs::config::{BlockRef, MergedBlock, MissingFiles, Module, provider_name};
+use crate::inputs::project::{ModuleTree, ProviderLookup};
+use crate::language::eval::{Value, ValueEntry};
+use crate::language::syntax::{Attribute, Body, ExpressionKind, NestedBlock};
+
+use super::OutputRead;
+use super::trace::OutputTrace;
+use super::tracer::{OutputTracer, ReadMode, TraceScope, sources};
+
+/// Parts of a block in which an error does not certainly fail a plan. JSON has nested blocks as
+/// arguments, and `//` as a comment.
+const OPTIONAL_PARTS: &[&str] = &["provisioner", "connection", "depends_on", "dynamic", "//"];
+
+/// The reads of a stack, sorted by location.
+pub(in crate::engine::plan) fn find_output_reads<'a>(
+    stack: &'a Stack,
+    tree: &'a ModuleTree,
+    [evaluation, without_defaults]: [&'a Evaluation<'a>; 2],
+    reusable: Option<&ReusableResults>,
+) -> Vec<OutputRead> {
+    let tracer = OutputTracer::new(stack, tree, evaluation);
+    let has_variables = !tree.nodes()[0].module.variables.is_empty();
+    let mut reads = if has_variables && stack.completeness.inputs.is_partial() {
+        // The user may override the defaults of variables, so they serve only navigation.
+        let proven = OutputTracer::new(stack, tree, without_defaults);
+        [
+            proven.into_reads(ReadMode::Required, reusable),
+            tracer.into_reads(ReadMode::Optional, reusable),
+        ]
+        .concat()
+    } else {
+        tracer.into_reads(ReadMode::Required, reusable)
+    };
+    reads.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
+    reads.dedup_by(|later, first| sort_key(later).0 == sort_key(first).0);
+    reads.shrink_to_fit();
+    reads
+}
+
+/// Among the instances of one read, a required one is the first.
+fn sort_key(read: &OutputRead) -> (impl Ord, bool) {
+    (
+        (&read.location, &read.name, &read.state, read.module_node),
+        !read.is_required,
+    )
+}
+
+/// The reads that a block would have in a module of a stack.
+pub(crate) fn find_output_reads_in_block(
+    stack: &Stack,
+    node: usize,
+    block: &BlockRef,
+) -> Vec<OutputRead> {
+    let Some(tree) = &stack.tree else {
+        return Vec::new();
+    };
+    let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
+    let tracer = OutputTracer::new(stack, tree, &evaluation);
+    let known = evaluation.module_instances(node).into_iter().flatten();
+    for instance in known
+        .map(|(instance, _)| instance)
+        .chain([evaluation.any_instance(node)])
+    {
+        let scope = TraceScope::new(instance, &block.file, ReadMode::Optional);
+        tracer.visit_block(block, &MergedBlock::new(block.clone()), &scope);
+    }
+    tracer.reads.take()
+}
+
+impl OutputTracer<'_> {
+    fn into_reads(self, mode: ReadMode, reusable: Option<&ReusableResults>) -> Vec<OutputRead> {
+        let reusable = reusable.filter(|reusable| self.has_same_sources(reusable));
+        self.visit_module(0, mode, reusable);
+        let (mut reads, reused_nodes) = (self.reads.take(), self.reused_nodes.take());
+        let previous = reusable
+            .iter()
+            .flat_map(|reusable| &reusable.previous().output_reads);
+        reads.extend(
+            previous
+                .filter(|read| {
+                    read.module_node
+                        .is_some_and(|it| reused_nodes.contains(&it))
+                })
+                .cloned(),
+        );
+        reads
+    }
+
+    /// Whether all edited modules lack an `OutputSource`, before and after the edit. Its callers could read outputs through it.
+    fn has_same_sources(&self, reusable: &ReusableResults) -> bool {
+        let previous = reusable.previous().remote_states.iter();
+        let previous = previous.map(|state| state.resource_id.module_node);
+        let current = (0..self.tree.nodes().len()).filter(|node| self.contains_source[*node]);
+        previous.chain(current).all(|node| reusable.can_reuse(node))
+    }
+
+    fn visit_module(
+        &self,
+        instance: usize,
+        mut mode: ReadMode,
+        reusable: Option<&ReusableResults>,
+    ) {
+        let (node, module) = (self.evaluation.module_node(instance), self.module(instance));
+        if module.missing_files == Some(MissingFiles::Unreadable) {
+            mode = ReadMode::Optional;
+        }
+        let carriers = self.find_carriers(instance);
+        // The reads of a provider block depend on the resources of other modules.
+        let has_reading_provider = module
+            .providers()
+            .iter()
+            .any(|block| mentions(block, &carriers));
+        if reusable.is_some_and(|reusable| reusable.can_reuse(node)) && !has_reading_provider {
+            self.reused_nodes.borrow_mut().insert(node);
+        } else {
+            for block in find_blocks(module, &carriers) {
+                self.visit_top_level(&block, &TraceScope::new(instance, &block.file, mode));
+            }
+        }
+        for child in self.tree.nodes()[node].children.clone() {
+            let called = &self.tree.nodes()[child];
+            let Some((_, call)) = called.caller.as_ref().filter(|_| !called.is_outdated) else {
+                continue;
+            };
+            if self.contains_source[child]
+                || mentions(call, &carriers) && self.passes_outputs(instance, child)
+            {
+                let files = called.module.files.iter();
+                let bytes: usize = files.map(|file| file.source().text().len()).sum();
+                for repetition in self.repetitions(instance, call) {
+                    // Each visit searches the text of the module.
+                    if !self.evaluation.budget().spend_stack_steps(50 + bytes / 128) {
+                        let location = || call.base().header_location();
+                        return self.evaluation.report_refusal(instance, location);
+                    }
+                    let mode = match repetition {
+                        Repetition::Unknown => ReadMode::Optional,
+                        _ => mode,
+                    };
+                    self.visit_module(
+                        self.evaluation
+                            .intern_instance(instance, child, |_| repetition),
+                        mode,
+                        reusable,
+                    );
+                }
+            }
+        }
+    }
+
+    /// Whether a module instance passes all outputs of a state to a module that it calls.
+    fn passes_outputs(&self, instance: usize, child: usize) -> bool {
+        let called = self
+            .evaluation
+            .intern_instance(instance, child, |_| Repetition::Unknown);
+        self.carrying_variables(called).next().is_some()
+    }
+
+    fn carrying_variables(&self, instance: usize) -> impl Iterator<Item = Box<str>> {
+        let call = self.evaluation.calling_block(instance);
+        let inputs = call
+            .into_iter()
+            .flat_map(|call| call.block.attribute_names());
+        inputs.filter(move |name| !self.trace_symbol(instance, &["var", name]).is_empty())
+    }
+
+    fn find_carriers(&self, instance: usize) -> BTreeSet<String> {
+        let node = &self.tree.nodes()[self.evaluation.module_node(instance)];
+        let mut carriers: BTreeSet<_> = sources(&node.module)
+            .map(|source| source.data_type().to_owned())
+            .collect();
+        carriers.extend(
+            self.carrying_variables(instance)
+                .map(|name| format!("var.{name}")),
+        );
+        let children = node
+            .children
+            .clone()
+            .filter(|child| self.contains_source[*child]);
+        carriers.extend(children.map(|child| format!("module.{}", self.tree.nodes()[child].name)));
+        let mut added = carriers.clone();
+        while !added.is_empty() {
+            added = &self.find_carrying_locals(instance, &added) - &carriers;
+            carriers.extend(added.iter().cloned());
+        }
+        carriers
+    }
+
+    /// The locals that take all outputs of a state from one of `carriers`.
+    fn find_carrying_locals(
+        &self,
+        instance: usize,
+        carriers: &BTreeSet<String>,
+    ) -> BTreeSet<String> {
+        let mut found = BTreeSet::new();
+        for block in self.module(instance).locals_blocks() {
+            let source = block.file.source();
+            if !has_carrier(source.slice(block.block().span), carriers) {
+                continue;
+            }
+            for Attribute { name, value } in &block.body().attributes {
+                if has_carrier(source.slice(value.span), carriers)
+                    && !self
+                        .trace_symbol(instance, &["local", &name.text])
+                        .is_empty()
+                {
+                    found.insert(format!("local.{}", name.text));
+                }
+            }
+        }
+        found
+    }
+
+    fn visit_top_level(&self, block: &BlockRef, scope: &TraceScope) {
+        self.iterations.set(0);
+        let (module, header) = (self.module(scope.instance), block.block());
+        let label = header.label().unwrap_or_default();
+        let evaluated = match header.keyword {
+            "locals" => return self.visit_locals(block, scope),
+            "check" => {
+                // Terraform turns the errors of a nested data source into warnings.
+                for nested in &block.body().blocks {
+                    self.visit_nested(nested, &scope.branch(*nested.keyword.text == *"assert"));
+                }
+                return;
+            }
+            "module" => module.calls.get(label),
+            "output" => module.outputs.get(label),
+            "provider" => module.providers().iter().find(|provider| {
+                provider.base().header_location() == block.header_location()
+                    && self.is_used(provider)
+            }),
+            _ => header
+                .resource()
+                .and_then(|(mode, resource_type, name)| module.resource(mode, resource_type, name)),
+        };
+        match evaluated {
+            Some(merged) => self.visit_block(block, merged, scope),
+            None => self.visit_body(&block.body(), &scope.branch(false)),
+        }
+    }
+
+    /// Whether a resource uses a provider block. Terraform does not evaluate the others.
+    fn is_used(&self, block: &MergedBlock) -> bool {
+        let name = provider_name(block);
+        self.tree.current_nodes().any(|(at, node)| {
+            let resources = node.module.resources().iter();
+            resources
+                .filter(|resource| resource.contains_word(name))
+                .filter_map(|resource| node.module.provider_of(resource))
+                .any(|wanted| match self.tree.lookup_provider(at, wanted) {
+                    ProviderLookup::Block { provider, .. } => std::ptr::eq(provider, block),
+                    ProviderLookup::Implicit | ProviderLookup::Unknown => false,
+                })
+        })
+    }
+
+    /// Terraform also evaluates unused locals, but not those that an override file replaces.
+    fn visit_locals(&self, block: &BlockRef, scope: &TraceScope) {
+        let body = block.body();
+        for Attribute { name, value } in &body.attributes {
+            let effective = self.module(scope.instance).local(&name.text);
+            let is_effective = effective.is_some_and(|local| local.file.path == block.file.path);
+            self.trace(value, &scope.branch(is_effective && body.errors.is_empty()));
+        }
+    }
+
+    /// Visits each instance of `block`, which is one part of `merged`.
+    fn visit_block(&self, block: &BlockRef, merged: &MergedBlock, outer: &TraceScope) {
+        let body = block.body();
+        let outer = outer.branch(merged.is_complete());
+        let each = self.trace_argument(outer.instance, merged.attribute("for_each"));
+        for (index, repetition) in self
+            .repetitions(outer.instance, merged)
+            .into_iter()
+            .enumerate()
+        {
+            let inner = outer.repeat(repetition, &each);
+            for attribute in &body.attributes {
+                let scope = match &*attribute.name.text {
+                    "count" | "for_each" if index > 0 => continue,
+                    "count" | "for_each" => &outer,
+                    _ => &inner,
+                };
+                let is_overridden = merged.has_overrides()
+                    && merged
+                        .attribute(&attribute.name.text)
+                        .is_some_and(|last| last.file.path != block.file.path);
+                self.visit_attribute(attribute, &scope.branch(!is_overridden));
+            }
+            for nested in &body.blocks {
+                self.visit_nested(nested, &inner.branch(!merged.has_overrides()));
+            }
+        }
+    }
+
+    fn visit_body(&self, body: &Body, scope: &TraceScope) {
+        let scope = scope.branch(body.errors.is_empty());
+        for attribute in &body.attributes {
+            self.visit_attribute(attribute, &scope);
+        }
+        for nested in &body.blocks {
+            self.visit_nested(nested, &scope);
+        }
+    }
+
+    fn visit_attribute(&self, Attribute { name, value }: &Attribute, scope: &TraceScope) {
+        let may_have_dynamic_block = scope.file.syntax().is_none()
+            && scope
+                .file
+                .source()
+                .slice(value.span)
+                .contains("\"dynamic\"");
+        self.trace(
+            value,
+            &scope.branch(!OPTIONAL_PARTS.contains(&&*name.text) && !may_have_dynamic_block),
+        );
+    }
+
+    fn visit_nested(&self, block: &NestedBlock, scope: &TraceScope) {
+        let (keyword, body) = (&*block.keyword.text, &block.body);
+        let ("dynamic", [label], Some(collection)) =
+            (keyword, &block.labels[..], body.attribute("for_each"))
+        else {
+            return self.visit_body(body, &scope.branch(!OPTIONAL_PARTS.contains(&keyword)));
+        };
+        let iterator = match body.attribute("iterator").map(|name| &name.kind) {
+            Some(ExpressionKind::Variable(name)) => name,
+            _ => &label.text,
+        };
+        self.trace_loop(collection, scope, &mut |element, scope| {
+            let entries = vec![
+                ValueEntry::new("key", element.key),
+                ValueEntry::new("value", element.value),
+            ];
+            let mut scope = scope.clone();
+            scope.bind(
+                iterator,
+                Value::object(entries),
+                OutputTrace::object([("value", element.trace)]),
+            );
+            for content in body.blocks("content") {
+                self.visit_body(&content.body, &scope);
+            }
+            OutputTrace::Empty
+        });
+    }
+}
+
+/// The blocks whose text has a carrier.
+fn find_blocks(module: &Module, carriers: &BTreeSet<String>) -> impl Iterator<Item = BlockRef> {
+    let files = module.files.iter();
+    files
+        .filter(|file| has_carrier(file.source().text(), carriers))
+        .flat_map(move |file| {
+            file.blocks()
+                .filter(move |block| has_carrier(file.source().slice(block.span), carriers))
+                .map(move |block| BlockRef::new(file, block.id))
+        })
+}
+
+fn has_carrier(text: &str, carriers: &BTreeSet<String>) -> bool {
+    carriers.iter().any(|carrier| text.contains(carrier))
+}
+
+fn mentions(block: &MergedBlock, carriers: &BTreeSet<String>) -> bool {
+    carriers.iter().any(|carrier| block.contains_word(carrier))
+}

@@ -1,0 +1,416 @@
+//! Follows the outputs of other states through an expression, and records each read of one.
+//!
+//! Conditions and collections are evaluated only if a trial without their values finds outputs.
+//! Their evaluation is slow, and makes the stack depend on more modules and files.
+
+use std::sync::Arc;
+
+use crate::base::limits::Limit;
+use crate::base::text::Span;
+use crate::language::eval::{Location, Value, ValueData};
+use crate::language::syntax::{
+    BinaryOperator, Call, EntryExpression, Expression, ExpressionKind, ForExpression,
+    KeyExpression, Name, Splat, TemplatePart,
+};
+
+use super::OutputRead;
+use super::trace::OutputTrace;
+use super::tracer::{OutputTracer, ReadMode, TraceScope};
+
+/// The cost of tracing one node of an expression.
+const STEPS_PER_NODE: usize = 4;
+
+/// The variable for the current element of a splat. No variable of the user has this name.
+const SPLAT_ELEMENT: &str = "*";
+
+/// One element of the collection of a loop.
+pub(super) struct LoopElement {
+    pub key: Value,
+    pub value: Value,
+    pub trace: OutputTrace,
+}
+
+/// The key by which an expression selects a part of a value.
+struct SelectedKey<'a> {
+    text: &'a str,
+    span: Span,
+    is_literal: bool,
+}
+
+impl OutputTracer<'_> {
+    /// Records the reads in an expression, and returns the trace of its value.
+    pub(super) fn trace(&self, expression: &Expression, scope: &TraceScope) -> OutputTrace {
+        let budget = self.evaluation.budget();
+        let trace = if budget.spend_stack_steps(STEPS_PER_NODE) {
+            budget.descend(|| self.dispatch(expression, scope))
+        } else {
+            None
+        };
+        let location = || Location::new(&scope.file.path, expression.span);
+        self.evaluation.report_refusal(scope.instance, location);
+        trace.unwrap_or_default()
+    }
+
+    fn dispatch(&self, expression: &Expression, scope: &TraceScope) -> OutputTrace {
+        let span = expression.span;
+        match &expression.kind {
+            ExpressionKind::Variable(name) => scope.find_variable(name).unwrap_or_default(),
+            ExpressionKind::Element => scope.find_variable(SPLAT_ELEMENT).unwrap_or_default(),
+            ExpressionKind::Parenthesis(inner) => self.trace(inner, scope),
+            ExpressionKind::Attribute(source, name) => {
+                self.trace_attribute(source, name, span, scope)
+            }
+            ExpressionKind::Index(source, key) => {
+                self.trace_index(&self.trace(source, scope), key, span, scope)
+            }
+            ExpressionKind::Tuple(elements) => {
+                OutputTrace::list(elements.iter().map(|element| self.trace(element, scope)))
+            }
+            ExpressionKind::Object(entries) => self.trace_object(entries, scope),
+            ExpressionKind::Template(template) => self.trace_template(&template.parts, scope),
+            ExpressionKind::Splat(splat) => self.trace_splat(splat, scope),
+            ExpressionKind::Call(call) => self.trace_call(call, span, scope),
+            ExpressionKind::For(node) => self.trace_for(node, scope),
+            ExpressionKind::Conditional(parts) => {
+                let [condition, then, otherwise] = &**parts;
+                self.trace(condition, scope);
+                self.trace_branches(condition, scope, &|is_true, scope| {
+                    self.trace(if is_true { then } else { otherwise }, scope)
+                })
+            }
+            ExpressionKind::Binary(
+                operator @ (BinaryOperator::And | BinaryOperator::Or),
+                left,
+                right,
+            ) => {
+                // An operand that decides the result hides the errors of the other, on both sides.
+                let neutral = *operator == BinaryOperator::And;
+                for (operand, other) in [(left, right), (right, left)] {
+                    self.trace_branches(other, scope, &|value, scope| {
+                        if value == neutral {
+                            self.trace(operand, scope);
+                        }
+                        OutputTrace::Empty
+                    });
+                }
+                OutputTrace::Empty
+            }
+            _ => {
+                for child in expression.children() {
+                    self.trace(child, scope);
+                }
+                OutputTrace::Empty
+            }
+        }
+    }
+
+    fn trace_attribute(
+        &self,
+        source: &Expression,
+        name: &Name,
+        reference: Span,
+        scope: &TraceScope,
+    ) -> OutputTrace {
+        if let Some(root @ ("local" | "var" | "module")) = root_name(source, scope) {
+            return self.trace_symbol(scope.instance, &[root, &name.text]);
+        }
+        if let ExpressionKind::Attribute(root, data_type) = &source.kind
+            && root_name(root, scope) == Some("data")
+        {
+            return self.trace_symbol(scope.instance, &["data", &data_type.text, &name.text]);
+        }
+        let key = SelectedKey {
+            text: &name.text,
+            span: name.span,
+            is_literal: true,
+        };
+        self.select(&self.trace(source, scope), &key, reference, scope)
+    }
+
+    fn trace_index(
+        &self,
+        source: &OutputTrace,
+        key: &Expression,
+        reference: Span,
+        scope: &TraceScope,
+    ) -> OutputTrace {
+        self.trace(key, scope);
+        if source.is_empty() {
+            return OutputTrace::Empty;
+        }
+        let Some(text) = self.evaluate(key, scope).to_visible_text() else {
+            self.note_selection(source);
+            return source.get(None);
+        };
+        let key = SelectedKey {
+            text: &text,
+            span: key.text_span(),
+            is_literal: key.literal().is_some() && !text.is_empty(),
+        };
+        self.select(source, &key, reference, scope)
+    }
+
+    /// Selects a part of a value. If the value is the outputs of a state, this is a read.
+    fn select(
+        &self,
+        source: &OutputTrace,
+        key: &SelectedKey,
+        reference: Span,
+        scope: &TraceScope,
+    ) -> OutputTrace {
+        self.note_selection(source);
+        let is_certain =
+            scope.mode == ReadMode::Required && matches!(source, OutputTrace::Outputs(_));
+        for alternative in source.alternatives() {
+            if let OutputTrace::Outputs(outputs) = alternative
+                && scope.mode > ReadMode::Unrecorded
+            {
+                self.reads.borrow_mut().push(OutputRead {
+                    state: outputs.state.clone(),
+                    name: key.text.into(),
+                    location: Location::new(&scope.file.path, key.span),
+                    reference,
+                    is_literal: key.is_literal,
+                    is_required: is_certain && !outputs.may_have_default(key.text),
+                    is_mocked_without_outputs: false,
+                    module_node: Some(self.evaluation.module_node(scope.instance)),
+                });
+            }
+        }
+        source.get(Some(key.text))
+    }
+
+    fn note_selection(&self, source: &OutputTrace) {
+        self.selections
+            .set(self.selections.get() + usize::from(!source.is_empty()));
+    }
+
+    /// Runs a trial of `part`. Returns its trace if no values need to be evaluated for it.
+    fn try_without_values(
+        &self,
+        scope: &TraceScope,
+        part: impl FnOnce(&TraceScope) -> OutputTrace,
+    ) -> Option<OutputTrace> {
+        let selections = self.selections.get();
+        let trace = part(&scope.at_most(ReadMode::Trial));
+        let may_read = scope.mode > ReadMode::Unrecorded && self.selections.get() > selections;
+        (scope.mode == ReadMode::Trial || trace.is_empty() && !may_read).then_some(trace)
+    }
+
+    /// Calls `branch` for both values of a condition. Returns the trace of the chosen branch.
+    fn trace_branches(
+        &self,
+        condition: &Expression,
+        scope: &TraceScope,
+        branch: &dyn Fn(bool, &TraceScope) -> OutputTrace,
+    ) -> OutputTrace {
+        let trial = self.try_without_values(scope, |scope| {
+            OutputTrace::uncertain([branch(true, scope), branch(false, scope)])
+        });
+        trial.unwrap_or_else(|| {
+            let chosen = self.evaluate(condition, scope).as_bool();
+            let [then, otherwise] =
+                [true, false].map(|value| branch(value, &scope.branch(chosen == Some(value))));
+            match chosen {
+                Some(true) => then,
+                Some(false) => otherwise,
+                None => OutputTrace::uncertain([then, otherwise]),
+            }
+        })
+    }
+
+    /// Calls `body` for each element of a collection. Without a certain element, it is called once
+    /// for an unknown one, and the result is its trace.
+    pub(super) fn trace_loop(
+        &self,
+        collection: &Expression,
+        scope: &TraceScope,
+        body: &mut dyn FnMut(LoopElement, &TraceScope) -> OutputTrace,
+    ) -> Option<OutputTrace> {
+        let trace = self.trace(collection, scope);
+        let trial =
+            self.try_without_values(scope, |scope| body(LoopElement::unknown(&trace), scope));
+        if trial.is_some() {
+            return trial;
+        }
+        let elements = known_elements(&self.evaluate(collection, scope));
+        self.iterations.set(self.iterations.get() + elements.len());
+        let is_too_long = !Limit::TracedElements.allows(self.iterations.get());
+        if is_too_long {
+            let location = Location::new(&scope.file.path, collection.span);
+            self.evaluation
+                .report_limit(Limit::TracedElements, scope.instance, location);
+        }
+        if elements.is_empty() || is_too_long {
+            return Some(body(LoopElement::unknown(&trace), &scope.branch(false)));
+        }
+        for (key, value) in elements {
+            let trace = trace.get(key.to_visible_text().as_deref());
+            body(LoopElement { key, value, trace }, scope);
+        }
+        None
+    }
+
+    fn trace_for(&self, node: &ForExpression, scope: &TraceScope) -> OutputTrace {
+        let mut entries = Vec::new();
+        let any = self.trace_loop(&node.collection, scope, &mut |element, scope| {
+            let scope = element.bind(node.key.as_ref(), &node.value, scope);
+            let is_included = node.condition.as_ref().map_or(Some(true), |condition| {
+                self.trace(condition, &scope);
+                self.evaluate(condition, &scope).as_bool()
+            });
+            let scope = scope.branch(is_included == Some(true));
+            let key = match &node.result_key {
+                Some(key) => {
+                    self.trace(key, &scope);
+                    self.evaluate(key, &scope).to_visible_text()
+                }
+                None => Some(entries.len().to_string().into()),
+            };
+            let mut trace = self.trace(&node.result, &scope);
+            if node.is_grouped {
+                trace = OutputTrace::repeated(trace);
+            }
+            if is_included != Some(false) && scope.mode != ReadMode::Trial {
+                entries.push((is_included.and(key), trace.clone()));
+            }
+            trace
+        });
+        any.map_or_else(|| collect_entries(entries), OutputTrace::repeated)
+    }
+
+    fn trace_splat(&self, splat: &Splat, scope: &TraceScope) -> OutputTrace {
+        let source = self.trace(&splat.source, scope);
+        let elements = source.splat_elements().into_iter().map(|(index, element)| {
+            let mut scope = scope.branch(index.is_some());
+            scope.traces.push((SPLAT_ELEMENT, element));
+            (index, self.trace(&splat.each, &scope))
+        });
+        collect_entries(elements.collect())
+    }
+
+    fn trace_object(&self, entries: &[EntryExpression], scope: &TraceScope) -> OutputTrace {
+        let entries = entries.iter().map(|entry| {
+            if let KeyExpression::Expression(key) = &entry.key {
+                self.trace(key, scope);
+            }
+            let key = entry.key.literal().map(|(text, _)| text.into());
+            (key, self.trace(&entry.value, scope))
+        });
+        collect_entries(entries.collect())
+    }
+
+    fn trace_template(&self, parts: &[TemplatePart], scope: &TraceScope) -> OutputTrace {
+        for part in parts {
+            match part {
+                TemplatePart::Literal(..) => {}
+                TemplatePart::Interpolation(only) if parts.len() == 1 => {
+                    return self.trace(only, scope);
+                }
+                TemplatePart::Interpolation(inner) => _ = self.trace(inner, scope),
+                TemplatePart::If(condition, then, otherwise) => {
+                    self.trace(condition, scope);
+                    self.trace_branches(condition, scope, &|is_true, scope| {
+                        self.trace_template(if is_true { then } else { otherwise }, scope)
+                    });
+                }
+                TemplatePart::For(node) => {
+                    self.trace_loop(&node.collection, scope, &mut |element, scope| {
+                        self.trace_template(
+                            &node.body,
+                            &element.bind(node.key.as_ref(), &node.value, scope),
+                        )
+                    });
+                }
+            }
+        }
+        OutputTrace::Empty
+    }
+
+    fn trace_call(&self, call: &Call, reference: Span, scope: &TraceScope) -> OutputTrace {
+        let function = call.name.text.trim_start_matches("core::");
+        if let ("lookup", [source, key, defaults @ ..]) = (function, &call.arguments[..]) {
+            for default in defaults {
+                self.trace(default, scope);
+            }
+            let source = self.trace(source, scope);
+            return self.trace_index(&source, key, reference, &scope.branch(defaults.is_empty()));
+        }
+        let scope = scope.branch(!matches!(function, "try" | "can"));
+        let arguments = call.arguments.iter();
+        let traces: Vec<_> = arguments
+            .map(|argument| self.trace(argument, &scope))
+            .collect();
+        match (function, &traces[..]) {
+            _ if call.expands_last => OutputTrace::Empty,
+            ("sensitive" | "nonsensitive" | "tomap" | "tolist", [same])
+            | ("try", [same @ OutputTrace::Outputs(_), ..]) => same.clone(),
+            ("one", [list]) => list.get(Some("0")),
+            ("element", [list, _]) => list.get(None),
+            ("values", [object]) => OutputTrace::repeated(object.get(None)),
+            ("try" | "merge" | "coalesce", _) => OutputTrace::uncertain(traces),
+            _ => OutputTrace::Empty,
+        }
+    }
+}
+
+impl LoopElement {
+    fn unknown(collection: &OutputTrace) -> Self {
+        Self {
+            key: Value::unknown(),
+            value: Value::unknown(),
+            trace: collection.get(None),
+        }
+    }
+
+    /// The scope in which the variables of a `for` stand for this element.
+    fn bind<'a>(
+        self,
+        key: Option<&'a Name>,
+        value: &'a Name,
+        outer: &TraceScope<'a>,
+    ) -> TraceScope<'a> {
+        let mut scope = outer.clone();
+        if let Some(key) = key {
+            scope.bind(&key.text, self.key, OutputTrace::Empty);
+        }
+        scope.bind(&value.text, self.value, self.trace);
+        scope
+    }
+}
+
+/// The first name of a reference, unless it is the variable of a loop.
+fn root_name<'a>(expression: &'a Expression, scope: &TraceScope) -> Option<&'a str> {
+    match &expression.kind {
+        ExpressionKind::Variable(name) if scope.find_variable(name).is_none() => Some(name),
+        _ => None,
+    }
+}
+
+/// The keys and values of a collection. Empty if they are unknown or must not be shown.
+fn known_elements(collection: &Value) -> Vec<(Value, Value)> {
+    let elements = collection.elements().iter().cloned();
+    match &collection.data {
+        _ if collection.is_sensitive() => Vec::new(),
+        ValueData::Set(..) if collection.is_wholly_known() => {
+            elements.clone().zip(elements).collect()
+        }
+        ValueData::Tuple(_) | ValueData::List(..) => {
+            (0..).map(Value::integer).zip(elements).collect()
+        }
+        ValueData::Object(entries) | ValueData::Map(_, entries) => entries
+            .iter()
+            .map(|entry| (Value::text(&entry.key), entry.value.clone()))
+            .collect(),
+        _ => Vec::new(),
+    }
+}
+
+/// The trace of a collection. One unknown key makes all keys uncertain.
+fn collect_entries(entries: Vec<(Option<Arc<str>>, OutputTrace)>) -> OutputTrace {
+    let (keys, traces): (Vec<_>, Vec<_>) = entries.into_iter().unzip();
+    match keys.into_iter().collect::<Option<Vec<_>>>() {
+        Some(keys) => OutputTrace::object(keys.into_iter().zip(traces)),
+        None => OutputTrace::repeated(OutputTrace::uncertain(traces)),
+    }
+}

@@ -1,0 +1,116 @@
+//! The parts of a value that are the outputs of another state.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use crate::inputs::project::StateAddress;
+use crate::language::eval::{KeyLookup, Value};
+
+/// Further alternatives are dropped. They only serve navigation, and can multiply.
+const MAX_ALTERNATIVES: usize = 256;
+
+/// The object with all outputs of one state.
+pub(super) struct RemoteOutputs {
+    pub state: Arc<StateAddress>,
+    /// The values that the reader gets for missing outputs. Null if there are none.
+    pub defaults: Value,
+}
+
+impl RemoteOutputs {
+    pub(crate) fn may_have_default(&self, name: &str) -> bool {
+        !self.defaults.is_null() && !matches!(self.defaults.get(name), KeyLookup::Absent)
+    }
+}
+
+/// The position of [`RemoteOutputs`] in a value. Cheap to clone.
+#[derive(Clone, Default)]
+pub(super) enum OutputTrace {
+    /// The value contains none, or they cannot be followed.
+    #[default]
+    Empty,
+    Outputs(Rc<RemoteOutputs>),
+    /// An object or a list. The keys of a list are its indexes.
+    Collection(Rc<BTreeMap<Arc<str>, OutputTrace>>),
+    /// A collection with unknown keys. Each element may be this one.
+    Repeated(Rc<OutputTrace>),
+    /// One of these, or any other value. Never nested directly.
+    Uncertain(Rc<[OutputTrace]>),
+}
+
+impl OutputTrace {
+    pub fn object<K: Into<Arc<str>>>(entries: impl IntoIterator<Item = (K, OutputTrace)>) -> Self {
+        let entries = entries.into_iter().map(|(key, trace)| (key.into(), trace));
+        let mut entries: BTreeMap<_, _> = entries.collect();
+        entries.retain(|_, trace| !trace.is_empty());
+        if entries.is_empty() {
+            Self::Empty
+        } else {
+            Self::Collection(entries.into())
+        }
+    }
+
+    pub fn list(elements: impl IntoIterator<Item = OutputTrace>) -> Self {
+        let elements = elements.into_iter().enumerate();
+        Self::object(elements.map(|(index, trace)| (index.to_string(), trace)))
+    }
+
+    pub fn repeated(element: OutputTrace) -> Self {
+        if element.is_empty() {
+            Self::Empty
+        } else {
+            Self::Repeated(element.into())
+        }
+    }
+
+    pub(crate) fn uncertain(traces: impl IntoIterator<Item = OutputTrace>) -> Self {
+        let all = traces
+            .into_iter()
+            .flat_map(|trace| trace.alternatives().to_vec());
+        let all: Vec<_> = all.take(MAX_ALTERNATIVES).collect();
+        if all.is_empty() {
+            Self::Empty
+        } else {
+            Self::Uncertain(all.into())
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        matches!(self, Self::Empty)
+    }
+
+    pub fn alternatives(&self) -> &[OutputTrace] {
+        match self {
+            Self::Empty => &[],
+            Self::Uncertain(traces) => traces,
+            _ => std::slice::from_ref(self),
+        }
+    }
+
+    /// The elements that a splat visits, each with its index if that is certain.
+    pub(crate) fn splat_elements(&self) -> Vec<(Option<Arc<str>>, OutputTrace)> {
+        match self {
+            Self::Collection(entries) if entries.contains_key("0") => entries
+                .iter()
+                .map(|(index, element)| (Some(index.clone()), element.clone()))
+                .collect(),
+            // A splat wraps an object in a list.
+            Self::Collection(_) | Self::Outputs(_) => vec![(Some("0".into()), self.clone())],
+            Self::Empty | Self::Repeated(_) => vec![(None, self.get(None))],
+            Self::Uncertain(_) => vec![(None, Self::uncertain([self.get(None), self.clone()]))],
+        }
+    }
+
+    /// The attribute or element with a key. `None` is an unknown key.
+    pub fn get(&self, key: Option<&str>) -> OutputTrace {
+        match (self, key) {
+            (Self::Empty | Self::Outputs(_), _) => Self::Empty,
+            (Self::Collection(entries), Some(key)) => entries.get(key).cloned().unwrap_or_default(),
+            (Self::Collection(entries), None) => Self::uncertain(entries.values().cloned()),
+            (Self::Repeated(element), _) => Self::uncertain([OutputTrace::clone(element)]),
+            (Self::Uncertain(traces), _) => {
+                Self::uncertain(traces.iter().map(|trace| trace.get(key)))
+            }
+        }
+    }
+}

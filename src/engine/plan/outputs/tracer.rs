@@ -1,0 +1,306 @@
+//! Follows the outputs of other states through the names of a stack: data sources, locals,
+//! variables and module calls.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::engine::plan::Stack;
+use crate::engine::plan::evaluation::{
+    BlockInstance, BlockInstances, Evaluation, Repetition, is_repeated,
+};
+use crate::identity::{InstanceKey, Mode};
+use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
+use crate::inputs::project::ModuleTree;
+use crate::language::eval::{Value, ValueEntry};
+use crate::language::syntax::Expression;
+
+use super::trace::{OutputTrace, RemoteOutputs};
+use super::{OutputRead, OutputSource};
+
+/// Finds the reads of outputs in one stack.
+pub(super) struct OutputTracer<'a> {
+    stack: &'a Stack,
+    pub tree: &'a ModuleTree,
+    pub evaluation: &'a Evaluation<'a>,
+    /// By module node: whether it or a module below it has an [`OutputSource`].
+    pub contains_source: Vec<bool>,
+    /// By module instance and reference, such as `local.network`.
+    symbols: RefCell<FxHashMap<(usize, String), OutputTrace>>,
+    pub reads: RefCell<Vec<OutputRead>>,
+    /// The module nodes whose reads from before an edit are still valid.
+    pub reused_nodes: RefCell<FxHashSet<usize>>,
+    /// The number of elements that loops have traced in the current block.
+    pub iterations: Cell<usize>,
+    /// Grows whenever an expression selects a part of a traced value.
+    pub selections: Cell<usize>,
+}
+
+/// The meaning of a read at some position, from the weakest to the strongest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum ReadMode {
+    /// The result only tells whether the expression is worth tracing. All values count as unknown.
+    Trial,
+    /// Only the trace of the expression is needed.
+    Unrecorded,
+    /// Terraform may skip the expression, or tolerate its failure.
+    Optional,
+    Required,
+}
+
+/// The position of an expression in a stack.
+#[derive(Clone)]
+pub(super) struct TraceScope<'a> {
+    pub instance: usize,
+    pub repetition: Repetition,
+    pub file: &'a ConfigFile,
+    pub mode: ReadMode,
+    /// The variables of enclosing loops, the innermost last.
+    pub values: Vec<ValueEntry>,
+    /// The traces of these variables, and of `each`.
+    pub traces: Vec<(&'a str, OutputTrace)>,
+}
+
+impl<'a> TraceScope<'a> {
+    pub fn new(instance: usize, file: &'a ConfigFile, mode: ReadMode) -> Self {
+        Self {
+            instance,
+            repetition: Repetition::Single,
+            file,
+            mode,
+            values: Vec::new(),
+            traces: Vec::new(),
+        }
+    }
+
+    pub(crate) fn at_most(&self, mode: ReadMode) -> Self {
+        Self {
+            mode: self.mode.min(mode),
+            ..self.clone()
+        }
+    }
+
+    /// The scope of a part whose reads are optional, unless Terraform certainly evaluates it.
+    pub fn branch(&self, is_certain: bool) -> Self {
+        self.at_most(if is_certain {
+            ReadMode::Required
+        } else {
+            ReadMode::Optional
+        })
+    }
+
+    pub fn bind(&mut self, name: &'a str, value: Value, trace: OutputTrace) {
+        self.values.push(ValueEntry::new(name, value));
+        self.traces.push((name, trace));
+    }
+
+    pub(crate) fn find_variable(&self, name: &str) -> Option<OutputTrace> {
+        let (_, trace) = self.traces.iter().rfind(|(bound, _)| *bound == name)?;
+        Some(trace.clone())
+    }
+
+    /// The scope of one instance of a block, whose `for_each` has the trace `collection`.
+    pub fn repeat(&self, repetition: Repetition, collection: &OutputTrace) -> Self {
+        let mut scope = self.branch(!matches!(repetition, Repetition::Unknown));
+        let element = collection.get(key_text(&repetition).as_deref());
+        scope
+            .traces
+            .push(("each", OutputTrace::object([("value", element)])));
+        Self {
+            repetition,
+            ..scope
+        }
+    }
+}
+
+impl<'a> OutputTracer<'a> {
+    pub fn new(stack: &'a Stack, tree: &'a ModuleTree, evaluation: &'a Evaluation<'a>) -> Self {
+        Self {
+            stack,
+            tree,
+            evaluation,
+            contains_source: find_nodes_with_sources(tree),
+            symbols: RefCell::default(),
+            reads: RefCell::default(),
+            reused_nodes: RefCell::default(),
+            iterations: Cell::new(0),
+            selections: Cell::new(0),
+        }
+    }
+
+    pub fn module(&self, instance: usize) -> &'a Module {
+        &self.tree.nodes()[self.evaluation.module_node(instance)].module
+    }
+
+    pub fn evaluate(&self, expression: &Expression, scope: &TraceScope) -> Value {
+        if scope.mode == ReadMode::Trial {
+            return Value::unknown();
+        }
+        let position = (scope.instance, &scope.repetition);
+        self.evaluation
+            .evaluate_in_loop(position, scope.file, &scope.values, expression)
+    }
+
+    /// The trace of a reference such as `["local", "network"]`.
+    pub(crate) fn trace_symbol(&self, instance: usize, names: &[&str]) -> OutputTrace {
+        let key = (instance, names.join("."));
+        if let Some(known) = self.symbols.borrow().get(&key) {
+            return known.clone();
+        }
+        // A cycle ends at this entry.
+        self.symbols
+            .borrow_mut()
+            .insert(key.clone(), OutputTrace::Empty);
+        let trace = match *names {
+            ["local", name] => {
+                Some(self.trace_argument(instance, self.module(instance).local(name)))
+            }
+            ["var", name] => self.trace_variable(instance, name),
+            ["module", name] => self.trace_module(instance, name),
+            ["data", data_type, name] => self.trace_data_source(instance, data_type, name),
+            _ => None,
+        };
+        let trace = trace.unwrap_or_default();
+        self.symbols.borrow_mut().insert(key, trace.clone());
+        trace
+    }
+
+    /// The trace of an argument that cannot use `each` or `count`.
+    pub(crate) fn trace_argument(
+        &self,
+        instance: usize,
+        argument: Option<Argument>,
+    ) -> OutputTrace {
+        argument.map_or(OutputTrace::Empty, |Argument { file, value }| {
+            self.trace(
+                &value,
+                &TraceScope::new(instance, file, ReadMode::Unrecorded),
+            )
+        })
+    }
+
+    fn trace_variable(&self, instance: usize, name: &str) -> Option<OutputTrace> {
+        let call = self.evaluation.calling_block(instance)?;
+        let variable = self.module(instance).variables.get(name)?;
+        let input = call.block.attribute(name)?;
+        let each = self.trace_argument(call.module_instance, call.block.attribute("for_each"));
+        let scope = TraceScope::new(call.module_instance, input.file, ReadMode::Unrecorded);
+        let trace = self.trace(&input.value, &scope.repeat(call.repetition, &each));
+        if !trace.is_empty() && may_add_attributes(variable) {
+            return Some(OutputTrace::uncertain([trace]));
+        }
+        Some(trace)
+    }
+
+    fn trace_module(&self, instance: usize, name: &str) -> Option<OutputTrace> {
+        let node = self.tree.child(self.evaluation.module_node(instance), name);
+        let node = node.filter(|node| self.contains_source[*node])?;
+        let call = self.module(instance).calls.get(name)?;
+        Some(self.trace_instances(instance, call, |repetition| {
+            let called = self
+                .evaluation
+                .intern_instance(instance, node, |_| repetition);
+            OutputTrace::object(self.module(called).outputs.iter().map(|(name, output)| {
+                (name, self.trace_argument(called, output.attribute("value")))
+            }))
+        }))
+    }
+
+    fn trace_data_source(
+        &self,
+        instance: usize,
+        data_type: &str,
+        name: &str,
+    ) -> Option<OutputTrace> {
+        let block = self
+            .module(instance)
+            .resource(Mode::Data, data_type, name)?;
+        let source = OutputSource::from_block(block)?;
+        Some(self.trace_instances(instance, block, |repetition| {
+            let data = BlockInstance {
+                block,
+                module_instance: instance,
+                repetition,
+            };
+            let Some(state) = source.find_state(self.stack, self.evaluation, &data) else {
+                return OutputTrace::Empty;
+            };
+            let outputs = OutputTrace::Outputs(Rc::new(RemoteOutputs {
+                state: Arc::new(state),
+                defaults: self.evaluation.argument(&data, "defaults"),
+            }));
+            OutputTrace::object(
+                source
+                    .attributes()
+                    .iter()
+                    .map(|name| (*name, outputs.clone())),
+            )
+        }))
+    }
+
+    /// The trace of a reference to a block, from the traces of its instances.
+    fn trace_instances(
+        &self,
+        instance: usize,
+        block: &MergedBlock,
+        trace: impl Fn(Repetition) -> OutputTrace,
+    ) -> OutputTrace {
+        match &self.repetitions(instance, block)[..] {
+            [Repetition::Single] => trace(Repetition::Single),
+            [Repetition::Unknown] if is_repeated(block) => {
+                OutputTrace::repeated(trace(Repetition::Unknown))
+            }
+            [Repetition::Unknown] => OutputTrace::uncertain([trace(Repetition::Unknown)]),
+            keyed => {
+                OutputTrace::object(keyed.iter().filter_map(|repetition| {
+                    Some((key_text(repetition)?, trace(repetition.clone())))
+                }))
+            }
+        }
+    }
+
+    /// The instances of a block. Without a certain instance it gets an unknown one, so that editors
+    /// can follow its references.
+    pub(crate) fn repetitions(&self, instance: usize, block: &MergedBlock) -> Vec<Repetition> {
+        match self.evaluation.block_instances(instance, block) {
+            BlockInstances::Known(known) if !known.all.is_empty() => known.all.clone(),
+            _ => vec![Repetition::Unknown],
+        }
+    }
+}
+
+pub(super) fn sources(module: &Module) -> impl Iterator<Item = OutputSource> {
+    module
+        .data_sources()
+        .filter_map(|(_, block)| OutputSource::from_block(block))
+}
+
+fn find_nodes_with_sources(tree: &ModuleTree) -> Vec<bool> {
+    let mut found = vec![false; tree.nodes().len()];
+    // Called modules follow their caller.
+    for (at, node) in tree.nodes().iter().enumerate().rev() {
+        found[at] = !node.is_outdated
+            && (found[node.children.clone()].contains(&true)
+                || sources(&node.module).next().is_some());
+    }
+    found
+}
+
+/// Whether the type of a variable may fill in attributes that its input lacks.
+fn may_add_attributes(variable: &MergedBlock) -> bool {
+    !variable.is_complete()
+        || variable
+            .attribute("type")
+            .is_some_and(|Argument { file, value }| {
+                file.source().slice(value.span).contains("optional")
+            })
+}
+
+fn key_text(repetition: &Repetition) -> Option<String> {
+    Some(match repetition.key()? {
+        InstanceKey::Index(index) => index.to_string(),
+        InstanceKey::Name(name) => name.to_string(),
+    })
+}

@@ -1,0 +1,221 @@
+//! Finds the realm of the keys of a resource, or decides that it has no keys.
+//!
+//! Unlike an identity, a key of a type without tags is in the realm of its provider's default tags.
+
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::resource_config::{ProviderConfig, StackConfigReader};
+use crate::engine::plan::{IdentityAfter, Stack, Tag};
+use crate::identity::overlap::OverlapTable;
+use crate::identity::{
+    Declaration, IdOrigin, NoIdentity, PlacementPart, ProviderRules, Realm, StateRow, opts_out,
+};
+use crate::language::eval::Value;
+
+use super::{OverlapRow, StackConfiguration};
+
+/// The gantrycd tags that count for the keys of a resource.
+#[derive(Clone, Default, PartialEq)]
+pub(super) struct KeyTags {
+    pub realm: Option<Realm>,
+    /// Whether a tag declares the id, so that the user decides which objects are the same.
+    pub has_declared_id: bool,
+}
+
+/// The facts that hold for all resources of one provider in a stack.
+struct ProviderSummary {
+    may_be_emulated: bool,
+    /// The tags of a resource whose own configuration is not read. `None` if they are unknown.
+    common_tags: Option<KeyTags>,
+}
+
+pub(super) struct RealmFinder<'a> {
+    stack: &'a Stack,
+    configuration: Option<(&'a StackConfiguration<'a>, StackConfigReader<'a>)>,
+    providers: FxHashMap<&'static str, ProviderSummary>,
+}
+
+impl<'a> RealmFinder<'a> {
+    pub(super) fn new(stack: &'a Stack, configuration: Option<&'a StackConfiguration<'a>>) -> Self {
+        let configured = configuration.zip(stack.tree.as_ref());
+        Self {
+            stack,
+            configuration: configured
+                .map(|(it, tree)| (it, StackConfigReader::new(tree, it.with_defaults))),
+            providers: FxHashMap::default(),
+        }
+    }
+
+    /// `None` if the resource opts out, if its realm is unknown, or if it may be in an emulator and
+    /// has no realm. Recorded and planned keys get the same realm: a new realm moves no object.
+    pub(super) fn find(
+        &mut self,
+        table: &'static OverlapTable,
+        row: &OverlapRow,
+    ) -> Option<KeyTags> {
+        let is_ignored = match (row.resolved.resource_id, row.record) {
+            (Some(id), _) => self.stack.resource(id).base().is_opted_out(),
+            (None, record) => self.stack.tree.is_none() && record?.is_ignored_by_comment(),
+        };
+        if is_ignored || is_refused(row) {
+            return None;
+        }
+        let Some(rules) = table.provider_rules() else {
+            return Some(KeyTags::default());
+        };
+        if !self.providers.contains_key(table.provider) {
+            let summary = self.summarize(table, rules);
+            self.providers.insert(table.provider, summary);
+        }
+        let summary = &self.providers[table.provider];
+        let tagged = row
+            .record
+            .map(|record| &record.row)
+            .filter(|row| has_tags(row));
+        let tags = match (tagged, row.resolved.resource_id, &mut self.configuration) {
+            (Some(recorded), ..) => recorded_tags(recorded, row),
+            (None, Some(id), Some((configuration, reader))) if configuration.mentions_gantrycd => {
+                let configured = reader.resource_config(id, row.address, None);
+                configured_tags(configured.identity_tag(), configured.realm_tag())
+            }
+            (None, ..) => summary.common_tags.clone(),
+        }?;
+        (tags.realm.is_some() || !summary.may_be_emulated).then_some(tags)
+    }
+
+    fn summarize(
+        &mut self,
+        table: &OverlapTable,
+        rules: &'static ProviderRules,
+    ) -> ProviderSummary {
+        let rows = self.stack.records().map(|record| &record.row);
+        let rows = rows.filter(|row| rules.has_source(&row.provider));
+        let account = rows.clone().find_map(|row| {
+            rules
+                .behavior
+                .recorded_placement(row, PlacementPart::Account)
+        });
+        let is_emulated = account.is_some() && account == table.emulator_account;
+        let providers = self.provider_configs(rules);
+        let mentions_gantrycd = self
+            .configuration
+            .as_ref()
+            .is_some_and(|(it, _)| it.mentions_gantrycd);
+        let mut defaults = providers.iter().map(|provider| {
+            configured_tags(
+                &provider.default_tags.identity,
+                &provider.default_tags.realm,
+            )
+        });
+        let common_tags = if mentions_gantrycd {
+            let first = defaults.next().unwrap_or(Some(KeyTags::default()));
+            defaults
+                .all(|tags| tags == first)
+                .then_some(first)
+                .flatten()
+        } else {
+            // The realm of a recorded row may come from a variable that is not known here.
+            let mut declarations = rows.map(declaration);
+            declarations
+                .all(|it| it.realm.is_none())
+                .then(KeyTags::default)
+        };
+        ProviderSummary {
+            may_be_emulated: is_emulated
+                || providers
+                    .iter()
+                    .any(|provider| may_use_emulator(rules, provider)),
+            common_tags,
+        }
+    }
+
+    fn provider_configs(&mut self, rules: &ProviderRules) -> Vec<ProviderConfig> {
+        let (Some((_, reader)), Some(tree)) = (&mut self.configuration, &self.stack.tree) else {
+            return Vec::new();
+        };
+        let all = (0..tree.nodes().len()).flat_map(|node| reader.provider_configs(node));
+        all.filter(|provider| {
+            provider
+                .source
+                .as_ref()
+                .is_some_and(|it| rules.has_source(it))
+        })
+        .collect()
+    }
+}
+
+fn may_use_emulator(rules: &ProviderRules, provider: &ProviderConfig) -> bool {
+    let body = provider.block.body();
+    let mut names = body
+        .attributes
+        .iter()
+        .map(|attribute| &*attribute.name.text);
+    body.blocks
+        .iter()
+        .any(|block| block.effective_keyword() == "endpoints")
+        || names.any(|name| {
+            rules
+                .behavior
+                .may_select_other_cloud(name, &|_| Value::unknown())
+        })
+}
+
+/// Whether the rules for identities refuse the resource for a reason that also holds for keys.
+fn is_refused(row: &OverlapRow) -> bool {
+    let reason = match (&row.resolved.change.identity_after, &row.resolved.claim) {
+        (IdentityAfter::Changed(claim), _) | (_, Some(claim)) => claim.as_ref().err(),
+        (_, None) => None,
+    };
+    matches!(
+        reason,
+        Some(
+            NoIdentity::OptedOutByTag(_)
+                | NoIdentity::IdentityInDefaultTags(_)
+                | NoIdentity::MalformedRealm(_)
+                | NoIdentity::OtherUniverse
+        )
+    )
+}
+
+fn has_tags(row: &StateRow) -> bool {
+    row.attributes.tags.is_some() || row.attributes.tags_all.is_some()
+}
+
+fn declaration(row: &StateRow) -> Declaration<'_> {
+    Declaration::overlay(
+        row.attributes.tags.as_deref(),
+        row.attributes.tags_all.as_deref(),
+    )
+}
+
+fn recorded_tags(recorded: &StateRow, row: &OverlapRow) -> Option<KeyTags> {
+    let declared = declaration(recorded);
+    let realm = match row.resolved.planned_claim() {
+        Some(claim) => claim.realm.clone(),
+        None => declared
+            .realm
+            .map(|(text, _)| Realm::parse(text))
+            .transpose()
+            .ok()?,
+    };
+    let has_declared_id = declared.id().is_some()
+        || row
+            .resolved
+            .planned_claim()
+            .is_some_and(|claim| claim.origin == IdOrigin::Declared);
+    Some(KeyTags {
+        realm,
+        has_declared_id,
+    })
+}
+
+fn configured_tags(identity: &Tag, realm: &Tag) -> Option<KeyTags> {
+    let (identity, realm) = (identity.planned_value()?, realm.planned_value()?);
+    if identity.as_deref().is_some_and(opts_out) {
+        return None;
+    }
+    Some(KeyTags {
+        realm: realm.as_deref().map(Realm::parse).transpose().ok()?,
+        has_declared_id: identity.is_some(),
+    })
+}

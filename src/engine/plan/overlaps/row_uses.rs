@@ -1,0 +1,408 @@
+//! Applies the rules of a type to one row.
+
+use std::cell::LazyCell;
+use std::sync::Arc;
+
+use smallvec::SmallVec;
+
+use crate::engine::plan::{Action, IdentityAfter, ResolvedRow, Stack};
+use crate::identity::overlap::{
+    KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
+    OverlapType, RuleId,
+};
+use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ProviderRules};
+use crate::inputs::published::PublishedOverlap;
+use crate::inputs::state::RecordedRow;
+use crate::inputs::state::saved_plan::ResourceChange;
+
+use super::realms::RealmFinder;
+use super::{OverlapUse, StackConfiguration, UseDetails, values};
+
+type Keys = SmallVec<[OverlapKey; 1]>;
+
+/// A resource, and everything that is known about its next apply.
+pub(in crate::engine::plan) struct OverlapRow<'a> {
+    pub position: usize,
+    /// The address after `moved` blocks.
+    pub address: &'a Address,
+    pub resolved: &'a ResolvedRow,
+    pub record: Option<&'a RecordedRow>,
+    pub change: Option<PlannedChange<'a>>,
+}
+
+/// The entry of a real plan for a resource.
+#[derive(Clone, Copy)]
+pub(in crate::engine::plan) struct PlannedChange<'a> {
+    pub entry: &'a ResourceChange,
+    pub placement: &'a dyn Fn(PlacementPart) -> Option<Arc<str>>,
+}
+
+/// Finds the uses of the rows of one stack.
+pub(in crate::engine::plan) struct OverlapFinder<'a> {
+    stack: &'a Stack,
+    registry: &'a IdentityRegistry,
+    configuration: Option<&'a StackConfiguration<'a>>,
+    realms: RealmFinder<'a>,
+}
+
+impl<'a> OverlapFinder<'a> {
+    pub(in crate::engine::plan) fn new(
+        stack: &'a Stack,
+        registry: &'a IdentityRegistry,
+        configuration: Option<&'a StackConfiguration<'a>>,
+    ) -> Self {
+        Self {
+            stack,
+            registry,
+            configuration,
+            realms: RealmFinder::new(stack, configuration),
+        }
+    }
+
+    pub(in crate::engine::plan) fn add_uses(
+        &mut self,
+        row: &OverlapRow,
+        uses: &mut Vec<OverlapUse>,
+    ) {
+        let Some(known) = OverlapType::find(&row.address.resource_type) else {
+            return;
+        };
+        let reader = RowReader {
+            stack: self.stack,
+            configuration: self.configuration,
+            row,
+        };
+        if let Some(published) = self.stack.published_overlaps(row.position) {
+            return uses.extend(published.iter().filter_map(|it| reader.published_use(it)));
+        }
+        if row.address.mode == Mode::Data || known.rules.is_empty() || !self.is_readable(known, row)
+        {
+            return;
+        }
+        let mut found = SmallVec::new();
+        known
+            .rules
+            .iter()
+            .for_each(|id| reader.add_uses(*id, &mut found));
+        if found.is_empty() {
+            return;
+        }
+        let Some(tags) = self.realms.find(known.table, row) else {
+            return;
+        };
+        found.retain(|used| !tags.has_declared_id || used.role() != OverlapRole::Slot);
+        uses.extend(found.into_iter().map(|used| {
+            OverlapUse {
+                key: tags
+                    .realm
+                    .as_ref()
+                    .map_or(used.key, |realm| used.key.in_realm(realm)),
+                ..used
+            }
+        }));
+    }
+
+    /// Whether the row is from the provider of the table, and has the attributes that keys need.
+    fn is_readable(&self, known: &OverlapType, row: &OverlapRow) -> bool {
+        let applies = |source: &str| known.table.applies_to(source, self.registry);
+        if let Some(record) = row.record {
+            return applies(&record.row.provider)
+                && record.row.deposed.is_none()
+                && record.inventory_verdict().is_none()
+                && !record.row.attributes.missing.overlaps;
+        }
+        if let Some(after) = row.change.and_then(|change| change.entry.after.as_ref()) {
+            return applies(&after.row.provider);
+        }
+        self.configured_source(row)
+            .is_some_and(|source| applies(&source))
+    }
+
+    fn configured_source(&self, row: &OverlapRow) -> Option<String> {
+        let id = row.resolved.resource_id?;
+        let module = &self.stack.tree.as_ref()?.nodes()[id.module_node].module;
+        module.provider_source(&module.provider_of(self.stack.resource(id))?.name)
+    }
+}
+
+/// Reads the keys of one row.
+struct RowReader<'a, 'c> {
+    stack: &'a Stack,
+    configuration: Option<&'a StackConfiguration<'c>>,
+    row: &'a OverlapRow<'a>,
+}
+
+impl<'a> RowReader<'a, '_> {
+    fn add_uses(&self, id: RuleId, uses: &mut SmallVec<[OverlapUse; 4]>) {
+        let (rule, action) = (id.rule(), self.row.resolved.change.action);
+        // Nearly all resources that could have a list have none.
+        let list = self.list_entries(rule);
+        if rule.role == OverlapRole::List && list.is_none() && !rule.clears {
+            return;
+        }
+        let (recorded, planned) = (|it| self.recorded(it), |it| self.planned(it));
+        let old = match self.row.record {
+            Some(_) => rule.keys(&recorded),
+            None => Keys::new(),
+        };
+        if old.is_empty() && !self.is_new_object() {
+            return;
+        }
+        let new = match action {
+            _ if self.row.resolved.change.identity_after == IdentityAfter::Gone => Keys::new(),
+            _ if self.is_new_object() => rule.keys(&planned),
+            _ if self.may_change(rule) => {
+                self.edited_keys(rule, &old).unwrap_or_else(|| old.clone())
+            }
+            _ => old.clone(),
+        };
+        let started = new.iter().filter(|key| !old.contains(key));
+        for &key in old.iter().chain(started) {
+            let (action, source): (_, KeySource) = match (old.contains(&key), new.contains(&key)) {
+                (true, true) => (action, &planned),
+                (true, false) => (self.ending_action(rule), &recorded),
+                (false, _) if action == Action::Import => (action, &planned),
+                (false, _) => (Action::Create, &planned),
+            };
+            let entries = match (rule.role, &list) {
+                (OverlapRole::List, Some(entries)) if new.contains(&key) => entries.clone(),
+                (OverlapRole::List, _) if action == Action::Destroy && rule.clears => Vec::new(),
+                (OverlapRole::List, _) => continue,
+                (OverlapRole::Child, _) => rule.entries(source),
+                _ => Vec::new(),
+            };
+            let description = (!old.contains(&key)).then(|| rule.describe(source));
+            let details = (description.is_some() || !entries.is_empty()).then(|| UseDetails {
+                entries: entries.into(),
+                description: description.unwrap_or_default().into(),
+            });
+            uses.push(OverlapUse {
+                row: self.row.position as u32,
+                key,
+                rule: id,
+                action: self.limit_removal(rule, action),
+                effect: self.effect(rule, action),
+                details: details.map(Arc::new),
+            });
+        }
+    }
+
+    /// The use of a row from the organization index. Without attributes, an edit of its key is not seen.
+    fn published_use(&self, published: &PublishedOverlap) -> Option<OverlapUse> {
+        let resolved = self.row.resolved;
+        if (resolved.resource_id).is_some_and(|id| self.stack.resource(id).base().is_opted_out()) {
+            return None;
+        }
+        let mut used = OverlapUse::from_published(self.row.position as u32, published)?;
+        let rule = used.rule();
+        let action = match resolved.change.identity_after {
+            IdentityAfter::Gone => self.ending_action(rule),
+            _ => resolved.change.action,
+        };
+        if rule.role == OverlapRole::List {
+            let cleared = (action == Action::Destroy && rule.clears).then(Vec::new);
+            used.details = Some(Arc::new(UseDetails {
+                entries: self.list_entries(rule).or(cleared)?.into(),
+                description: Box::default(),
+            }));
+        }
+        used.action = self.limit_removal(rule, action);
+        used.effect = self.effect(rule, action);
+        Some(used)
+    }
+
+    /// Whether the planned keys may differ from the recorded ones.
+    fn may_change(&self, rule: &OverlapRule) -> bool {
+        let Some(record) = self.row.record else {
+            return true;
+        };
+        // The planner has compared the names in an id already.
+        let behavior = ProviderRules::behavior_for(&record.row.provider);
+        let compared = LazyCell::new(|| behavior.recorded_names(&record.row));
+        let is_compared = |name| compared.iter().any(|it| it.argument == name);
+        rule.role != OverlapRole::Parent && !rule.naming_arguments().all(is_compared)
+    }
+
+    /// The keys of an object that stays. `None` unless an edit certainly changes the `recorded` ones.
+    fn edited_keys(&self, rule: &OverlapRule, recorded: &Keys) -> Option<Keys> {
+        let edited = rule.keys(&|input| self.planned(input));
+        if edited.is_empty() || edited == *recorded {
+            return None;
+        }
+        // After an edit, the recorded values of computed attributes are outdated.
+        let configured = rule.keys(&|input| match input {
+            KeyInput::Attribute(path) => self.new_argument(path),
+            _ => self.planned(input),
+        });
+        Some(if configured.is_empty() {
+            edited
+        } else {
+            configured
+        })
+    }
+
+    /// Whether the state says nothing about the keys after the apply.
+    fn is_new_object(&self) -> bool {
+        let change = &self.row.resolved.change;
+        self.row.record.is_none()
+            || matches!(
+                change.action,
+                Action::Replace | Action::Rename | Action::Create
+            )
+            || change.action == Action::Forget && change.identity_after != IdentityAfter::Unchanged
+    }
+
+    /// The action on a recorded key that the resource no longer has afterwards.
+    fn ending_action(&self, rule: &OverlapRule) -> Action {
+        let is_protected = || {
+            let block = self
+                .row
+                .resolved
+                .resource_id
+                .map(|id| self.stack.resource(id));
+            let flags = ["prevent_destroy", "destroy"];
+            self.row
+                .record
+                .is_some_and(|record| record.row.attributes.survives_destroy)
+                || block.is_some_and(|it| flags.iter().any(|flag| it.lifecycle(flag).is_some()))
+        };
+        match self.row.resolved.change.action {
+            Action::Destroy | Action::Replace => Action::Destroy,
+            // A new value of an argument replaces the object, which the planner does not know.
+            Action::Keep | Action::Update
+                if rule.role != OverlapRole::Content && !is_protected() =>
+            {
+                Action::Destroy
+            }
+            _ => Action::Forget,
+        }
+    }
+
+    /// Corrects a destruction that leaves a slot as it is.
+    fn limit_removal(&self, rule: &OverlapRule, action: Action) -> Action {
+        let is_off = |name| as_flag(&self.recorded(KeyInput::Attribute(name))) != Some(true);
+        match action {
+            Action::Destroy if rule.survives || rule.destroys_with.is_some_and(is_off) => {
+                Action::Forget
+            }
+            _ => action,
+        }
+    }
+
+    fn effect(&self, rule: &OverlapRule, action: Action) -> OverlapEffect {
+        if let Some(name) = rule.adopts_with.filter(|_| action == Action::Create) {
+            return match as_flag(&self.planned(KeyInput::Attribute(name))) {
+                Some(true) => OverlapEffect::Adopts,
+                Some(false) => rule.effect,
+                None => OverlapEffect::AdoptsIfEqual,
+            };
+        }
+        let Some(path) = rule.protected_by.filter(|_| action.removes_object()) else {
+            return rule.effect;
+        };
+        let setting = self.planned(KeyInput::Provider(path));
+        match as_flag(&setting) {
+            Some(false) if !setting.is_empty() => OverlapEffect::Deletes,
+            Some(_) => OverlapEffect::Fails,
+            None => OverlapEffect::DeletesOrFails,
+        }
+    }
+
+    /// `None` unless the resource certainly owns the list of a rule after its next apply.
+    fn list_entries(&self, rule: &OverlapRule) -> Option<Vec<ListEntry>> {
+        let (name, row) = (rule.list?, self.row.resolved);
+        if row.change.action == Action::Unknown || row.change.identity_after == IdentityAfter::Gone
+        {
+            return None;
+        }
+        if let Some(id) = row.resource_id {
+            return self
+                .configuration?
+                .list(self.stack.resource(id), self.row.address, rule);
+        }
+        // Without the block, only a change shows that the list is configured and not computed.
+        let entry = self.row.change?.entry;
+        let after = entry.after.as_ref()?;
+        let before = entry.before.as_ref().and_then(|it| it.arguments.get(name));
+        let is_list = after.arguments.get(name)?.as_ref()?.is_array();
+        let is_changed = is_list && before != after.arguments.get(name);
+        is_changed.then(|| values::list_entries(rule, &after.argument(name)))?
+    }
+
+    fn recorded(&self, input: KeyInput) -> KeyValues<'a> {
+        let Some(record) = self.row.record else {
+            return KeyValues::new();
+        };
+        let own = values::recorded(&record.row, self.row.resolved.recorded_claim(), input);
+        match input {
+            KeyInput::Placement(part) if own.is_empty() => self.placement(part),
+            _ => own,
+        }
+    }
+
+    fn planned(&self, input: KeyInput) -> KeyValues<'a> {
+        let address = self.row.address;
+        match input {
+            KeyInput::Provider(path) => self
+                .configuration
+                .map_or_else(values::unknown, |it| it.provider_argument(address, path)),
+            KeyInput::Attribute(path) if self.is_new_object() => self.new_argument(path),
+            KeyInput::Placement(part) if self.is_new_object() => self.placement(part),
+            KeyInput::Id if self.is_new_object() => {
+                values::provider_id(self.row.resolved.planned_claim())
+            }
+            KeyInput::Attribute(path) => {
+                let recorded = self.recorded(input);
+                let edited = self.edited_argument(path);
+                edited
+                    .filter(|it| values::differs(it, &recorded))
+                    .unwrap_or(recorded)
+            }
+            KeyInput::Placement(_) | KeyInput::Id => self.recorded(input),
+        }
+    }
+
+    fn new_argument(&self, path: &str) -> KeyValues<'a> {
+        let configured = || Some(self.configuration?.argument(self.row.address, path));
+        let planned = self.argument_in_plan(path).filter(|it| !it.contains(&None));
+        planned.or_else(configured).unwrap_or_else(values::unknown)
+    }
+
+    /// The argument of an object that stays. `None` if the apply may ignore it.
+    fn edited_argument(&self, path: &str) -> Option<KeyValues<'a>> {
+        if self.stack.plan.is_some() {
+            return self.argument_in_plan(path);
+        }
+        let (block, (name, _)) = (self.row.resolved.resource_id?, values::split_path(path));
+        let is_ignored = self
+            .stack
+            .resource(block)
+            .may_ignore_changes(&|it, _| it == name);
+        let configuration = self.configuration.filter(|_| !is_ignored)?;
+        Some(configuration.certain_argument(self.row.address, path))
+    }
+
+    fn argument_in_plan(&self, path: &str) -> Option<KeyValues<'a>> {
+        let (name, rest) = values::split_path(path);
+        let after = self.row.change?.entry.after.as_ref()?;
+        let is_sensitive = after.sensitive_arguments.iter().any(|it| **it == *name);
+        Some(if is_sensitive {
+            values::unknown()
+        } else {
+            values::at_path(&after.argument(name), rest)
+        })
+    }
+
+    fn placement(&self, part: PlacementPart) -> KeyValues<'a> {
+        let planned = self.row.change.and_then(|change| (change.placement)(part));
+        let value = planned.or_else(|| self.configuration?.placement(self.row.address, part));
+        values::known(value.map(|text| text.to_string()))
+    }
+}
+
+/// A flag that is not set is false. `None` if it is unknown.
+fn as_flag(values: &KeyValues) -> Option<bool> {
+    values
+        .first()
+        .map_or(Some(false), |value| Some(value.as_deref()? == "true"))
+}

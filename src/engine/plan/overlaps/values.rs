@@ -1,0 +1,102 @@
+//! Turns recorded attributes and evaluated arguments into the values of keys.
+
+use std::borrow::Cow;
+
+use smallvec::smallvec;
+
+use crate::identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
+use crate::identity::{IdOrigin, Identity, ProviderRules, StateRow};
+use crate::language::eval::{KeyLookup, Value, ValueData};
+
+/// The values that a recorded row has itself.
+pub(super) fn recorded<'a>(
+    row: &'a StateRow,
+    claim: Option<&'a Identity>,
+    input: KeyInput,
+) -> KeyValues<'a> {
+    match input {
+        KeyInput::Attribute(name) => OverlapType::recorded_values(&row.attributes, name),
+        KeyInput::Placement(part) => {
+            let behavior = ProviderRules::behavior_for(&row.provider);
+            known(behavior.recorded_placement(row, part))
+        }
+        KeyInput::Id => provider_id(claim),
+        KeyInput::Provider(_) => KeyValues::new(),
+    }
+}
+
+/// The id of an identity, unless a tag declares it.
+pub(super) fn provider_id(claim: Option<&Identity>) -> KeyValues<'_> {
+    let discovered = claim.filter(|claim| claim.origin == IdOrigin::Discovered);
+    known(discovered.map(|claim| claim.id.as_str()))
+}
+
+pub(super) fn known<'a>(text: Option<impl Into<Cow<'a, str>>>) -> KeyValues<'a> {
+    text.map(|text| Some(text.into())).into_iter().collect()
+}
+
+pub(super) fn unknown<'v>() -> KeyValues<'v> {
+    smallvec![None]
+}
+
+/// Splits a path into its argument and the rest.
+pub(super) fn split_path(path: &str) -> (&str, &str) {
+    path.split_once('.').unwrap_or((path, ""))
+}
+
+/// The texts at a path such as `condition.title`, in all elements of the lists on the way.
+pub(super) fn at_path<'v>(value: &Value, path: &str) -> KeyValues<'v> {
+    let (name, rest) = split_path(path);
+    match &value.data {
+        _ if value.is_sensitive() => unknown(),
+        ValueData::Null(_) => KeyValues::new(),
+        ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => {
+            let elements = value.elements().iter();
+            elements
+                .flat_map(|element| at_path(element, path))
+                .collect()
+        }
+        _ if name.is_empty() => match value.to_visible_text() {
+            Some(text) => known(Some(text.to_string()).filter(|text| !text.is_empty())),
+            None => unknown(),
+        },
+        ValueData::Object(_) | ValueData::Map(..) | ValueData::Partial(_) => {
+            match value.get(name) {
+                KeyLookup::Entry(entry) => at_path(&entry.value, rest),
+                KeyLookup::Absent => KeyValues::new(),
+                KeyLookup::Unknown => unknown(),
+            }
+        }
+        _ => unknown(),
+    }
+}
+
+/// The entries of a list. Those of a map are its keys. `None` if the list is not set, or unknown.
+pub(super) fn list_entries(rule: &OverlapRule, list: &Value) -> Option<Vec<ListEntry>> {
+    let keys = || Vec::from_iter(list.entries().iter().map(|entry| Value::text(&entry.key)));
+    let elements: Cow<[Value]> = match &list.data {
+        _ if list.is_sensitive() => return None,
+        ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => list.elements().into(),
+        ValueData::Null(_) if rule.always => Cow::default(),
+        ValueData::Object(_) | ValueData::Map(..) => keys().into(),
+        ValueData::Partial(partial) if partial.all_keys_known() => keys().into(),
+        _ => return None,
+    };
+    let entries = elements.iter().flat_map(|element| {
+        rule.entries(&|input| match input {
+            KeyInput::Attribute(path) => at_path(element, path),
+            _ => unknown(),
+        })
+    });
+    Some(entries.collect())
+}
+
+/// Whether a configured value certainly names another object than the recorded one. Providers may
+/// record a name as a whole path, or the other way round.
+pub(super) fn differs(configured: &KeyValues, recorded: &KeyValues) -> bool {
+    let is_end = |path: &str, end: &str| path.strip_suffix(end).is_some_and(|it| it.ends_with('/'));
+    match (&configured[..], &recorded[..]) {
+        ([Some(new)], [Some(old)]) => !is_end(new, old) && !is_end(old, new) && new != old,
+        _ => !configured.is_empty() && !configured.contains(&None),
+    }
+}

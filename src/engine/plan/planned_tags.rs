@@ -1,0 +1,140 @@
+//! The gantrycd tags that the state will have after the next apply.
+//!
+//! Three steps decide them:
+//!
+//! 1. The refresh reports every tag of the object as its own, unless it equals a default tag.
+//! 2. The configured tags replace the own ones, except those in `ignore_changes`.
+//! 3. The provider adds the default tags, and hides those in `ignore_tags`.
+
+use arcstr::ArcStr;
+
+use crate::identity::{RowAttributes, RowTags, opts_out};
+use crate::inputs::config::{IgnoredPart, MergedBlock};
+
+use super::outcome::PlanReason;
+use super::resource_config::ResourceConfig;
+use super::tags::{SectionTags, Tag};
+
+/// The values of one tag in `tags` and `tags_all`.
+#[derive(Clone, PartialEq, Default)]
+struct TagValues {
+    own: Option<ArcStr>,
+    all: Option<ArcStr>,
+}
+
+/// `tags` and `tags_all`, or why they are unknown.
+pub(super) type PlannedTags = Result<(RowTags, RowTags), PlanReason>;
+
+/// An object that the apply updates in place.
+pub(super) struct UpdatedObject<'a> {
+    pub recorded: &'a RowAttributes,
+    pub block: &'a MergedBlock,
+    /// Whether one of its tags may be empty, also one that is not gantrycd's.
+    pub may_have_empty_tag: &'a dyn Fn() -> bool,
+}
+
+/// One of the two gantrycd tags.
+struct TagSelector {
+    key: &'static str,
+    configured: fn(&SectionTags) -> &Tag,
+    recorded: fn(&RowTags) -> Option<ArcStr>,
+}
+
+impl ResourceConfig {
+    /// The tags after the next apply. Without `updated`, the object is new.
+    pub(super) fn planned_tags(&self, updated: Option<&UpdatedObject>) -> PlannedTags {
+        let identity = TagSelector {
+            key: self.scheme.identity_key,
+            configured: |tags| &tags.identity,
+            recorded: |tags| tags.identity.clone(),
+        };
+        let realm = TagSelector {
+            key: self.scheme.realm_key,
+            configured: |tags| &tags.realm,
+            recorded: |tags| tags.realm.clone(),
+        };
+        let identity = self.planned_tag(&identity, updated)?;
+        let realm = match self.planned_tag(&realm, updated) {
+            // The realm of an opted-out resource does not matter.
+            Err(_) if identity.all.as_deref().is_some_and(opts_out) => TagValues::default(),
+            realm => realm?,
+        };
+        let tags = |identity, realm| RowTags { identity, realm };
+        Ok((tags(identity.own, realm.own), tags(identity.all, realm.all)))
+    }
+
+    fn planned_tag(
+        &self,
+        tag: &TagSelector,
+        updated: Option<&UpdatedObject>,
+    ) -> Result<TagValues, PlanReason> {
+        if self.provider.ignored_tags.matching_entry(tag.key).is_some() {
+            return Ok(TagValues::default());
+        }
+        let values = match updated {
+            Some(object) => self.updated_tag(tag, object),
+            None => self.configured_tag(tag),
+        };
+        match values.ok_or(PlanReason::UnknownTags)? {
+            values if values.all.is_none() || !self.provider.ignored_tags.may_ignore(tag.key) => {
+                Ok(values)
+            }
+            _ => Err(PlanReason::IgnoresTags),
+        }
+    }
+
+    fn configured_tag(&self, tag: &TagSelector) -> Option<TagValues> {
+        self.over_default(tag, (tag.configured)(&self.own_tags).planned_value()?)
+    }
+
+    fn over_default(&self, tag: &TagSelector, own: Option<ArcStr>) -> Option<TagValues> {
+        let all = match &own {
+            Some(_) => own.clone(),
+            None => (tag.configured)(&self.provider.default_tags).planned_value()?,
+        };
+        Some(TagValues { own, all })
+    }
+
+    /// The recorded values after the refresh.
+    fn refreshed_tag(&self, tag: &TagSelector, recorded: &RowAttributes) -> Option<TagValues> {
+        let mut own = recorded.tags.as_deref().and_then(tag.recorded);
+        let all = own
+            .clone()
+            .or(recorded.tags_all.as_deref().and_then(tag.recorded));
+        if own != all && all != (tag.configured)(&self.provider.default_tags).planned_value()? {
+            own.clone_from(&all);
+        }
+        Some(TagValues { own, all })
+    }
+
+    fn updated_tag(&self, tag: &TagSelector, object: &UpdatedObject) -> Option<TagValues> {
+        let configured = self.configured_tag(tag);
+        let refreshed = || self.refreshed_tag(tag, object.recorded);
+        let [keeps_own, keeps_all] =
+            [self.scheme.own, self.scheme.sent].map(|it| is_ignored(object.block, it, tag.key));
+        let kept = match (keeps_own?, keeps_all?) {
+            (false, false) => return configured,
+            (true, false) => self.over_default(tag, refreshed()?.own)?,
+            // A new default tag is applied nevertheless if the object has an empty tag.
+            (true, true) => refreshed().filter(|values| {
+                self.over_default(tag, values.own.clone()).as_ref() == Some(values)
+            })?,
+            // The plan shows a new own value, but the apply may not write it.
+            (false, true) => refreshed()
+                .filter(|values| Some(&values.own) == configured.as_ref().map(|it| &it.own))?,
+        };
+        // If tags change and one is empty, the provider applies the configured tags. The recorded
+        // values of other tags are not kept, so it is unknown whether they change.
+        (Some(&kept) == configured.as_ref() || !(object.may_have_empty_tag)()).then_some(kept)
+    }
+}
+
+/// Whether `ignore_changes` covers one key of an attribute. `None` if it is unknown.
+fn is_ignored(block: &MergedBlock, attribute: &str, key: &str) -> Option<bool> {
+    if block.ignore_changes_entry(attribute, key).is_some() {
+        return Some(true);
+    }
+    let is_unknown =
+        block.may_ignore_changes(&|name, part| name == attribute && part == IgnoredPart::Unknown);
+    (!is_unknown).then_some(false)
+}

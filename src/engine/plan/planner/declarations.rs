@@ -1,0 +1,187 @@
+//! Finds out whether the configuration declares an address.
+
+use std::rc::Rc;
+
+use crate::engine::plan::evaluation::{BlockInstance, BlockInstances};
+use crate::engine::plan::moves::recounted_module;
+use crate::engine::plan::outcome::Exclusion;
+use crate::identity::{Address, InstanceKey, ModulePath};
+use crate::inputs::config::{MergedBlock, MissingFiles};
+use crate::inputs::project::{ModuleNode, ResourceId, StackTool};
+
+use super::Planner;
+
+/// Facts about a module instance that all its rows need.
+#[derive(Default)]
+pub(super) struct ModuleContext {
+    /// The position of the module in the tree.
+    module_node: Option<usize>,
+    /// The instance in [`Planner::without_defaults`].
+    instance: Option<usize>,
+    /// Whether each module call above has the instance.
+    calls_have_instance: Vec<Option<bool>>,
+}
+
+impl<'a> Planner<'a> {
+    pub(super) fn find_resource(&self, address: &Address) -> Option<ResourceId> {
+        let node = self.module_context(&address.module).module_node?;
+        let module = &self.tree.nodes()[node].module;
+        let (resource_type, name) = (&*address.resource_type, &*address.name);
+        let resource = module.resource_index(address.mode, resource_type, name)?;
+        Some(ResourceId {
+            module_node: node,
+            resource,
+        })
+    }
+
+    /// Whether a module call above gained or lost `count`, and it is unknown whether the tool moves
+    /// its resources.
+    pub(super) fn may_move_with_module(&self, address: &Address) -> bool {
+        let may_exist = |path: ModulePath| {
+            !self
+                .module_context(&path)
+                .calls_have_instance
+                .contains(&Some(false))
+        };
+        recounted_module(self.stack, &address.module).is_some_and(may_exist)
+            && self
+                .stack
+                .tool()
+                .and_then(StackTool::moves_counted_modules)
+                .is_none()
+    }
+
+    /// The instance at an address in [`Planner::without_defaults`].
+    pub(super) fn instance_without_defaults(
+        &self,
+        address: &Address,
+        id: ResourceId,
+    ) -> Option<BlockInstance<'a>> {
+        let module = self.module_context(&address.module).instance?;
+        Some(
+            self.without_defaults
+                .block_instance(module, self.resource(id), &address.key),
+        )
+    }
+
+    /// The argument that excludes an instance that certainly is not declared.
+    pub(super) fn find_exclusion(&self, address: &Address, id: ResourceId) -> Exclusion {
+        let calls = &self.module_context(&address.module).calls_have_instance;
+        let instance = self.instance_without_defaults(address, id);
+        let Some(instance) = instance.filter(|_| !calls.contains(&Some(false))) else {
+            return Exclusion::ModuleCall;
+        };
+        match self
+            .without_defaults
+            .argument(&instance, "count")
+            .as_integer()
+        {
+            Some(0) => Exclusion::ZeroCount,
+            Some(_) => Exclusion::Count,
+            None if instance.block.attribute("for_each").is_some() => Exclusion::ForEach,
+            None if address.key.is_some() => Exclusion::NoRepetition,
+            None => Exclusion::Disabled,
+        }
+    }
+
+    /// The cause to name if blocks may be missing.
+    pub(super) fn missing_files(&self) -> MissingFiles {
+        let root = &self.tree.nodes()[0].module;
+        root.missing_files.unwrap_or(MissingFiles::Unreadable)
+    }
+
+    /// Whether a module instance certainly is declared.
+    pub(super) fn has_module_instance(&self, path: &ModulePath) -> bool {
+        let calls = &self.module_context(path).calls_have_instance;
+        calls.iter().all(|it| *it == Some(true))
+    }
+
+    /// Whether an instance certainly is declared.
+    pub(super) fn is_declared(&self, address: &Address) -> bool {
+        let resource_id = self.find_resource(address);
+        resource_id.and_then(|id| self.instance_presence(address, id)) == Some(true)
+    }
+
+    /// Whether the block of an address and all module calls above have the instance. `None` if it
+    /// is unknown.
+    pub(super) fn instance_presence(
+        &self,
+        address: &Address,
+        resource_id: ResourceId,
+    ) -> Option<bool> {
+        let context = self.module_context(&address.module);
+        let has = |instance| self.has_instance(instance, self.resource(resource_id), &address.key);
+        let has_block_instance = context.instance.and_then(has);
+        let calls = &context.calls_have_instance;
+        if calls.contains(&Some(false)) || has_block_instance == Some(false) {
+            return Some(false);
+        }
+        has_block_instance.filter(|_| !calls.contains(&None))
+    }
+
+    /// Whether a block has an instance with this key.
+    fn has_instance(
+        &self,
+        instance: usize,
+        block: &MergedBlock,
+        key: &Option<InstanceKey>,
+    ) -> Option<bool> {
+        match self.without_defaults.block_instances(instance, block) {
+            BlockInstances::Known(known) => Some(match key {
+                Some(key) => known.get(key).is_some(),
+                None => known.all.iter().any(|instance| instance.key().is_none()),
+            }),
+            BlockInstances::Unknown => None,
+        }
+    }
+
+    fn module_context(&self, path: &ModulePath) -> Rc<ModuleContext> {
+        if let Some((last, context)) = &*self.last_module.borrow()
+            && last == path
+        {
+            return context.clone();
+        }
+        let evaluation = self.without_defaults;
+        let mut instance = Some(0);
+        let calls = path.steps().iter().map(|step @ (name, key)| {
+            let caller = instance?;
+            instance = evaluation.called_instance(caller, step);
+            let module = &self.tree.nodes()[evaluation.module_node(caller)].module;
+            self.has_instance(caller, module.calls.get(name)?, key)
+        });
+        let context = Rc::new(ModuleContext {
+            calls_have_instance: calls.collect(),
+            module_node: self.tree.find(path),
+            instance,
+        });
+        self.last_module
+            .replace(Some((path.clone(), context.clone())));
+        context
+    }
+
+    /// Whether an address certainly is not declared. This requires that all its modules were read
+    /// completely.
+    pub(super) fn is_undeclared(&self, address: &Address) -> bool {
+        let steps = address.module.steps();
+        for length in 0..=steps.len() {
+            let module_path: ModulePath = steps[..length].iter().cloned().collect();
+            let Some(node) = self.tree.find(&module_path) else {
+                return false;
+            };
+            let ModuleNode {
+                module,
+                is_outdated,
+                ..
+            } = &self.tree.nodes()[node];
+            if *is_outdated || !module.is_complete() || module.has_invalid_blocks {
+                return false;
+            }
+            if let Some((call, _)) = steps.get(length)
+                && !module.calls.contains(call)
+            {
+                return true;
+            }
+        }
+        true
+    }
+}

@@ -1,0 +1,252 @@
+//! Plans a managed resource that is in the state and stays in the configuration.
+
+use crate::engine::plan::change::{Action, IdentityAfter};
+use crate::engine::plan::evaluation::ServingBlock;
+use crate::engine::plan::outcome::{PlanReason, PlannedOutcome};
+use crate::engine::plan::planned_tags::{PlannedTags, UpdatedObject};
+use crate::engine::plan::resource_config::ResourceConfig;
+use crate::engine::plan::rows::ResolvedRow;
+use crate::identity::{Address, IdentityResult, NoIdentity, RowTags, StateRow};
+use crate::inputs::project::ResourceId;
+use crate::inputs::state::RecordedRow;
+use crate::language::eval::Value;
+
+use super::ids::{IdChange, NameProof, find_id_change};
+use super::{Planner, may_ignore_tag_changes};
+
+/// A recorded row and its block.
+pub(super) struct ExistingResource<'a> {
+    /// The position of the row.
+    pub at: usize,
+    pub record: &'a RecordedRow,
+    pub row: &'a ResolvedRow,
+    /// Its address after `moved` blocks.
+    pub address: &'a Address,
+    pub resource_id: ResourceId,
+}
+
+impl Planner<'_> {
+    pub(super) fn existing_outcome(&mut self, resource: &ExistingResource) -> PlannedOutcome {
+        let row = &resource.record.row;
+        let id_change = find_id_change(self.without_defaults, row, NameProof::KnownParts, || {
+            self.instance_without_defaults(resource.address, resource.resource_id)
+        });
+        let new_id = match (id_change, row.is_tainted) {
+            (Some(IdChange::Replaces(argument)), _) | (Some(IdChange::Renames(argument)), true) => {
+                Some((Action::Replace, PlanReason::Replaced(argument)))
+            }
+            (Some(IdChange::Renames(argument)), false) => {
+                Some((Action::Rename, PlanReason::Renamed(argument)))
+            }
+            (None, true) => Some((Action::Replace, PlanReason::Tainted)),
+            (None, false) | (Some(IdChange::OtherPlacement), _) => None,
+        };
+        let mut outcome = self.tagged_outcome(resource, new_id);
+        let change = &mut outcome.change;
+        match id_change {
+            Some(IdChange::Replaces(_) | IdChange::Renames(_)) => {
+                change.on_conflict = self.on_conflict(resource.address)
+            }
+            Some(IdChange::OtherPlacement) if change.action == Action::Keep => {
+                *change = PlannedOutcome::unknown(PlanReason::OtherRegionOrAccount).change;
+            }
+            Some(IdChange::OtherPlacement) | None => {}
+        }
+        outcome
+    }
+
+    /// Combines the planned tags with the action that gives the resource a new id, if it has one.
+    fn tagged_outcome(
+        &mut self,
+        resource: &ExistingResource,
+        new_id: Option<(Action, PlanReason)>,
+    ) -> PlannedOutcome {
+        let &ExistingResource {
+            at,
+            record,
+            address,
+            resource_id,
+            ..
+        } = resource;
+        if new_id.is_none() && !self.mentions_gantrycd && !has_gantrycd_tag(&record.row) {
+            return PlannedOutcome::kept(PlanReason::NoGantrycdTags);
+        }
+        let plan = |planner: &Self, configured: &ResourceConfig| match new_id {
+            Some(cause) => planner.outcome_with_new_id(resource, configured, cause),
+            None => planner.outcome_by_tags(resource, configured),
+        };
+        let configured = self.reader.resource_config(resource_id, address, Some(at));
+        let mut outcome = plan(self, &configured);
+        let changes_tags = outcome.planned_row.as_ref().is_some_and(|planned| {
+            new_id.is_none() || planned.attributes.tags_all != record.row.attributes.tags_all
+        });
+        if matches!(outcome.change.identity_after, IdentityAfter::Changed(_))
+            && changes_tags
+            && has_gantrycd_tag(&record.row)
+        {
+            let reader = &mut self.reader_without_defaults;
+            let certain_config = reader.resource_config(resource_id, address, Some(at));
+            outcome = plan(self, &certain_config);
+            if outcome.change.reason() == Some(PlanReason::UnknownTags) {
+                outcome = PlannedOutcome::kept(PlanReason::DefaultsOnly);
+            }
+        }
+        outcome.config = Some(configured);
+        outcome
+    }
+
+    /// The outcome if the object and its id stay.
+    fn outcome_by_tags(
+        &self,
+        resource: &ExistingResource,
+        configured: &ResourceConfig,
+    ) -> PlannedOutcome {
+        let record = resource.record;
+        if record.inventory_verdict().is_some() {
+            return PlannedOutcome::kept(PlanReason::Inventory);
+        }
+        if record.row.attributes.tags_all.is_none() {
+            return PlannedOutcome::kept(PlanReason::TakesNoTags);
+        }
+        let ignores_changes = may_ignore_tag_changes(self.resource(resource.resource_id));
+        if ignores_changes && !configured.scheme.is_merge_known {
+            return PlannedOutcome::kept(PlanReason::IgnoresChanges);
+        }
+        let (after, planned) = match self.updated_tags(resource, configured) {
+            Ok((own, all)) if record.row.has_tags(&own, &all) => {
+                (record.row.clone(), IdentityAfter::Unchanged)
+            }
+            Ok((own, all)) => {
+                let after = record.row.with_tags(own, all);
+                let claim = self
+                    .registry
+                    .claim(&after, self.is_ignored(resource.row.resource_id));
+                (after, change_to(claim, resource.row))
+            }
+            Err(reason) => return PlannedOutcome::kept(reason),
+        };
+        if planned == IdentityAfter::Unchanged && ignores_changes {
+            return PlannedOutcome::kept(PlanReason::IgnoresChanges);
+        }
+        let action = if planned == IdentityAfter::Unchanged {
+            Action::Keep
+        } else {
+            Action::Update
+        };
+        PlannedOutcome {
+            planned_row: Some(after),
+            ..PlannedOutcome::new(action, planned, PlanReason::Configured)
+        }
+    }
+
+    /// The outcome if the apply replaces or renames the object.
+    fn outcome_with_new_id(
+        &self,
+        resource: &ExistingResource,
+        configured: &ResourceConfig,
+        (action, reason): (Action, PlanReason),
+    ) -> PlannedOutcome {
+        let recorded = &resource.record.row;
+        let unknown = PlannedOutcome::new(action, IdentityAfter::UnknownId, reason);
+        let attributes = self.predict_attributes(resource.address);
+        let mut after = StateRow::new(
+            resource.address.clone(),
+            recorded.provider.clone(),
+            attributes.unwrap_or_default(),
+        );
+        if recorded.attributes.tags_all.is_some() {
+            let tags = if action == Action::Rename {
+                self.updated_tags(resource, configured)
+            } else {
+                configured.planned_tags(None)
+            };
+            let Ok((own, all)) = tags else {
+                return unknown;
+            };
+            after = after.with_tags(own, all);
+        } else if resource.record.inventory_verdict().is_some() {
+            return unknown;
+        }
+        let claim = self
+            .registry
+            .claim(&after, self.is_ignored(resource.row.resource_id));
+        match change_to(claim, resource.row) {
+            IdentityAfter::Changed(Err(refusal)) if !is_independent_of_id(&refusal) => unknown,
+            planned => PlannedOutcome {
+                planned_row: Some(after),
+                ..PlannedOutcome::new(action, planned, reason)
+            },
+        }
+    }
+
+    fn updated_tags(
+        &self,
+        resource: &ExistingResource,
+        configured: &ResourceConfig,
+    ) -> PlannedTags {
+        configured.planned_tags(Some(&UpdatedObject {
+            recorded: &resource.record.row.attributes,
+            block: self.resource(resource.resource_id),
+            may_have_empty_tag: &|| self.may_have_empty_tag(resource),
+        }))
+    }
+
+    /// Whether a recorded, an own or a default tag may be empty.
+    fn may_have_empty_tag(&self, resource: &ExistingResource) -> bool {
+        let evaluation = self.evaluation;
+        let Some(instance) = evaluation.resource_at(resource.address) else {
+            return true;
+        };
+        let may_be_empty = |tags: Value| {
+            !tags.is_wholly_known() || tags.children().any(|tag| tag.as_text() == Some(""))
+        };
+        let recorded = resource.record.row.attributes.tags_all.iter();
+        let mut recorded = recorded.flat_map(|tags| tags.identity.iter().chain(&tags.realm));
+        let (provider, scheme) = (
+            evaluation.provider_of(&instance),
+            instance.block.tag_scheme(),
+        );
+        recorded.any(|tag| tag.is_empty())
+            || may_be_empty(evaluation.argument(&instance, scheme.own))
+            || match evaluation.serving_block(instance.module_instance, provider.as_ref()) {
+                ServingBlock::Known(it) => may_be_empty(evaluation.default_tags(&it, scheme)),
+                ServingBlock::Implicit => false,
+                ServingBlock::Unknown => true,
+            }
+    }
+}
+
+/// The change from the recorded identity of a row to a planned one.
+pub(in crate::engine::plan) fn change_to(
+    planned: IdentityResult,
+    row: &ResolvedRow,
+) -> IdentityAfter {
+    let is_same = match (&planned, &row.claim) {
+        (Ok(after), Some(Ok(recorded))) => {
+            (&after.id, &after.realm) == (&recorded.id, &recorded.realm)
+        }
+        (Err(after), Some(Err(recorded))) => after == recorded,
+        _ => false,
+    };
+    if is_same {
+        IdentityAfter::Unchanged
+    } else {
+        IdentityAfter::Changed(planned)
+    }
+}
+
+/// Whether this reason for a missing identity still holds if the resource gets another id.
+pub(in crate::engine::plan) fn is_independent_of_id(refusal: &NoIdentity) -> bool {
+    matches!(
+        refusal,
+        NoIdentity::OptedOutByTag(_)
+            | NoIdentity::IdentityInDefaultTags(_)
+            | NoIdentity::MalformedRealm(_)
+    )
+}
+
+pub(in crate::engine::plan) fn has_gantrycd_tag(row: &StateRow) -> bool {
+    let attributes = &row.attributes;
+    let mut tags = attributes.tags.iter().chain(&attributes.tags_all);
+    tags.any(|tags| **tags != RowTags::default())
+}

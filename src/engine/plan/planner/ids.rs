@@ -1,0 +1,186 @@
+//! Predicts the id of a new object, and finds recorded objects whose id no longer fits their block.
+
+use std::cell::LazyCell;
+
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
+use crate::identity::{
+    Address, Mode, OnConflict, PlacementPart, ProviderBehavior, ProviderRules, RecordedName,
+    RowAttributes, StateRow,
+};
+use crate::language::eval::{Type, Value};
+
+use super::Planner;
+
+/// A difference between the id of a recorded object and its configuration.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum IdChange {
+    /// This argument forces a replacement.
+    Replaces(&'static str),
+    /// This argument renames the object.
+    Renames(&'static str),
+    /// The provider has another placement. Depending on its version and on the type, it then keeps
+    /// the object, loses it, or fails.
+    OtherPlacement,
+}
+
+/// The values that count as proof of another name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum NameProof {
+    KnownValues,
+    /// Also an unknown value whose known parts exclude the recorded name.
+    KnownParts,
+}
+
+impl Planner<'_> {
+    /// The attributes with the id of a new object at an address, if that id is certain.
+    pub(super) fn predict_attributes(&self, address: &Address) -> Option<RowAttributes> {
+        if !self.stack.completeness.is_deployed() || !has_predictable_id(&address.resource_type) {
+            return None;
+        }
+        let attributes = predict_id(self.evaluation, address)?;
+        let needs_no_default = self.is_declared(address)
+            && predict_id(self.without_defaults, address).as_ref() == Some(&attributes);
+        (needs_no_default || !self.overrides_defaults()).then_some(attributes)
+    }
+
+    /// Whether the stack seems to override the defaults of its variables. It does if its inputs are
+    /// partial, or if its recorded ids contradict the defaults.
+    pub(super) fn overrides_defaults(&self) -> bool {
+        self.stack.completeness.inputs.is_partial()
+            || self.stack.state.is_some()
+                && *self.are_defaults_contradicted.get_or_init(|| {
+                    self.stack
+                        .records()
+                        .any(|it| self.contradicts_defaults(&it.row))
+                })
+    }
+
+    fn contradicts_defaults(&self, row: &StateRow) -> bool {
+        has_other_id(self.evaluation, row) && !has_other_id(self.without_defaults, row)
+    }
+
+    /// The result of the apply if the new object at an address already exists. `None` if the result
+    /// is unknown, or if the stack imports the object.
+    pub(super) fn on_conflict(&self, address: &Address) -> Option<OnConflict> {
+        let resource = self.evaluation.resource_at(address)?;
+        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+        behavior
+            .on_conflict(&address.resource_type, &|name| {
+                self.evaluation.argument(&resource, name)
+            })
+            .filter(|_| self.stack.imports_of(address).is_empty())
+    }
+}
+
+pub(super) fn has_predictable_id(resource_type: &str) -> bool {
+    ProviderRules::for_type(resource_type)
+        .behavior
+        .predicts_id(resource_type)
+}
+
+fn predict_id(evaluation: &Evaluation, address: &Address) -> Option<RowAttributes> {
+    evaluation.predict_id(&evaluation.resource_at(address)?)
+}
+
+fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {
+    find_id_change(evaluation, row, NameProof::KnownValues, || {
+        evaluation.resource_at(&row.address)
+    })
+    .is_some()
+        || contradicts_id(evaluation, row)
+}
+
+fn contradicts_id(evaluation: &Evaluation, row: &StateRow) -> bool {
+    let resource = LazyCell::new(|| evaluation.resource_at(&row.address));
+    let argument = |name: &str| match &*resource {
+        Some(resource) => evaluation.argument(resource, name),
+        None => Value::unknown(),
+    };
+    let placement = |part| {
+        let provider = evaluation.placed_provider(resource.as_ref()?)?;
+        provider.configured.get(part).cloned()
+    };
+    ProviderRules::behavior_for(&row.provider).contradicts_id(row, &argument, &placement)
+}
+
+/// Compares the id of a row with its block. `None` if no difference is certain.
+pub(super) fn find_id_change<'a>(
+    evaluation: &Evaluation,
+    row: &StateRow,
+    proof: NameProof,
+    resource: impl FnOnce() -> Option<BlockInstance<'a>>,
+) -> Option<IdChange> {
+    let behavior = ProviderRules::for_type(&row.address.resource_type).behavior;
+    let names = behavior.recorded_names(row);
+    if names.is_empty() || row.address.mode == Mode::Data {
+        return None;
+    }
+    let comparison = IdComparison {
+        evaluation,
+        behavior,
+        row,
+        resource: resource()?,
+        proof,
+    };
+    let provider = evaluation.placed_provider(&comparison.resource)?;
+    let other_part = behavior.find_other_placement(row, &provider.configured);
+    if other_part.is_some_and(|part| !comparison.overrides(part)) {
+        return Some(IdChange::OtherPlacement);
+    }
+    let moving = PlacementPart::ALL
+        .into_iter()
+        .filter_map(|part| comparison.moving_argument(part));
+    let changed = names.iter().filter(|name| comparison.has_other_name(name));
+    let mut rename = None;
+    for argument in moving.chain(changed.map(|name| name.argument)) {
+        if comparison
+            .resource
+            .block
+            .may_ignore_changes(&|name, _| name == argument)
+        {
+            continue;
+        }
+        if !behavior.renames(&row.address.resource_type, argument) {
+            return Some(IdChange::Replaces(argument));
+        }
+        rename = Some(IdChange::Renames(argument));
+    }
+    rename
+}
+
+/// A recorded row and the instance of its block.
+struct IdComparison<'a> {
+    evaluation: &'a Evaluation<'a>,
+    behavior: &'static dyn ProviderBehavior,
+    row: &'a StateRow,
+    resource: BlockInstance<'a>,
+    proof: NameProof,
+}
+
+impl IdComparison<'_> {
+    /// Whether the block may override a part of the placement of its provider.
+    fn overrides(&self, part: PlacementPart) -> bool {
+        let argument = self.behavior.placement_argument(part);
+        argument.is_some_and(|name| !self.evaluation.argument(&self.resource, name).is_null())
+    }
+
+    /// The argument that sets a part of the placement to another value than the recorded one.
+    fn moving_argument(&self, part: PlacementPart) -> Option<&'static str> {
+        let name = self.behavior.placement_argument(part)?;
+        self.resource.block.attribute(name)?;
+        let value = self.evaluation.argument(&self.resource, name);
+        (value.as_text()? != self.behavior.recorded_placement(self.row, part)?).then_some(name)
+    }
+
+    fn has_other_name(&self, name: &RecordedName) -> bool {
+        let (evaluation, resource) = (self.evaluation, &self.resource);
+        if self.proof == NameProof::KnownParts
+            && let Some(pattern) = evaluation.argument_pattern(resource, name.argument)
+            // A pattern cannot show a null value, which stands for the default.
+            && (pattern.has_text() || !name.differs_from(&Value::null(Type::Unknown)))
+        {
+            return name.is_excluded_by(pattern) && resource.block.is_complete();
+        }
+        name.differs_from(&evaluation.argument(resource, name.argument))
+    }
+}

@@ -1,0 +1,194 @@
+//! Evaluates the names that decide whether a reader still finds its object after an apply.
+
+use std::collections::BTreeSet;
+
+use arcstr::ArcStr;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Repetition};
+use crate::engine::plan::{Change, PlanReason, ResolvedRow, Successor, SuccessorName};
+use crate::identity::naming::{
+    SCOPE_ARGUMENTS, SEARCH_ARGUMENTS, id_has_name, id_segments, is_name_argument,
+};
+use crate::identity::{Address, IdSource, Mode};
+use crate::inputs::project::ResourceId;
+use crate::inputs::state::RecordedRow;
+use crate::language::eval::Value;
+
+use super::Planner;
+
+impl Planner<'_> {
+    /// The name or id by which a data source certainly asks for the object that it reads. `None` if it
+    /// searches, or if its block may now ask for another object than its state records.
+    pub(super) fn lookup_name(
+        &self,
+        row: &ResolvedRow,
+        address: &Address,
+        record: Option<&RecordedRow>,
+    ) -> Option<ArcStr> {
+        let identity = row.planned_lookup()?;
+        let record = record.filter(|_| row.lookup.as_deref() == Some(identity));
+        // Only a recorded name can confirm the default of a variable.
+        let evaluation = record.map_or(self.without_defaults, |_| self.evaluation);
+        let instance = evaluation.resource_at(address)?;
+        let argument = |name: &str| evaluation.argument(&instance, name);
+        if matches!(instance.repetition, Repetition::Unknown)
+            || instance.block.has_blocks(&SEARCH_ARGUMENTS)
+            || SEARCH_ARGUMENTS
+                .iter()
+                .any(|name| !argument(name).is_null())
+        {
+            return None;
+        }
+        let (name_argument, name) = name_argument(evaluation, &instance)?;
+        let name = name.to_visible_text()?;
+
+        let recorded = |attribute: &str| record?.row.attributes.text(attribute);
+        let id_source = IdSource::for_type(&address.resource_type, Mode::Data);
+        let id = recorded(id_source.name()).unwrap_or(&identity.id);
+        let has_same_name = match recorded(&name_argument) {
+            Some(recorded) => recorded.trim_end_matches('.') == name.trim_end_matches('.'),
+            None => id_has_name(id, &name),
+        };
+        let mut scopes = SCOPE_ARGUMENTS
+            .iter()
+            .filter_map(|scope| argument(scope).to_visible_text());
+        let has_same_scope =
+            scopes.all(|scope| id_segments(id).any(|segment| segment.eq_ignore_ascii_case(&scope)));
+        (has_same_name && has_same_scope).then(|| name.into())
+    }
+
+    /// The possible successors of all objects that the next apply removes.
+    pub(super) fn successors(&self, rows: &[ResolvedRow]) -> Vec<Successor> {
+        let recorded = rows
+            .iter()
+            .zip(self.stack.records())
+            .map(|(row, record)| (row.moved_to.as_deref().unwrap_or(&record.row.address), row));
+        let removed = recorded.clone().filter(|(_, row)| {
+            row.change.action.removes_object() && row.recorded_claim().is_some()
+        });
+        let types: BTreeSet<&str> = removed
+            .map(|(address, _)| &*address.resource_type)
+            .collect();
+        if types.is_empty() {
+            return Vec::new();
+        }
+        if self.has_new_unread_module() {
+            return types
+                .into_iter()
+                .map(|resource_type| Successor {
+                    resource_type: resource_type.into(),
+                    address: None,
+                    name: SuccessorName::Unknown,
+                })
+                .collect();
+        }
+        let changes = recorded
+            .filter(|(address, _)| types.contains(&*address.resource_type))
+            .map(|(address, row)| (address, &row.change))
+            .collect();
+        let mut successors = Vec::new();
+        for (module_node, node) in self.tree.current_nodes() {
+            for (resource, block) in node.module.resources().iter().enumerate() {
+                if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
+                    && types.contains(resource_type)
+                {
+                    let names = self.new_names(
+                        ResourceId {
+                            module_node,
+                            resource,
+                        },
+                        &changes,
+                    );
+                    successors.extend(names.into_iter().map(|(address, name)| Successor {
+                        resource_type: resource_type.into(),
+                        address,
+                        name,
+                    }));
+                }
+            }
+        }
+        successors
+    }
+
+    /// The instances of a block that get a new object or a new name.
+    fn new_names(
+        &self,
+        id: ResourceId,
+        changes: &FxHashMap<&Address, &Change>,
+    ) -> Vec<(Option<Address>, SuccessorName)> {
+        let (block, evaluation) = (self.resource(id), self.without_defaults);
+        let module_instances = self.evaluation.module_instances(id.module_node);
+        let (instances, are_all_known) = self.instances(block, module_instances.as_deref());
+        let mut names = Vec::new();
+        for address in instances.into_iter().map(|instance| instance.address) {
+            let change = changes.get(&address).copied();
+            if change.is_none_or(|change| change.action.removes_object()) {
+                let instance = evaluation.resource_at(&address);
+                let name = instance.map(|instance| successor_name(evaluation, &instance, change));
+                names.push((Some(address), name.unwrap_or(SuccessorName::Unknown)));
+            }
+        }
+        if !are_all_known {
+            let any = BlockInstance {
+                block,
+                module_instance: evaluation.any_instance(id.module_node),
+                repetition: Repetition::Unknown,
+            };
+            names.push((None, successor_name(evaluation, &any, None)));
+        }
+        names
+    }
+
+    /// Whether the stack calls a module that may create any object: one that is outdated, or one that is
+    /// not installed and has no rows.
+    fn has_new_unread_module(&self) -> bool {
+        let steps = self
+            .stack
+            .records()
+            .flat_map(|record| record.row.address.module.steps());
+        let applied: FxHashSet<&str> = steps.map(|(call, _)| &**call).collect();
+        self.tree.nodes().iter().enumerate().any(|(at, node)| {
+            let mut calls = node.module.calls.names();
+            node.is_outdated
+                || calls.any(|call| self.tree.child(at, call).is_none() && !applied.contains(call))
+        })
+    }
+}
+
+fn successor_name(
+    evaluation: &Evaluation,
+    instance: &BlockInstance,
+    change: Option<&Change>,
+) -> SuccessorName {
+    if !instance.block.is_complete() {
+        return SuccessorName::Unknown;
+    }
+    let Some((argument, value)) = name_argument(evaluation, instance) else {
+        return SuccessorName::New;
+    };
+    match (value.to_visible_text(), change.and_then(Change::reason)) {
+        (Some(name), _) => SuccessorName::Known(name),
+        (None, Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)))
+            if *changed == *argument =>
+        {
+            SuccessorName::New
+        }
+        (None, _) => SuccessorName::Unknown,
+    }
+}
+
+/// The argument that names the object of a block, and its value. Of several, `name` counts.
+fn name_argument(evaluation: &Evaluation, instance: &BlockInstance) -> Option<(Box<str>, Value)> {
+    let resource_type = instance.block.base().block().label()?;
+    instance
+        .block
+        .attribute_names()
+        .into_iter()
+        .filter(|name| is_name_argument(resource_type, name))
+        .filter_map(|name| {
+            let value = evaluation.argument(instance, &name);
+            (!value.is_null()).then_some((name, value))
+        })
+        .min_by_key(|(name, _)| **name != *"name")
+}

@@ -1,0 +1,229 @@
+//! Takes the changes of a stack from a real plan instead of predicting them.
+//!
+//! The configuration still gives the blocks, their ignore comments, and the settings of providers.
+
+mod evidence;
+mod new_objects;
+mod overlap_uses;
+mod placement;
+mod successors;
+
+use crate::identity::overlap::OverlapType;
+use crate::identity::{Address, IdentityRegistry, ProviderRules};
+use crate::inputs::config::BlockRef;
+use crate::inputs::project::ResourceId;
+use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange, SavedPlan};
+use crate::language::eval::{Type, Value, json_to_value};
+
+pub use evidence::PlanEvidence;
+
+use super::evaluation::Evaluation;
+use super::planner::StackPlan;
+use super::rows::resolve_row;
+use super::{
+    Action, Change, ChangeEvidence, IdentityAfter, PlannedRow, ResolvedRow, Stack, StackOutputs,
+};
+use new_objects::ObjectResolver;
+
+/// The `resource` block of an address, or else its `removed` or `import` block.
+pub(super) type DeclaringBlocks = (Option<ResourceId>, Option<Box<BlockRef>>);
+
+/// Whether the reader of plans must keep an argument.
+pub(crate) fn is_needed_argument(resource_type: &str, argument: &str) -> bool {
+    let behavior = ProviderRules::for_type(resource_type).behavior;
+    behavior.used_arguments(resource_type).contains(&argument)
+        || OverlapType::find(resource_type).is_some_and(|it| it.reads_argument(argument))
+        || successors::is_successor_name(resource_type, argument)
+}
+
+impl ChangedObject {
+    /// An argument as the hooks of providers take it.
+    pub(super) fn argument(&self, name: &str) -> Value {
+        match self.arguments.get(name) {
+            Some(Some(value)) => json_to_value(value),
+            Some(None) => Value::unknown(),
+            None => Value::null(Type::Any),
+        }
+    }
+}
+
+/// All rows of a stack, the addresses of the new ones, and the successors of removed objects.
+pub(super) fn resolve_rows(
+    stack: &Stack,
+    registry: &IdentityRegistry,
+    plan: &SavedPlan,
+    find_blocks: &dyn Fn(&Address) -> DeclaringBlocks,
+) -> StackPlan {
+    let mut rows = Vec::with_capacity(stack.records().len() + plan.changes.len());
+    rows.extend(stack.records().map(|record| {
+        let (resource_id, refactoring_block) = find_blocks(&record.row.address);
+        ResolvedRow {
+            change: no_change(),
+            refactoring_block,
+            ..resolve_row(
+                registry,
+                record,
+                resource_id,
+                is_ignored(stack, resource_id),
+            )
+        }
+    }));
+
+    let mut inputs = (*stack.input_variables).clone();
+    inputs.values.extend(
+        plan.variables
+            .iter()
+            .map(|(name, value)| (name.clone(), json_to_value(value))),
+    );
+    let evaluation = stack
+        .tree
+        .as_ref()
+        .map(|tree| Evaluation::new(tree, &inputs, stack));
+    let mut resolver = ObjectResolver::new(stack, registry, plan, evaluation.as_ref());
+    let (mut resolved, mut positions) = (StackPlan::default(), Vec::new());
+    for entry in &plan.changes {
+        let position = entry.row.unwrap_or_else(|| {
+            resolved.planned_rows.push(PlannedRow {
+                address: entry.address.clone(),
+            });
+            rows.push(new_row(find_blocks(&entry.address)));
+            rows.len() - 1
+        });
+        positions.push(position);
+        let row = &mut rows[position];
+        // The prior state hides a sensitive name. The harm needs the id, which the output hides.
+        if let (Some(Err(_)), Some(before)) = (&row.claim, &entry.before) {
+            let claim = registry.claim(&before.row, is_ignored(stack, row.resource_id));
+            if claim.is_ok() {
+                row.claim = Some(claim);
+            }
+        }
+        row.change = resolve_change(&mut resolver, entry, row);
+    }
+    let changes: Vec<_> = plan
+        .changes
+        .iter()
+        .zip(positions.iter().map(|at| &rows[*at]))
+        .collect();
+    resolved.successors = successors::find_successors(stack, &changes);
+    resolved.rows = rows;
+    resolved.overlap_uses = resolver.find_overlap_uses(&resolved, &positions, evaluation.as_ref());
+    resolved
+}
+
+/// Replaces the predicted actions on outputs.
+pub(super) fn resolve_outputs(stack: &Stack, plan: &SavedPlan) -> StackOutputs {
+    let mut outputs = StackOutputs::predict(stack);
+    // The prior state lacks an output whose block is gone, even if the plan leaves it alone.
+    let stored = stack
+        .stored_state()
+        .and_then(|state| state.file.outputs.as_deref());
+    outputs.actions.extend(
+        stored
+            .into_iter()
+            .flatten()
+            .map(|name| (name.clone(), Action::Keep)),
+    );
+    for (name, action) in &plan.outputs {
+        let action = match action {
+            ResourceAction::Keep => Action::Keep,
+            ResourceAction::Create => Action::Create,
+            ResourceAction::Update | ResourceAction::Replace | ResourceAction::ForgetAndCreate => {
+                Action::Update
+            }
+            ResourceAction::Delete | ResourceAction::Forget => Action::Destroy,
+        };
+        outputs.actions.insert(name.clone(), action);
+    }
+    StackOutputs::new(outputs.actions, outputs.is_complete, outputs.are_recorded)
+}
+
+fn resolve_change(
+    resolver: &mut ObjectResolver,
+    entry: &ResourceChange,
+    row: &ResolvedRow,
+) -> Change {
+    let mut evidence = PlanEvidence::new(entry);
+    let action = match entry.action {
+        ResourceAction::Keep | ResourceAction::Update if entry.is_import => Action::Import,
+        ResourceAction::Keep => Action::Keep,
+        ResourceAction::Update => {
+            let (action, argument) = classify_update(entry);
+            evidence = argument.map_or(evidence, |name| PlanEvidence::from_arguments(&[name]));
+            action
+        }
+        ResourceAction::Create => Action::Create,
+        ResourceAction::Delete => limit_removal(entry, Action::Destroy),
+        ResourceAction::Replace => limit_removal(entry, Action::Replace),
+        ResourceAction::Forget | ResourceAction::ForgetAndCreate => Action::Forget,
+    };
+    let (identity_after, on_conflict) = match (&entry.after, action) {
+        (_, Action::Keep | Action::Unknown) => (IdentityAfter::Unchanged, None),
+        (None, _) => (IdentityAfter::Gone, None),
+        (Some(after), Action::Update | Action::Import) => {
+            (resolver.updated_identity(entry, after, row), None)
+        }
+        (Some(after), _) => resolver.new_identity(entry, after, row),
+    };
+    Change {
+        action,
+        identity_after,
+        on_conflict,
+        evidence: ChangeEvidence::Plan(evidence),
+    }
+}
+
+/// Tells an update from a new name, and returns the argument with that name. For both, the plan
+/// says `update` and may repeat the old id.
+fn classify_update(entry: &ResourceChange) -> (Action, Option<&'static str>) {
+    let (Some(before), Some(after)) = (&entry.before, &entry.after) else {
+        return (Action::Update, None);
+    };
+    let resource_type = &entry.address.resource_type;
+    let behavior = ProviderRules::behavior_for(&before.row.provider);
+    let mut action = Action::Update;
+    let arguments = behavior.used_arguments(resource_type).into_iter();
+    for name in arguments.filter(|name| behavior.renames(resource_type, name)) {
+        let (old, new) = (before.argument(name), after.argument(name));
+        if !new.is_known() {
+            action = Action::Unknown;
+        } else if old
+            .as_text()
+            .zip(new.as_text())
+            .is_some_and(|(old, new)| old != new)
+        {
+            return (Action::Rename, Some(name));
+        }
+    }
+    (action, None)
+}
+
+/// A plan says `delete` also if the provider keeps the object.
+fn limit_removal(entry: &ResourceChange, removal: Action) -> Action {
+    let row = entry.before.as_ref().map(|before| &before.row);
+    match row.and_then(|row| ProviderRules::behavior_for(&row.provider).survives_destroy(row)) {
+        Some(false) => removal,
+        Some(true) => Action::Forget,
+        None => Action::Unknown,
+    }
+}
+
+fn no_change() -> Change {
+    Change {
+        action: Action::Keep,
+        identity_after: IdentityAfter::Unchanged,
+        on_conflict: None,
+        evidence: ChangeEvidence::Plan(PlanEvidence::default()),
+    }
+}
+
+fn new_row((resource_id, refactoring_block): DeclaringBlocks) -> ResolvedRow {
+    ResolvedRow {
+        refactoring_block,
+        ..ResolvedRow::planned(no_change(), resource_id)
+    }
+}
+
+fn is_ignored(stack: &Stack, resource_id: Option<ResourceId>) -> bool {
+    resource_id.is_some_and(|id| stack.resource(id).base().is_opted_out())
+}

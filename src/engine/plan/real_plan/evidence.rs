@@ -1,0 +1,60 @@
+//! The cause that a real plan gives for a change.
+
+use arcstr::ArcStr;
+
+use crate::inputs::state::saved_plan::ResourceChange;
+
+/// A cause names at most this many arguments.
+const MAX_ARGUMENTS: usize = 3;
+
+/// The cause that a real plan gives for a change.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct PlanEvidence {
+    /// A clause after "because". The deletions of `-destroy` have none.
+    pub(in crate::engine::plan) cause: Option<ArcStr>,
+}
+
+impl PlanEvidence {
+    pub(super) fn new(entry: &ResourceChange) -> Self {
+        let cause = match entry.reason.as_deref() {
+            _ if entry.deposed.is_some() => "it is deposed",
+            Some("replace_because_tainted") => "it is tainted",
+            Some("replace_by_request") => "the plan was made with -replace",
+            Some("replace_by_triggers") => "a value in replace_triggered_by changes",
+            Some("delete_because_no_resource_config") => "its block is gone",
+            Some("delete_because_no_module") => "its module instance is gone",
+            Some("delete_because_no_move_target") => "it moves to an address without a block",
+            Some("delete_because_wrong_repetition") => "its block gained or lost count or for_each",
+            Some("delete_because_count_index") => "count excludes its index",
+            Some("delete_because_each_key") => "for_each lacks its key",
+            Some("delete_because_enabled_false") => "enabled is false",
+            _ => {
+                return Self::from_arguments(
+                    &entry
+                        .replacing_arguments
+                        .iter()
+                        .map(ArcStr::as_str)
+                        .collect::<Vec<_>>(),
+                );
+            }
+        };
+        Self {
+            cause: Some(cause.into()),
+        }
+    }
+
+    /// The cause is a new value of these arguments.
+    pub(super) fn from_arguments(arguments: &[&str]) -> Self {
+        let cause = match arguments {
+            [] => return Self::default(),
+            [only] => format!("{only} changes"),
+            [first, others @ ..] if others.len() >= MAX_ARGUMENTS => {
+                format!("{first} and {} more arguments change", others.len())
+            }
+            [others @ .., last] => format!("{} and {last} change", others.join(", ")),
+        };
+        Self {
+            cause: Some(cause.into()),
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! Finds where in its cloud a plan creates an object. No field of a plan has the account.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::Stack;
+use crate::engine::plan::evaluation::{Evaluation, PlacedProvider};
+use crate::identity::{Address, Mode, PlacementPart, ProviderRules, RowAttributes, StateRow};
+use crate::inputs::config::{ProviderInstance, ProviderRef};
+use crate::inputs::state::saved_plan::{ChangedObject, ProviderKeys, ResourceChange};
+use crate::language::eval::Value;
+
+/// The key of a provider configuration, and a part of its placement.
+type KeyAndPart<'a> = (&'a ArcStr, PlacementPart);
+
+/// Builds the ids of new objects.
+pub(super) struct PlanPlacements<'a> {
+    stack: &'a Stack,
+    keys: &'a ProviderKeys,
+    evaluation: Option<&'a Evaluation<'a>>,
+    recorded: RefCell<FxHashMap<KeyAndPart<'a>, Option<&'a str>>>,
+}
+
+impl<'a> PlanPlacements<'a> {
+    pub(super) fn new(
+        stack: &'a Stack,
+        keys: &'a ProviderKeys,
+        evaluation: Option<&'a Evaluation<'a>>,
+    ) -> Self {
+        Self {
+            stack,
+            keys,
+            evaluation,
+            recorded: RefCell::default(),
+        }
+    }
+
+    /// The attributes with the id of a new or renamed object, if that id is certain.
+    pub(super) fn predict_id(
+        &self,
+        entry: &ResourceChange,
+        after: &ChangedObject,
+    ) -> Option<RowAttributes> {
+        let address = &entry.address;
+        let behavior = ProviderRules::behavior_for(&after.row.provider);
+        if !behavior.predicts_id(&address.resource_type) {
+            return None;
+        }
+        let provider = self.find_provider(address);
+        if entry.before.is_none() && provider.as_ref().is_some_and(|it| it.has_endpoints) {
+            return None;
+        }
+        behavior.predict_id(
+            &address.resource_type,
+            &|name| self.argument(address, after, name),
+            &|part| self.find_part(entry, part),
+        )
+    }
+
+    /// A part of the placement of the object that a change leaves behind.
+    pub(super) fn find_part(
+        &self,
+        entry: &ResourceChange,
+        part: PlacementPart,
+    ) -> Option<Arc<str>> {
+        let (after, provider) = (entry.after.as_ref()?, self.find_provider(&entry.address));
+        let behavior = ProviderRules::behavior_for(&after.row.provider);
+        let own = behavior.configured_placement(&|name| after.argument(name));
+        let configured = own
+            .get(part)
+            .or_else(|| provider.as_ref()?.configured.get(part));
+        configured
+            .cloned()
+            .or_else(|| read_part(&entry.before.as_ref()?.row, part).map(Arc::from))
+            .or_else(|| self.evaluation?.placement(provider.as_ref()?, part))
+            .or_else(|| self.recorded_part(&entry.address, part).map(Arc::from))
+    }
+
+    /// A planned argument. A provider can plan an unknown region or zone for a block that sets none,
+    /// and takes its own in the apply. Such an argument is null here.
+    fn argument(&self, address: &Address, after: &ChangedObject, name: &str) -> Value {
+        let planned = after.argument(name);
+        let behavior = ProviderRules::behavior_for(&after.row.provider);
+        let is_placement = [PlacementPart::Region, PlacementPart::Zone]
+            .into_iter()
+            .any(|part| behavior.placement_argument(part) == Some(name));
+        let evaluation = self
+            .evaluation
+            .filter(|_| is_placement && !planned.is_known());
+        let configured =
+            evaluation.and_then(|it| Some(it.argument(&it.resource_at(address)?, name)));
+        configured.filter(Value::is_null).unwrap_or(planned)
+    }
+
+    /// The provider configuration of a resource. If its module is not installed, the plan names it.
+    fn find_provider(&self, address: &Address) -> Option<Rc<PlacedProvider>> {
+        let evaluation = self.evaluation?;
+        match evaluation.resource_at(address) {
+            Some(resource) => evaluation.placed_provider(&resource),
+            None => evaluation.read_provider(0, &root_provider(self.keys.get(address)?)?),
+        }
+    }
+
+    /// The value in the rows that have the same provider configuration as an address. A data source
+    /// wins, because the plan has just read it.
+    fn recorded_part(&self, address: &Address, part: PlacementPart) -> Option<&'a str> {
+        let key = self.keys.get(address)?;
+        *self
+            .recorded
+            .borrow_mut()
+            .entry((key, part))
+            .or_insert_with(|| {
+                [Mode::Data, Mode::Managed]
+                    .into_iter()
+                    .find_map(|mode| self.common_part(key, mode, part))
+            })
+    }
+
+    fn common_part(&self, key: &ArcStr, mode: Mode, part: PlacementPart) -> Option<&'a str> {
+        // The plan has one key for all instances of a provider block with `for_each`. A resource or
+        // a data source can have its own region.
+        if self.is_repeated(key) || mode == Mode::Data && part == PlacementPart::Region {
+            return None;
+        }
+        let rows = self.stack.records().map(|record| &record.row);
+        let rows =
+            rows.filter(|row| row.address.mode == mode && self.keys.get(&row.address) == Some(key));
+        let mut values = rows.filter_map(|row| read_part(row, part));
+        let first = values.next()?;
+        values.all(|value| value == first).then_some(first)
+    }
+
+    /// Whether a key may stand for a provider block with `for_each`, which needs an alias.
+    fn is_repeated(&self, key: &str) -> bool {
+        let nodes = self.stack.tree.iter().flat_map(|tree| tree.nodes());
+        let mut blocks = nodes.flat_map(|node| node.module.providers());
+        key.contains('.') && blocks.any(|block| block.attribute("for_each").is_some())
+    }
+}
+
+fn read_part(row: &StateRow, part: PlacementPart) -> Option<&str> {
+    ProviderRules::behavior_for(&row.provider).recorded_placement(row, part)
+}
+
+/// Parses `NAME` or `NAME.ALIAS`. The key of a block in a called module starts with `module.NAME:`.
+fn root_provider(key: &str) -> Option<ProviderRef> {
+    let mut parts = Some(key).filter(|key| !key.contains(':'))?.split('.');
+    Some(ProviderRef {
+        name: parts.next()?.into(),
+        alias: parts.next().map(Into::into),
+        instance: ProviderInstance::Single,
+    })
+}

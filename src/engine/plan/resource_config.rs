@@ -1,0 +1,411 @@
+//! Evaluates the tags of each resource and each provider block.
+
+use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
+
+use crate::identity::{
+    Address, DefaultTagsSyntax, IDENTITY_TAG, InstanceKey, REALM_TAG, TagScheme,
+};
+use crate::inputs::config::{
+    Argument, BlockRef, ConfigFile, MergedBlock, ProviderRef, provider_name,
+};
+use crate::inputs::project::{ModuleTree, ResourceId};
+use crate::language::eval::{Location, Value, ValueData, ValueEntry};
+use crate::language::syntax::{BlockId, Expression};
+
+use super::evaluation::{BlockInstance, BlockInstances, Evaluation, Repetition, ServingBlock};
+use super::ignored_tags::IgnoredTags;
+use super::tags::{ResolvedTagValue, SectionTags, Tag};
+
+/// The evaluated tags of one resource instance.
+#[derive(Clone, Debug)]
+pub struct ResourceConfig {
+    pub resource_id: ResourceId,
+    /// The position of its row, if it has one.
+    pub row: Option<usize>,
+    /// The spelling of its tags.
+    pub scheme: &'static TagScheme,
+    /// The resource's own tags.
+    pub own_tags: Arc<SectionTags>,
+    /// The gantrycd tags in `tag` blocks, which have no effect.
+    pub block_tags: Box<[(&'static str, Tag)]>,
+    pub provider: Arc<ServingProvider>,
+}
+
+impl ResourceConfig {
+    /// The identity tag that counts: its own before the default one.
+    pub(crate) fn identity_tag(&self) -> &Tag {
+        if self.own_tags.identity.is_absent() {
+            &self.provider.default_tags.identity
+        } else {
+            &self.own_tags.identity
+        }
+    }
+
+    /// The gantrycd tags in its `tags` argument and in its tag blocks, with their keys.
+    pub(crate) fn written_tags(&self) -> impl Iterator<Item = (&'static str, &Tag)> {
+        let in_blocks = self.block_tags.iter().map(|(key, tag)| (*key, tag));
+        self.own_tags
+            .with_keys(self.scheme)
+            .into_iter()
+            .chain(in_blocks)
+    }
+
+    /// The realm tag that counts: its own before the default one.
+    pub fn realm_tag(&self) -> &Tag {
+        if self.own_tags.realm.is_absent() {
+            &self.provider.default_tags.realm
+        } else {
+            &self.own_tags.realm
+        }
+    }
+}
+
+/// The evaluated tags of one provider block.
+#[derive(Clone, Debug)]
+pub struct ProviderConfig {
+    /// The position of its module in the tree.
+    pub module_node: usize,
+    pub block: BlockRef,
+    /// The spelling of its tags.
+    pub scheme: &'static TagScheme,
+    pub default_tags: Arc<SectionTags>,
+    pub ignored_tags: Arc<IgnoredTags>,
+    /// The known addresses of its endpoints, in order.
+    pub endpoints: Vec<(Arc<str>, Location)>,
+    /// The full source of the provider, if it is known.
+    pub source: Option<Arc<str>>,
+}
+
+/// Evaluates the tags of one stack.
+pub(super) struct StackConfigReader<'a> {
+    tree: &'a ModuleTree,
+    evaluation: &'a Evaluation<'a>,
+    provider_tags: FxHashMap<ProviderBlockKey, ProviderTags>,
+    /// By module node and instance.
+    serving_providers: FxHashMap<(usize, usize, Option<ProviderRef>), Arc<ServingProvider>>,
+    /// The serving providers by block and source, so that module instances share them.
+    shared_providers: FxHashMap<(ProviderBlockKey, Option<String>), Arc<ServingProvider>>,
+    /// Shared by all resources without tags.
+    no_tags: Arc<SectionTags>,
+    unknown_tags: Arc<SectionTags>,
+    no_ignored_tags: Arc<IgnoredTags>,
+}
+
+/// The module instance, the pointer to the file, the block, and the key of its instance.
+type ProviderBlockKey = (usize, usize, BlockId, Option<InstanceKey>);
+
+fn provider_block_key(provider: &BlockInstance) -> ProviderBlockKey {
+    let block = provider.block.base();
+    let (file, key) = (Arc::as_ptr(&block.file) as usize, provider.repetition.key());
+    (provider.module_instance, file, block.id(), key.cloned())
+}
+
+/// The tags that a provider block gives to all its resources.
+#[derive(Clone)]
+struct ProviderTags {
+    default_tags: Arc<SectionTags>,
+    ignored_tags: Arc<IgnoredTags>,
+}
+
+/// The provider configuration that serves a resource.
+#[derive(Debug)]
+pub struct ServingProvider {
+    pub default_tags: Arc<SectionTags>,
+    /// `None` for the default configuration without a block.
+    pub block: Option<BlockRef>,
+    /// Its `ignore_tags`.
+    pub ignored_tags: Arc<IgnoredTags>,
+    /// The full source of the provider, if it is known.
+    pub source: Option<Arc<str>>,
+}
+
+impl<'a> StackConfigReader<'a> {
+    pub(crate) fn new(tree: &'a ModuleTree, evaluation: &'a Evaluation<'a>) -> Self {
+        Self {
+            tree,
+            evaluation,
+            provider_tags: FxHashMap::default(),
+            serving_providers: FxHashMap::default(),
+            shared_providers: FxHashMap::default(),
+            no_tags: Arc::new(SectionTags::ABSENT),
+            unknown_tags: Arc::new(SectionTags::UNKNOWN),
+            no_ignored_tags: Arc::default(),
+        }
+    }
+
+    /// Evaluates the tags of the resource instance at `address`.
+    pub(super) fn resource_config(
+        &mut self,
+        resource_id: ResourceId,
+        address: &Address,
+        row: Option<usize>,
+    ) -> ResourceConfig {
+        let instance = self.evaluation.find_instance(&address.module);
+        let instance =
+            instance.unwrap_or_else(|| self.evaluation.any_instance(resource_id.module_node));
+        let resource = &self.tree.nodes()[resource_id.module_node]
+            .module
+            .resources()[resource_id.resource];
+        let repetition = self
+            .evaluation
+            .find_repetition(instance, resource, &address.key);
+        self.instance_config(resource_id, instance, &repetition, row)
+    }
+
+    /// Evaluates the tags of one resource instance in a module instance.
+    pub(super) fn instance_config(
+        &mut self,
+        resource_id: ResourceId,
+        instance: usize,
+        repetition: &Repetition,
+        row: Option<usize>,
+    ) -> ResourceConfig {
+        let module = &self.tree.nodes()[resource_id.module_node].module;
+        let resource = &module.resources()[resource_id.resource];
+        let scheme = resource.tag_scheme();
+        let own_tags = self.tags_argument(resource, (scheme.own, scheme), instance, repetition);
+        let wanted = self.evaluation.provider_of(&BlockInstance {
+            block: resource,
+            module_instance: instance,
+            repetition: repetition.clone(),
+        });
+        ResourceConfig {
+            resource_id,
+            row,
+            scheme,
+            own_tags,
+            block_tags: self.block_tags(instance, repetition, resource).into(),
+            provider: self.serving_provider(resource_id.module_node, instance, wanted),
+        }
+    }
+
+    /// Evaluates the argument `name`, which is a map of tags.
+    fn tags_argument(
+        &self,
+        block: &MergedBlock,
+        (name, scheme): (&str, &TagScheme),
+        instance: usize,
+        repetition: &Repetition,
+    ) -> Arc<SectionTags> {
+        match block.attribute(name) {
+            Some(tags) => {
+                let tags = self.evaluation.evaluate(instance, repetition, tags);
+                let tags = SectionTags::from_map(&tags, scheme, self.evaluation);
+                // Nearly all resources have no gantrycd tags, so these share one value.
+                if tags.is_empty() {
+                    self.no_tags.clone()
+                } else {
+                    Arc::new(tags)
+                }
+            }
+            // A block with this name is a mistake, or the type has no such argument.
+            None if block.is_complete() && block.blocks(name).is_empty() => self.no_tags.clone(),
+            None => self.unknown_tags.clone(),
+        }
+    }
+
+    /// The provider configuration that serves the resources of a module instance.
+    pub(super) fn serving_provider(
+        &mut self,
+        node: usize,
+        instance: usize,
+        wanted: Option<ProviderRef>,
+    ) -> Arc<ServingProvider> {
+        let key = (node, instance, wanted);
+        if let Some(known) = self.serving_providers.get(&key) {
+            return known.clone();
+        }
+        let provider = self.find_provider(node, instance, key.2.as_ref());
+        self.serving_providers.insert(key, provider.clone());
+        provider
+    }
+
+    fn find_provider(
+        &mut self,
+        node: usize,
+        instance: usize,
+        wanted: Option<&ProviderRef>,
+    ) -> Arc<ServingProvider> {
+        let module = &self.tree.nodes()[node].module;
+        let source = wanted.and_then(|it| module.provider_source(&it.name));
+        let name = wanted.map_or("", |it| &it.name);
+        let scheme = TagScheme::for_provider(source.as_deref().unwrap_or(name));
+        let serve = |tags: ProviderTags, block| {
+            Arc::new(ServingProvider {
+                default_tags: tags.default_tags,
+                block,
+                ignored_tags: tags.ignored_tags,
+                source: source.as_deref().map(Into::into),
+            })
+        };
+        match self.evaluation.serving_block(instance, wanted) {
+            // Unknown `default_tags` already include everything that may be ignored.
+            ServingBlock::Unknown if scheme.defaults != DefaultTagsSyntax::None => {
+                serve(self.tags_without_block(self.unknown_tags.clone()), None)
+            }
+            ServingBlock::Unknown | ServingBlock::Implicit => {
+                serve(self.tags_without_block(self.no_tags.clone()), None)
+            }
+            ServingBlock::Known(provider) => {
+                let tags = self.provider_tags(scheme, &provider);
+                let key = (provider_block_key(&provider), source.clone());
+                let shared = self.shared_providers.entry(key);
+                shared
+                    .or_insert_with(|| serve(tags, Some(provider.block.base().clone())))
+                    .clone()
+            }
+        }
+    }
+
+    fn tags_without_block(&self, default: Arc<SectionTags>) -> ProviderTags {
+        ProviderTags {
+            default_tags: default,
+            ignored_tags: self.no_ignored_tags.clone(),
+        }
+    }
+
+    /// The `default_tags` and `ignore_tags` of a provider block instance.
+    fn provider_tags(&mut self, scheme: &TagScheme, provider: &BlockInstance) -> ProviderTags {
+        let key = provider_block_key(provider);
+        if let Some(known) = self.provider_tags.get(&key) {
+            return known.clone();
+        }
+        let argument = |keyword, name| self.evaluation.nested_argument(provider, keyword, name);
+        if scheme.defaults == DefaultTagsSyntax::None {
+            return self.tags_without_block(self.no_tags.clone());
+        }
+        let default_tags = self.evaluation.default_tags(provider, scheme);
+        // The provider writes sensitive default tags into the state as plain text.
+        let default_tags = default_tags.to_nonsensitive();
+        let [keys, prefixes] = ["keys", "key_prefixes"].map(|it| argument("ignore_tags", it));
+        let mut default_tags = SectionTags::from_map(&default_tags, scheme, self.evaluation);
+        if scheme.drops_empty_defaults && default_tags.identity.text() == Some("") {
+            // The tag does not reach the state, so it does not opt out.
+            default_tags.identity.value = ResolvedTagValue::Absent;
+        }
+        let sections = ProviderTags {
+            default_tags: Arc::new(default_tags),
+            ignored_tags: Arc::new(IgnoredTags::new(&keys, &prefixes)),
+        };
+        self.provider_tags.insert(key, sections.clone());
+        sections
+    }
+
+    /// The addresses in the `endpoints` blocks and `*_custom_endpoint` arguments of a provider.
+    fn endpoints(
+        &self,
+        provider: &MergedBlock,
+        instance: usize,
+        repetition: &Repetition,
+    ) -> Vec<(Arc<str>, Location)> {
+        let blocks = provider.blocks("endpoints");
+        let in_blocks = blocks.iter().flat_map(|(file, block)| {
+            let values = block.body.attributes.iter().map(|it| it.value.clone());
+            values.map(|value| Argument { file, value })
+        });
+        let names = provider.attribute_names().into_iter();
+        let custom = names
+            .filter(|it| it.ends_with("_custom_endpoint"))
+            .filter_map(|it| provider.attribute(&it));
+        let addresses = in_blocks.chain(custom).filter_map(|argument| {
+            let value = self.evaluation.evaluate(instance, repetition, argument);
+            match value.data {
+                ValueData::Text(text) if !value.marks.is_sensitive() => {
+                    Some((text, value.origin?.location))
+                }
+                _ => None,
+            }
+        });
+        addresses.collect()
+    }
+
+    /// Evaluates every provider block of a module.
+    pub(super) fn provider_configs(&mut self, node: usize) -> Vec<ProviderConfig> {
+        let mut configs = Vec::new();
+        let module = &self.tree.nodes()[node].module;
+        for provider in module.providers() {
+            let instance = self.evaluation.any_instance(node);
+            let source = module.provider_source(provider_name(provider));
+            let source: Option<Arc<str>> = source.map(Into::into);
+            let scheme =
+                TagScheme::for_provider(source.as_deref().unwrap_or(provider_name(provider)));
+            let each = match self.evaluation.block_instances(instance, provider) {
+                BlockInstances::Known(each) => each.all.to_vec(),
+                BlockInstances::Unknown => vec![Repetition::Unknown],
+            };
+            for repetition in &each {
+                let sections = self.provider_tags(
+                    scheme,
+                    &BlockInstance {
+                        block: provider,
+                        module_instance: instance,
+                        repetition: repetition.clone(),
+                    },
+                );
+                configs.push(ProviderConfig {
+                    module_node: node,
+                    block: provider.base().clone(),
+                    scheme,
+                    default_tags: sections.default_tags,
+                    ignored_tags: sections.ignored_tags,
+                    endpoints: self.endpoints(provider, instance, repetition),
+                    source: source.clone(),
+                });
+            }
+        }
+        configs
+    }
+
+    /// The gantrycd tags in `tag` and `tags` blocks, also in `dynamic` ones.
+    fn block_tags(
+        &self,
+        instance: usize,
+        repetition: &Repetition,
+        resource: &MergedBlock,
+    ) -> Vec<(&'static str, Tag)> {
+        if !resource.has_blocks(&["tag", "tags"]) {
+            return Vec::new();
+        }
+        let evaluate = |file: &Arc<ConfigFile>, value: &Arc<Expression>| {
+            let value = value.clone();
+            let argument = Argument { file, value };
+            self.evaluation.evaluate(instance, repetition, argument)
+        };
+        let mut maps = Vec::new();
+        for keyword in ["tag", "tags"] {
+            for (file, block) in resource.blocks(keyword) {
+                maps.extend(single_tag_map(|name| {
+                    Some(evaluate(file, block.body.attribute(name)?))
+                }));
+            }
+            for (file, block) in resource.dynamic_blocks(keyword) {
+                let Some(each) = block.body.attribute("for_each") else {
+                    continue;
+                };
+                let each = evaluate(file, each);
+                // A list of objects with one tag each.
+                for element in each.elements() {
+                    let tag = single_tag_map(|name| element.entry_value(name).cloned());
+                    maps.extend(tag.map(|it| it.with_marks(each.marks | element.marks)));
+                }
+                maps.push(each);
+            }
+        }
+        let tags = maps.iter().flat_map(|map| {
+            [IDENTITY_TAG, REALM_TAG].map(|key| (key, Tag::from_map(map, key, self.evaluation)))
+        });
+        tags.filter(|(_, tag)| tag.key.is_some()).collect()
+    }
+}
+
+/// The map for a tag that is written as the arguments `key` and `value`.
+fn single_tag_map(argument: impl Fn(&str) -> Option<Value>) -> Option<Value> {
+    let key = argument("key")?;
+    Some(Value::object(vec![ValueEntry {
+        key: key.as_text()?.into(),
+        key_location: key.origin.map(|origin| origin.location),
+        value: argument("value").unwrap_or_else(Value::unknown),
+    }]))
+}

@@ -1,0 +1,447 @@
+//! Results that an edit leaves valid, so that only the changed modules of a stack are planned
+//! again.
+//!
+//! A module depends on its callers through its inputs, and they depend on it through its outputs. So
+//! an edit of a called module affects only this module and those below it, unless the stack uses its
+//! outputs. Each stack that calls the edited module recomputes only the rows of these modules.
+
+use std::sync::Arc;
+
+use crate::inputs::config::Module;
+use crate::inputs::project::{ModuleTree, ResourceId};
+
+use super::resource_config::{ProviderConfig, ResourceConfig};
+use super::rows::{PlannedRow, ResolvedRow};
+use super::stack::Stack;
+
+/// The results of the last plan that are still valid.
+pub(super) struct ReusableResults<'a> {
+    previous: &'a Stack,
+    /// By module node, whether it must be planned again.
+    recompute: Vec<bool>,
+}
+
+impl<'a> ReusableResults<'a> {
+    /// Compares a stack with its version `before` the edit. `None` if everything must be planned
+    /// again. `mentions_gantrycd` is the new value of [`Stack::mentions_gantrycd`].
+    pub(crate) fn new(before: &'a Stack, stack: &Stack, mentions_gantrycd: bool) -> Option<Self> {
+        let (old, new) = (before.tree.as_deref()?, stack.tree.as_deref()?);
+        let is_same = stack.has_same_state(before)
+            && stack.workspace == before.workspace
+            && stack.completeness == before.completeness
+            && stack.input_variables == before.input_variables
+            && stack.schemas == before.schemas
+            && stack.has_tool_of(before)
+            && !before.depends_on_all_modules
+            && before.limit_use.is_within_limits()
+            && mentions_gantrycd == before.mentions_gantrycd
+            // Every module may read the same file.
+            && before.file_dependencies.is_empty();
+        if !is_same || !has_same_calls(new, old) {
+            return None;
+        }
+        let nodes = || old.nodes().iter().zip(new.nodes());
+        // A row may move from one module to another.
+        if nodes().any(|(old, new)| has_moves(&old.module) || has_moves(&new.module)) {
+            return None;
+        }
+        // The number of provider blocks decides which recorded rows prove a placement.
+        if nodes().any(|(old, new)| old.module.providers().len() != new.module.providers().len()) {
+            return None;
+        }
+        let mut recompute: Vec<bool> = Vec::new();
+        for (old, new) in nodes() {
+            let is_below = new
+                .caller
+                .as_ref()
+                .is_some_and(|(caller, _)| recompute[*caller]);
+            recompute.push(is_below || !Arc::ptr_eq(&old.module, &new.module));
+        }
+        // Each provider block takes part in the keys of overlaps in all modules.
+        let mut edited = new
+            .nodes()
+            .iter()
+            .zip(&recompute)
+            .filter(|(_, is_edited)| **is_edited);
+        let affects_all =
+            recompute[0] || edited.any(|(node, _)| !node.module.providers().is_empty());
+        let mut used_modules = before
+            .modules_with_used_outputs
+            .iter()
+            .map(|it| *it as usize);
+        let is_output_affected = used_modules
+            .any(|node| recompute[node] && !is_caller_recomputed(new, &recompute, node));
+        (!affects_all && !is_output_affected).then_some(Self {
+            previous: before,
+            recompute,
+        })
+    }
+
+    /// The stack before the edit.
+    pub(super) fn previous(&self) -> &Stack {
+        self.previous
+    }
+
+    /// Whether the results of a module are still valid.
+    pub(super) fn can_reuse(&self, node: usize) -> bool {
+        !self.recompute[node]
+    }
+
+    /// The last result for a recorded row, with its configuration. `None` if it must be recomputed.
+    pub(super) fn row(&self, at: usize) -> Option<(&ResolvedRow, Option<&ResourceConfig>)> {
+        let row = &self.previous.rows[at];
+        let config = row
+            .config_index
+            .map(|at| &self.previous.resource_configs[at]);
+        let is_reusable = self.can_reuse(row.resource_id?.module_node);
+        is_reusable.then_some((row, config))
+    }
+
+    /// The data sources of a module that do not exist yet, and will read a known object.
+    pub(super) fn planned_data(&self, node: usize) -> impl Iterator<Item = usize> {
+        let rows = self.previous.records().len()..self.previous.rows.len();
+        rows.filter(move |at| {
+            let is_here = |id: ResourceId| id.module_node == node;
+            self.previous.rows[*at].resource_id.is_some_and(is_here)
+                && self.previous.rows[*at].planned_lookup().is_some()
+        })
+    }
+
+    /// The new resources of a module that have keys for overlaps, but no known identity.
+    pub(super) fn rows_with_only_keys(&self, node: usize) -> impl Iterator<Item = usize> {
+        let rows = self.previous.records().len()..self.previous.rows.len();
+        rows.filter(move |at| {
+            let row = &self.previous.rows[*at];
+            row.has_only_keys() && row.resource_id.is_some_and(|id| id.module_node == node)
+        })
+    }
+
+    /// A planned row that does not exist yet.
+    pub(super) fn planned_row(&self, at: usize) -> (ResolvedRow, PlannedRow) {
+        let address = self.previous.address(at).clone();
+        (self.previous.rows[at].clone(), PlannedRow { address })
+    }
+
+    /// The configuration of resources in a module that have no recorded row.
+    pub(super) fn configs_without_record(
+        &self,
+        node: usize,
+    ) -> impl Iterator<Item = &ResourceConfig> {
+        let records = self.previous.records().len();
+        let all = self.previous.resource_configs.iter();
+        all.filter(move |config| {
+            config.resource_id.module_node == node && config.row.is_none_or(|row| row >= records)
+        })
+    }
+
+    pub(super) fn provider_configs(&self, node: usize) -> impl Iterator<Item = &ProviderConfig> {
+        let all = self.previous.provider_configs.iter();
+        all.filter(move |provider| provider.module_node == node)
+    }
+
+    pub(super) fn modules_with_used_outputs(&self) -> impl Iterator<Item = u32> {
+        let used_modules = self.previous.modules_with_used_outputs.iter().copied();
+        used_modules.filter(|it| self.can_reuse(*it as usize))
+    }
+}
+
+/// Whether two trees have the same module calls.
+fn has_same_calls(new: &ModuleTree, old: &ModuleTree) -> bool {
+    let mut nodes = new.nodes().iter().zip(old.nodes());
+    new.nodes().len() == old.nodes().len()
+        && nodes.all(|(new, old)| {
+            new.module.directory == old.module.directory
+                && new.source == old.source
+                && new.is_outdated == old.is_outdated
+                && new.name == old.name
+                && new.children == old.children
+        })
+}
+
+/// Whether a module has `moved` or `import` blocks.
+fn has_moves(module: &Module) -> bool {
+    let mut blocks = module.refactorings.iter();
+    blocks.any(|block| block.block().keyword != "removed")
+}
+
+/// Whether the calling module must be planned again.
+fn is_caller_recomputed(tree: &ModuleTree, recompute: &[bool], node: usize) -> bool {
+    let caller = tree.nodes()[node].caller.as_ref();
+    caller.is_some_and(|(caller, _)| recompute[*caller])
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fmt::Write as _;
+    use std::sync::Arc;
+
+    use crate::base::text::Source;
+    use crate::engine::analysis::{Analyzer, Snapshot, analyze};
+    use crate::engine::plan::stack::Stack;
+    use crate::engine::plan::tag_support::takes_tags;
+    use crate::fixture::Fixture;
+    use crate::inputs::project::is_same_arc;
+
+    const STACK: &str = r#"
+#- stack/main.tf
+provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity-realm" = "default" }
+  }
+}
+module "silent" {
+  source = "../team"
+  name   = "silent"
+}
+module "used" {
+  source = "../speaker"
+}
+resource "aws_sqs_queue" "root" {
+  tags = { "gantrycd:resource-identity" = "root" }
+}
+resource "aws_sqs_queue" "new" {
+  tags = { "gantrycd:resource-identity" = "new" }
+}
+resource "aws_sns_topic" "used" {
+  tags = { "gantrycd:resource-identity" = module.used.name }
+}
+#- stack/terraform.tfstate
+aws_sqs_queue.root arn=arn:aws:sqs:eu-west-1:111122223333:root
+aws_sns_topic.used arn=arn:aws:sns:eu-west-1:111122223333:used
+aws_sns_topic.gone arn=arn:aws:sns:eu-west-1:111122223333:gone
+module.silent.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+module.silent.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
+module.silent.module.inner["a"].aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:a
+module.silent.module.gone.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:b
+module.used.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:t
+#- other/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
+aws_sqs_queue.new id=silent
+aws_sqs_queue.by arn=arn:aws:sqs:eu-west-1:111122223333:q realm=by-silent-a
+aws_lb.read arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/1 realm=default
+aws_lb.other arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/2 realm=default
+data.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
+data.aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
+#- team/main.tf
+variable "name" {}
+locals {
+  realm = "of-${var.name}"
+}
+module "inner" {
+  source   = "../inner"
+  for_each = toset(["a", "b"])
+  realm    = "${local.realm}-${each.key}"
+}
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity-realm" = module.inner["a"].realm }
+}
+resource "aws_sqs_queue" "new" {
+  tags = { "gantrycd:resource-identity" = var.name }
+}
+data "aws_sqs_queue" "read" {
+  arn = "arn:aws:sqs:eu-west-1:111122223333:${var.name}"
+}
+data "aws_lb" "read" {
+  arn = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/${var.name}/1"
+}
+#- inner/main.tf
+variable "realm" {}
+resource "aws_sqs_queue" "q" {
+  tags = { "gantrycd:resource-identity-realm" = var.realm }
+}
+output "realm" {
+  value = var.realm
+}
+#- speaker/main.tf
+resource "aws_sqs_queue" "q" {}
+output "name" {
+  value = "used"
+}
+"#;
+
+    fn dump(stack: &Stack) -> String {
+        let mut out = String::new();
+        for (at, row) in stack.rows.iter().enumerate() {
+            let refactoring = row
+                .refactoring_block
+                .as_ref()
+                .map(|block| block.block().header);
+            let identities = (
+                &row.claim,
+                &row.change.identity_after,
+                &row.lookup,
+                row.config_index,
+            );
+            let declaration = (&row.moved_to, row.resource_id, refactoring);
+            _ = writeln!(out, "{} {identities:?} {declaration:?}", stack.address(at));
+        }
+        for resource in &stack.resource_configs {
+            let provider = resource
+                .provider
+                .block
+                .as_ref()
+                .map(|block| block.block().header);
+            let tags = (
+                &resource.own_tags,
+                &resource.provider.default_tags,
+                &resource.provider.ignored_tags,
+                &resource.block_tags,
+            );
+            _ = writeln!(
+                out,
+                "{:?} {:?} {tags:?} {provider:?}",
+                resource.resource_id, resource.row
+            );
+        }
+        for provider in &stack.provider_configs {
+            let block = provider.block.block().header;
+            _ = writeln!(
+                out,
+                "{} {block:?} {:?} {:?}",
+                provider.module_node, provider.default_tags, provider.endpoints
+            );
+        }
+        for resource_type in ["aws_sqs_queue", "aws_sns_topic"] {
+            let observed = takes_tags(stack, resource_type, "registry.terraform.io/hashicorp/aws");
+            _ = writeln!(out, "{resource_type} {observed:?}");
+        }
+        _ = writeln!(
+            out,
+            "{:?} {:?}",
+            stack.realms, stack.modules_with_used_outputs
+        );
+        out
+    }
+
+    /// Checks whether each edit plans the resources of the root module again.
+    fn expect_root_recomputed(expected: bool, edits: &[(&str, &str, &str)]) {
+        for edit in edits {
+            assert_eq!(edit_recomputes_root(STACK, *edit), expected, "{edit:?}");
+        }
+    }
+
+    /// Replaces a text in a file and compares the result with a fresh analysis. Returns whether the
+    /// resources of the root module were planned again.
+    fn edit_recomputes_root(fixture: &str, (file, from, to): (&str, &str, &str)) -> bool {
+        let fixture = Fixture::new(fixture);
+        let mut workspace = fixture.workspace();
+        let mut analyzer = Analyzer::default();
+        let before = analyzer.update(&mut workspace).0;
+        let path = fixture.path(file);
+        let text = before.source(&path).expect("the fixture has it").text();
+        assert!(text.contains(from), "{file} has no {from}");
+        let text = Source::new(&text.replacen(from, to, 1));
+        workspace.open_document(&path, text.clone());
+        let after = analyzer.update(&mut workspace).0;
+        let mut fresh = fixture.workspace();
+        fresh.open_document(&path, text);
+        let fresh = analyze(&mut fresh);
+        let claims = |snapshot: &Snapshot| {
+            let groups: Vec<_> = snapshot.duplicates().cloned().collect();
+            (groups, snapshot.dependencies().copied().collect::<Vec<_>>())
+        };
+        assert_eq!(claims(&after), claims(&fresh), "{file}: {to}");
+        let (after, fresh) = (&after.stacks, &fresh.stacks);
+        let names =
+            |stacks: &[Arc<Stack>]| stacks.iter().map(|it| it.name.clone()).collect::<Vec<_>>();
+        assert_eq!(names(after), names(fresh));
+        for (after, fresh) in after.iter().zip(fresh) {
+            assert_eq!(dump(after), dump(fresh), "{file}: {to}");
+        }
+        let root_tags = |stacks: &[Arc<Stack>]| {
+            let stack = stacks
+                .iter()
+                .find(|stack| *stack.name == *"stack")
+                .expect("it is there");
+            stack.resource_configs.first().map(|it| it.own_tags.clone())
+        };
+        !is_same_arc(
+            root_tags(&before.stacks).as_ref(),
+            root_tags(after).as_ref(),
+        )
+    }
+
+    #[test]
+    fn a_new_provider_block_recomputes_everything() {
+        expect_root_recomputed(
+            true,
+            &[(
+                "team/main.tf",
+                "variable \"name\" {}",
+                "provider \"aws\" {}\nvariable \"name\" {}",
+            )],
+        );
+    }
+
+    #[test]
+    fn an_edit_recomputes_the_module_and_those_below() {
+        let edits = [
+            ("team/main.tf", "of-", "by-"),
+            // Only the planned identity changes.
+            ("team/main.tf", "app/${var.name}/1", "app/${var.name}/2"),
+            ("team/main.tf", "variable", "\n\n# moved down\nvariable"),
+            (
+                "team/main.tf",
+                "\"gantrycd:resource-identity\" = var.name",
+                "",
+            ),
+            ("team/main.tf", "\"a\", \"b\"", "\"b\""),
+            ("team/main.tf", "\"q\"", "\"other\""),
+            ("team/main.tf", "arn = ", "no = "),
+            ("team/main.tf", "data \"aws_sqs", "data \"aws_sns"),
+            ("team/main.tf", "locals {", "locals {{"),
+            (
+                "team/main.tf",
+                "data",
+                "removed {\n  from = aws_sqs_queue.went\n}\ndata",
+            ),
+        ];
+        expect_root_recomputed(false, &edits);
+    }
+
+    #[test]
+    fn an_edit_with_wider_effects_recomputes_the_stack() {
+        let edits = [
+            ("inner/main.tf", "var.realm }", "\"fixed\" }"),
+            ("inner/main.tf", "value = var.realm", "value = \"fixed\""),
+            ("speaker/main.tf", "{}", "{\n  count = 0\n}"),
+            ("speaker/main.tf", "used", "other"),
+            (
+                "team/main.tf",
+                "data",
+                "moved {\n  from = aws_sqs_queue.went\n  to = aws_sqs_queue.new\n}\ndata",
+            ),
+            ("team/main.tf", "../inner", "../speaker"),
+            ("team/main.tf", "module \"inner\"", "module \"other\""),
+            ("stack/main.tf", "\"silent\"\n}", "\"other\"\n}"),
+            ("stack/main.tf", "\"default\"", "\"another\""),
+        ];
+        expect_root_recomputed(true, &edits);
+        // From now on, a file is read.
+        let reads = STACK.replacen("var.name }", "file(\"name.txt\") }", 1);
+        let edit = ("team/main.tf", "of-", "by-");
+        assert!(edit_recomputes_root(&reads, edit));
+    }
+
+    #[test]
+    fn the_first_gantrycd_tag_recomputes_the_stack() {
+        const UNTAGGED: &str = r#"
+#- stack/main.tf
+module "m" {
+  source = "../m"
+}
+resource "aws_sqs_queue" "q" {}
+#- stack/terraform.tfstate
+aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+#- m/main.tf
+resource "aws_sqs_queue" "q" {
+  tags = { a = "b" }
+}
+"#;
+        assert!(edit_recomputes_root(
+            UNTAGGED,
+            ("m/main.tf", "a =", "\"gantrycd:resource-identity\" =")
+        ));
+    }
+}

@@ -1,0 +1,167 @@
+//! The comment that hides findings: `gantrycd-ls: allow CODE[, CODE] [-- reason]`.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use crate::base::text::Span;
+use crate::language::syntax::{Body, Comment, CommentPosition, NestedBlock};
+
+use super::ConfigFile;
+use super::mentions::Topic;
+
+/// The words before the codes.
+pub(crate) const ALLOW: &str = "gantrycd-ls: allow";
+
+static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"(?mx)
+        (?: \# | // | /\* ) [\ \t]*
+        (?<keyword> gantrycd-ls: [\ \t]* allow ) \b
+        (?<codes> .*? ) (?: -- | \*/ | \# | // | \r?$ )";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
+static CODE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"[^\s,]+").expect("the pattern is valid"));
+
+/// A comment that hides findings.
+#[derive(Debug)]
+pub(crate) struct AllowComment {
+    /// The words [`ALLOW`].
+    pub(crate) keyword: Span,
+    /// The text between the keyword and the reason.
+    pub(crate) code_list: Span,
+    /// The words of the list. They need not be codes of checks.
+    pub(crate) codes: Vec<Span>,
+    /// The comment applies to the findings that start in this text.
+    scope: Span,
+    /// The largest end offset among the scopes of this comment and all earlier ones.
+    furthest_end: u32,
+}
+
+impl ConfigFile {
+    /// Whether a comment hides a finding with this code at byte `offset`.
+    pub(crate) fn allows(&self, code: &str, offset: u32) -> bool {
+        let comments = self.allow_comments();
+        let first = comments.partition_point(|comment| comment.furthest_end < offset);
+        comments[first..]
+            .iter()
+            .take_while(|comment| comment.scope.start <= offset)
+            .filter(|comment| comment.scope.touches(offset))
+            .flat_map(|comment| &comment.codes)
+            .any(|span| self.source().slice(*span) == code)
+    }
+
+    /// The blocks and the argument that contain byte `offset`, the outermost first.
+    pub(crate) fn items_at(&self, offset: u32) -> Vec<Span> {
+        let mut items = self.items_near(offset);
+        items.retain(|item| item.touches(offset));
+        items
+    }
+
+    /// The top-level block at `offset` and all of its items. Outside of blocks, the file's arguments.
+    fn items_near(&self, offset: u32) -> Vec<Span> {
+        match self.block_at(offset) {
+            Some(block) => [
+                vec![block.span],
+                item_spans(&self.parse_body_uncached(block.id)),
+            ]
+            .concat(),
+            None => item_spans(&self.top_level()),
+        }
+    }
+}
+
+pub(super) fn find_allow_comments(file: &ConfigFile) -> Box<[AllowComment]> {
+    let syntax = file
+        .syntax()
+        .filter(|_| file.mentions.contains(Topic::AllowComment));
+    let comments = syntax.map(|it| it.comments()).unwrap_or_default();
+    let mut found: Box<[AllowComment]> = (0..comments.len())
+        .filter_map(|index| parse(file, &comments[index], &comments[index + 1..]))
+        .collect();
+    let mut end = 0;
+    for comment in &mut found {
+        end = comment.scope.end.max(end);
+        comment.furthest_end = end;
+    }
+    found
+}
+
+fn parse(file: &ConfigFile, comment: &Comment, following: &[Comment]) -> Option<AllowComment> {
+    let found = DIRECTIVE.captures(file.source().slice(comment.span))?;
+    let code_list = span_in(comment.span, found.name("codes")?);
+    let codes = CODE.find_iter(file.source().slice(code_list));
+    Some(AllowComment {
+        keyword: span_in(comment.span, found.name("keyword")?),
+        code_list,
+        codes: codes.map(|code| span_in(code_list, code)).collect(),
+        scope: scope(file, comment, following),
+        furthest_end: 0,
+    })
+}
+
+fn span_in(searched: Span, found: regex::Match) -> Span {
+    Span::new(found.start(), found.end()).shifted(searched.start)
+}
+
+/// The line of the comment. If it has no code, also the block, argument or line directly below it.
+fn scope(file: &ConfigFile, comment: &Comment, following: &[Comment]) -> Span {
+    let source = file.source();
+    let start = source.line_start(comment.span.start);
+    let is_after_code = !matches!(comment.position, CommentPosition::Above(_))
+        && !source.slice(start..comment.span.start).trim().is_empty();
+    let next = next_code(source.text(), comment, following).filter(|_| !is_after_code);
+    let end = next.map_or(comment.span.end, |next| {
+        let item = file
+            .items_near(next)
+            .into_iter()
+            .find(|item| item.start == next);
+        item.unwrap_or_else(|| source.first_line(Span::new(next as usize, source.text().len())))
+            .end
+    });
+    Span { start, end }
+}
+
+/// The start of the code below a comment. Other comments may come between, but no blank line.
+fn next_code(text: &str, comment: &Comment, following: &[Comment]) -> Option<u32> {
+    let mut end = comment.span.range().end;
+    let mut following = following.iter().map(|comment| comment.span.range());
+    loop {
+        let next = text.len() - text[end..].trim_start().len();
+        if text[end..next].matches('\n').count() > 1 {
+            return None;
+        }
+        match following.next() {
+            Some(comment) if comment.start == next => end = comment.end,
+            _ => return Some(next as u32),
+        }
+    }
+}
+
+/// The arguments and blocks of a body, at any depth. A block comes before its items.
+fn item_spans(body: &Body) -> Vec<Span> {
+    let arguments = body.attributes.iter().map(|argument| Span {
+        start: argument.name.span.start,
+        end: argument.value.span.end,
+    });
+    arguments
+        .chain(body.blocks.iter().flat_map(|block| block_spans(block)))
+        .collect()
+}
+
+fn block_spans(block: &NestedBlock) -> Vec<Span> {
+    let items = item_spans(&block.body);
+    let end = items
+        .iter()
+        .map(|item| item.end)
+        .fold(block.header.end, u32::max);
+    [
+        vec![Span {
+            end,
+            ..block.header
+        }],
+        items,
+    ]
+    .concat()
+}

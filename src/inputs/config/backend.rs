@@ -1,0 +1,143 @@
+//! The backend of a root module: where Terraform stores its state.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde_json::Value as Json;
+
+use crate::language::eval::{Scope, evaluate, value_to_json};
+use crate::language::syntax::{Body, NestedBlock};
+
+use super::{BlockRef, ConfigFile, StaticScope};
+
+/// A `backend` or `cloud` block.
+#[derive(Clone, Debug)]
+pub struct Backend {
+    /// Its file.
+    pub file: Arc<ConfigFile>,
+    /// Its syntax tree.
+    pub block: Arc<NestedBlock>,
+    /// Its type and arguments, without those of backend files and variables.
+    pub config: Arc<BackendConfig>,
+}
+
+/// The type and the arguments of a backend. Arguments can be credentials: never show them.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct BackendConfig {
+    /// The label of the block, or `cloud`.
+    pub kind: Box<str>,
+    /// A value is `None` if it is unknown. Nested blocks are objects.
+    pub arguments: BTreeMap<Box<str>, Option<Json>>,
+    /// Whether all text could be read. Only then is a missing argument certainly unset.
+    pub is_complete: bool,
+}
+
+impl Backend {
+    /// Reads the backend of a `terraform` block.
+    pub fn from_settings(settings: &BlockRef) -> Option<Self> {
+        let body = settings.parse_body_uncached();
+        body.blocks.iter().find_map(|block| {
+            let kind = match (&*block.keyword.text, &block.labels[..]) {
+                ("backend", [kind]) => kind.text.clone(),
+                ("cloud", []) => "cloud".into(),
+                _ => return None,
+            };
+            Some(Self {
+                file: settings.file.clone(),
+                block: block.clone(),
+                config: Arc::new(BackendConfig {
+                    kind: kind.into(),
+                    arguments: read_arguments(&settings.file, &block.body, &()),
+                    is_complete: block.body.errors.is_empty(),
+                }),
+            })
+        })
+    }
+
+    /// Evaluates the references in its arguments. Only OpenTofu accepts them.
+    pub(crate) fn evaluate(&self, scope: &StaticScope) -> BackendConfig {
+        BackendConfig {
+            arguments: read_arguments(&self.file, &self.block.body, scope),
+            ..BackendConfig::clone(&self.config)
+        }
+    }
+}
+
+impl BackendConfig {
+    /// Adds the arguments of a backend file, as `init -backend-config=FILE` does. `None` is a file
+    /// that cannot be read, which may replace any argument.
+    pub fn add_file(&mut self, file: Option<&ConfigFile>) {
+        let Some(file) = file.filter(|it| it.is_complete()) else {
+            self.arguments.values_mut().for_each(|value| *value = None);
+            self.is_complete = false;
+            return;
+        };
+        self.arguments
+            .extend(read_arguments(file, &file.top_level(), &()));
+        for block in file.blocks() {
+            let object = read_object(file, &file.body(block.id), &());
+            self.arguments.insert(block.keyword.into(), object);
+        }
+    }
+
+    pub(crate) fn has_unknown_arguments(&self) -> bool {
+        self.arguments.values().any(Option::is_none)
+    }
+
+    /// Whether backend files can complete it. Terraform refuses them for a `cloud` block.
+    pub(crate) fn takes_files(&self) -> bool {
+        !self.is_local() && *self.kind != *"cloud"
+    }
+
+    /// Whether the state is a file on this disk.
+    pub fn is_local(&self) -> bool {
+        *self.kind == *"local"
+    }
+
+    /// Whether the state is in a service such as HCP Terraform, which has no default workspace.
+    pub fn is_cloud(&self) -> bool {
+        matches!(&*self.kind, "cloud" | "remote")
+    }
+
+    /// Whether it names a location outside of the stack's directory.
+    pub fn has_remote_location(&self) -> bool {
+        !self.is_local() && !self.arguments.is_empty()
+    }
+
+    /// Whether it is a `local` backend with a `path`, so that `terraform.tfstate` is not the state.
+    pub fn has_local_path(&self) -> bool {
+        self.is_local() && self.arguments.contains_key("path")
+    }
+
+    /// The value of an argument, if it is constant text.
+    pub fn text(&self, name: &str) -> Option<&str> {
+        self.arguments.get(name)?.as_ref()?.as_str()
+    }
+}
+
+fn read_arguments(
+    file: &ConfigFile,
+    body: &Body,
+    scope: &dyn Scope,
+) -> BTreeMap<Box<str>, Option<Json>> {
+    let attributes = body.attributes.iter().map(|attribute| {
+        let value = value_to_json(&evaluate(&attribute.value, scope, &file.path));
+        (attribute.name.text.as_str().into(), value)
+    });
+    let blocks = body.blocks.iter();
+    let blocks = blocks.map(|block| {
+        (
+            block.keyword.text.as_str().into(),
+            read_object(file, &block.body, scope),
+        )
+    });
+    attributes.chain(blocks).collect()
+}
+
+fn read_object(file: &ConfigFile, body: &Body, scope: &dyn Scope) -> Option<Json> {
+    let arguments = read_arguments(file, body, scope).into_iter();
+    let object: Option<Json> = arguments
+        .map(|(name, value)| Some((name, value?)))
+        .collect();
+    object.filter(|_| body.errors.is_empty())
+}

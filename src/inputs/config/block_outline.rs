@@ -1,0 +1,97 @@
+//! Tells which names a block lacks, without its body.
+//!
+//! Most lookups ask for `count`, `provider` or `lifecycle`, and find nothing. An outline has eight
+//! bytes and outlives the body, so these lookups neither lock nor parse.
+
+use std::hash::BuildHasher as _;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use rustc_hash::FxBuildHasher;
+
+use crate::language::syntax::Body;
+
+/// It is set in every outline, so that 0 stands for a missing one.
+const IS_KNOWN: u64 = 1;
+const HAS_ERRORS: u64 = 2;
+/// The number of low bits that are flags. The other bits stand for names.
+const FLAG_BITS: u64 = 2;
+
+/// A Bloom filter of the arguments and nested blocks of one body.
+#[derive(Clone, Copy)]
+pub(super) struct BlockOutline(u64);
+
+impl BlockOutline {
+    fn new(body: &Body) -> Self {
+        let arguments = body.attributes.iter().map(|it| &*it.name.text);
+        let keywords = body.blocks.iter().map(|block| block.effective_keyword());
+        let errors = if body.errors.is_empty() {
+            0
+        } else {
+            HAS_ERRORS
+        };
+        let names = arguments.chain(keywords).map(name_bit);
+        Self(names.fold(IS_KNOWN | errors, |all, bit| all | bit))
+    }
+
+    /// False if the body has neither an argument nor a nested block with this name.
+    #[inline]
+    pub(super) fn may_have(self, name: &str) -> bool {
+        self.0 & name_bit(name) != 0
+    }
+
+    pub(super) fn has_errors(self) -> bool {
+        self.0 & HAS_ERRORS != 0
+    }
+}
+
+#[inline]
+fn name_bit(name: &str) -> u64 {
+    1 << (FLAG_BITS + FxBuildHasher.hash_one(name) % (u64::from(u64::BITS) - FLAG_BITS))
+}
+
+/// The outlines of one file, by the index of their block.
+#[derive(Default, Debug)]
+pub(super) struct BlockOutlines(OnceLock<Box<[AtomicU64]>>);
+
+impl BlockOutlines {
+    #[inline]
+    pub(super) fn get(&self, index: usize) -> Option<BlockOutline> {
+        let bits = self.0.get()?[index].load(Relaxed);
+        (bits != 0).then_some(BlockOutline(bits))
+    }
+
+    /// `count` is the number of items in the file.
+    pub(super) fn insert(&self, index: usize, count: usize, body: &Body) -> BlockOutline {
+        let empty = || (0..count).map(|_| AtomicU64::new(0)).collect();
+        let outline = BlockOutline::new(body);
+        self.0.get_or_init(empty)[index].store(outline.0, Relaxed);
+        outline
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+    use std::sync::Arc;
+
+    use crate::base::text::Source;
+    use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock};
+
+    #[test]
+    fn a_missing_name_needs_no_body() {
+        let text = "resource \"t\" \"n\" {\n  name = 1\n  dynamic \"tag\" {}\n}\n";
+        let file = Arc::new(ConfigFile::parse(
+            Path::new("a.tf").into(),
+            Source::new(text),
+        ));
+        let id = file.block_ids().next().unwrap();
+        let block = MergedBlock::new(BlockRef::new(&file, id));
+        let is_cached = || Arc::strong_count(&file.parse_body_uncached(id)) > 1;
+        assert!(block.is_complete());
+        file.drop_bodies();
+        assert!(block.attribute("count").is_none() && block.lifecycle("enabled").is_none());
+        assert!(block.is_complete() && !is_cached());
+        assert!(block.attribute("name").is_some() && block.has_blocks(&["tag"]) && is_cached());
+    }
+}

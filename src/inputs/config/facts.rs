@@ -1,0 +1,123 @@
+//! Values that the analysis needs of every module. They are read once, so that bodies need not be
+//! parsed again.
+
+use std::collections::BTreeMap;
+
+use arcstr::ArcStr;
+use rustc_hash::FxHashSet;
+
+use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
+
+use super::{
+    Alias, Backend, BlockRef, ComputedSource, MergedBlock, Module, NamedBlocks, StaticScope,
+};
+
+/// The facts of one module.
+#[derive(Default, Debug)]
+pub(super) struct ModuleFacts {
+    /// The alias of each provider block, in the order of the module.
+    pub(super) aliases: Vec<Alias>,
+    pub(super) backend: Option<Backend>,
+    /// The sources in `required_providers`, by local name. `None` if a source is not a literal.
+    pub(super) provider_sources: BTreeMap<Box<str>, Option<Box<str>>>,
+    /// Whether `required_providers` has no syntax error, so that `provider_sources` is complete.
+    pub(super) has_all_sources: bool,
+    /// The literal constraints in `required_version`.
+    pub(super) required_versions: Vec<Box<str>>,
+    /// The calls whose source or version is no literal, by name.
+    pub(super) computed_sources: BTreeMap<Box<str>, ComputedSource>,
+    /// For each module call, in the order of their names.
+    pub(super) call_literals: Box<[CallLiterals]>,
+    /// Whether a provider block has content.
+    pub(super) configures_provider: bool,
+}
+
+/// The arguments of a module call that are literals.
+#[derive(Debug)]
+pub(super) struct CallLiterals {
+    pub(super) source: Option<ArcStr>,
+    pub(super) version: Option<ArcStr>,
+}
+
+impl ModuleFacts {
+    /// Reads the facts of `terraform` and `provider` blocks. Later `settings` win.
+    pub(super) fn read(&mut self, settings: &[BlockRef], providers: &[MergedBlock]) {
+        self.backend = settings.iter().rev().find_map(Backend::from_settings);
+        self.has_all_sources = true;
+        for block in settings {
+            let body = block.parse_body_uncached();
+            self.has_all_sources &= body.errors.is_empty();
+            let version = body.attribute("required_version");
+            self.required_versions
+                .extend(version.and_then(|it| literal_text(it)));
+            for required in body.blocks("required_providers") {
+                self.has_all_sources &= required.body.errors.is_empty();
+                for provider in &required.body.attributes {
+                    let source = required_source(&provider.name.text, &provider.value);
+                    self.provider_sources
+                        .insert(provider.name.text.as_str().into(), source);
+                }
+            }
+        }
+        self.configures_provider = providers.iter().any(MergedBlock::has_content);
+    }
+
+    /// Reads the literal sources and versions. Returns the calls in which one is not a literal.
+    fn read_calls<'a>(&mut self, calls: &'a NamedBlocks) -> Vec<(&'a str, &'a MergedBlock)> {
+        // Many calls usually share a source.
+        let (mut computed, mut texts) = (Vec::new(), FxHashSet::<ArcStr>::default());
+        let literals = calls.iter().map(|(name, call)| {
+            let mut is_computed = false;
+            let [source, version] = ["source", "version"].map(|argument| {
+                let value = call.contains_word(argument);
+                let value = value.then(|| call.attribute_uncached(argument))??;
+                is_computed |= value.literal().is_none();
+                let (text, _) = value.literal()?;
+                let shared = texts.get(text).cloned().unwrap_or_else(|| text.into());
+                texts.insert(shared.clone());
+                Some(shared)
+            });
+            computed.extend(is_computed.then_some((name, call)));
+            CallLiterals { source, version }
+        });
+        self.call_literals = literals.collect();
+        computed
+    }
+}
+
+impl Module {
+    /// Reads the facts that can depend on locals. All other parts of the module must be complete.
+    pub(super) fn read_computed_facts(&mut self) {
+        let computed = self.facts.read_calls(&self.calls).into_iter();
+        let sources = computed.map(|(name, call)| (name.into(), ComputedSource::new(self, call)));
+        self.facts.computed_sources = sources.collect();
+        let backend = self
+            .backend()
+            .filter(|it| it.config.has_unknown_arguments());
+        let config = backend.map(|it| it.evaluate(&StaticScope::without_variables(self)));
+        if let Some((backend, config)) = self.facts.backend.as_mut().zip(config) {
+            backend.config = config.into();
+        }
+    }
+}
+
+/// The source of an entry of `required_providers`. Without one, it is the local name.
+fn required_source(name: &str, value: &Expression) -> Option<Box<str>> {
+    let ExpressionKind::Object(entries) = &value.kind else {
+        // `aws = "~> 5.0"`, the syntax of Terraform 0.12
+        return value.literal().map(|_| name.into());
+    };
+    let is_source = |entry: &&EntryExpression| {
+        let name = entry.key.literal();
+        name.is_some_and(|(name, _)| name == "source")
+    };
+    let source = entries.iter().find(is_source);
+    match source {
+        Some(entry) => literal_text(&entry.value),
+        None => Some(name.into()),
+    }
+}
+
+fn literal_text(value: &Expression) -> Option<Box<str>> {
+    value.literal().map(|(text, _)| text.into())
+}

@@ -1,0 +1,55 @@
+//! The names, values and numbers of settings that GitHub accepts.
+
+use crate::inputs::github::scope::SettingScope;
+
+pub(super) const MAX_REVIEWERS: usize = 6;
+pub(super) const MAX_VARIABLES_OF_ENVIRONMENT: usize = 100;
+pub(super) const MAX_VARIABLES_OF_REPOSITORY: usize = 500;
+
+/// The number of variables that GitHub allows in a scope.
+pub(crate) fn max_variables(scope: &SettingScope) -> usize {
+    match scope {
+        SettingScope::Repository => MAX_VARIABLES_OF_REPOSITORY,
+        SettingScope::Environment(_) => MAX_VARIABLES_OF_ENVIRONMENT,
+    }
+}
+
+/// The mistake in a text, and its remedy. `None` for a valid text.
+pub(super) type TextError = Option<[&'static str; 2]>;
+
+pub(super) fn environment_name_error(name: &str) -> TextError {
+    let is_valid = (1..=255).contains(&name.chars().count()) && !matches!(name, "." | "..");
+    (!is_valid).then_some([
+        "GitHub does not accept this environment name",
+        "use 1 to 255 characters, but not `.` or `..`",
+    ])
+}
+
+pub(super) fn variable_name_error(name: &str) -> TextError {
+    if name.to_ascii_uppercase().starts_with("GITHUB_") {
+        return Some([
+            "Names with `GITHUB_` at the start are reserved",
+            "choose another name",
+        ]);
+    }
+    let is_valid = name.len() <= 300
+        && name.starts_with(|first: char| !first.is_ascii_digit())
+        && name
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    (!is_valid).then_some([
+        "GitHub does not accept this name of a variable",
+        "use at most 300 letters, digits and `_`, with no digit at the start",
+    ])
+}
+
+pub(super) fn variable_value_error(value: &str) -> TextError {
+    match value.len() {
+        0 => Some([
+            "The value is empty",
+            "write a value, or remove the variable",
+        ]),
+        1..=48_000 => None,
+        _ => Some(["The value has more than 48,000 bytes", "shorten it"]),
+    }
+}

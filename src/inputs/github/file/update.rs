@@ -1,0 +1,183 @@
+//! Updates a settings file to the values on GitHub, for `export --write`.
+//!
+//! It makes one edit at a time and parses the result again. So edits never overlap, and the last
+//! pass proves that the file has the exported values.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use hcl::Value;
+
+use crate::base::text::{Source, Span};
+use crate::inputs::config::ConfigFile;
+use crate::inputs::github::names::{environment_key, stored_variable_name};
+use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
+
+use super::edit::{SettingsEditor, SpanEdit, has_alias};
+use super::format::is_default;
+use super::tree::read_tree;
+use super::values::constant_text;
+use super::{SettingPath, SettingsFile};
+
+impl SettingsFile {
+    /// The text with the exported settings. With `prune`, it lacks the environments and variables
+    /// that are not exported.
+    pub fn updated_text(&self, exported: &Value, prune: bool) -> Result<String, String> {
+        if has_alias(&self.tree) {
+            return Err("it has YAML aliases, so one edit could change several settings".into());
+        }
+        let mut file = self.file.clone();
+        let mut edited = HashSet::new();
+        loop {
+            let editor = SettingsEditor::new(&file);
+            let finder = EditFinder { editor, prune };
+            let mut text = file.source().text().to_owned();
+            let root = SettingPath::new("settings");
+            let tree = read_tree(&file);
+            let Some((path, edit)) = finder.in_object(&root, &tree, exported) else {
+                return match Self::read(&file).problems.first() {
+                    Some(problem) => Err(format!("the result has an error: {}", problem.message())),
+                    None => Ok(text),
+                };
+            };
+            let (span, new) =
+                edit.ok_or(format!("the change of `{path}` would delete a comment"))?;
+            text.replace_range(span.range(), &new);
+            file = Arc::new(ConfigFile::parse(file.path.clone(), Source::new(&text)));
+            if !file.syntax_errors().is_empty() || !edited.insert(path.clone()) {
+                return Err(format!("the layout at `{path}` is not supported"));
+            }
+            if file
+                .yaml()
+                .is_some_and(|new| !has_same_texts_around(span, &tree, new))
+            {
+                return Err(format!(
+                    "the change of `{path}` would also change a multi-line text beside it"
+                ));
+            }
+        }
+    }
+}
+
+/// Whether an edit has left all texts outside of its span unchanged. In YAML, the empty lines and
+/// comments below a block can be part of its text.
+fn has_same_texts_around(edit: Span, old: &Expression, new: &Expression) -> bool {
+    let (old, new) = (texts(old), texts(new));
+    let before = old.iter().filter(|(_, span)| span.end <= edit.start);
+    let after = old.iter().filter(|(_, span)| span.start >= edit.end);
+    let mut pairs = before.zip(&new).chain(after.rev().zip(new.iter().rev()));
+    pairs.all(|((old, _), (new, _))| old == new)
+}
+
+/// All texts in a value, in order.
+fn texts(value: &Expression) -> Vec<(&str, Span)> {
+    let nested = value.children().into_iter().flat_map(texts);
+    value.literal().into_iter().chain(nested).collect()
+}
+
+/// Finds the first difference between the file and the exported settings.
+struct EditFinder<'a> {
+    editor: SettingsEditor<'a>,
+    prune: bool,
+}
+
+/// An edit, and the setting that it corrects. The path has names instead of indexes. The edit is
+/// `None` if it would delete a comment.
+type NamedEdit = Option<(SettingPath, Option<SpanEdit>)>;
+
+impl EditFinder<'_> {
+    fn in_object(&self, path: &SettingPath, written: &Expression, exported: &Value) -> NamedEdit {
+        // items are matched by these keys, which keep their spelling
+        let entries = exported.as_object()?.iter();
+        let mut entries = entries.filter(|(key, _)| !NAME_KEYS.contains(&key.as_str()));
+        entries.find_map(|(key, value)| {
+            let path = path.join(key);
+            let Some(entry) = written.entry(key) else {
+                let add = || (path, Some(self.editor.add_entry(written, key, value)));
+                return (!is_default(key, value)).then(add);
+            };
+            let entry = entry.value.entry("items").unwrap_or(entry);
+            let text = constant_text(&entry.value, self.editor.file);
+            match (&entry.value.kind, value) {
+                (ExpressionKind::Tuple(_), Value::Array(items)) => {
+                    self.in_list(&path, key, entry, items)
+                }
+                (ExpressionKind::Object(_), Value::Object(_)) => {
+                    self.in_object(&path, &entry.value, value)
+                }
+                (ExpressionKind::Null, Value::Null) => None,
+                (ExpressionKind::Bool(old), Value::Bool(new)) if old == new => None,
+                (_, Value::Number(new)) if text == Some(new.to_string()) => None,
+                (_, Value::String(new)) if text.as_ref() == Some(new) => None,
+                _ => Some((path, self.editor.replace_value(entry, value))),
+            }
+        })
+    }
+
+    fn in_list(
+        &self,
+        path: &SettingPath,
+        key: &str,
+        entry: &EntryExpression,
+        exported: &[Value],
+    ) -> NamedEdit {
+        let items = entry.value.elements();
+        let names: Vec<_> = items
+            .iter()
+            .map(|item| self.written_name(key, item))
+            .collect();
+        let mut unmatched: HashMap<_, _> = names.iter().zip(items).collect();
+        for value in exported {
+            let name = exported_name(key, value);
+            let edit = match unmatched.remove(&name) {
+                Some(item) => self.in_object(&path.join(name), item, value),
+                None => Some((path.join(name), Some(self.editor.add_item(entry, value)))),
+            };
+            if edit.is_some() {
+                return edit;
+            }
+        }
+        // reviewers and patterns are values of their environment, not declarations
+        if !self.prune && matches!(key, "environments" | "variables") {
+            return None;
+        }
+        let index = names
+            .iter()
+            .rposition(|name| unmatched.contains_key(name))?;
+        let path = path.join(&names[index]).join(index);
+        Some((path, Some(self.editor.remove_item(&entry.value, index))))
+    }
+
+    fn written_name(&self, list: &str, item: &Expression) -> String {
+        let named = NAME_KEYS
+            .iter()
+            .find_map(|key| Some((*key, item.get(key)?)));
+        let (key, name) = named.unwrap_or(("", item));
+        comparable_name(
+            list,
+            key,
+            &constant_text(name, self.editor.file).unwrap_or_default(),
+        )
+    }
+}
+
+/// The keys that name an item of a list. A pattern has none.
+const NAME_KEYS: [&str; 3] = ["name", "user", "team"];
+
+fn exported_name(list: &str, item: &Value) -> String {
+    let named = NAME_KEYS
+        .iter()
+        .find_map(|key| Some((*key, item.as_object()?.get(*key)?)));
+    let (key, name) = named.unwrap_or(("", item));
+    comparable_name(list, key, name.as_str().unwrap_or_default())
+}
+
+/// A text that is equal for all spellings of an item.
+fn comparable_name(list: &str, key: &str, name: &str) -> String {
+    match list {
+        "environments" => environment_key(name),
+        "variables" => stored_variable_name(name),
+        "reviewers" => format!("{key} {}", name.to_lowercase()),
+        _ => name.to_owned(),
+    }
+}

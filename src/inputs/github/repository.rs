@@ -1,0 +1,187 @@
+//! Everything that the analysis knows about a repository on GitHub: its settings file, its
+//! workflows, and the cache.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::inputs::config::ConfigFile;
+use crate::language::eval::Location;
+
+use super::cache::{CachedScope, GithubCache};
+use super::file::{ManagedScope, SettingPath, SettingsFile, is_for_other_tool};
+use super::names::is_same_environment;
+use super::paths::{is_workflow, owning_directory};
+use super::scope::SettingScope;
+use super::workflows::{MentionedInputs, StackApply, Workflow};
+
+/// The repositories of a workspace that have a settings file or a workflow. Usually one or none.
+#[derive(Default)]
+pub struct GithubRepositories {
+    by_root: BTreeMap<PathBuf, GithubRepository>,
+    paths: BTreeSet<Arc<Path>>,
+}
+
+#[derive(Default)]
+pub struct GithubRepository {
+    pub root: PathBuf,
+    /// The settings file. If there are two, the one in HCL. Another tool's settings file does not count.
+    pub settings: Option<SettingsFile>,
+    pub workflows: BTreeMap<Arc<Path>, Arc<Workflow>>,
+    pub cache: Option<Arc<GithubCache>>,
+    pub(super) scopes: Vec<ManagedScope>,
+    /// The variables of all scopes, in the order of [`Self::scopes`].
+    pub variables: Vec<DeclaredVariable>,
+    /// The steps that apply each absolute directory, with the path of their workflow.
+    pub applies: HashMap<PathBuf, Vec<(Arc<Path>, StackApply)>>,
+    /// The inputs that any workflow mentions.
+    pub(super) mentioned: MentionedInputs,
+}
+
+/// A variable in the settings file.
+pub struct DeclaredVariable {
+    pub scope: SettingScope,
+    pub name: String,
+    pub value: String,
+    pub name_location: Location,
+    pub value_location: Location,
+}
+
+impl GithubRepositories {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &GithubRepository> {
+        self.by_root.values()
+    }
+
+    /// Reads the settings files and workflows among `files`, which are sorted by path. Reuses the
+    /// unchanged workflows of `self`.
+    pub fn updated<'a>(
+        &self,
+        files: impl Iterator<Item = &'a Arc<ConfigFile>>,
+        cache: Option<&Arc<GithubCache>>,
+    ) -> Self {
+        let mut by_root: BTreeMap<PathBuf, GithubRepository> = BTreeMap::new();
+        let mut paths = BTreeSet::new();
+        for (root, file) in files.filter_map(|file| Some((owning_directory(&file.path)?, file))) {
+            paths.insert(file.path.clone());
+            let repository = by_root.entry(root.to_owned()).or_default();
+            root.clone_into(&mut repository.root);
+            if is_workflow(&file.path) {
+                let old = self
+                    .by_root
+                    .get(root)
+                    .and_then(|it| it.workflows.get(&file.path));
+                let reused = old
+                    .filter(|old| Arc::ptr_eq(&old.file, file) && !old.has_changed_scripts())
+                    .cloned();
+                repository
+                    .add_workflow(reused.unwrap_or_else(|| Workflow::read(file, root).into()));
+            } else if repository.settings.is_none() && !is_for_other_tool(file) {
+                repository.set_settings(SettingsFile::read(file));
+            }
+        }
+        // the cache does not say to which of several directories it belongs
+        if let [only] = &mut Vec::from_iter(by_root.values_mut())[..] {
+            only.cache = cache.cloned();
+        }
+        Self { by_root, paths }
+    }
+
+    /// Whether a script that a workflow runs has changed on the disk.
+    pub(crate) fn has_changed_scripts(&self) -> bool {
+        let mut workflows = self.by_root.values().flat_map(|it| it.workflows.values());
+        workflows.any(|workflow| workflow.has_changed_scripts())
+    }
+
+    /// The repository of a settings file or a workflow.
+    pub fn of_file(&self, path: &Path) -> Option<&GithubRepository> {
+        self.by_root.get(owning_directory(self.paths.get(path)?)?)
+    }
+
+    /// Whether a workflow passes one of these files to a directory, with `-var-file`.
+    pub fn passes_any(&self, directory: &Path, paths: &BTreeSet<Arc<Path>>) -> bool {
+        self.applying(directory).is_some_and(|repository| {
+            let steps = repository.applies.get(directory).into_iter().flatten();
+            let mut files = steps.flat_map(|(_, step)| &step.variable_files);
+            files.any(|file| paths.contains(&*repository.root.join(file)))
+        })
+    }
+
+    /// The settings files and workflows.
+    pub fn paths(&self) -> &BTreeSet<Arc<Path>> {
+        &self.paths
+    }
+
+    /// The repository whose workflows apply a directory, or else the nearest one above it.
+    pub fn applying(&self, directory: &Path) -> Option<&GithubRepository> {
+        let above = self
+            .by_root
+            .values()
+            .filter(|it| directory.starts_with(&it.root));
+        above.max_by_key(|it| it.applies.contains_key(directory))
+    }
+}
+
+impl GithubRepository {
+    fn add_workflow(&mut self, workflow: Arc<Workflow>) {
+        let path = workflow.file.path.clone();
+        for apply in &workflow.applies {
+            let steps = self.applies.entry(self.root.join(&apply.directory));
+            steps.or_default().push((path.clone(), apply.clone()));
+        }
+        self.mentioned.merge(&workflow.mentioned);
+        self.workflows.insert(path, workflow);
+    }
+
+    fn set_settings(&mut self, file: SettingsFile) {
+        self.scopes = file.settings.managed_scopes();
+        for managed in &self.scopes {
+            for (index, variable) in managed.variables.items.iter().enumerate() {
+                let location = |key| file.location(&managed.path.join(index).join(key));
+                self.variables.push(DeclaredVariable {
+                    scope: managed.scope.clone(),
+                    name: variable.name.clone(),
+                    value: variable.value.clone(),
+                    name_location: location("name"),
+                    value_location: location("value"),
+                });
+            }
+        }
+        self.settings = Some(file);
+    }
+
+    /// The name of each declared environment, and its location.
+    pub fn environments(&self) -> impl Iterator<Item = (&str, Location)> {
+        self.settings.iter().flat_map(|file| {
+            let declared = file.settings.declared_environments().iter().enumerate();
+            declared.map(|(index, environment)| {
+                let path = SettingPath::new("environments").join(index).join("name");
+                (&*environment.name, file.location(&path))
+            })
+        })
+    }
+
+    /// The location at which an environment is declared.
+    pub fn find_environment(&self, name: &str) -> Option<Location> {
+        let found = self
+            .environments()
+            .find(|(declared, _)| is_same_environment(declared, name));
+        found.map(|(_, location)| location)
+    }
+
+    /// The declarations of a name in all scopes.
+    pub fn variables_named(&self, name: &str) -> impl Iterator<Item = &DeclaredVariable> {
+        self.variables
+            .iter()
+            .filter(|variable| variable.name.eq_ignore_ascii_case(name))
+    }
+
+    pub fn find_variable(&self, scope: &SettingScope, name: &str) -> Option<&DeclaredVariable> {
+        self.variables_named(name)
+            .find(|variable| variable.scope.is_same(scope))
+    }
+
+    /// The variables of a scope on GitHub. `None` if they are unknown.
+    pub fn cached(&self, scope: &SettingScope) -> Option<&CachedScope> {
+        self.cache.as_ref()?.scope(scope)
+    }
+}

@@ -1,0 +1,378 @@
+//! Follows the steps of a job up to those that apply a stack.
+
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use crate::base::limits::Limit;
+use crate::base::text::Source;
+use crate::language::syntax::Expression;
+
+use super::directory::{CommandDirectory, StepCheckout, join};
+use super::environment_variables::{EarlierSteps, EnvironmentVariables};
+use super::matrix::{MatrixRun, matrix_runs};
+use super::scripts::{ScriptEffects, ScriptReader, find_generated_files};
+use super::shell::UNKNOWN;
+use super::terraform_call::{
+    InputOptions, OPTION_VARIABLES, TerraformCall, TerraformCommand, find_terraform_calls,
+};
+use super::text::{TextPart, WorkflowText, evaluate};
+use super::{JobEnvironment, SelectedWorkspace, StackApply, UnknownSource};
+
+/// Matches an `if` that is `false` or reads `matrix`, `vars` or `env`. It may skip the step for
+/// some input values.
+static EXCLUDING_CONDITION: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?i)(^|\{\{|&&)\s*false\b|\b(matrix|vars|env)[.\[]").unwrap());
+
+static ENV_FILE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bgithub\.env\b").unwrap());
+
+/// A stack that a step plans or applies.
+struct StackCall {
+    stack: StackApply,
+    /// The plan file that it writes or applies, relative to the directory.
+    plan_file: Option<String>,
+}
+
+/// The calls in one run of a job.
+#[derive(Default)]
+struct JobCalls {
+    plans: Vec<StackCall>,
+    applies: Vec<StackCall>,
+    /// The calls of `workspace select`, in order.
+    workspaces: Vec<(CommandDirectory, SelectedWorkspace)>,
+    /// The backend files of the last `init` in each directory.
+    backend_files: BTreeMap<PathBuf, Vec<PathBuf>>,
+    /// The `.tfvars` files that the job or its scripts may have created.
+    generated_files: BTreeSet<UnknownSource>,
+}
+
+/// The steps of all jobs that apply a stack.
+pub(super) fn find_applies(
+    workflow: &Expression,
+    source: &Source,
+    scripts: &mut ScriptReader,
+) -> Vec<StackApply> {
+    let jobs = workflow
+        .get("jobs")
+        .map(Expression::entries)
+        .unwrap_or_default();
+    let mut runs = Vec::new();
+    for job in jobs {
+        for matrix in matrix_runs(&job.value, source) {
+            runs.push(JobRun::new(workflow, &job.value, source, &matrix).follow_steps(scripts));
+        }
+    }
+    let mut applies = Vec::new();
+    for run in &runs {
+        for apply in &run.applies {
+            let plans_in = |run: &JobCalls| {
+                let plans = run.plans.iter().filter(|plan| is_plan_of(plan, apply));
+                Vec::from_iter(plans.map(|plan| plan.stack.clone()))
+            };
+            let mut steps = plans_in(run);
+            if steps.is_empty() && apply.plan_file.is_some() {
+                // a job can apply the plan that another job has uploaded
+                steps.extend(runs.iter().flat_map(plans_in));
+            }
+            if steps.is_empty() {
+                let mut step = apply.stack.clone();
+                step.may_have_other_inputs |= apply.plan_file.is_some();
+                if apply.plan_file.is_some() && !step.may_be_below {
+                    step.unknown_sources.insert(UnknownSource::Options);
+                }
+                steps.push(step);
+            }
+            for step in &mut steps {
+                step.is_directory_known &= apply.stack.is_directory_known;
+                step.may_be_skipped |= apply.stack.may_be_skipped;
+                step.may_have_other_inputs |= apply
+                    .plan_file
+                    .as_ref()
+                    .is_some_and(|file| file.contains(UNKNOWN));
+            }
+            applies.extend(steps);
+        }
+    }
+    applies
+}
+
+/// The value that names the environment of a job.
+pub(super) fn environment_name(job: &Expression) -> Option<&Expression> {
+    let environment = job.get("environment")?;
+    Some(environment.get("name").unwrap_or(environment))
+}
+
+/// The environments of all runs of a job.
+pub(super) fn job_environments(
+    workflow: &Expression,
+    job: &Expression,
+    source: &Source,
+) -> BTreeSet<JobEnvironment> {
+    let runs = matrix_runs(job, source).into_iter();
+    runs.map(|matrix| JobRun::new(workflow, job, source, &matrix).environment)
+        .collect()
+}
+
+/// Whether a step may write the plan file that another one applies.
+fn is_plan_of(plan: &StackCall, apply: &StackCall) -> bool {
+    plan.plan_file == apply.plan_file && plan.stack.directory == apply.stack.directory
+}
+
+/// One run of a job: for each combination of its matrix there is one.
+struct JobRun<'a> {
+    source: &'a Source,
+    matrix: &'a MatrixRun<'a>,
+    workflow: &'a Expression,
+    job: &'a Expression,
+    environment: JobEnvironment,
+    has_long_text: Cell<bool>,
+}
+
+impl<'a> JobRun<'a> {
+    fn new(
+        workflow: &'a Expression,
+        job: &'a Expression,
+        source: &'a Source,
+        matrix: &'a MatrixRun<'a>,
+    ) -> Self {
+        let mut run = Self {
+            source,
+            matrix,
+            workflow,
+            job,
+            environment: JobEnvironment::None,
+            has_long_text: Cell::new(false),
+        };
+        if let Some(name) = environment_name(job) {
+            let name = evaluate(name, source, &run.variables(None, &EarlierSteps::default()));
+            run.environment = match name.as_literal() {
+                Some(name) if name.is_empty() => JobEnvironment::None,
+                Some(name) => JobEnvironment::Named(name),
+                None => JobEnvironment::Unknown,
+            };
+        }
+        run
+    }
+
+    fn variables<'b>(
+        &'b self,
+        step: Option<&'b Expression>,
+        earlier_steps: &'b EarlierSteps,
+    ) -> EnvironmentVariables<'b> {
+        EnvironmentVariables {
+            source: self.source,
+            matrix: self.matrix,
+            earlier_steps,
+            step: step.and_then(|it| it.get("env")),
+            job: self.job.get("env"),
+            workflow: self.workflow.get("env"),
+            has_long_text: &self.has_long_text,
+        }
+    }
+
+    fn follow_steps(&self, scripts: &mut ScriptReader) -> JobCalls {
+        let mut calls = JobCalls {
+            generated_files: find_generated_files(self.source.slice(self.job.span)),
+            ..JobCalls::default()
+        };
+        let mut earlier = ScriptEffects::default();
+        let mut checkouts = Vec::new();
+        for step in self
+            .job
+            .get("steps")
+            .map(Expression::elements)
+            .unwrap_or_default()
+        {
+            checkouts.extend(
+                step.get("with")
+                    .and_then(|inputs| self.checkout(step, inputs)),
+            );
+            earlier.merge(&scripts.follow_action(step, self.source, &checkouts));
+            let Some(run) = step.get("run") else {
+                continue;
+            };
+            let variables = self.variables(Some(step), &earlier.variables);
+            let script = to_script(&evaluate(run, self.source, &variables));
+            let directory = self.working_directory(step, &variables);
+            let mut effects = scripts.follow_script(&script, directory, &checkouts);
+            // the expression is the path of `GITHUB_ENV`
+            effects.variables.may_set_any |= ENV_FILE.is_match(self.source.slice(run.span));
+            calls.generated_files.extend(&earlier.generated_files);
+            calls.generated_files.extend(&effects.generated_files);
+            for call in find_terraform_calls(&script) {
+                let directories = self
+                    .working_directory(step, &variables)
+                    .into_iter()
+                    .flat_map(|start| start.after_changes(&call.directory_changes))
+                    .filter_map(|directory| directory.enter(&call.directory));
+                for directory in directories.filter_map(|it| it.in_repository(&checkouts)) {
+                    self.add_call(&call, directory, step, &variables, &mut calls);
+                }
+            }
+            earlier.merge(&effects);
+        }
+        if self.has_long_text.get() {
+            scripts.exceeded_limits.insert(Limit::WorkflowText);
+        }
+        calls
+    }
+
+    /// Whether the step or its job has an [excluding condition](EXCLUDING_CONDITION).
+    fn may_skip(&self, step: &Expression) -> bool {
+        let mut conditions = [step, self.job].into_iter().filter_map(|it| it.get("if"));
+        conditions
+            .any(|condition| EXCLUDING_CONDITION.is_match(self.source.slice(condition.text_span())))
+    }
+
+    /// Adds a call of `plan` or `apply`, or notes the state that it selects.
+    fn add_call(
+        &self,
+        call: &TerraformCall,
+        directory: CommandDirectory,
+        step: &Expression,
+        variables: &EnvironmentVariables,
+        calls: &mut JobCalls,
+    ) {
+        let is_directory_known = call.directory_changes.is_empty() && !directory.may_be_below;
+        let may_be_skipped = self.may_skip(step);
+        let (options, plan_file, stack_calls) = match call.command.clone() {
+            TerraformCommand::SelectWorkspace(name) => {
+                let workspace = if is_directory_known && !may_be_skipped {
+                    SelectedWorkspace::from_name(name)
+                } else {
+                    SelectedWorkspace::Unknown
+                };
+                calls.workspaces.push((directory, workspace));
+                return;
+            }
+            TerraformCommand::Init(files) => {
+                let files = files
+                    .iter()
+                    .filter_map(|it| join(&directory.path, it))
+                    .collect();
+                calls.backend_files.insert(directory.path, files);
+                return;
+            }
+            TerraformCommand::Plan(options, file) => (options, Some(file), &mut calls.plans),
+            TerraformCommand::Apply(options, file) => (options, file, &mut calls.applies),
+        };
+        let selected = calls
+            .workspaces
+            .iter()
+            .rfind(|(other, _)| other.may_equal(&directory));
+        let workspace = match (variables.get("TF_WORKSPACE"), selected) {
+            (Some(variable), _) => SelectedWorkspace::from_name(to_script(&variable.text)),
+            (None, Some(_)) if directory.may_be_below => SelectedWorkspace::Unknown,
+            (None, Some((_, workspace))) => workspace.clone(),
+            (None, None) => SelectedWorkspace::Unselected,
+        };
+        let mut stack = StackApply {
+            backend_files: calls
+                .backend_files
+                .get(&directory.path)
+                .cloned()
+                .unwrap_or_default(),
+            directory: directory.path,
+            may_be_below: directory.may_be_below,
+            is_directory_known,
+            may_be_skipped,
+            workspace,
+            environment: self.environment.clone(),
+            inputs: BTreeMap::new(),
+            overridden: BTreeSet::new(),
+            variable_files: Vec::new(),
+            may_have_other_inputs: options.may_change_entries || options.may_export_any,
+            unknown_sources: calls.generated_files.clone(),
+        };
+        add_inputs(&mut stack, options, variables);
+        let plan_file = plan_file.map(|file| file.trim_start_matches("./").to_owned());
+        stack_calls.push(StackCall { stack, plan_file });
+    }
+
+    /// The directory in which a step runs. `None` if it is outside of the repository.
+    fn working_directory(
+        &self,
+        step: &Expression,
+        variables: &EnvironmentVariables,
+    ) -> Option<CommandDirectory> {
+        let of_defaults =
+            |parent: &'a Expression| parent.get("defaults")?.get("run")?.get("working-directory");
+        let directory = step
+            .get("working-directory")
+            .or_else(|| of_defaults(self.job))
+            .or_else(|| of_defaults(self.workflow));
+        let path = directory.map(|path| to_script(&evaluate(path, self.source, variables)));
+        CommandDirectory::default().enter(&path.unwrap_or_default())
+    }
+
+    /// The checkout of a step, unless it puts this repository into the usual directory.
+    fn checkout(&self, step: &Expression, inputs: &Expression) -> Option<StepCheckout> {
+        let action = step.get("uses")?.literal()?.0;
+        if !action.starts_with("actions/checkout@") {
+            return None;
+        }
+        let path = inputs.get("path");
+        inputs.get("repository").or(path)?;
+        let path = path.and_then(|path| evaluate(path, self.source, &()).as_literal());
+        Some(StepCheckout {
+            is_own: path.is_some() && inputs.get("repository").or(inputs.get("ref")).is_none(),
+            path: join(Path::new(""), &path.unwrap_or_default())?,
+        })
+    }
+}
+
+impl SelectedWorkspace {
+    fn from_name(name: String) -> Self {
+        if name.contains(UNKNOWN) {
+            SelectedWorkspace::Unknown
+        } else {
+            SelectedWorkspace::Named(name)
+        }
+    }
+}
+
+/// Adds the values of `TF_VAR_NAME`, and what overrides them.
+fn add_inputs(stack: &mut StackApply, options: InputOptions, variables: &EnvironmentVariables) {
+    if options.may_export_any || variables.earlier_steps.may_set_any {
+        stack.unknown_sources.insert(UnknownSource::Environment);
+    }
+    let mut has_unknown_options = options.may_set_any;
+    for name in variables.names() {
+        if OPTION_VARIABLES.contains(&name) {
+            let options = variables
+                .get(name)
+                .and_then(|value| value.text.as_literal());
+            has_unknown_options |= options.is_none_or(|it| it.contains("-var"));
+        }
+        if let (Some(input), Some(variable)) = (name.strip_prefix("TF_VAR_"), variables.get(name)) {
+            stack.inputs.insert(input.into(), variable);
+        }
+    }
+    if has_unknown_options {
+        stack.unknown_sources.insert(UnknownSource::Options);
+    }
+    stack.overridden = options.variables;
+    for file in options.variable_files {
+        match join(&stack.directory, &file) {
+            Some(path) if !stack.may_be_below => stack.variable_files.push(path),
+            // a stack already expects that any file below its directory may be passed
+            Some(_) if !file.contains("..") => {}
+            _ => _ = stack.unknown_sources.insert(UnknownSource::VariableFile),
+        }
+    }
+}
+
+/// The text with [`UNKNOWN`] for each expression that is not known.
+fn to_script(text: &WorkflowText) -> String {
+    let mut script = String::new();
+    for part in &text.parts {
+        match part {
+            TextPart::Literal(text) => script.push_str(text),
+            TextPart::Variable(_) | TextPart::Unknown => script.push(UNKNOWN),
+        }
+    }
+    script
+}

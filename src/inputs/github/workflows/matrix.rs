@@ -1,0 +1,139 @@
+//! Expands the matrix of a job.
+//!
+//! See <https://docs.github.com/en/actions/how-tos/write-workflows/choose-what-workflows-do/run-job-variations>.
+
+use crate::base::limits::Limit;
+use crate::base::text::Source;
+use crate::language::syntax::Expression;
+
+use super::text::{WorkflowText, evaluate};
+
+const MAX_RUNS: usize = Limit::MatrixRuns.maximum();
+
+/// The values of `matrix` in one run of a job. Names that it lacks are unknown.
+#[derive(Clone, Default, Debug)]
+pub(super) struct MatrixRun<'a> {
+    values: Vec<(&'a str, &'a Expression)>,
+    /// How many of the values are from the lists of the matrix. The others are from `include`.
+    original_count: usize,
+}
+
+impl<'a> MatrixRun<'a> {
+    /// The value of `matrix.NAME.NAME`.
+    pub(super) fn resolve(&self, names: &[&str], source: &Source) -> Option<WorkflowText> {
+        let (first, rest) = names.split_first()?;
+        let value = self.get(first)?;
+        let value = rest.iter().try_fold(value, |value, name| value.get(name))?;
+        Some(evaluate(value, source, &()))
+    }
+
+    fn get(&self, name: &str) -> Option<&'a Expression> {
+        let mut values = self.values.iter();
+        let (_, value) = values.find(|(known, _)| known.eq_ignore_ascii_case(name))?;
+        Some(value)
+    }
+
+    /// Whether the run has all values of an entry of `exclude`. `None` if that is not known.
+    fn matches(&self, excluded: &Expression, source: &Source) -> Option<bool> {
+        for entry in excluded.entries() {
+            if !is_equal(self.get(entry.key.literal()?.0)?, &entry.value, source)? {
+                return Some(false);
+            }
+        }
+        Some(true)
+    }
+
+    /// Adds the values of an entry of `include`. Returns `false` if they contradict the lists of the
+    /// matrix, so that the entry is a run of its own.
+    fn include(&mut self, included: &'a Expression, source: &Source) -> Option<bool> {
+        for entry in included.entries() {
+            let name = entry.key.literal()?.0;
+            let mut original = self.values[..self.original_count].iter();
+            if let Some((_, own)) = original.find(|(known, _)| *known == name)
+                && !is_equal(own, &entry.value, source)?
+            {
+                return Some(false);
+            }
+        }
+        for entry in included.entries() {
+            let name = entry.key.literal()?.0;
+            match self.values.iter_mut().find(|(known, _)| *known == name) {
+                Some(value) => value.1 = &entry.value,
+                None => self.values.push((name, &entry.value)),
+            }
+        }
+        Some(true)
+    }
+}
+
+/// The runs of a job. If the matrix is not literal, it is one run without known values.
+pub(super) fn matrix_runs<'a>(job: &'a Expression, source: &Source) -> Vec<MatrixRun<'a>> {
+    let matrix = job.get("strategy").and_then(|it| it.get("matrix"));
+    let runs = matrix.and_then(|matrix| expand(matrix, source));
+    runs.unwrap_or_else(|| vec![MatrixRun::default()])
+}
+
+fn expand<'a>(matrix: &'a Expression, source: &Source) -> Option<Vec<MatrixRun<'a>>> {
+    let mut runs = vec![MatrixRun::default()];
+    for entry in matrix.entries() {
+        let name = entry.key.literal()?.0;
+        if matches!(name, "include" | "exclude") {
+            continue;
+        }
+        let values = entry.value.elements();
+        if values.is_empty() || runs.len() * values.len() > MAX_RUNS {
+            return None;
+        }
+        let with_value = |run: &MatrixRun<'a>, value: &'a Expression| {
+            let mut run = run.clone();
+            run.values.push((name, value));
+            run.original_count += 1;
+            run
+        };
+        runs = runs
+            .iter()
+            .flat_map(|run| values.iter().map(move |value| with_value(run, value)))
+            .collect();
+    }
+    if let Some(excluded) = matrix.get("exclude") {
+        for excluded in list(excluded)? {
+            let is_excluded: Option<Vec<bool>> = runs
+                .iter()
+                .map(|run| run.matches(excluded, source))
+                .collect();
+            let mut is_excluded = is_excluded?.into_iter();
+            runs.retain(|_| !is_excluded.next().unwrap_or_default());
+        }
+    }
+    let has_lists = runs.first().is_some_and(|run| run.original_count > 0);
+    if !has_lists {
+        runs.clear();
+    }
+    let original_runs = runs.len();
+    if let Some(included) = matrix.get("include") {
+        for included in list(included)? {
+            let mut is_added = false;
+            for run in &mut runs[..original_runs] {
+                is_added |= run.include(included, source)?;
+            }
+            if !is_added {
+                let mut run = MatrixRun::default();
+                run.include(included, source)?;
+                runs.push(run);
+            }
+        }
+    }
+    (!runs.is_empty() && runs.len() <= MAX_RUNS).then_some(runs)
+}
+
+/// The elements of a literal list.
+fn list(value: &Expression) -> Option<&[Expression]> {
+    let elements = value.elements();
+    (!elements.is_empty()).then_some(elements)
+}
+
+/// Compares two values of a matrix. `None` unless both are literal texts.
+fn is_equal(a: &Expression, b: &Expression, source: &Source) -> Option<bool> {
+    let [a, b] = [a, b].map(|value| evaluate(value, source, &()).as_literal());
+    Some(a? == b?)
+}

@@ -1,0 +1,207 @@
+//! How much of a stack is known: its files, its inputs and its state.
+
+use crate::inputs::config::{BackendConfig, MissingFiles, Module};
+use crate::inputs::settings::Settings;
+
+use crate::inputs::project::{DEFAULT_WORKSPACE, InputVariables, StackDefinition, StateAddress};
+
+/// How much of a stack is known. No finding may depend on a part that is missing.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Completeness {
+    /// Whether all blocks of the root module are known.
+    pub(crate) files: Coverage<MissingFiles>,
+    /// Whether the stack is applied with the known values, and otherwise with the defaults.
+    pub(crate) inputs: Coverage<InputsGap>,
+    /// Whether the recorded rows are all rows of the real state.
+    pub(crate) state: Coverage<StateGap>,
+}
+
+/// How much of one part of a stack is known.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) enum Coverage<Reason> {
+    Complete,
+    Partial(Reason),
+}
+
+/// Why variables may get values that are not known here. The first reason that applies counts.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) enum InputsGap {
+    /// It has no state, backend or provider, so other repositories may call it as a module. Or it
+    /// is a unit without a state that Terragrunt skips.
+    MayBeModule,
+    /// The pipeline passes other values for each backend file, and `var_files` does not name them.
+    MissingVarFiles,
+    /// It is one of several environments of a directory, `DIRECTORY@NAME`.
+    Environment,
+    /// A pipeline completes the backend, or a service runs the stack. They usually
+    /// set variables too.
+    ConfiguredElsewhere,
+    /// The command may get a `.tfvars` file from another directory, or unknown options of a workflow.
+    CommandLine,
+}
+
+/// Why the real state may have more rows than were read. The first reason that applies counts.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) enum StateGap {
+    /// The state is remote, and there is no copy of it.
+    NotFetched,
+    /// It has neither a readable state nor a remote backend, like an example or a test.
+    NoLocalState,
+    /// Another version of the state cannot be read.
+    Unreadable,
+    /// The copy of a remote state can be outdated.
+    RemoteCopy,
+    /// A missing file may have a remote backend.
+    UnknownBackend,
+}
+
+impl Completeness {
+    pub(crate) fn new(
+        stack: &StackDefinition,
+        module: Option<&Module>,
+        backend: Option<&BackendConfig>,
+        variables: &InputVariables,
+        settings: &Settings,
+    ) -> Self {
+        let files = Coverage::from(module.and_then(|it| it.missing_files));
+        let inputs = module.and_then(|module| {
+            find_missing_inputs(stack, module, backend)
+                .filter(|_| !is_confirmed_by_settings(stack, settings))
+                .or_else(|| find_overriding_inputs(stack, module, backend, variables))
+        });
+        Self {
+            files,
+            inputs: inputs.into(),
+            state: find_state_gap(stack, backend, files).into(),
+        }
+    }
+
+    /// Whether the configuration is applied as it is, without a caller that gives it values.
+    pub(crate) fn is_root_module(self) -> bool {
+        !matches!(
+            self.inputs,
+            Coverage::Partial(InputsGap::MayBeModule | InputsGap::MissingVarFiles)
+        )
+    }
+
+    /// Whether the stack certainly creates real objects. A `provider` block is no proof, because
+    /// examples and tests have one too.
+    pub(crate) fn is_deployed(self) -> bool {
+        self.state != Coverage::Partial(StateGap::NoLocalState)
+    }
+}
+
+impl<Reason> Coverage<Reason> {
+    pub(crate) fn is_partial(&self) -> bool {
+        matches!(self, Self::Partial(_))
+    }
+}
+
+impl<Reason> From<Option<Reason>> for Coverage<Reason> {
+    fn from(gap: Option<Reason>) -> Self {
+        gap.map_or(Self::Complete, Self::Partial)
+    }
+}
+
+fn find_missing_inputs(
+    stack: &StackDefinition,
+    module: &Module,
+    backend: Option<&BackendConfig>,
+) -> Option<InputsGap> {
+    let may_be_module = match &stack.unit {
+        Some(unit) => unit.is_excluded,
+        None => backend.is_none() && !module.configures_provider(),
+    };
+    if stack.state.is_none() && may_be_module {
+        return Some(InputsGap::MayBeModule);
+    }
+    let needs_var_files = stack.origin.is_backend_file() && !module.variables.is_empty();
+    (needs_var_files && stack.var_files.is_none()).then_some(InputsGap::MissingVarFiles)
+}
+
+/// Whether a `stack` block confirms that the stack is applied. A block that only lists backend
+/// files does not give their values.
+fn is_confirmed_by_settings(stack: &StackDefinition, settings: &Settings) -> bool {
+    let block = stack.origin.find_block(&settings.stack);
+    block.is_some_and(|block| !stack.origin.is_backend_file() || *block.label == *stack.name)
+}
+
+fn find_overriding_inputs(
+    stack: &StackDefinition,
+    module: &Module,
+    backend: Option<&BackendConfig>,
+    variables: &InputVariables,
+) -> Option<InputsGap> {
+    if stack.origin.suffix().is_some() {
+        Some(InputsGap::Environment)
+    } else if stack.state.is_some() {
+        // The recorded rows are better evidence. The planner compares them with the defaults.
+        None
+    } else if backend.is_some_and(|it| is_configured_elsewhere(stack, it))
+        // `var_files` can lack a file that git ignores.
+        || !stack.backend_files.is_empty() && variables.unset_names(module).next().is_some()
+    {
+        Some(InputsGap::ConfiguredElsewhere)
+    } else {
+        variables
+            .has_overridable_values()
+            .then_some(InputsGap::CommandLine)
+    }
+}
+
+fn is_configured_elsewhere(stack: &StackDefinition, backend: &BackendConfig) -> bool {
+    backend.is_cloud()
+        || !stack.backend_files.is_empty() && stack.var_files.is_none()
+        || stack.unit.is_none()
+            && StateAddress::new(backend, DEFAULT_WORKSPACE, &stack.directory).is_none()
+}
+
+fn find_state_gap(
+    stack: &StackDefinition,
+    backend: Option<&BackendConfig>,
+    files: Coverage<MissingFiles>,
+) -> Option<StateGap> {
+    let is_remote = backend.is_some_and(|it| !it.is_local());
+    match stack.state {
+        None if is_remote => Some(StateGap::NotFetched),
+        None => Some(StateGap::NoLocalState),
+        Some(_) if !stack.unreadable.is_empty() => Some(StateGap::Unreadable),
+        Some(_) if is_remote => Some(StateGap::RemoteCopy),
+        Some(_) => files.is_partial().then_some(StateGap::UnknownBackend),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::Fixture;
+
+    #[test]
+    fn each_gap_has_its_reason() {
+        let state = "#- a/terraform.tfstate\naws_vpc.v id=x\n";
+        let partial = "terraform {\n  backend \"gcs\" {}\n}\n";
+        let remote = "terraform {\n  backend \"gcs\" { bucket = \"b\" }\n}\n";
+        let workspace = "#- a/terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v id=x\n";
+        #[rustfmt::skip]
+        let cases = [
+            (state, "", "Complete Complete Complete"),
+            ("", "", "Complete Partial(MayBeModule) Partial(NoLocalState)"),
+            ("", "#- gantrycd.hcl\nstack \"a\" {}\n", "Complete Complete Partial(NoLocalState)"),
+            (workspace, "", "Complete Partial(Environment) Complete"),
+            (remote, "", "Complete Complete Partial(NotFetched)"),
+            (remote, state, "Complete Complete Partial(RemoteCopy)"),
+            (remote, "#- x.tfvars\nv = 1\n", "Complete Partial(CommandLine) Partial(NotFetched)"),
+            (partial, "", "Complete Partial(ConfiguredElsewhere) Partial(NotFetched)"),
+            (partial, "#- a/x.tfbackend\n", "Complete Partial(MissingVarFiles) Partial(NotFetched)"),
+            (state, "#- a/errored.tfstate\n{\n", "Complete Complete Partial(Unreadable)"),
+            (state, "#- a/terragrunt.hcl\nterraform { source = \"x\" }\n", "Partial(Terragrunt) Complete Partial(UnknownBackend)"),
+            (state, "#- a/x.tf.json\n{\n", "Partial(Unreadable) Complete Partial(UnknownBackend)"),
+        ];
+        for (first, second, expected) in cases {
+            let main = "#- a/main.tf\nvariable \"v\" {}\nresource \"aws_vpc\" \"v\" {}\n";
+            let snapshot = Fixture::new(&format!("{main}{first}{second}")).snapshot();
+            let found = snapshot.stacks[0].completeness;
+            let found = format!("{:?} {:?} {:?}", found.files, found.inputs, found.state);
+            assert_eq!(found, expected, "{first}{second}");
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! Evaluates the `source` and `version` of module calls with the variables of one stack.
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+
+use crate::inputs::config::{Module, StaticScope};
+use crate::inputs::settings::Tool;
+
+use super::module_sources::SourcePattern;
+use super::stack_trees::build_tree;
+use crate::inputs::project::{InputVariables, ModuleNode, StackInput, Workspace};
+
+/// The module that a call asks for.
+#[derive(Default)]
+pub(super) struct ModuleRequest {
+    /// `None` if it is missing or unknown.
+    pub(crate) source: Option<ArcStr>,
+    pub(crate) version: Option<ArcStr>,
+    /// Whether `source` or `version` depends on a value that is not known.
+    pub(crate) is_unknown: bool,
+    /// Whether the source depends on a default that this stack may not use.
+    pub(super) is_guess: bool,
+    /// The directories that the source may name with other values.
+    pub(super) alternatives: Option<SourcePattern>,
+}
+
+impl ModuleRequest {
+    pub(crate) fn literal(caller: &Module, name: &str) -> Self {
+        Self {
+            source: caller.call_source(name).cloned(),
+            version: caller.call_version(name).cloned(),
+            ..Self::default()
+        }
+    }
+}
+
+/// Evaluates the computed calls of one stack.
+pub(crate) struct CallEvaluator<'a> {
+    stack: &'a StackInput,
+    without_defaults: InputVariables,
+}
+
+impl CallEvaluator<'_> {
+    /// The request of the call `name`. `path` leads from the root module to the caller.
+    pub(crate) fn evaluate(&self, path: &[&ModuleNode], name: &str) -> Option<ModuleRequest> {
+        let caller = &path.last()?.module;
+        let call = caller.calls.get(name)?;
+        let with_defaults = |name: &str| self.stack.input_variables.input(name);
+        let without_defaults = |name: &str| self.without_defaults.input(name);
+        let scope = enter(StaticScope::new(&path[0].module, &with_defaults), path);
+        let certain = enter(StaticScope::new(&path[0].module, &without_defaults), path);
+
+        let [source, version] =
+            ["source", "version"].map(|it| Some(ArcStr::from(&*scope.text(call, it)?)));
+        let is_certain = certain.text(call, "source").is_some();
+        let ends = certain.source_ends(call).filter(|_| !is_certain);
+        Some(ModuleRequest {
+            is_unknown: source.is_none()
+                || version.is_none() && call.attribute("version").is_some(),
+            is_guess: !is_certain && self.may_override_defaults(path, name),
+            alternatives: ends.and_then(|ends| SourcePattern::new(caller, &ends)),
+            source,
+            version,
+        })
+    }
+
+    /// Whether the stack seems to get other values, or has recorded rows in the called module. A
+    /// default does not show which module made these rows.
+    fn may_override_defaults(&self, path: &[&ModuleNode], name: &str) -> bool {
+        let calls = || path[1..].iter().map(|node| &*node.name).chain([name]);
+        let mut modules = self.stack.records().map(|it| it.row.address.module.steps());
+        self.stack.completeness.inputs.is_partial()
+            || modules.any(|steps| steps.iter().map(|it| &*it.0).take(path.len()).eq(calls()))
+    }
+}
+
+/// The scope of the last node of a path, from the scope of the first.
+fn enter<'a>(root: StaticScope<'a>, path: &[&'a ModuleNode]) -> StaticScope<'a> {
+    let calls = path
+        .iter()
+        .filter_map(|node| Some((&node.caller.as_ref()?.1, &node.module)));
+    calls.fold(root, |scope, (call, module)| scope.enter(call, module))
+}
+
+impl StackInput {
+    /// Gives the stack its own tree if the variables can decide which modules it calls.
+    pub(crate) fn with_computed_calls(
+        mut self,
+        workspace: &Workspace,
+        modules: &HashMap<Arc<Path>, Arc<Module>>,
+    ) -> Self {
+        let tree = self.tree.as_ref().filter(|it| it.has_computed_calls);
+        let Some(root) = tree.map(|it| &it.nodes()[0].module) else {
+            return self;
+        };
+        let evaluator = CallEvaluator {
+            stack: &self,
+            without_defaults: self.input_variables.without_defaults(root),
+        };
+        let tool = self.read_tool().map_or(Tool::Tofu, |it| it.tool);
+        self.tree = build_tree(workspace, modules, &self, tool, Some(&evaluator));
+        self
+    }
+}

@@ -1,0 +1,383 @@
+//! Finds the stacks of a workspace, and the state of each.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use rayon::prelude::*;
+
+use crate::inputs::config::Module;
+use crate::inputs::github::inputs::SiblingStacks;
+
+use super::module_sources::{local_directories, source_patterns};
+use super::root_modules::RootModules;
+use crate::inputs::project::loading::layout::BackendFiles;
+use crate::inputs::project::loading::paths::{is_editable, normalize, relative};
+use crate::inputs::project::states::external;
+use crate::inputs::project::states::given_plans::{add_planned_workspaces, attach_plans};
+use crate::inputs::project::states::published_states::attach_published_states;
+use crate::inputs::project::states::same_state::remove_copies;
+use crate::inputs::project::states::state_files::{
+    DirectoryStates, default_state, states_by_directory, to_stack_state,
+};
+use crate::inputs::project::{
+    StackDefinition, StackId, StackOrigin, StackState, UnreadableState, Workspace,
+};
+
+/// A possible stack. It may still get another state, or turn out to be a copy.
+pub(crate) struct FoundStack<'a> {
+    pub(crate) origin: StackOrigin,
+    pub(crate) name: Box<str>,
+    pub(crate) directory: Arc<Path>,
+    pub(crate) module: Option<&'a Module>,
+    pub(crate) state: Option<StackState>,
+    unreadable: Vec<UnreadableState>,
+}
+
+impl<'a> FoundStack<'a> {
+    pub(crate) fn new(
+        origin: StackOrigin,
+        directory: &Arc<Path>,
+        module: Option<&'a Module>,
+        (state, unreadable): (Option<StackState>, Vec<UnreadableState>),
+    ) -> Self {
+        Self {
+            name: origin.to_string().into(),
+            origin,
+            directory: directory.clone(),
+            module,
+            state,
+            unreadable,
+        }
+    }
+
+    /// Whether it has a state, readable or not.
+    pub(crate) fn has_state_file(&self) -> bool {
+        self.state.is_some() || !self.unreadable.is_empty()
+    }
+
+    /// `in_directory` is `None` for a stack without configuration.
+    fn define(
+        self,
+        workspace: &Workspace,
+        id: StackId,
+        in_directory: Option<&DirectoryStacks>,
+    ) -> StackDefinition {
+        let (origin, mut unreadable) = (self.origin, self.unreadable);
+        unreadable.extend(self.state.as_ref().and_then(StackState::malformed_part));
+        StackDefinition {
+            id,
+            name: self.name,
+            workspace: origin.workspace().into(),
+            root_module: self.module.map(|module| module.directory.clone()),
+            unit: self.module.and(workspace.unit(&self.directory)).cloned(),
+            backend_files: in_directory
+                .map(|it| it.backend_files.for_stack(&origin))
+                .unwrap_or_default(),
+            var_files: in_directory
+                .and_then(|_| workspace.layout.var_files(&origin, &self.directory)),
+            siblings: in_directory.map_or(SiblingStacks::None, |it| it.siblings(&origin)),
+            origin,
+            directory: self.directory,
+            state: self.state,
+            unreadable,
+            plan: None,
+            published: None,
+        }
+    }
+}
+
+/// The facts that the stacks with configuration in one directory share.
+struct DirectoryStacks {
+    backend_files: BackendFiles,
+    /// The Terraform workspace of each stack.
+    workspaces: Vec<Box<str>>,
+}
+
+impl DirectoryStacks {
+    fn siblings(&self, origin: &StackOrigin) -> SiblingStacks {
+        let same = self
+            .workspaces
+            .iter()
+            .filter(|name| ***name == *origin.workspace());
+        match (self.workspaces.len(), same.count()) {
+            (1, _) => SiblingStacks::None,
+            (_, 1) => SiblingStacks::OtherWorkspaces,
+            _ => SiblingStacks::SameWorkspace,
+        }
+    }
+}
+
+/// All stacks of a workspace, sorted by name.
+pub(crate) fn discover(
+    workspace: &Workspace,
+    modules: &HashMap<Arc<Path>, Arc<Module>>,
+) -> Vec<StackDefinition> {
+    let mut states = states_by_directory(workspace, modules);
+    let root_modules = RootModules::new(workspace, modules);
+    let mut directories: BTreeSet<Arc<Path>> = states.keys().cloned().collect();
+    directories.extend(modules.keys().filter(|it| is_editable(it)).cloned());
+    directories.extend(workspace.all_units().map(|unit| unit.directory.clone()));
+
+    let mut stacks = Vec::new();
+    let mut errored = Vec::new();
+    for directory in directories {
+        let mut states = states.remove(&directory).unwrap_or_default();
+        let module = find_root_module(workspace, modules, &directory);
+        let is_root = workspace.unit(&directory).is_some()
+            || module.is_some_and(|it| root_modules.contains(it));
+        let is_module = !is_root && module.is_none_or(|it| root_modules.is_called(it));
+        // `show -json` beside a called module belongs to one of its callers.
+        if is_module && states.main.is_none() {
+            states.show_json.clear();
+        }
+        stacks.extend(find_in_directory(
+            workspace, &directory, module, is_root, &states,
+        ));
+        errored.extend(states.errored.map(|(path, file)| {
+            let origin = StackOrigin::Directory(relative(&workspace.root, &directory));
+            let (state, _) = to_stack_state(path, file);
+            FoundStack::new(origin, &directory, module, (state, Vec::new()))
+        }));
+    }
+    attach_inventories(workspace, modules, &mut stacks);
+    for candidate in errored {
+        attach_errored_state(candidate, &mut stacks);
+    }
+    stacks.extend(external::find_external_stacks(workspace));
+    remove_copies(&mut stacks);
+    external::use_inventory_names(&mut stacks);
+    add_planned_workspaces(workspace, &mut stacks);
+    let mut stacks = define_stacks(workspace, stacks);
+    attach_published_states(workspace, &mut stacks);
+    attach_plans(workspace, &mut stacks);
+    stacks
+}
+
+/// The stacks of one directory: its own, and one for each backend file, Terraform workspace and
+/// other state file.
+fn find_in_directory<'a>(
+    workspace: &Workspace,
+    directory: &Arc<Path>,
+    module: Option<&'a Module>,
+    is_root: bool,
+    states: &DirectoryStates,
+) -> Vec<FoundStack<'a>> {
+    let base = relative(&workspace.root, directory);
+    let backend_files = module.map(|it| BackendFiles::new(workspace, directory, it).by_name);
+    let backend_files = backend_files.unwrap_or_default();
+    let origin = StackOrigin::Directory(base.clone());
+    let mut stacks = vec![FoundStack::new(
+        origin,
+        directory,
+        module,
+        default_state(states),
+    )];
+    for name in backend_files.keys() {
+        let origin = StackOrigin::BackendFile {
+            directory: base.clone(),
+            name: name.as_str().into(),
+        };
+        stacks.push(FoundStack::new(
+            origin,
+            directory,
+            module,
+            Default::default(),
+        ));
+    }
+    for (name, (path, file)) in &states.workspaces {
+        // A state with the name of a backend file is left from a `local` backend.
+        if !backend_files.contains_key(&**name) {
+            let origin = StackOrigin::Workspace {
+                directory: base.clone(),
+                name: name.clone(),
+            };
+            stacks.push(FoundStack::new(
+                origin,
+                directory,
+                module,
+                to_stack_state(path, file),
+            ));
+        }
+    }
+    let is_only_stack = is_root && stacks.len() == 1;
+    stacks.retain(|it| is_only_stack || it.has_state_file() || it.origin.is_backend_file());
+    let named = states.named.iter().map(|(name, (path, file))| {
+        let origin = StackOrigin::StateOnly(relative(&workspace.root, &name.with_extension("")));
+        FoundStack::new(origin, directory, None, to_stack_state(path, file))
+    });
+    stacks.extend(named.filter(FoundStack::has_state_file));
+    // An inventory may later replace the state that these files are copies of.
+    remove_copies(&mut stacks);
+    stacks
+}
+
+/// Gives each stack its id, and the files that the user passes to it.
+fn define_stacks(workspace: &Workspace, mut stacks: Vec<FoundStack>) -> Vec<StackDefinition> {
+    let mut by_directory = HashMap::new();
+    for stack in &stacks {
+        let Some(module) = stack.module else { continue };
+        let entry = by_directory.entry(stack.directory.clone());
+        let in_directory = entry.or_insert_with(|| DirectoryStacks {
+            backend_files: BackendFiles::new(workspace, &stack.directory, module),
+            workspaces: Vec::new(),
+        });
+        in_directory
+            .workspaces
+            .push(stack.origin.workspace().into());
+    }
+    stacks.sort_by(|a, b| a.name.cmp(&b.name));
+    let mut definitions: Vec<StackDefinition> = Vec::new();
+    for stack in stacks {
+        let id = match definitions.last() {
+            Some(previous) if previous.name == stack.name => previous.id.next_namesake(),
+            _ => StackId::new(&stack.name),
+        };
+        let in_directory = stack.module.and(by_directory.get(&stack.directory));
+        definitions.push(stack.define(workspace, id, in_directory));
+    }
+    definitions
+}
+
+/// The directories that modules of this workspace call, or may call through a computed source.
+pub(crate) fn called_directories(modules: &HashMap<Arc<Path>, Arc<Module>>) -> HashSet<PathBuf> {
+    let calls = modules.par_iter();
+    let calls = calls.flat_map_iter(|(_, module)| local_directories(module).into_values());
+    let mut called: HashSet<_> = calls.collect();
+    let patterns = modules.values().flat_map(|module| source_patterns(module));
+    let patterns: Vec<_> = patterns.filter(|it| it.is_selective()).collect();
+    // A computed source can also match root modules, which usually configure a provider.
+    let possible = modules.values().filter(|module| {
+        patterns.iter().any(|it| it.matches(&module.directory))
+            && !module.configures_provider()
+            && module.computed_sources().is_empty()
+    });
+    called.extend(possible.map(|module| module.directory.to_path_buf()));
+    called
+}
+
+/// The root module of the stacks in a directory. That of a Terragrunt unit can have other files.
+fn find_root_module<'a>(
+    workspace: &'a Workspace,
+    modules: &'a HashMap<Arc<Path>, Arc<Module>>,
+    directory: &Path,
+) -> Option<&'a Module> {
+    let of_unit = workspace.unit(directory).map(|unit| &unit.module);
+    of_unit.or_else(|| modules.get(directory)).map(Arc::as_ref)
+}
+
+/// Attaches an `errored.tfstate`. Terraform writes it beside the configuration, for every workspace
+/// and backend, so it replaces an older state of the same lineage. If no stack has this lineage, it
+/// becomes the state of the default stack, unless that already has one.
+fn attach_errored_state<'a>(default: FoundStack<'a>, stacks: &mut Vec<FoundStack<'a>>) {
+    let Some(errored) = default.state.clone() else {
+        return;
+    };
+    let same_lineage = stacks
+        .iter_mut()
+        .filter(|stack| stack.origin.directory() == default.origin.directory())
+        .filter_map(|stack| stack.state.as_mut())
+        .find(|state| state.file.lineage == errored.file.lineage);
+    if let Some(state) = same_lineage {
+        if state.file.serial < errored.file.serial {
+            *state = errored;
+        }
+        return;
+    }
+    let Some(stack) = stacks.iter_mut().find(|it| it.origin == default.origin) else {
+        return stacks.push(default);
+    };
+    match &stack.state {
+        None => stack.state = Some(errored),
+        // A state without a lineage may belong to another stack.
+        Some(main) if main.file.lineage.is_none() => {}
+        Some(_) => stack.unreadable.push(UnreadableState {
+            path: errored.path,
+            problem: "it has another lineage than the stack's state".into(),
+            modified: errored.modified,
+            is_partly_read: false,
+        }),
+    }
+}
+
+/// Attaches each cached inventory to the stack that it names, or creates that stack.
+fn attach_inventories<'a>(
+    workspace: &'a Workspace,
+    modules: &'a HashMap<Arc<Path>, Arc<Module>>,
+    stacks: &mut Vec<FoundStack<'a>>,
+) {
+    if workspace.listing.inventories.is_empty() {
+        return;
+    }
+    // Of several stacks with one name, the first gets the inventory.
+    let names = stacks
+        .iter()
+        .map(|stack| stack.name.clone())
+        .enumerate()
+        .rev();
+    let mut positions: HashMap<_, _> = names.map(|(position, name)| (name, position)).collect();
+    for path in &workspace.listing.inventories {
+        let Some((path, file)) = workspace.states.get_key_value(&**path) else {
+            continue;
+        };
+        let (state, mut unreadable) = to_stack_state(path, file);
+        // Terraform leaves empty states, but an inventory always has content.
+        if state.is_none() && unreadable.is_empty() {
+            unreadable.push(UnreadableState {
+                path: path.clone(),
+                problem: "the file is empty: get the state again".into(),
+                modified: file.modified(),
+                is_partly_read: false,
+            });
+        }
+        let name = state.as_ref().and_then(|it| it.file.name.clone());
+        let name = name.unwrap_or_else(|| {
+            let cache = workspace
+                .root
+                .join(crate::inputs::project::INVENTORY_DIRECTORY);
+            relative(&cache, &path.with_extension(""))
+        });
+        if let Some(stack) = positions.get(&name).map(|position| &mut stacks[*position]) {
+            stack.unreadable.extend(unreadable);
+            let backend = match workspace.unit(&stack.directory) {
+                Some(unit) => unit.backend.as_ref(),
+                None => stack.module.and_then(|it| Some(&it.backend()?.config)),
+            };
+            let is_local = backend.is_none_or(|it| it.is_local()) && stack.module.is_some();
+            // A new local state replaces whatever was cached before.
+            let is_current = |cached: &StackState| {
+                let Some(own) = &stack.state else {
+                    return true;
+                };
+                if own.file.lineage == cached.file.lineage {
+                    own.file.serial <= cached.file.serial
+                } else {
+                    !is_local || own.file.lineage.is_none()
+                }
+            };
+            if let Some(cached) = state.filter(is_current) {
+                stack.unreadable.retain(|it| !it.is_superseded_by(&cached));
+                stack.state = Some(cached);
+            }
+            continue;
+        }
+        let root = &workspace.root;
+        let root_module = |directory: &Path| find_root_module(workspace, modules, directory);
+        let origin = StackOrigin::parse(&name, |it| root_module(&root.join(it)).is_some());
+        let directory: Arc<Path> =
+            normalize(&root.join(origin.directory().unwrap_or(&name))).into();
+        if !workspace.layout.is_excluded(root, &directory) {
+            let module = root_module(&directory);
+            positions.insert(name, stacks.len());
+            stacks.push(FoundStack::new(
+                origin,
+                &directory,
+                module,
+                (state, unreadable),
+            ));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

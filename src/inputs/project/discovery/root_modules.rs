@@ -1,0 +1,141 @@
+//! Decides which directories without a state are root modules, and so are stacks.
+
+use std::collections::{HashMap, HashSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::inputs::config::{MissingFiles, Module};
+
+use super::discover::called_directories;
+use super::module_sources::local_directories;
+use crate::inputs::project::Workspace;
+use crate::inputs::project::loading::paths::{is_editable, relative};
+
+/// The facts about one module that decide whether it is a root module.
+#[derive(PartialEq)]
+pub(crate) struct RootEvidence {
+    has_backend: bool,
+    has_provider: bool,
+    configures_provider: bool,
+    /// Whether it has a `resource`, `data` or `module` block, or one such as `import`. A folder of
+    /// shared files has none.
+    pub(crate) has_resources: bool,
+    /// An encrypted file may have the backend.
+    has_missing_files: bool,
+}
+
+impl RootEvidence {
+    pub(crate) fn new(module: &Module) -> Self {
+        Self {
+            has_backend: module.backend().is_some(),
+            has_provider: !module.providers().is_empty(),
+            configures_provider: module.configures_provider(),
+            has_resources: !module.resources().is_empty()
+                || !module.calls.is_empty()
+                || !module.refactorings.is_empty(),
+            has_missing_files: module.missing_files == Some(MissingFiles::Unreadable),
+        }
+    }
+}
+
+/// The facts about all modules that decide which of them are root modules.
+pub(super) struct RootModules<'a> {
+    workspace: &'a Workspace,
+    called: HashSet<PathBuf>,
+    /// In a repository with backends or units, a directory without one is usually an unused module.
+    uses_backends: bool,
+    /// The directories with a file to which another directory links.
+    linked: HashSet<&'a Path>,
+    /// The directories that collect called modules.
+    libraries: HashSet<PathBuf>,
+}
+
+impl<'a> RootModules<'a> {
+    pub(crate) fn new(workspace: &'a Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>) -> Self {
+        let has_backend =
+            |module: &Arc<Module>| module.backend().is_some() && is_editable(&module.directory);
+        let called = called_directories(modules);
+        let links = workspace.listing.symlinks.iter();
+        let links = links.filter(|(link, target)| link.parent() != target.parent());
+        Self {
+            workspace,
+            linked: links.filter_map(|(_, target)| target.parent()).collect(),
+            libraries: find_libraries(&workspace.root, modules, &called),
+            called,
+            uses_backends: modules.values().any(has_backend)
+                || workspace.all_units().next().is_some(),
+        }
+    }
+
+    pub(crate) fn is_called(&self, module: &Module) -> bool {
+        self.called.contains(&*module.directory)
+    }
+
+    pub(crate) fn contains(&self, module: &Module) -> bool {
+        let Workspace {
+            root,
+            listing,
+            layout,
+            ..
+        } = self.workspace;
+        if self.workspace.is_copied_by_terragrunt(&module.directory) {
+            return false;
+        }
+        let evidence = RootEvidence::new(module);
+        // A lock file alone proves nothing, because users also run `init` in modules.
+        let is_locked = listing.locked_directories.contains(&*module.directory);
+        if evidence.has_backend || evidence.has_provider && is_locked {
+            return true;
+        }
+        let name = relative(root, &module.directory);
+        let block = layout.stack_blocks.find(&[&name]);
+        // A glob for backend files says nothing about a directory without a backend.
+        let block = block.filter(|it| *it.label == *name || it.backend_files.is_none());
+        let may_be_source = module.missing_files == Some(MissingFiles::Terragrunt);
+        let may_be_applied = (!self.uses_backends || evidence.has_provider && !may_be_source)
+            && !self.is_shared(&module.directory)
+            || evidence.has_missing_files
+            || is_locked
+            || block.is_some();
+        block.is_some_and(|block| *block.label == *name)
+            || may_be_applied && evidence.has_resources && !self.is_called(module)
+    }
+
+    /// Whether a directory has files for other stacks, or lies among called modules.
+    fn is_shared(&self, directory: &Path) -> bool {
+        self.linked.contains(directory)
+            || directory
+                .parent()
+                .is_some_and(|it| self.libraries.contains(it))
+    }
+}
+
+/// Finds the directories such as `modules`. At least half of their modules are called. The others
+/// call none of these, and no module has a backend.
+fn find_libraries(
+    root: &Path,
+    modules: &HashMap<Arc<Path>, Arc<Module>>,
+    called: &HashSet<PathBuf>,
+) -> HashSet<PathBuf> {
+    let mut by_parent: HashMap<&Path, Vec<&Module>> = HashMap::new();
+    for module in modules.values() {
+        if let Some(parent) = module.directory.parent().filter(|it| *it != root) {
+            by_parent.entry(parent).or_default().push(module);
+        }
+    }
+    let is_library = |parent: &Path, members: &[&Module]| {
+        let (used, unused): (Vec<&Module>, Vec<_>) = members
+            .iter()
+            .partition(|it| called.contains(&*it.directory));
+        let mut calls = unused
+            .iter()
+            .flat_map(|it| local_directories(it).into_values());
+        used.len() >= unused.len()
+            && members.iter().all(|it| it.backend().is_none())
+            && !calls.any(|directory| directory.parent() == Some(parent))
+    };
+    let libraries = by_parent
+        .into_iter()
+        .filter(|(parent, members)| is_library(parent, members));
+    libraries.map(|(parent, _)| parent.to_owned()).collect()
+}

@@ -1,0 +1,169 @@
+//! The definition of a stack: where it comes from, and which files belong to it.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use crate::inputs::github::inputs::{AppliedStack, SiblingStacks};
+use crate::inputs::settings::{Settings, StackName, Tool};
+use crate::inputs::state::State;
+use crate::inputs::terragrunt::Unit;
+
+use crate::inputs::project::states::given_plans::AttachedPlan;
+use crate::inputs::project::states::published_states::PublishedState;
+use crate::inputs::project::{StackId, StackOrigin};
+
+/// A stack as it was discovered. Most edits of its configuration leave this valid.
+#[derive(Clone, PartialEq, Debug)]
+pub struct StackDefinition {
+    pub id: StackId,
+    pub(crate) origin: StackOrigin,
+    /// The printed origin. Never parse it.
+    pub name: Box<str>,
+    /// The Terraform workspace.
+    pub workspace: Box<str>,
+    /// The absolute directory in which the user applies the stack.
+    pub directory: Arc<Path>,
+    /// The absolute directory of the root module. `None` for a stack without configuration.
+    pub(crate) root_module: Option<Arc<Path>>,
+    /// Terragrunt's configuration of the directory. It has the root module and the backend.
+    pub(crate) unit: Option<Arc<Unit>>,
+    /// The files that complete the backend block. Later files win.
+    pub(crate) backend_files: Box<[Arc<Path>]>,
+    /// The files that the user passes with `-var-file`. `None` without the setting `var_files`.
+    pub(crate) var_files: Option<Box<[Arc<Path>]>>,
+    /// The other stacks of its directory.
+    pub(crate) siblings: SiblingStacks,
+    /// The current state.
+    pub state: Option<StackState>,
+    /// States that exist but could not be read.
+    pub unreadable: Vec<UnreadableState>,
+    /// The real plan that replaces the prediction. `state` is then its prior state.
+    pub(crate) plan: Option<AttachedPlan>,
+    /// The rows from the organization index that stand in for a missing state.
+    pub(crate) published: Option<Arc<PublishedState>>,
+}
+
+impl StackDefinition {
+    /// The same stack with the current version of its unit.
+    pub(crate) fn with_unit(&self, unit: &Arc<Unit>) -> Self {
+        Self {
+            root_module: Some(unit.module.directory.clone()),
+            unit: Some(unit.clone()),
+            ..self.clone()
+        }
+    }
+
+    /// The name without `@NAME`.
+    pub(crate) fn base_name(&self) -> &str {
+        self.origin.directory().unwrap_or(&self.name)
+    }
+
+    /// The stack as `gantrycd.hcl` can name it.
+    pub(crate) fn settings_name(&self) -> StackName<'_> {
+        StackName {
+            full: &self.name,
+            directory: self.base_name(),
+        }
+    }
+
+    /// The tool that the settings choose. Terragrunt makes its own choice.
+    pub(crate) fn tool_setting(&self, settings: &Settings) -> Option<Tool> {
+        let tool = settings.states.tool(self.settings_name());
+        tool.filter(|_| self.unit.is_none())
+    }
+
+    /// The stack as a workflow can name it.
+    pub(crate) fn as_applied(&self) -> AppliedStack<'_> {
+        AppliedStack {
+            directory: &self.directory,
+            workspace: &self.workspace,
+            siblings: self.siblings,
+        }
+    }
+
+    /// Whether the user passes a file to this stack, with `-backend-config` or `-var-file`.
+    pub(crate) fn is_passed(&self, path: &Path) -> bool {
+        let mut files = self.var_files.iter().flatten().chain(&self.backend_files);
+        files.any(|file| **file == *path)
+    }
+
+    /// Whether both have the same version of the same state file.
+    pub(crate) fn has_same_state(&self, other: &Self) -> bool {
+        match (&self.state, &other.state) {
+            (Some(own), Some(other)) => own.is_same_version(other),
+            (own, other) => own.is_none() && other.is_none(),
+        }
+    }
+}
+
+/// The state of a stack.
+#[derive(Clone, Debug)]
+pub struct StackState {
+    /// The absolute path of the file.
+    pub path: Arc<Path>,
+    pub file: Arc<State>,
+    /// When this was the current state: the time in the inventory, or the file's modification time.
+    pub modified: Option<SystemTime>,
+}
+
+impl StackState {
+    /// The id that all versions and copies of a state share.
+    pub(crate) fn lineage(&self) -> Option<&str> {
+        self.file.lineage.as_deref().filter(|it| !it.is_empty())
+    }
+
+    /// The entries of the file that could not be read, if there are any.
+    pub(super) fn malformed_part(&self) -> Option<UnreadableState> {
+        let problem = match self.file.malformed_rows {
+            0 => return None,
+            1 => "1 resource in it is malformed".to_owned(),
+            count => format!("{count} resources in it are malformed"),
+        };
+        Some(UnreadableState {
+            path: self.path.clone(),
+            problem,
+            modified: self.modified,
+            is_partly_read: true,
+        })
+    }
+
+    /// Does not compare rows: a state that is read again is another version.
+    fn is_same_version(&self, other: &Self) -> bool {
+        self.path == other.path && Arc::ptr_eq(&self.file, &other.file)
+    }
+}
+
+impl PartialEq for StackState {
+    fn eq(&self, other: &Self) -> bool {
+        self.is_same_version(other) && self.modified == other.modified
+    }
+}
+
+/// A state that could not be read.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct UnreadableState {
+    /// The absolute path of the file.
+    pub path: Arc<Path>,
+    /// One line with the reason and the remedy.
+    pub problem: String,
+    /// The file's modification time.
+    pub modified: Option<SystemTime>,
+    /// Whether only some of its entries could not be read.
+    pub is_partly_read: bool,
+}
+
+impl UnreadableState {
+    /// Whether the user has imported a copy of the state since this file was written. Compares
+    /// whole seconds, because inventories have no fractions.
+    pub(crate) fn is_superseded_by(&self, copy: &StackState) -> bool {
+        let seconds = |time: Option<SystemTime>| {
+            let since = time?.duration_since(SystemTime::UNIX_EPOCH).ok()?;
+            Some(since.as_secs())
+        };
+        match (seconds(self.modified), seconds(copy.modified)) {
+            (Some(written), Some(copied)) => written <= copied,
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! The inputs of a stack: a root module, one of its states, and the values of its variables.
+
+use std::ops::Deref;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::base::text::Span;
+use crate::identity::Address;
+use crate::inputs::config::{BackendConfig, MergedBlock, Module};
+use crate::inputs::settings::Tool;
+use crate::inputs::state::RecordedRow;
+use crate::language::eval::Location;
+
+use super::tool::{StackTool, tool_files};
+use super::tree::{ModuleTree, ResourceId};
+use crate::inputs::project::loading::schemas::ProviderSchema;
+use crate::inputs::project::states::state_selection::StateSelection;
+use crate::inputs::project::{Completeness, DEFAULT_WORKSPACE, InputVariables, StackDefinition};
+
+/// A definition with the contents of the files that it names. Equal inputs give an equal
+/// [`Stack`](crate::engine::plan::Stack).
+#[derive(Clone, PartialEq, Debug)]
+pub struct StackInput {
+    pub(crate) definition: Arc<StackDefinition>,
+    /// `None` for a stack without configuration.
+    pub tree: Option<Arc<ModuleTree>>,
+    /// Where the state is stored. `None` without a `backend` or `cloud` block.
+    pub backend: Option<Arc<BackendConfig>>,
+    pub(crate) state_selection: StateSelection,
+    pub completeness: Completeness,
+    /// The cached schemas of its providers.
+    pub(crate) schemas: Box<[Arc<ProviderSchema>]>,
+    /// The values of its root variables.
+    pub(crate) input_variables: Arc<InputVariables>,
+    /// The root of the workspace.
+    pub(crate) root: Arc<Path>,
+    /// The tool that `gantrycd.hcl` sets for the stack.
+    pub(crate) tool_setting: Option<Tool>,
+}
+
+/// The fields of the definition can be used like those of the input.
+impl Deref for StackInput {
+    type Target = StackDefinition;
+
+    fn deref(&self) -> &StackDefinition {
+        &self.definition
+    }
+}
+
+impl StackInput {
+    /// Reads from files which tool applies the stack. `None` if only `PATH` decides.
+    pub(crate) fn read_tool(&self) -> Option<StackTool> {
+        StackTool::find(self.tool_setting, &self.root, &self.directory)
+    }
+
+    /// The files that decide which tool applies the stack, if they exist.
+    pub(crate) fn tool_files(&self) -> Vec<PathBuf> {
+        tool_files(&self.root, &self.directory)
+    }
+
+    /// Drops the parsed bodies of the root module's blocks.
+    pub(crate) fn drop_root_bodies(&self) {
+        for file in self.module().into_iter().flat_map(|it| &it.files) {
+            // Otherwise the check for syntax errors would parse the bodies again.
+            file.syntax_errors();
+            file.drop_bodies();
+        }
+    }
+
+    /// Drops the parsed bodies of all modules' blocks.
+    pub(crate) fn drop_parsed_bodies(&self) {
+        let nodes = self.tree.iter().flat_map(|it| it.nodes());
+        let files = nodes.flat_map(|it| &it.module.files);
+        files.for_each(|it| it.drop_bodies());
+    }
+
+    /// The recorded row. `None` for a row that the next apply will create.
+    pub fn record(&self, row: usize) -> Option<&RecordedRow> {
+        self.state.as_ref()?.file.rows.get(row)
+    }
+
+    /// The block of a resource.
+    pub fn resource(&self, resource_id: ResourceId) -> &MergedBlock {
+        &self.node_module(resource_id.module_node).resources()[resource_id.resource]
+    }
+
+    /// The module of a node in the stack's tree.
+    pub(crate) fn node_module(&self, node: usize) -> &Module {
+        let tree = self.tree.as_ref().expect("a node belongs to a tree");
+        &tree.nodes()[node].module
+    }
+
+    /// Whether an ignore comment opts out the resource with this address.
+    pub(crate) fn has_ignore_comment(&self, address: &Address) -> bool {
+        let module = self.tree.as_ref().and_then(|tree| {
+            let node = tree.find(&address.module)?;
+            Some(&tree.nodes()[node].module)
+        });
+        let resource =
+            module.and_then(|it| it.resource(address.mode, &address.resource_type, &address.name));
+        resource.is_some_and(|resource| resource.base().is_opted_out())
+    }
+
+    /// The Terraform workspace, if it is certain. A state of a remote backend may belong to any
+    /// workspace, and HCP Terraform has no workspace called `default`.
+    pub(crate) fn known_workspace(&self) -> Option<&str> {
+        let is_known = match &self.backend {
+            Some(backend) if backend.is_local() => true,
+            Some(backend) if backend.is_cloud() => {
+                self.state.is_some() && &*self.workspace != DEFAULT_WORKSPACE
+            }
+            Some(_) => self.state.is_some(),
+            None => self.state.is_some() || self.has_all_files(),
+        };
+        is_known.then_some(&*self.workspace)
+    }
+
+    pub fn records(&self) -> std::slice::Iter<'_, RecordedRow> {
+        let records = self.state.as_ref().map(|state| &state.file.rows[..]);
+        records.unwrap_or_default().iter()
+    }
+
+    /// The number of recorded rows. It does not load the rows of a cached state.
+    pub(crate) fn record_count(&self) -> usize {
+        self.state.as_ref().map_or(0, |state| state.file.rows.len())
+    }
+
+    /// Whether the stack has a root module, and all files of it were read.
+    pub(crate) fn has_all_files(&self) -> bool {
+        self.tree.is_some() && !self.completeness.files.is_partial()
+    }
+
+    /// The root module.
+    pub fn module(&self) -> Option<&Arc<Module>> {
+        Some(&self.tree.as_ref()?.nodes()[0].module)
+    }
+
+    /// The location for problems with the stack's state: its backend block, or the first line of
+    /// its first file. A unit shares these with others, so it has its own location.
+    pub(crate) fn backend_location(&self) -> Option<Location> {
+        let module = self.module()?;
+        if let Some(unit) = &self.unit
+            && module
+                .backend()
+                .is_none_or(|it| it.file.path.parent() != Some(&self.directory))
+        {
+            return Some(unit.location.clone());
+        }
+        if let Some(backend) = module.backend() {
+            return Some(Location::new(&backend.file.path, backend.block.header));
+        }
+        let first_file = module.files.iter().min_by_key(|it| it.path.clone())?;
+        let line = first_file
+            .source()
+            .text()
+            .lines()
+            .next()
+            .unwrap_or_default();
+        Some(Location::new(&first_file.path, Span::new(0, line.len())))
+    }
+
+    /// The backend block or the first file. If the stack has no configuration, its state.
+    pub fn location(&self) -> Option<Location> {
+        self.backend_location().or_else(|| {
+            let state = self.state.as_ref().map(|state| &state.path);
+            let unreadable = self.unreadable.first().map(|state| &state.path);
+            Some(Location::new(state.or(unreadable)?, Span::empty_at(0)))
+        })
+    }
+}

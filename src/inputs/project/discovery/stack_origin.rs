@@ -1,0 +1,187 @@
+//! Where a stack comes from. Its name is printed from this.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::inputs::settings::{StackBlocks, StackSettings, label_directory};
+
+/// The Terraform workspace that always exists.
+pub(crate) const DEFAULT_WORKSPACE: &str = "default";
+
+/// Where a stack comes from. Paths are relative to the workspace root, and can contain `@` and `:`.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum StackOrigin {
+    /// The default Terraform workspace of a directory: `DIRECTORY`.
+    Directory(Box<str>),
+    /// Another Terraform workspace: `DIRECTORY@NAME`.
+    Workspace { directory: Box<str>, name: Box<str> },
+    /// One of the backend files of a directory: `DIRECTORY@NAME`.
+    BackendFile { directory: Box<str>, name: Box<str> },
+    /// A state file that belongs to no directory: its path without the extension.
+    StateOnly(Box<str>),
+    /// A state that an `external` block names: `BLOCK:NAME`.
+    External { block: Box<str>, name: Box<str> },
+}
+
+impl StackOrigin {
+    /// A Terraform workspace of a directory.
+    pub(crate) fn in_workspace(directory: &str, workspace: &str) -> Self {
+        match workspace {
+            DEFAULT_WORKSPACE => Self::Directory(directory.into()),
+            name => Self::Workspace {
+                directory: directory.into(),
+                name: name.into(),
+            },
+        }
+    }
+
+    /// Parses the name of an unknown stack, from the user or an inventory. The longest known
+    /// directory decides which `@` starts the Terraform workspace.
+    pub(crate) fn parse(name: &str, is_directory: impl Fn(&str) -> bool) -> Self {
+        let prefixes = name.rmatch_indices('@').map(|(at, _)| &name[..at]);
+        let directory = std::iter::once(name)
+            .chain(prefixes)
+            .find(|prefix| is_directory(prefix))
+            .unwrap_or_else(|| label_directory(name));
+        match name[directory.len()..].strip_prefix('@') {
+            None | Some("") => Self::Directory(name.into()),
+            Some(workspace) => Self::Workspace {
+                directory: directory.into(),
+                name: workspace.into(),
+            },
+        }
+    }
+
+    /// The directory in which Terraform runs.
+    pub(crate) fn directory(&self) -> Option<&str> {
+        match self {
+            Self::Directory(directory)
+            | Self::Workspace { directory, .. }
+            | Self::BackendFile { directory, .. } => Some(directory),
+            Self::StateOnly(_) | Self::External { .. } => None,
+        }
+    }
+
+    /// The `NAME` of `DIRECTORY@NAME`.
+    pub(crate) fn suffix(&self) -> Option<&str> {
+        match self {
+            Self::Workspace { name, .. } | Self::BackendFile { name, .. } => Some(name),
+            Self::Directory(_) | Self::StateOnly(_) | Self::External { .. } => None,
+        }
+    }
+
+    /// The Terraform workspace.
+    pub(crate) fn workspace(&self) -> &str {
+        match self {
+            Self::Workspace { name, .. } => name,
+            _ => DEFAULT_WORKSPACE,
+        }
+    }
+
+    /// The `stack` block of the stack. The block of a directory also applies to the stacks of its
+    /// backend files, but not to its other Terraform workspaces.
+    pub(crate) fn find_block<'a>(&self, blocks: &'a StackBlocks) -> Option<&'a StackSettings> {
+        let name = self.to_string();
+        match self {
+            Self::BackendFile { directory, .. } => blocks.find(&[&name, directory]),
+            _ => blocks.find(&[&name]),
+        }
+    }
+
+    pub(crate) fn is_backend_file(&self) -> bool {
+        matches!(self, Self::BackendFile { .. })
+    }
+
+    pub(crate) fn is_external(&self) -> bool {
+        matches!(self, Self::External { .. })
+    }
+}
+
+impl fmt::Display for StackOrigin {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Directory(path) | Self::StateOnly(path) => f.write_str(path),
+            Self::Workspace { directory, name } | Self::BackendFile { directory, name } => {
+                write!(f, "{directory}@{name}")
+            }
+            Self::External { block, name } => write!(f, "{block}:{name}"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::StackOrigin;
+    use crate::fixture::Fixture;
+    use crate::inputs::settings::{Settings, Tool};
+
+    #[test]
+    fn known_directories_decide_where_a_name_is_split() {
+        for (name, directory, workspace) in [
+            ("app", "app", "default"),
+            ("app@dev", "app", "dev"),
+            ("app@eu", "app@eu", "default"),
+            ("app@eu@dev", "app@eu", "dev"),
+            ("app@me@home", "app", "me@home"),
+            ("app@", "app@", "default"),
+            ("gone@dev", "gone", "dev"),
+            ("@scope/gone", "@scope/gone", "default"),
+        ] {
+            let origin = StackOrigin::parse(name, |it| ["app", "app@eu"].contains(&it));
+            assert_eq!(origin, StackOrigin::in_workspace(directory, workspace));
+            assert_eq!(origin.to_string(), name);
+        }
+    }
+
+    #[test]
+    fn the_name_of_a_folder_does_not_change_findings() {
+        for folder in ["app", "app@eu", "app:eu", "@scope/app"] {
+            let fixture = Fixture::new(&format!(
+                r#"
+#- {folder}/main.tf
+terraform {{
+  backend "s3" {{
+    bucket = "states"
+    key    = "app"
+  }}
+}}
+variable "name" {{ default = "files" }}
+resource "aws_s3_bucket" "new" {{ bucket = var.name }}
+#- owner/terraform.tfstate
+aws_s3_bucket.old arn=arn:aws:s3:::files
+"#
+            ));
+            assert_eq!(fixture.snapshot().duplicates().count(), 1, "{folder}");
+        }
+    }
+
+    #[test]
+    fn a_folder_with_an_at_sign_has_its_own_settings_and_workspaces() {
+        let fixture = Fixture::new(
+            r#"
+#- gantrycd.hcl
+stack "app" { tool = "terraform" }
+stack "app@eu@new" { tool = "tofu" }
+#- app/main.tf
+resource "aws_vpc" "v" {}
+#- app@eu/main.tf
+resource "aws_vpc" "v" {}
+#- .gantrycd/state/a.json
+{"version": 1, "name": "app@eu@dev", "resources": []}
+"#,
+        );
+        let snapshot = fixture.snapshot();
+        let stacks = snapshot.stacks.iter();
+        let stacks = stacks.map(|it| (it.base_name(), &*it.workspace, it.tool_setting));
+        assert_eq!(
+            Vec::from_iter(stacks),
+            [
+                ("app", "default", Some(Tool::Terraform)),
+                ("app@eu", "default", None),
+                ("app@eu", "dev", None),
+            ]
+        );
+        assert!(crate::engine::checks::run(&snapshot, &Settings::default()).is_empty());
+    }
+}

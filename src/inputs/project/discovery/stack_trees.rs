@@ -1,0 +1,153 @@
+//! Builds the module trees of stacks.
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use rayon::prelude::*;
+
+use crate::inputs::config::Module;
+use crate::inputs::settings::Tool;
+
+use super::computed_calls::CallEvaluator;
+use crate::inputs::project::loading::downloaded_modules::read_called_modules;
+use crate::inputs::project::{
+    ModuleNode, ModuleTree, StackDefinition, StackInput, StackTool, Workspace, is_editable,
+};
+
+/// The module trees for one update. The stacks of one directory share their tree.
+pub(crate) struct StackTrees<'a> {
+    workspace: &'a Workspace,
+    modules: &'a HashMap<Arc<Path>, Arc<Module>>,
+    /// By the stack's directory and its root module.
+    trees: HashMap<[Arc<Path>; 2], Arc<ModuleTree>>,
+}
+
+impl<'a> StackTrees<'a> {
+    pub(crate) fn new(
+        workspace: &'a Workspace,
+        modules: &'a HashMap<Arc<Path>, Arc<Module>>,
+    ) -> Self {
+        Self {
+            workspace,
+            modules,
+            trees: HashMap::new(),
+        }
+    }
+
+    /// Reuses the tree of an earlier stack whose modules have not changed.
+    pub(crate) fn reuse(&mut self, stack: &StackInput) {
+        self.trees.extend(tree_key(stack).zip(stack.tree.clone()));
+    }
+
+    /// Reuses the tree of an earlier stack if it was built from the current modules.
+    pub(crate) fn reuse_if_current(&mut self, stack: &StackInput) {
+        let unit = self.workspace.unit(&stack.directory);
+        let is_current = |(position, node): (usize, &ModuleNode)| {
+            let current = match unit {
+                Some(unit) if position == 0 => Some(&unit.module),
+                _ => self.modules.get(&node.module.directory),
+            };
+            current.is_some_and(|current| Arc::ptr_eq(current, &node.module))
+        };
+        let mut nodes = stack.tree.iter().flat_map(|it| it.nodes()).enumerate();
+        if nodes.all(is_current) {
+            self.reuse(stack);
+        }
+    }
+
+    /// Builds trees in parallel, so that [`Self::get`] finds them.
+    pub(crate) fn build_missing(&mut self, stacks: &[StackDefinition]) {
+        let keyed = stacks.iter().filter_map(|it| Some((tree_key(it)?, it)));
+        let missing: HashMap<_, _> = keyed.filter(|it| !self.trees.contains_key(&it.0)).collect();
+        let built: Vec<_> = missing
+            .into_par_iter()
+            .filter_map(|(key, stack)| Some((key, self.build(stack, Tool::Tofu)?)))
+            .collect();
+        self.trees.extend(built);
+    }
+
+    /// The tree of a stack, without `.tofu` files if Terraform applies it. `None` for a stack
+    /// without configuration.
+    pub(crate) fn get(&mut self, stack: &StackDefinition) -> Option<Arc<ModuleTree>> {
+        let key = tree_key(stack)?;
+        let known = self.trees.get(&key).cloned();
+        let mut tree = known.or_else(|| self.build(stack, Tool::Tofu))?;
+        if tree.has_tofu_files {
+            let setting = stack.tool_setting(self.workspace.settings());
+            let tool = StackTool::find(setting, &self.workspace.root, &stack.directory);
+            let tool = tool.map_or(Tool::Tofu, |it| it.tool);
+            if tool != tree.tool {
+                tree = self.build(stack, tool)?;
+            }
+        }
+        self.trees.insert(key, tree.clone());
+        Some(tree)
+    }
+
+    fn build(&self, stack: &StackDefinition, tool: Tool) -> Option<Arc<ModuleTree>> {
+        build_tree(self.workspace, self.modules, stack, tool, None)
+    }
+}
+
+/// `None` for a stack without configuration.
+pub(super) fn build_tree(
+    workspace: &Workspace,
+    modules: &HashMap<Arc<Path>, Arc<Module>>,
+    stack: &StackDefinition,
+    tool: Tool,
+    evaluator: Option<&CallEvaluator>,
+) -> Option<Arc<ModuleTree>> {
+    let root = match &stack.unit {
+        Some(unit) => &unit.module,
+        None => modules.get(stack.root_module.as_ref()?)?,
+    };
+    let is_download =
+        stack.unit.is_some() && !root.calls.is_empty() && !is_editable(&root.directory);
+    let downloaded = is_download.then(|| read_called_modules(root));
+    let (modules, manifest) = match &downloaded {
+        Some((modules, manifest)) => (modules, Some(manifest)),
+        None => (modules, workspace.manifest(&stack.directory)),
+    };
+    Some(ModuleTree::new(root, manifest, modules, tool, evaluator).into())
+}
+
+fn tree_key(stack: &StackDefinition) -> Option<[Arc<Path>; 2]> {
+    Some([stack.directory.clone(), stack.root_module.clone()?])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::analysis::analyze;
+    use crate::engine::plan::{Action, plan_stack};
+    use crate::fixture::Fixture;
+    use crate::inputs::project::InputSources;
+
+    #[test]
+    fn the_root_module_can_be_in_another_directory() {
+        let fixture = Fixture::new(
+            r#"
+#- module/main.tf
+variable "n" {}
+resource "aws_s3_bucket" "b" { count = var.n }
+#- unit/terraform.tfvars
+n = 1
+#- unit/terraform.tfstate
+aws_s3_bucket.b[0] arn=arn:aws:s3:::first
+aws_s3_bucket.b[1] arn=arn:aws:s3:::second
+"#,
+        );
+        let mut workspace = fixture.workspace();
+        let snapshot = analyze(&mut workspace);
+        let module = snapshot.stacks[0].module().unwrap();
+        let mut unit = snapshot.stacks[1].definition.clone();
+        Arc::make_mut(&mut unit).root_module = Some(module.directory.clone());
+        let modules = HashMap::from([(module.directory.clone(), module.clone())]);
+        let tree = StackTrees::new(&workspace, &modules).get(&unit);
+        let input = InputSources::new(&workspace, Arc::default()).resolve(&workspace, unit, tree);
+        let stack = plan_stack(input, &workspace.registry, None);
+        let actions = stack.rows.iter().map(|row| row.change.action);
+        assert_eq!(Vec::from_iter(actions), [Action::Keep, Action::Destroy]);
+    }
+}

@@ -1,0 +1,442 @@
+//! The module tree of a stack: its root module and all module calls below it.
+
+use std::collections::HashMap;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use compact_str::CompactString;
+use rustc_hash::FxHashMap;
+
+use crate::base::limits::Limit;
+use crate::identity::{Address, ModulePath};
+use crate::inputs::config::{
+    BlockRef, MergedBlock, Module, PassedProviders, ProviderInstance, ProviderRef, passed_providers,
+};
+use crate::inputs::settings::Tool;
+use crate::language::eval::Location;
+
+use super::computed_calls::{CallEvaluator, ModuleRequest};
+use super::module_sources::{PossibleModules, is_local, source_directory};
+use crate::inputs::project::is_editable;
+use crate::inputs::project::loading::manifest::{InstalledModule, Manifest};
+
+/// A resource block, by its module in the stack's tree.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct ResourceId {
+    /// Position in [`ModuleTree::nodes`].
+    pub module_node: usize,
+    /// Position in the module's resources.
+    pub resource: usize,
+}
+
+#[derive(Debug)]
+pub struct ModuleTree {
+    nodes: Vec<ModuleNode>,
+    /// Whether the directory of a module has `.tofu` files, so that the tree depends on the tool.
+    pub(crate) has_tofu_files: bool,
+    /// The tool that the tree was built for. Terraform skips `.tofu` files.
+    pub(crate) tool: Tool,
+    /// The first node whose calls were left out, and the reason.
+    pub(crate) cut_node: Option<(usize, Limit)>,
+    /// Whether a source or a version is no literal, so that each stack needs its own tree.
+    pub(super) has_computed_calls: bool,
+    /// The modules that computed sources may name.
+    pub(crate) possible_modules: PossibleModules,
+}
+
+/// A tree equals only itself. The analysis reuses it until one of its modules changes.
+impl PartialEq for ModuleTree {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
+/// A module in a stack's tree. The instances of `count` and `for_each` share one node.
+#[derive(Clone, Debug)]
+pub struct ModuleNode {
+    pub module: Arc<Module>,
+    /// The calling node, and its `module` block. `None` for the root module.
+    pub caller: Option<(usize, MergedBlock)>,
+    /// The name of the call. Empty for the root module.
+    pub name: CompactString,
+    /// The positions of the nodes that it calls, sorted by name.
+    pub children: Range<usize>,
+    /// The source of the call, if it is known.
+    pub source: Option<ArcStr>,
+    /// Whether this may not be the called module, here or in a caller. The module that the next `init`
+    /// installs is unknown.
+    pub is_outdated: bool,
+}
+
+impl ModuleTree {
+    /// Without an `evaluator`, calls with a computed source or version are left out.
+    pub(crate) fn new(
+        root: &Arc<Module>,
+        manifest: Option<&Manifest>,
+        modules: &HashMap<Arc<Path>, Arc<Module>>,
+        tool: Tool,
+        evaluator: Option<&CallEvaluator>,
+    ) -> Self {
+        let as_read = |module: &Arc<Module>| match &module.without_tofu_files {
+            Some(module) if tool == Tool::Terraform => module.clone(),
+            _ => module.clone(),
+        };
+        let mut tree = Self {
+            nodes: vec![ModuleNode {
+                module: as_read(root),
+                caller: None,
+                name: CompactString::default(),
+                children: 0..0,
+                source: None,
+                is_outdated: false,
+            }],
+            has_tofu_files: root.without_tofu_files.is_some(),
+            tool,
+            cut_node: None,
+            has_computed_calls: false,
+            possible_modules: PossibleModules::default(),
+        };
+        let mut pending = vec![(0, 0)];
+        while let Some((at, depth)) = pending.pop() {
+            let module = tree.nodes[at].module.clone();
+            if module.calls.is_empty() {
+                continue;
+            }
+            let sizes = [
+                (Limit::ModuleDepth, depth + 1),
+                (
+                    Limit::ModuleCalls,
+                    tree.nodes.len() - 1 + module.calls.len(),
+                ),
+            ];
+            if let Some((limit, _)) = sizes.into_iter().find(|(limit, size)| !limit.allows(*size)) {
+                tree.cut_node.get_or_insert((at, limit));
+                continue;
+            }
+            let first_child = tree.nodes.len();
+            // Many calls usually share a source.
+            let mut by_local_source = FxHashMap::default();
+            for (name, call) in module.calls.iter() {
+                let Some(mut request) = tree.read_call(at, name, evaluator) else {
+                    continue;
+                };
+                if let Some(pattern) = request.alternatives.take() {
+                    tree.possible_modules.add(pattern, modules);
+                }
+                let installed = || {
+                    let mut path = tree.call_path(at);
+                    path.push(name.into());
+                    manifest?.find(&path.join("."))
+                };
+                let find = || {
+                    let (directory, is_outdated) = locate(&module, &request, installed)?;
+                    Some((modules.get(&*directory)?, is_outdated))
+                };
+                let found = match &request.source {
+                    Some(source) if is_local(source) && !request.is_guess => {
+                        *by_local_source.entry(source.clone()).or_insert_with(find)
+                    }
+                    _ => find(),
+                };
+                let Some((called, is_outdated)) = found else {
+                    continue;
+                };
+                tree.has_tofu_files |= called.without_tofu_files.is_some();
+                let called = as_read(called);
+                if tree.is_within(at, &called) {
+                    continue;
+                }
+                tree.nodes.push(ModuleNode {
+                    module: called,
+                    caller: Some((at, call.clone())),
+                    name: name.into(),
+                    children: 0..0,
+                    source: request.source,
+                    is_outdated: is_outdated || tree.nodes[at].is_outdated,
+                });
+                pending.push((tree.nodes.len() - 1, depth + 1));
+            }
+            tree.nodes[at].children = first_child..tree.nodes.len();
+        }
+        tree.nodes.shrink_to_fit();
+        tree
+    }
+
+    /// The request of the call `name` in the module of `node`.
+    fn read_call(
+        &mut self,
+        node: usize,
+        name: &str,
+        evaluator: Option<&CallEvaluator>,
+    ) -> Option<ModuleRequest> {
+        let module = &self.nodes[node].module;
+        if !module.computed_sources().contains_key(name) {
+            return Some(ModuleRequest::literal(module, name));
+        }
+        self.has_computed_calls = true;
+        let mut path: Vec<_> = self.with_callers(node).collect();
+        path.reverse();
+        evaluator?.evaluate(&path, name)
+    }
+
+    /// The same tree with a new version of one module, which has the same calls.
+    pub(crate) fn with_module(&self, module: &Arc<Module>) -> Self {
+        let mut nodes = self.nodes.clone();
+        let uses_module = |node: &ModuleNode| node.module.directory == module.directory;
+        for node in &mut nodes {
+            if uses_module(node) {
+                node.module = module.clone();
+            }
+            let Some((caller, call)) = &mut node.caller else {
+                continue;
+            };
+            if uses_module(&self.nodes[*caller])
+                && let Some(new_call) = module.calls.get(&node.name)
+            {
+                *call = new_call.clone();
+            }
+        }
+        Self {
+            nodes,
+            possible_modules: self.possible_modules.clone(),
+            ..*self
+        }
+    }
+
+    /// Whether the node is inside of the module, at any depth. Calling the module there would never
+    /// end.
+    fn is_within(&self, node: usize, module: &Arc<Module>) -> bool {
+        self.with_callers(node)
+            .any(|it| Arc::ptr_eq(&it.module, module))
+    }
+
+    /// Whether a file of the node or of one of its callers could not be read.
+    pub(crate) fn has_unread_files_above(&self, node: usize) -> bool {
+        self.with_callers(node)
+            .any(|it| it.module.missing_files.is_some())
+    }
+
+    /// Whether a module call that leads to `node` has `depends_on`, or is in the `depends_on` of a
+    /// `data` or `module` block.
+    pub(crate) fn has_depends_on_above(&self, node: usize) -> bool {
+        self.with_callers(node).any(|called| {
+            called.caller.as_ref().is_some_and(|(caller, call)| {
+                call.attribute("depends_on").is_some()
+                    || self.nodes[*caller]
+                        .module
+                        .data_may_wait_for_call(&called.name)
+            })
+        })
+    }
+
+    /// A location in the module of `node`. If the user cannot edit it, the nearest `module` call
+    /// that the user can edit.
+    pub(crate) fn editable_location(&self, node: usize, location: Location) -> Option<Location> {
+        let calls = self.with_callers(node).filter_map(|it| it.caller.as_ref());
+        let calls = calls.map(|(_, call)| call.base().header_location());
+        let mut locations = std::iter::once(location).chain(calls);
+        locations.find(|location| is_editable(&location.path))
+    }
+
+    /// A node, its caller, and so on up to the root module.
+    fn with_callers(&self, node: usize) -> impl Iterator<Item = &ModuleNode> {
+        std::iter::successors(Some(&self.nodes[node]), |called| {
+            Some(&self.nodes[called.caller.as_ref()?.0])
+        })
+    }
+
+    /// All modules, the root module first.
+    pub fn nodes(&self) -> &[ModuleNode] {
+        &self.nodes
+    }
+
+    /// The nodes whose module is up to date, with their positions.
+    pub(crate) fn current_nodes(&self) -> impl Iterator<Item = (usize, &ModuleNode)> {
+        let nodes = self.nodes.iter().enumerate();
+        nodes.filter(|(_, it)| !it.is_outdated)
+    }
+
+    /// The names of the calls from the root module to a node.
+    pub fn call_path(&self, mut node: usize) -> Vec<Box<str>> {
+        let mut names = Vec::new();
+        while let Some((caller, _)) = &self.nodes[node].caller {
+            names.push(self.nodes[node].name.as_str().into());
+            node = *caller;
+        }
+        names.reverse();
+        names
+    }
+
+    /// The node of a module path in the state.
+    pub fn find(&self, path: &ModulePath) -> Option<usize> {
+        path.steps()
+            .iter()
+            .try_fold(0, |node, (name, _)| self.child(node, name))
+    }
+
+    /// The node of a module call in the module of `node`.
+    pub fn child(&self, node: usize, name: &str) -> Option<usize> {
+        let children = &self.nodes[node].children;
+        let found =
+            self.nodes[children.clone()].binary_search_by_key(&name, |child| child.name.as_str());
+        Some(children.start + found.ok()?)
+    }
+
+    /// The `import` or the `removed` blocks that may name an address, in its module and in those
+    /// above it. Those of the root module come first.
+    pub(crate) fn refactorings_of(&self, keyword: &str, address: &Address) -> Vec<&BlockRef> {
+        let steps = address.module.steps();
+        let (mut found, mut node) = (Vec::new(), 0);
+        for depth in 0..=steps.len() {
+            let module = &self.nodes[node].module;
+            if !module.refactorings.is_empty() {
+                let relative = Address {
+                    module: steps[depth..].iter().cloned().collect(),
+                    ..address.clone()
+                };
+                found.extend(module.refactorings_of(keyword, &relative));
+            }
+            match steps
+                .get(depth)
+                .and_then(|(name, _)| self.child(node, name))
+            {
+                Some(child) => node = child,
+                None => break,
+            }
+        }
+        found
+    }
+
+    /// Whether a module path leads through the call of a remote module that is not installed.
+    pub(crate) fn needs_install(&self, path: &ModulePath) -> bool {
+        let mut node = 0;
+        for (name, _) in path.steps() {
+            let Some(child) = self.child(node, name) else {
+                return self.nodes[node]
+                    .module
+                    .call_source(name)
+                    .is_some_and(|it| !is_local(it));
+            };
+            node = child;
+        }
+        false
+    }
+
+    /// Finds the provider configuration that serves a resource: a block in this module or in a
+    /// caller, by inheritance or `providers` maps.
+    pub fn lookup_provider(&self, node: usize, wanted: ProviderRef) -> ProviderLookup<'_> {
+        self.find_provider(node, wanted)
+            .unwrap_or(ProviderLookup::Unknown)
+    }
+
+    fn find_provider(&self, mut node: usize, wanted: ProviderRef) -> Option<ProviderLookup<'_>> {
+        // Each module has its own local names for providers.
+        let mut source = self.nodes[node].module.provider_source(&wanted.name)?;
+        let mut alias = wanted.alias;
+        let mut instance = wanted.instance;
+        loop {
+            let here = &self.nodes[node];
+            let own = here
+                .module
+                .providers_for_source(&source, alias.as_deref())?;
+            let own = match own[..] {
+                [] => None,
+                [only] => Some(only),
+                _ => return None,
+            };
+            let block = own.map(|provider| ProviderLookup::Block {
+                node,
+                provider,
+                instance: instance.clone(),
+            });
+            let (caller, call) = match &here.caller {
+                Some(passed) if own.is_none_or(is_proxy) => passed,
+                _ => return block.or(alias.is_none().then_some(ProviderLookup::Implicit)),
+            };
+            match passed_provider(&here.module, call, &source, alias.as_deref())? {
+                Some(outer) => {
+                    source = self.nodes[*caller].module.provider_source(&outer.name)?;
+                    alias = outer.alias;
+                    instance = outer.instance;
+                }
+                // If the caller passes nothing, an empty provider block is the module's own
+                // configuration.
+                None if block.is_some() => return block,
+                // The default configuration is inherited even if the caller passes others.
+                None if alias.is_none() => {}
+                None => return None,
+            }
+            node = *caller;
+        }
+    }
+}
+
+/// The directory of a called module, and whether `init` may install another one.
+fn locate<'a>(
+    caller: &Module,
+    request: &ModuleRequest,
+    find_installed: impl FnOnce() -> Option<&'a InstalledModule>,
+) -> Option<(PathBuf, bool)> {
+    let (source, version) = (request.source.as_deref(), request.version.as_deref());
+    if let Some(directory) = source.and_then(|it| source_directory(caller, it)) {
+        // The last `init` shows which module the stack really calls.
+        let is_outdated =
+            request.is_guess && find_installed().is_none_or(|it| it.directory != directory);
+        return Some((directory, is_outdated));
+    }
+    let installed = find_installed()?;
+    let is_outdated = request.is_unknown || installed.is_outdated_for(source, version);
+    Some((installed.directory.clone(), is_outdated))
+}
+
+/// The configuration that the caller passes to the module. `None` if it is unknown. A `providers`
+/// map without the default configuration does not end its inheritance:
+/// <https://github.com/hashicorp/terraform/issues/35781>.
+fn passed_provider(
+    module: &Module,
+    call: &MergedBlock,
+    source: &str,
+    alias: Option<&str>,
+) -> Option<Option<ProviderRef>> {
+    let map = match passed_providers(call) {
+        PassedProviders::Inherited => return Some(None),
+        PassedProviders::Unknown => return None,
+        PassedProviders::Map(map) => map,
+    };
+    for (inner, outer) in map {
+        if inner.alias.as_deref() == alias && module.provider_source(&inner.name)? == source {
+            return Some(Some(outer));
+        }
+    }
+    Some(None)
+}
+
+/// The provider configuration that serves a resource.
+#[derive(Clone, Debug)]
+pub enum ProviderLookup<'a> {
+    /// A `provider` block.
+    Block {
+        /// The node with the block.
+        node: usize,
+        provider: &'a MergedBlock,
+        /// The instance of a block with `for_each`.
+        instance: ProviderInstance,
+    },
+    /// The default configuration without a block.
+    Implicit,
+    /// It cannot be determined.
+    Unknown,
+}
+
+/// Whether a provider block in a called module is only a placeholder for a configuration that the
+/// caller passes:
+/// <https://developer.hashicorp.com/terraform/language/modules/develop/providers#legacy-shared-modules-with-provider-configurations>.
+fn is_proxy(provider: &MergedBlock) -> bool {
+    let body = provider.base().body();
+    let is_setting = |name: &str| !matches!(name, "alias" | "version");
+    provider.is_complete()
+        && body.blocks.is_empty()
+        && !provider.attribute_names().iter().any(|it| is_setting(it))
+}

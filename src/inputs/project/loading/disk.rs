@@ -1,0 +1,406 @@
+//! Lists the files of a workspace that are worth reading.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf, is_separator};
+
+use ignore::{DirEntry, WalkBuilder, WalkState};
+use parking_lot::Mutex;
+use rayon::prelude::*;
+
+use crate::base::files;
+use crate::inputs::config::is_configuration;
+use crate::inputs::state::may_be_show_output;
+use crate::inputs::terragrunt::{
+    CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, may_be_terragrunt_file,
+};
+
+use super::layout::{PassedFiles, WorkspaceLayout};
+use crate::inputs::project::states::state_links::{StateLinks, is_workspace_directory};
+
+/// Directories without the user's own files.
+const SKIPPED_DIRECTORIES: &[&str] = &[
+    ".git",
+    "node_modules",
+    ".terraform",
+    CACHE_DIRECTORY,
+    STACK_DIRECTORY,
+    ".gantrycd",
+];
+
+/// The files of a workspace, by kind.
+#[derive(Default, Debug)]
+pub(crate) struct Listing {
+    /// Also those of installed modules under `.terraform`.
+    pub(crate) config_files: BTreeSet<PathBuf>,
+    /// Backend files and `var_files`. They are in `config_files` too.
+    pub(crate) passed_files: PassedFiles,
+    /// Targets of the configuration files that are symbolic links.
+    pub(crate) symlinks: BTreeMap<PathBuf, PathBuf>,
+    /// `*.tfstate`, and the output of `terraform show -json` beside configuration.
+    pub(crate) states: BTreeSet<PathBuf>,
+    /// The symbolic links with such a name. They are not in `states`.
+    pub(crate) state_links: StateLinks,
+    /// Inventories in `.gantrycd/state`.
+    pub(crate) inventories: BTreeSet<PathBuf>,
+    /// Provider schemas in `.gantrycd/schemas`.
+    pub(crate) schemas: BTreeSet<PathBuf>,
+    /// `.terraform/modules/modules.json`.
+    pub(crate) manifests: BTreeSet<PathBuf>,
+    /// The Terraform workspace in `.terraform/environment`, by directory.
+    pub(crate) selected_workspaces: BTreeMap<PathBuf, Box<str>>,
+    /// Directories with a dependency lock file.
+    pub(crate) locked_directories: BTreeSet<PathBuf>,
+    /// Whether there is a unit or a stack file. Then `config_files` has all files for Terragrunt.
+    pub(crate) uses_terragrunt: bool,
+    pub(crate) directories: BTreeSet<PathBuf>,
+    /// Directories that could not be listed, and why.
+    pub(crate) unreadable_directories: BTreeMap<PathBuf, String>,
+}
+
+impl Listing {
+    /// Lists the files below `root`. Does not follow links to directories: their content is listed
+    /// at its real path.
+    pub(crate) fn walk(root: &Path, layout: &WorkspaceLayout) -> Self {
+        let mut listing = Self::default();
+        let (mut config_files, mut json, mut hcl) = (Vec::new(), Vec::new(), Vec::new());
+        let mut with_backend_files = BTreeSet::new();
+        for entry in walk(root, layout) {
+            let Some(entry) = check_entry(entry, &mut listing.unreadable_directories) else {
+                continue;
+            };
+            let kind = entry.file_type();
+            if kind.is_some_and(|it| it.is_dir()) {
+                listing.directories.insert(entry.into_path());
+                continue;
+            }
+            let is_link = entry.path_is_symlink();
+            if is_link && is_workspace_directory(entry.path()) && !entry.path().is_file() {
+                if let Err(error) = listing.state_links.add_directory(root, entry.path()) {
+                    let unreadable = &mut listing.unreadable_directories;
+                    unreadable.insert(entry.into_path(), error.kind().to_string());
+                }
+                continue;
+            }
+            if !may_be_file(&entry) {
+                continue;
+            }
+            let Some(name) = entry.file_name().to_str() else {
+                continue;
+            };
+            if crate::inputs::project::is_config_path(root, entry.path()) {
+                config_files.push(listing.add_config_file(root, entry));
+            } else if name == ".terraform.lock.hcl" {
+                listing
+                    .locked_directories
+                    .extend(entry.path().parent().map(Into::into));
+            } else if may_be_terragrunt_file(name) {
+                listing.uses_terragrunt |= is_entry_file(name);
+                hcl.push(entry);
+            } else if name.ends_with(".tfbackend") {
+                with_backend_files.extend(entry.path().parent().map(Path::to_path_buf));
+            } else if name.ends_with(".tfstate") {
+                listing.add_state(root, entry);
+            } else if name.ends_with(".json") {
+                json.push(entry);
+            }
+        }
+        if listing.uses_terragrunt {
+            config_files.extend(hcl.into_iter().map(|it| listing.add_config_file(root, it)));
+        }
+        listing.config_files = config_files.into_iter().collect();
+        let configured = listing.config_directories();
+        for entry in json {
+            if entry
+                .path()
+                .parent()
+                .is_some_and(|it| configured.contains(it))
+            {
+                listing.add_show_output(root, entry);
+            }
+        }
+        for directory in &configured {
+            listing.add_data_directory(directory);
+        }
+        listing
+            .directories
+            .extend(Some(root.join(".gantrycd")).filter(|it| it.is_dir()));
+        listing.passed_files = PassedFiles::find(root, layout, &configured, &with_backend_files);
+        listing
+            .config_files
+            .extend(listing.passed_files.paths.iter().cloned());
+        listing.inventories =
+            listing.list_cache(&root.join(crate::inputs::project::INVENTORY_DIRECTORY));
+        listing.schemas = listing.list_cache(&root.join(".gantrycd/schemas"));
+        listing
+    }
+
+    /// Records the target if the file is a link. Returns its path.
+    fn add_config_file(&mut self, root: &Path, entry: DirEntry) -> PathBuf {
+        if entry.path_is_symlink()
+            && let Some(real) = real_path(root, entry.path())
+        {
+            self.symlinks.insert(entry.path().to_path_buf(), real);
+        }
+        entry.into_path()
+    }
+
+    fn add_state(&mut self, root: &Path, entry: DirEntry) {
+        if entry.path_is_symlink() {
+            self.state_links.add(root, entry.into_path());
+        } else {
+            self.states.insert(entry.into_path());
+        }
+    }
+
+    /// Adds a JSON file if it may be the output of `show -json`.
+    fn add_show_output(&mut self, root: &Path, entry: DirEntry) {
+        let may_be_state = match files::open(entry.path()) {
+            Ok(file) => may_be_show_output(file),
+            // If the content cannot be read, only the name can show that the file is a state.
+            Err(_) => entry.file_name().to_string_lossy().contains("state"),
+        };
+        if may_be_state {
+            self.add_state(root, entry);
+        }
+    }
+
+    /// Adds the files that Terraform has written into `.terraform`.
+    fn add_data_directory(&mut self, directory: &Path) {
+        let data = directory.join(".terraform");
+        if !data.is_dir() {
+            return;
+        }
+        self.manifests
+            .extend(Some(data.join("modules/modules.json")).filter(|it| it.is_file()));
+        if let Ok(name) = files::read_text(&data.join("environment"))
+            && !name.trim().is_empty()
+        {
+            self.selected_workspaces
+                .insert(directory.to_owned(), name.trim().into());
+        }
+    }
+
+    /// Lists the JSON files below a cache directory. Unfinished files have no `.json` name yet.
+    fn list_cache(&mut self, directory: &Path) -> BTreeSet<PathBuf> {
+        let mut found = BTreeSet::new();
+        // The walk itself reports a missing or unreadable directory.
+        let walk = WalkBuilder::new(directory)
+            .standard_filters(false)
+            .follow_links(true)
+            .filter_entry(|entry| !files::is_companion(entry.path()))
+            .build();
+        for entry in walk {
+            let Some(entry) = check_entry(entry, &mut self.unreadable_directories) else {
+                continue;
+            };
+            if entry.file_type().is_some_and(|it| it.is_dir()) {
+                self.directories.insert(entry.into_path());
+            } else if entry
+                .path()
+                .extension()
+                .is_some_and(|extension| extension == "json")
+                && may_be_file(&entry)
+            {
+                found.insert(entry.into_path());
+            }
+        }
+        found
+    }
+
+    /// Whether a known link now has another target, or is no link anymore.
+    pub(super) fn has_new_target(&self, root: &Path, link: &Path) -> bool {
+        let known = self.symlinks.get(link);
+        known.is_some() && known != real_path(root, link).as_ref()
+    }
+
+    /// A path, and the configuration files that are symbolic links to it.
+    pub(crate) fn with_links(&self, path: &Path) -> Vec<PathBuf> {
+        let links = self.symlinks.iter().filter(|(_, target)| *target == path);
+        links
+            .map(|(link, _)| link.clone())
+            .chain([path.to_path_buf()])
+            .collect()
+    }
+
+    /// Whether the links, inventories or lock files differ.
+    pub(super) fn other_files_differ(&self, other: &Self) -> bool {
+        self.symlinks != other.symlinks
+            || self.state_links != other.state_links
+            || self.unreadable_directories != other.unreadable_directories
+            || self.selected_workspaces != other.selected_workspaces
+            || self.inventories != other.inventories
+            || self.locked_directories != other.locked_directories
+    }
+
+    /// Directories with configuration.
+    fn config_directories(&self) -> BTreeSet<PathBuf> {
+        let modules = self
+            .config_files
+            .iter()
+            .filter(|it| super::paths::is_module_file(it));
+        let parents = modules.filter_map(|it| it.parent());
+        let mut parents = Vec::from_iter(parents);
+        parents.dedup_by_key(|it| it.as_os_str());
+        parents.into_iter().map(Into::into).collect()
+    }
+}
+
+/// The entries of the directories that are neither skipped nor excluded, sorted by path.
+pub(crate) fn walk(root: &Path, layout: &WorkspaceLayout) -> Vec<Result<DirEntry, ignore::Error>> {
+    let (walk_root, walk_layout) = (root.to_path_buf(), layout.clone());
+    let mut builder = WalkBuilder::new(root);
+    builder
+        .standard_filters(false)
+        .follow_links(false)
+        .threads(rayon::current_num_threads())
+        .filter_entry(move |entry| {
+            let is_excluded = entry.file_type().is_some_and(|it| it.is_dir())
+                && walk_layout.is_excluded(&walk_root, entry.path());
+            let name = entry.file_name().to_string_lossy();
+            let is_skipped =
+                SKIPPED_DIRECTORIES.contains(&&*name) || files::is_companion(entry.path());
+            entry.depth() == 0 || !is_excluded && !is_skipped
+        });
+    let entries = Mutex::new(Vec::new());
+    builder.build_parallel().run(|| {
+        Box::new(|entry| {
+            entries.lock().push(entry);
+            WalkState::Continue
+        })
+    });
+    let mut entries = entries.into_inner();
+    // A set is built much faster from sorted paths.
+    entries.par_sort_by_cached_key(|entry| Some(sort_key(entry.as_ref().ok()?.path())));
+    entries
+}
+
+/// Returns a key that sorts like the path, but is much faster to compare.
+fn sort_key(path: &Path) -> Vec<u8> {
+    let bytes = path.as_os_str().as_encoded_bytes().iter();
+    let lower = |byte: &u8| {
+        if is_separator(char::from(*byte)) {
+            0
+        } else {
+            *byte
+        }
+    };
+    bytes.map(lower).collect()
+}
+
+/// Whether a path, relative to the root, is in a directory that the listing covers.
+pub(crate) fn is_walked(below: &Path) -> bool {
+    let mut names = below.components().map(|it| it.as_os_str());
+    match names.find(|part| SKIPPED_DIRECTORIES.iter().any(|name| *part == *name)) {
+        None => true,
+        Some(name) if name == ".gantrycd" => names
+            .next()
+            .is_none_or(|part| part == "state" || part == "schemas" || part == "github.json"),
+        Some(name) if name == ".terraform" => names
+            .next()
+            .is_none_or(|part| part == "modules" || part == "environment"),
+        Some(_) => false,
+    }
+}
+
+/// Whether an entry is a file or a link to one. A broken link counts as a file that cannot be read.
+/// Pipes, sockets and devices are skipped.
+pub(crate) fn may_be_file(entry: &DirEntry) -> bool {
+    if entry.path_is_symlink() {
+        fs::metadata(entry.path()).map_or(true, |it| it.is_file())
+    } else {
+        entry.file_type().is_some_and(|it| it.is_file())
+    }
+}
+
+/// Skips entries that were removed during a walk. Records the paths at which it failed for another
+/// reason, so that the user learns which files were not read.
+pub(crate) fn check_entry(
+    entry: Result<DirEntry, ignore::Error>,
+    unreadable: &mut BTreeMap<PathBuf, String>,
+) -> Option<DirEntry> {
+    let error = match entry {
+        Ok(entry) => return Some(entry),
+        Err(error) => error,
+    };
+    let (kind, path) = (error.io_error()?.kind(), error_path(&error)?);
+    let is_absent = matches!(kind, ErrorKind::NotFound | ErrorKind::NotADirectory);
+    if !is_absent || path.is_symlink() {
+        // The error's own text repeats the path.
+        unreadable.insert(path.to_path_buf(), kind.to_string());
+    }
+    None
+}
+
+/// The path at which a walk failed.
+fn error_path(error: &ignore::Error) -> Option<&Path> {
+    match error {
+        ignore::Error::WithPath { path, .. } => Some(path),
+        ignore::Error::WithDepth { err, .. } => error_path(err),
+        _ => None,
+    }
+}
+
+/// The target of a symbolic link. If it is below `root`, its path starts with `root`.
+pub(crate) fn real_path(root: &Path, link: &Path) -> Option<PathBuf> {
+    let real = fs::canonicalize(link).ok()?;
+    let below = real.strip_prefix(fs::canonicalize(root).ok()?);
+    Some(below.map_or(real.clone(), |it| root.join(it)))
+}
+
+/// The configuration files directly in a directory.
+pub(super) fn config_files_in(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+    let files = entries.filter(|entry| entry.file_name().to_str().is_some_and(is_configuration));
+    let mut files: Vec<_> = files
+        .map(|it| it.path())
+        .filter(|it| it.is_file())
+        .collect();
+    files.sort();
+    files
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unreadable_directories_are_recorded_and_removed_ones_are_not() {
+        let refused = |kind: ErrorKind, path: &str| ignore::Error::WithDepth {
+            depth: 1,
+            err: Box::new(ignore::Error::WithPath {
+                path: path.into(),
+                err: Box::new(ignore::Error::Io(kind.into())),
+            }),
+        };
+        let mut unreadable = BTreeMap::new();
+        for (kind, path) in [
+            (ErrorKind::PermissionDenied, "/shop/.gantrycd/state"),
+            (ErrorKind::NotFound, "/shop/removed"),
+        ] {
+            assert!(check_entry(Err(refused(kind, path)), &mut unreadable).is_none());
+        }
+        let reason = "permission denied".to_owned();
+        let closed = BTreeMap::from([(PathBuf::from("/shop/.gantrycd/state"), reason)]);
+        assert_eq!(unreadable, closed);
+    }
+
+    #[test]
+    fn pipes_and_sockets_are_skipped() {
+        let root = tempfile::tempdir().unwrap();
+        let names = ["x.tf", "x.tfstate", "x.json"];
+        let sockets: Vec<_> = names
+            .iter()
+            .map(|name| std::os::unix::net::UnixListener::bind(root.path().join(name)))
+            .collect();
+        assert!(sockets.iter().all(Result::is_ok));
+        fs::write(root.path().join("main.tf"), "").unwrap();
+        let listing = Listing::walk(root.path(), &WorkspaceLayout::default());
+        assert_eq!(
+            listing.config_files,
+            BTreeSet::from([root.path().join("main.tf")])
+        );
+        assert!(listing.states.is_empty());
+    }
+}

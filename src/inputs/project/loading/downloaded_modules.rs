@@ -1,0 +1,39 @@
+//! Reads the modules that a downloaded root module calls. They lie in `.terragrunt-cache`, which
+//! the workspace does not list.
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::limits::Limit;
+use crate::inputs::config::{MissingFiles, Module};
+
+use super::disk::config_files_in;
+use super::load::load_config_file;
+use super::manifest::Manifest;
+use crate::inputs::project::TrackedConfigFile;
+use crate::inputs::project::discovery::module_sources::local_directories;
+
+/// The called modules by directory, and the list of those that `init` has installed.
+pub(crate) fn read_called_modules(root: &Module) -> (HashMap<Arc<Path>, Arc<Module>>, Manifest) {
+    let manifest = Manifest::read(&root.directory.join(".terraform/modules/modules.json"));
+    let mut pending = Vec::from_iter(local_directories(root).into_values());
+    pending.extend(manifest.directories().cloned());
+    let mut modules = HashMap::new();
+    while let Some(directory) = pending.pop() {
+        if modules.contains_key(&*directory) || !Limit::ModuleCalls.allows(modules.len()) {
+            continue;
+        }
+        let paths = config_files_in(&directory);
+        let load =
+            |path: &Path| load_config_file(&path.into(), None, &TrackedConfigFile::default());
+        let files = Vec::from_iter(paths.iter().filter_map(|path| load(path).on_disk));
+        let missing_files = (files.len() < paths.len()).then_some(MissingFiles::Unreadable);
+        if !paths.is_empty() {
+            let module = Module::new(directory.into(), files, missing_files);
+            pending.extend(local_directories(&module).into_values());
+            modules.insert(module.directory.clone(), Arc::new(module));
+        }
+    }
+    (modules, manifest)
+}

@@ -1,0 +1,108 @@
+//! The digest of the inputs of a stack, which is the key of its cached results.
+//!
+//! The patterns name every field, so that a new input cannot be forgotten.
+
+use std::hash::Hash;
+
+use crate::base::cache::{Cache, Digest, DigestBuilder};
+
+use crate::inputs::project::{ModuleNode, ModuleTree, StackDefinition, StackInput, Workspace};
+
+impl Workspace {
+    /// The digest of the inputs that all stacks share. `None` if a file is too new.
+    pub(crate) fn settings_digest(&self, cache: &Cache) -> Option<Digest> {
+        let settings = self.workspace_file.file.as_ref().map(|file| file.digest());
+        let schemas = Vec::from_iter(self.schemas.stamps());
+        let is_trusted = schemas.iter().flatten().all(|stamp| cache.trusts(stamp));
+        is_trusted.then(|| Digest::new((settings, schemas)))
+    }
+}
+
+impl StackInput {
+    /// Leaves out the tool, the settings, and the files that expressions read. `None` if the stack
+    /// has a real plan or rows from the index, or if a file is too new.
+    pub(crate) fn digest(&self, cache: &Cache) -> Option<Digest> {
+        let Self {
+            definition,
+            tree,
+            backend,
+            state_selection,
+            completeness,
+            schemas,
+            input_variables,
+            root,
+            tool_setting,
+        } = self;
+        let schemas = schemas
+            .iter()
+            .map(|it| (&it.provider, &it.provider_version));
+        Some(Digest::new((
+            definition.digest(cache)?,
+            tree.as_ref().map(|tree| tree.digest()),
+            backend,
+            state_selection,
+            completeness,
+            Vec::from_iter(schemas),
+            input_variables.digest(),
+            root,
+            tool_setting,
+        )))
+    }
+}
+
+impl StackDefinition {
+    fn digest(&self, cache: &Cache) -> Option<Digest> {
+        let Self {
+            id,
+            origin,
+            name,
+            workspace,
+            directory,
+            root_module,
+            unit,
+            backend_files,
+            var_files,
+            siblings,
+            state,
+            unreadable,
+            plan: None,
+            published: None,
+        } = self
+        else {
+            return None;
+        };
+        let mut builder = DigestBuilder::default();
+        builder.add((id, origin, name, workspace, directory, root_module));
+        builder.add((backend_files, var_files, siblings, unreadable));
+        builder.add((unit.is_some(), state.is_some()));
+        if let Some(unit) = unit {
+            builder.add(unit.digest(cache)?);
+        }
+        if let Some(state) = state {
+            builder.add((&state.path, state.file.digest?));
+        }
+        Some(builder.build())
+    }
+}
+
+impl ModuleTree {
+    fn digest(&self) -> Digest {
+        let nodes = Vec::from_iter(self.nodes().iter().map(ModuleNode::hashed_parts));
+        Digest::new((nodes, self.has_tofu_files, self.tool, self.cut_node))
+    }
+}
+
+impl ModuleNode {
+    fn hashed_parts(&self) -> impl Hash {
+        let Self {
+            module,
+            caller,
+            name,
+            children,
+            source,
+            is_outdated,
+        } = self;
+        let caller = caller.as_ref().map(|(node, _)| node);
+        (module.digest(), caller, name, children, source, is_outdated)
+    }
+}

@@ -1,0 +1,237 @@
+//! The settings that decide which files are read: `exclude`, `backend_files` and `var_files`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::inputs::config::Module;
+use crate::inputs::settings::{Globs, Settings, StackBlocks};
+
+use super::paths::{normalize, relative};
+use crate::inputs::project::Workspace;
+use crate::inputs::project::discovery::stack_origin::StackOrigin;
+
+/// The backend files of a directory without the setting `backend_files`.
+const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";
+
+/// The part of `gantrycd.hcl` that decides which files are read, and which stacks exist.
+#[derive(Clone, PartialEq, Default, Debug)]
+pub(crate) struct WorkspaceLayout {
+    exclude: Globs,
+    pub(crate) stack_blocks: StackBlocks,
+}
+
+/// The files that the user passes with `-backend-config` or `-var-file`. They can have any name.
+#[derive(PartialEq, Default, Debug)]
+pub(crate) struct PassedFiles {
+    pub(crate) paths: BTreeSet<PathBuf>,
+    /// The texts that `*` matches in the backend files of each directory.
+    backend_names: BTreeMap<PathBuf, BTreeSet<String>>,
+    /// Whether each pattern matches a file in any directory.
+    has_match: BTreeMap<String, bool>,
+}
+
+impl WorkspaceLayout {
+    pub(crate) fn new(settings: &Settings) -> Self {
+        Self {
+            exclude: settings.exclude.clone(),
+            stack_blocks: settings.stack.clone(),
+        }
+    }
+
+    /// Whether `exclude` matches a directory, or one above it. It never matches single files: a
+    /// module without one of its files would seem to destroy resources.
+    pub(crate) fn is_excluded(&self, root: &Path, directory: &Path) -> bool {
+        let is_below_root = |path: &&Path| *path != root && path.starts_with(root);
+        let matches = |path: &Path| {
+            let name = relative(root, path);
+            // `tests/**` matches only `tests/`
+            self.exclude.is_match(&name) || self.exclude.is_match(&format!("{name}/"))
+        };
+        !self.exclude.texts.is_empty()
+            && directory.ancestors().take_while(is_below_root).any(matches)
+    }
+
+    /// Whether a new file may be passed to a stack, by the end of its name.
+    pub(super) fn may_be_passed(&self, file_name: &str) -> bool {
+        let blocks = self.stack_blocks.iter();
+        let patterns =
+            blocks.flat_map(|block| block.backend_files.iter().chain(&block.var_files).flatten());
+        let patterns = patterns.map(String::as_str).chain([DEFAULT_BACKEND_FILES]);
+        let mut endings = patterns.filter_map(|pattern| pattern.rsplit(['/', '*']).next());
+        endings.any(|ending| file_name.ends_with(ending))
+    }
+
+    fn backend_patterns(&self, directory: &str) -> Vec<&str> {
+        let block = self.stack_blocks.find(&[directory]);
+        match block.and_then(|it| it.backend_files.as_ref()) {
+            Some(patterns) => patterns.iter().map(String::as_str).collect(),
+            None => vec![DEFAULT_BACKEND_FILES],
+        }
+    }
+
+    /// The `var_files` of a stack, also the missing ones.
+    pub(crate) fn var_files(
+        &self,
+        origin: &StackOrigin,
+        directory: &Path,
+    ) -> Option<Box<[Arc<Path>]>> {
+        let patterns = origin
+            .find_block(&self.stack_blocks)?
+            .var_files
+            .as_ref()?
+            .iter();
+        let name = origin.suffix().unwrap_or(origin.workspace());
+        Some(
+            patterns
+                .map(|pattern| resolve_pattern(directory, pattern, name).into())
+                .collect(),
+        )
+    }
+}
+
+impl PassedFiles {
+    /// Finds the files of all directories with configuration. Only `with_default_files` have a
+    /// `.tfbackend` file, so the others need not be listed again.
+    pub(crate) fn find(
+        root: &Path,
+        layout: &WorkspaceLayout,
+        directories: &BTreeSet<PathBuf>,
+        with_default_files: &BTreeSet<PathBuf>,
+    ) -> Self {
+        let mut files = Self::default();
+        for directory in directories {
+            let name = relative(root, directory);
+            for pattern in layout.backend_patterns(&name) {
+                if pattern != DEFAULT_BACKEND_FILES || with_default_files.contains(directory) {
+                    let names = files.add_matches(root, directory, pattern);
+                    files
+                        .backend_names
+                        .entry(directory.clone())
+                        .or_default()
+                        .extend(names);
+                }
+            }
+            let blocks = layout.stack_blocks.for_directory(&name);
+            for pattern in blocks.filter_map(|it| it.var_files.as_ref()).flatten() {
+                files.add_matches(root, directory, pattern);
+            }
+        }
+        files
+    }
+
+    /// Adds the files of the workspace that match a pattern. Returns the texts that `*` matches.
+    fn add_matches(&mut self, root: &Path, directory: &Path, pattern: &str) -> Vec<String> {
+        let matches = find_pattern_matches(root, directory, pattern);
+        *self.has_match.entry(pattern.to_owned()).or_default() |= !matches.is_empty();
+        self.paths.extend(matches.values().cloned());
+        matches
+            .into_keys()
+            .filter(|name| !name.is_empty())
+            .collect()
+    }
+
+    /// The patterns in the settings that match no file.
+    pub(super) fn unmatched_patterns(&self) -> impl Iterator<Item = &str> {
+        let unmatched = self.has_match.iter().filter(|(_, has_match)| !**has_match);
+        unmatched
+            .map(|(pattern, _)| &**pattern)
+            .filter(|pattern| *pattern != DEFAULT_BACKEND_FILES)
+    }
+}
+
+/// The backend files of a root module.
+#[derive(Default)]
+pub(crate) struct BackendFiles {
+    /// The files without `*`, for the directory's own stack and its Terraform workspaces.
+    common: Box<[Arc<Path>]>,
+    /// All files of each stack `DIRECTORY@NAME`, by name.
+    pub(crate) by_name: BTreeMap<String, Box<[Arc<Path>]>>,
+}
+
+impl BackendFiles {
+    pub(crate) fn new(workspace: &Workspace, directory: &Path, module: &Module) -> Self {
+        let passed = &workspace.listing.passed_files;
+        // Terragrunt passes the backend of a unit itself.
+        let is_plain = workspace.unit(directory).is_none();
+        let backend = module.backend().filter(|_| is_plain).map(|it| &it.config);
+        let backend = backend.filter(|config| config.takes_files());
+        let Some((backend, names)) = backend.zip(passed.backend_names.get(directory)) else {
+            return Self::default();
+        };
+        let patterns = workspace
+            .layout
+            .backend_patterns(&relative(&workspace.root, directory));
+        let files = |name: &str| {
+            let paths = patterns.iter().filter_map(|pattern| {
+                let path = resolve_pattern(directory, pattern, name);
+                (!pattern.contains('*') || passed.paths.contains(&path)).then(|| path.into())
+            });
+            paths.collect()
+        };
+        let type_suffix = format!(".{}", backend.kind);
+        let by_name = names.iter().map(|name| {
+            let short = name
+                .strip_suffix(&type_suffix)
+                .filter(|short| !names.contains(*short));
+            (short.unwrap_or(name).to_owned(), files(name))
+        });
+        Self {
+            common: files(""),
+            by_name: by_name.collect(),
+        }
+    }
+
+    pub(crate) fn for_stack(&self, origin: &StackOrigin) -> Box<[Arc<Path>]> {
+        let own = origin.suffix().and_then(|name| self.by_name.get(name));
+        own.unwrap_or(&self.common).clone()
+    }
+}
+
+/// The files of the workspace that match a pattern, by the text that `*` matches. Without `*`, that
+/// text is empty.
+pub(crate) fn find_pattern_matches(
+    root: &Path,
+    directory: &Path,
+    pattern: &str,
+) -> BTreeMap<String, PathBuf> {
+    let names = match pattern.split_once('*') {
+        Some((before, after)) => find_names(directory, before, after),
+        None => vec![String::new()],
+    };
+    let paths = names.into_iter().filter_map(|name| {
+        let path = resolve_pattern(directory, pattern, &name);
+        (path.starts_with(root) && path.is_file()).then_some((name, path))
+    });
+    paths.collect()
+}
+
+/// The texts that can stand between two parts of a path, by the entries of one directory.
+fn find_names(directory: &Path, before: &str, after: &str) -> Vec<String> {
+    let (parent, prefix) = before.rsplit_once('/').unwrap_or(("", before));
+    let (suffix, _) = after.split_once('/').unwrap_or((after, ""));
+    let entries = fs::read_dir(directory.join(parent))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let entries = entries.filter(|entry| !crate::base::files::is_companion(&entry.path()));
+    let names = entries.filter_map(|entry| {
+        let file_name = entry.file_name().into_string().ok()?;
+        Some(
+            file_name
+                .strip_prefix(prefix)?
+                .strip_suffix(suffix)?
+                .to_owned(),
+        )
+    });
+    names.filter(|name| !name.is_empty()).collect()
+}
+
+/// The absolute path of a pattern, with a name in place of `*`.
+fn resolve_pattern(directory: &Path, pattern: &str, name: &str) -> PathBuf {
+    normalize(&directory.join(pattern.replace('*', name)))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,72 @@
+//! Reads one file of a workspace. A file that cannot be read leaves a message and does not affect
+//! others.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::files::{self, FileStamp, is_encrypted};
+use crate::base::text::{DecodeError, Source};
+use crate::inputs::config::ConfigFile;
+use crate::inputs::github::paths::owning_directory;
+use crate::inputs::state::{self, ReadError, State};
+
+use crate::inputs::project::{LoadedState, TrackedConfigFile, WORKSPACE_FILE};
+
+/// Does not parse a text again that `old` already has.
+pub(super) fn load_config_file(
+    path: &Arc<Path>,
+    stamp: Option<FileStamp>,
+    old: &TrackedConfigFile,
+) -> TrackedConfigFile {
+    let mut read = TrackedConfigFile {
+        stamp,
+        ..TrackedConfigFile::default()
+    };
+    match files::read_stamped(path, stamp) {
+        Err(error) => read.problem = Some(error.to_string()),
+        Ok(bytes) if is_encrypted(&bytes) => read.is_encrypted = true,
+        Ok(bytes) => match decode(path, &bytes) {
+            Err(error) => read.problem = Some(error.to_string()),
+            Ok(source) => {
+                if let Some(first) = source.invalid_offsets().first() {
+                    let line = source.position(*first, Default::default()).line + 1;
+                    read.problem = Some(format!(
+                        "line {line} has a byte that is not UTF-8; the rest of the file was read"
+                    ));
+                }
+                let known = old.with_text(&source);
+                read.on_disk =
+                    Some(known.unwrap_or_else(|| ConfigFile::parse(path.clone(), source).into()));
+            }
+        },
+    }
+    read
+}
+
+/// Terraform refuses UTF-16, so this encoding is accepted only for files that Terraform does not read.
+fn decode(path: &Path, bytes: &[u8]) -> Result<Source, DecodeError> {
+    if path.ends_with(WORKSPACE_FILE) || owning_directory(path).is_some() {
+        Source::from_any_encoding(bytes)
+    } else {
+        Source::from_bytes(bytes)
+    }
+}
+
+pub(crate) fn read_state(path: &Path) -> Result<State, ReadError> {
+    state::read(&files::read(path)?)
+}
+
+/// A state that became unreadable keeps its `old` rows.
+pub(super) fn load_state(read: Result<State, ReadError>, old: LoadedState) -> LoadedState {
+    match read {
+        Ok(state) => LoadedState {
+            state: Some(Arc::new(state)),
+            problem: None,
+        },
+        Err(ReadError::Empty) => LoadedState::default(),
+        Err(ReadError::Problem(problem)) => LoadedState {
+            state: old.state,
+            problem: Some(problem),
+        },
+    }
+}

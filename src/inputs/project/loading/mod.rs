@@ -1,0 +1,18 @@
+//! Lists and reads the files of a workspace, and reads changed files again.
+
+pub(super) mod all_files;
+pub(super) mod disk;
+pub(super) mod downloaded_modules;
+pub(super) mod first_stacks;
+pub(super) mod input_digest;
+pub(super) mod layout;
+pub(super) mod load;
+pub(super) mod manifest;
+pub(super) mod paths;
+pub(super) mod pending_changes;
+pub(super) mod progress;
+pub(super) mod reload;
+pub(super) mod schemas;
+pub(super) mod units;
+pub(super) mod unread;
+pub(super) mod workspace_file;

@@ -1,0 +1,24 @@
+//! The role of a file, by its path.
+
+use std::path::Path;
+
+pub use crate::base::files::{normalize, relative};
+use crate::inputs::terragrunt::CACHE_DIRECTORY;
+
+/// Whether the user may edit a file. Terraform and Terragrunt download modules into directories of
+/// their own.
+pub fn is_editable(path: &Path) -> bool {
+    // Most paths have only the dot of their extension, and components are slow.
+    let bytes = path.as_os_str().as_encoded_bytes();
+    let mut dots = memchr::memchr_iter(b'.', bytes);
+    !dots.any(|dot| bytes[dot..].starts_with(b".terra"))
+        || !path
+            .iter()
+            .any(|name| name == ".terraform" || name == CACHE_DIRECTORY)
+}
+
+/// Whether a file belongs to a module, by its name.
+pub(crate) fn is_module_file(path: &Path) -> bool {
+    let name = path.file_name().and_then(|it| it.to_str());
+    name.is_some_and(crate::inputs::config::is_configuration)
+}

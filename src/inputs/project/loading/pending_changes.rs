@@ -1,0 +1,48 @@
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::inputs::config::ConfigFile;
+
+use crate::inputs::project::is_same_arc;
+
+/// The inputs that changed since the last snapshot.
+#[derive(PartialEq, Default, Debug)]
+pub(crate) struct PendingChanges {
+    /// Configuration files that were added, changed or removed.
+    pub(crate) files: BTreeSet<Arc<Path>>,
+    /// A state changed, or a file of another kind was added or removed.
+    pub(crate) states_or_listing: bool,
+    /// The cache of GitHub, a settings file for GitHub or a workflow changed.
+    pub(crate) github: bool,
+    /// `exclude` or a `stack` block changed, or the set of backend files and `var_files`.
+    pub(crate) layout: bool,
+    /// The list of installed modules changed.
+    pub(crate) manifests: bool,
+    /// Terragrunt units were evaluated again.
+    pub(crate) units: bool,
+    /// Files that expressions read, for example with `file()`, may have changed.
+    pub(crate) file_dependencies: bool,
+    /// The editor's settings give variables other values.
+    pub(crate) editor_variables: bool,
+    /// The organization index has other stacks.
+    pub(crate) other_stacks: bool,
+}
+
+impl PendingChanges {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Records a file if its parsed version was replaced.
+    pub(crate) fn add_if_changed(
+        &mut self,
+        path: &Arc<Path>,
+        before: Option<&Arc<ConfigFile>>,
+        after: Option<&Arc<ConfigFile>>,
+    ) {
+        if !is_same_arc(before, after) {
+            self.files.insert(path.clone());
+        }
+    }
+}

@@ -1,0 +1,428 @@
+//! Reads changed files of a workspace again.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Instant, SystemTime};
+
+use rayon::prelude::*;
+
+use crate::base::cache::Cache;
+use crate::base::files::{self, FileStamp};
+use crate::inputs::config::{Backend, BlockRef, ConfigFile, Module};
+use crate::inputs::github::cache::GithubCache;
+use crate::inputs::terragrunt::is_entry_file;
+
+use super::disk;
+use super::disk::Listing;
+use super::layout::WorkspaceLayout;
+use super::load::{load_config_file, load_state, read_state};
+use super::manifest::Manifest;
+use super::paths::{is_module_file, normalize};
+use super::pending_changes::PendingChanges;
+use super::progress::Phase;
+use crate::inputs::project::states::state_cache::read_cached_state;
+use crate::inputs::project::states::state_links::is_workspace_directory;
+use crate::inputs::project::{
+    LoadedState, StateFile, TrackedConfigFile, Workspace, is_config_path, is_same_arc,
+    local_state_path,
+};
+
+impl Workspace {
+    /// Reads all files whose stamp changed. A state that became unreadable keeps its last rows.
+    pub(crate) fn reload(&mut self) {
+        self.pending_changes.file_dependencies = true;
+        self.reload_listing();
+        self.reload_config_files();
+        self.list_states();
+        self.load_all();
+    }
+
+    /// Reads these paths again. Walks the whole workspace if a new path may be relevant, and
+    /// returns whether it did.
+    pub fn reload_paths(&mut self, paths: &BTreeSet<PathBuf>) -> bool {
+        self.pending_changes.file_dependencies |= !paths.is_empty();
+        let paths = paths
+            .iter()
+            .flat_map(|path| self.listing.with_links(&normalize(path)));
+        let paths: Vec<PathBuf> = paths.filter(|it| self.is_relevant(it)).collect();
+        let is_known = |path: &PathBuf| {
+            let known_files = self
+                .config_files
+                .get(&**path)
+                .is_some_and(|it| it.on_disk.is_some());
+            (known_files || self.states.contains_key(&**path)) && path.is_file()
+        };
+        let needs_walk = |path: &PathBuf| {
+            !is_known(path)
+                || self.listing.has_new_target(&self.root, path)
+                || self.states.contains_key(&**path) && path.is_symlink()
+        };
+        if !self.is_loaded() || paths.iter().any(needs_walk) {
+            self.reload();
+            return true;
+        }
+        let mut names_states = false;
+        for path in paths {
+            let path: Arc<Path> = path.into();
+            if let Some(old) = self.config_files.remove(&path) {
+                let previous = old.file().cloned();
+                let reloaded = reload_config_file(&path, Some(old), &mut self.pending_changes);
+                names_states |= previous.iter().chain(reloaded.file()).any(may_name_state);
+                self.config_files.insert(path.clone(), reloaded);
+            }
+            if let Some(old) = self.states.remove(&path) {
+                let (read, is_changed) = reload_state(&path, Some(old), None);
+                self.pending_changes.states_or_listing |= is_changed;
+                self.states.insert(path, read);
+            }
+        }
+        if self.reload_if_layout_changed() {
+            return true;
+        }
+        if names_states
+            && (self.local_backend_paths() != self.local_backend_files
+                || self.find_external_files() != self.external_files)
+        {
+            self.list_states();
+            self.load_all();
+        }
+        false
+    }
+
+    /// Whether a change at a path may matter: it is or was a directory, or a file with a relevant
+    /// name.
+    fn is_relevant(&self, path: &Path) -> bool {
+        if self.states.contains_key(path)
+            || self.is_external_file(path)
+            || self.named_files().any(|file| file.starts_with(path))
+        {
+            return true;
+        }
+        let Ok(below) = path.strip_prefix(&self.root) else {
+            return false;
+        };
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let is_read = is_config_path(&self.root, path)
+            || self.layout.may_be_passed(&name)
+            || name.ends_with(".tfstate")
+            || name.ends_with(".json")
+            || is_workspace_directory(path)
+            || path.ends_with(".terraform/environment")
+            || name == ".terraform.lock.hcl"
+            || is_entry_file(&name)
+            || self.may_be_terragrunt_file(path);
+        let is_excluded = path
+            .parent()
+            .is_some_and(|it| self.layout.is_excluded(&self.root, it));
+        disk::is_walked(below)
+            && (!is_excluded || self.layout.may_be_passed(&name))
+            && (is_read || self.listing.directories.contains(path) || path.is_dir())
+    }
+
+    pub(crate) fn reload_listing(&mut self) {
+        let start = Instant::now();
+        self.preload_settings();
+        let layout = WorkspaceLayout::new(self.settings());
+        self.pending_changes.layout |= layout != self.layout;
+        self.layout = layout;
+        let mut listing = Listing::walk(&self.root, &self.layout);
+        self.pending_changes.layout |= listing.passed_files != self.listing.passed_files;
+        std::mem::swap(&mut self.listing, &mut listing);
+        self.pending_changes.states_or_listing |= self.listing.other_files_differ(&listing);
+        self.reload_manifests();
+        let github_cache = GithubCache::read(&GithubCache::path(&self.root)).map(Arc::new);
+        self.pending_changes.github |= github_cache != self.github_cache;
+        self.github_cache = github_cache;
+        self.pending_changes.states_or_listing |= self.schemas.reload(&self.listing);
+        self.progress.add_time(Phase::Listing, start);
+    }
+
+    fn reload_manifests(&mut self) {
+        let mut old_entries = std::mem::take(&mut self.manifests);
+        for path in &self.listing.manifests {
+            let stamp = FileStamp::from_path(path);
+            let read = match old_entries.remove(path) {
+                Some((old, read)) if old == stamp => read,
+                _ => {
+                    self.pending_changes.manifests = true;
+                    Arc::new(Manifest::read(path))
+                }
+            };
+            self.manifests.insert(path.clone(), (stamp, read));
+        }
+        self.pending_changes.manifests |= !old_entries.is_empty();
+        let installed: BTreeSet<_> = self
+            .manifests
+            .values()
+            .flat_map(|(_, manifest)| manifest.directories())
+            .filter(|directory| {
+                directory
+                    .components()
+                    .any(|part| part.as_os_str() == ".terraform")
+            })
+            .collect();
+        for directory in installed {
+            let files = disk::config_files_in(directory);
+            self.listing.config_files.extend(files);
+        }
+    }
+
+    pub(super) fn reload_config_files(&mut self) {
+        let start = Instant::now();
+        let mut old_entries = std::mem::take(&mut self.config_files);
+        let wanted: Vec<_> = self
+            .listing
+            .config_files
+            .iter()
+            .filter(|path| !self.is_deferred(path))
+            .map(|path| {
+                let old = old_entries.remove(&**path);
+                (Arc::<Path>::from(&**path), old)
+            })
+            .collect();
+        self.progress.add_found(wanted.len());
+        let (read, changed): (Vec<_>, Vec<_>) = wanted
+            .into_par_iter()
+            .inspect(|_| self.progress.add_read())
+            .map(|(path, old)| {
+                let mut touched = PendingChanges::default();
+                let file = reload_config_file(&path, old, &mut touched);
+                ((path, file), touched.files)
+            })
+            .unzip();
+        // Comparing paths is slow. Collecting sorted ones needs far fewer comparisons than inserting.
+        self.config_files = read.into_iter().collect();
+        self.pending_changes
+            .files
+            .append(&mut changed.into_iter().flatten().collect());
+        for (path, old) in old_entries {
+            match old.in_editor {
+                // The file is open in an editor.
+                Some(open) => {
+                    let only_open = TrackedConfigFile {
+                        in_editor: Some(open),
+                        ..TrackedConfigFile::default()
+                    };
+                    self.config_files.insert(path, only_open);
+                }
+                None => _ = self.pending_changes.files.insert(path),
+            }
+        }
+        // The layout or the links may have changed.
+        let open = self
+            .documents
+            .keys()
+            .flat_map(|it| self.listing.with_links(it));
+        let edited = self
+            .config_files
+            .iter()
+            .filter(|(_, file)| file.in_editor.is_some());
+        for path in BTreeSet::from_iter(open.chain(edited.map(|(path, _)| path.to_path_buf()))) {
+            self.choose_text(path.into());
+        }
+        self.progress.add_time(Phase::Configuration, start);
+        self.update_settings();
+    }
+
+    /// Lists the states. New and changed ones are loaded later.
+    pub(super) fn list_states(&mut self) {
+        let start = Instant::now();
+        let mut old_entries = std::mem::take(&mut self.states);
+        for (path, old) in std::mem::take(&mut self.unread_states) {
+            old_entries.extend(old.map(|file| (path, file)));
+        }
+        self.local_backend_files = self.local_backend_paths();
+        let externals = self.find_external_files();
+        self.pending_changes.states_or_listing |= externals.files != self.external_files.files
+            || externals.unreadable_directories != self.external_files.unreadable_directories;
+        self.external_files = externals;
+        let mut wanted: BTreeSet<PathBuf> = self.listing.states.clone();
+        wanted.extend(self.listing.inventories.iter().cloned());
+        let links = &self.listing.state_links;
+        wanted.extend(links.iter().map(|(_, target)| target.to_owned()));
+        // A `local` backend may name any file.
+        let named = self.local_backend_files.iter();
+        wanted.extend(named.map(|path| links.resolve(path).to_owned()));
+        wanted.extend(self.external_files.files.keys().cloned());
+        for path in wanted {
+            let stamp = FileStamp::from_path(&path);
+            if stamp.is_none() && !files::is_unreachable(&path) {
+                continue;
+            }
+            let old = old_entries.remove(&*path);
+            let path: Arc<Path> = path.into();
+            match old {
+                Some(old) if old.stamp == stamp && stamp.is_some() => {
+                    _ = self.states.insert(path, old)
+                }
+                old => self.unread_states.push((path, old)),
+            }
+        }
+        self.pending_changes.states_or_listing |= !old_entries.is_empty();
+        self.progress.add_found(self.unread_states.len());
+        self.progress.add_time(Phase::Listing, start);
+    }
+
+    /// Whether all modules and all states are loaded.
+    pub(crate) fn is_loaded(&self) -> bool {
+        self.first_modules.is_none() && self.unread_states.is_empty()
+    }
+
+    /// Loads all remaining modules and states.
+    pub fn load_all(&mut self) {
+        while !self.is_loaded() {
+            self.load_some(usize::MAX);
+        }
+    }
+
+    /// Loads the remaining modules, and at most `limit` of the remaining states.
+    pub(crate) fn load_some(&mut self, limit: usize) {
+        if self.first_modules.take().is_some() {
+            self.reload_config_files();
+            self.list_states();
+        }
+        let from = self.unread_states.len().saturating_sub(limit);
+        let next_states = self.unread_states.split_off(from);
+        self.load_states(next_states);
+    }
+
+    pub(super) fn load_states(&mut self, states: Vec<(Arc<Path>, Option<StateFile>)>) {
+        let start = Instant::now();
+        let loaded: Vec<_> = states
+            .into_par_iter()
+            .inspect(|_| self.progress.add_read())
+            .map(|(path, old)| {
+                let (file, is_changed) = reload_state(&path, old, self.cache.as_ref());
+                (path, file, is_changed)
+            })
+            .collect();
+        for (path, file, is_changed) in loaded {
+            self.pending_changes.states_or_listing |= is_changed;
+            self.states.insert(path, file);
+        }
+        self.progress.add_time(Phase::States, start);
+    }
+
+    pub(super) fn local_backend_paths(&self) -> BTreeSet<PathBuf> {
+        let files = self.config_files.values().filter_map(|it| it.file());
+        let files = files.filter(|file| file.may_have_backend());
+        let settings = Vec::from_iter(files).into_par_iter().flat_map_iter(|file| {
+            let settings = file.blocks().filter(|block| block.keyword == "terraform");
+            Vec::from_iter(settings.map(|it| BlockRef::new(file, it.id)))
+        });
+        let of_modules = settings.filter_map(|block| {
+            let directory = block.file.path.parent()?;
+            let backend = Backend::from_settings(&block).filter(|it| it.config.has_local_path())?;
+            // The path can use a local of another file.
+            local_state_path(directory, &backend.config).or_else(|| {
+                local_state_path(directory, &self.read_module(directory).backend()?.config)
+            })
+        });
+        let units = self.all_units();
+        let of_units = units.filter_map(|it| local_state_path(&it.directory, it.backend.as_ref()?));
+        let mut paths: BTreeSet<_> = of_modules.collect();
+        paths.extend(of_units);
+        paths
+    }
+
+    pub(super) fn read_module(&self, directory: &Path) -> Module {
+        let below = self.config_files.range(Arc::<Path>::from(directory)..);
+        let files = below
+            .take_while(|(path, _)| path.starts_with(directory))
+            .filter(|(path, _)| path.parent() == Some(directory) && is_module_file(path))
+            .filter_map(|(_, tracked)| tracked.file().cloned());
+        Module::new(directory.into(), files.collect(), None)
+    }
+}
+
+/// Whether a file may name a state: in a backend or its locals, or in the `states` block of the workspace file.
+fn may_name_state(file: &Arc<ConfigFile>) -> bool {
+    let mut blocks = file.blocks();
+    blocks.any(|block| matches!(block.keyword, "terraform" | "locals" | "states"))
+}
+
+/// Reads a configuration file again if its stamp changed.
+fn reload_config_file(
+    path: &Arc<Path>,
+    old: Option<TrackedConfigFile>,
+    touched: &mut PendingChanges,
+) -> TrackedConfigFile {
+    let stamp = FileStamp::from_path(path);
+    let mut old = match old {
+        Some(old) if old.stamp == stamp && stamp.is_some() => return old,
+        old => old.unwrap_or_default(),
+    };
+    let mut reloaded = load_config_file(path, stamp, &old);
+    let previous = old.file().cloned();
+    reloaded.in_editor = old.in_editor.take();
+    if previous.is_none() {
+        touched.files.insert(path.clone());
+    }
+    touched.add_if_changed(path, previous.as_ref(), reloaded.file());
+    reloaded
+}
+
+/// Reads a state file again if its stamp changed. Also returns whether the state or its problem
+/// changed.
+fn reload_state(
+    path: &Path,
+    old: Option<StateFile>,
+    cache: Option<&Arc<Cache>>,
+) -> (StateFile, bool) {
+    reload_state_with(path, old, |stamp, previous| {
+        let read = match cache.zip(stamp) {
+            Some((cache, stamp)) => read_cached_state(cache, path, stamp),
+            None => read_state(path),
+        };
+        load_state(read, previous.clone())
+    })
+}
+
+fn reload_state_with(
+    path: &Path,
+    old: Option<StateFile>,
+    load: impl FnOnce(Option<FileStamp>, &LoadedState) -> LoadedState,
+) -> (StateFile, bool) {
+    // The stamp is taken first, so a file that is replaced during the read is read again.
+    let stamp = FileStamp::from_path(path);
+    let is_first = old.is_none();
+    let previous = match old {
+        Some(old) if old.stamp == stamp && stamp.is_some() => return (old, false),
+        old => old.map(|it| it.loaded).unwrap_or_default(),
+    };
+    let loaded = load(stamp, &previous);
+    let is_same = is_same_arc(previous.state.as_ref(), loaded.state.as_ref());
+    let is_changed = is_first || !is_same || previous.problem != loaded.problem;
+    (StateFile { stamp, loaded }, is_changed)
+}
+
+impl StateFile {
+    pub(crate) fn modified(&self) -> Option<SystemTime> {
+        self.stamp.as_ref()?.modified
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+    use crate::fixture::state_json;
+
+    #[test]
+    fn a_state_that_is_replaced_during_the_read_is_read_again() {
+        let directory = tempfile::tempdir().unwrap();
+        let path: Arc<Path> = directory.path().join("terraform.tfstate").into();
+        fs::write(&path, state_json("x", "aws_vpc.a")).unwrap();
+        let (old, _) = reload_state_with(&path, None, |_, previous| {
+            let loaded = load_state(read_state(&path), previous.clone());
+            fs::write(&path, state_json("x", "aws_vpc.a\naws_vpc.b")).unwrap();
+            loaded
+        });
+        assert_eq!(old.loaded.state.as_ref().unwrap().rows.len(), 1);
+        assert_ne!(old.stamp, FileStamp::from_path(&path));
+        let (new, _) = reload_state(&path, Some(old), None);
+        assert_eq!(new.loaded.state.unwrap().rows.len(), 2);
+    }
+}

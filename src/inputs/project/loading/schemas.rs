@@ -1,0 +1,188 @@
+//! Provider schemas, cached for each provider version below `.gantrycd/schemas`. A stack uses the
+//! schemas of the versions in its lock file.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::files::{self, FileStamp};
+use crate::base::text::Source;
+use crate::inputs::config::ConfigFile;
+
+use super::disk::Listing;
+
+/// How a resource type takes tags.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum TagSupport {
+    /// A map of tags or labels: the only kind that can contain identity tags.
+    Map,
+    /// The type has no tags.
+    None,
+    /// `tag` blocks, or a list of blocks called `tags`.
+    Blocks,
+    /// A map called `tags` that selects other objects.
+    Selector,
+    /// An argument with the name of the tags that means something else.
+    Other,
+}
+
+/// The relevant part of the schema of one provider version.
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ProviderSchema {
+    /// The layout of this file: [`SCHEMA_VERSION`].
+    pub version: u32,
+    /// The full source of the provider.
+    pub provider: Box<str>,
+    pub provider_version: Box<str>,
+    /// By resource type.
+    pub resources: BTreeMap<Box<str>, ResourceTypeSchema>,
+}
+
+/// The relevant part of a resource type's schema.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ResourceTypeSchema {
+    pub tags: TagSupport,
+    /// Whether it has an `arn`.
+    pub arn: bool,
+}
+
+/// The layout of a cached [`ProviderSchema`].
+pub const SCHEMA_VERSION: u32 = 1;
+
+/// A provider version from a dependency lock file.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct LockedProvider {
+    /// The full source of the provider.
+    pub provider: Box<str>,
+    pub version: Box<str>,
+}
+
+impl LockedProvider {
+    /// The path of its cached schema. `None` if the source is not a valid provider source.
+    pub(crate) fn schema_path(&self, root: &Path) -> Option<PathBuf> {
+        let is_plain = |part: &str| {
+            let is_allowed =
+                |character: char| character.is_ascii_alphanumeric() || "-_.+".contains(character);
+            !part.is_empty() && !part.starts_with('.') && part.chars().all(is_allowed)
+        };
+        let mut parts = self.provider.split('/').chain([&*self.version]);
+        let file = format!("{}/{}.json", self.provider, self.version);
+        parts
+            .all(is_plain)
+            .then(|| root.join(".gantrycd/schemas").join(file))
+    }
+}
+
+/// The provider versions in a directory's lock file.
+pub fn locked_providers(directory: &Path) -> Vec<LockedProvider> {
+    let path: Arc<Path> = directory.join(".terraform.lock.hcl").into();
+    let Some(source) = files::read(&path)
+        .ok()
+        .and_then(|bytes| Source::from_bytes(&bytes).ok())
+    else {
+        return Vec::new();
+    };
+    let file = ConfigFile::parse(path, source);
+    let providers = file.blocks().filter(|block| block.keyword == "provider");
+    let named = providers.filter_map(|block| {
+        let version = file
+            .body(block.id)
+            .attribute("version")?
+            .literal()?
+            .0
+            .into();
+        let provider = block.label()?.into();
+        Some(LockedProvider { provider, version })
+    });
+    named.collect()
+}
+
+/// The cached provider schemas, and the lock files that select them.
+#[derive(Default)]
+pub(crate) struct SchemaCache {
+    schemas: BTreeMap<PathBuf, (Option<FileStamp>, Option<Arc<ProviderSchema>>)>,
+    lock_files: BTreeMap<PathBuf, (Option<FileStamp>, Vec<LockedProvider>)>,
+}
+
+impl SchemaCache {
+    /// Reads changed schemas and lock files. Returns whether anything changed.
+    pub(crate) fn reload(&mut self, listing: &Listing) -> bool {
+        let mut has_changed = false;
+        self.schemas = reload_changed(
+            &mut self.schemas,
+            listing.schemas.iter(),
+            &mut has_changed,
+            |path| {
+                let schema: ProviderSchema = files::read_json(path)?;
+                (schema.version == SCHEMA_VERSION).then(|| Arc::new(schema))
+            },
+        );
+        // Lock files only matter if there are schemas.
+        let locks = listing
+            .locked_directories
+            .iter()
+            .filter(|_| !self.schemas.is_empty());
+        let locks: Vec<_> = locks.map(|it| it.join(".terraform.lock.hcl")).collect();
+        self.lock_files = reload_changed(
+            &mut self.lock_files,
+            locks.iter(),
+            &mut has_changed,
+            |path| path.parent().map(locked_providers).unwrap_or_default(),
+        );
+        has_changed
+    }
+
+    pub(super) fn stamps(&self) -> impl Iterator<Item = Option<FileStamp>> {
+        self.schemas.values().map(|(stamp, _)| *stamp)
+    }
+
+    /// The schemas that are damaged or have another version.
+    pub(crate) fn unreadable(&self) -> impl Iterator<Item = &Path> {
+        let unreadable = self.schemas.iter().filter(|(_, (_, it))| it.is_none());
+        unreadable.map(|(path, _)| &**path)
+    }
+
+    /// The schemas of the provider versions that a directory has locked.
+    pub(crate) fn for_directory(
+        &self,
+        root: &Path,
+        directory: &Path,
+    ) -> Box<[Arc<ProviderSchema>]> {
+        let lock = self.lock_files.get(&directory.join(".terraform.lock.hcl"));
+        let locked = lock.into_iter().flat_map(|(_, it)| it);
+        let schemas = locked.filter_map(|locked| {
+            let (_, schema) = self.schemas.get(&locked.schema_path(root)?)?;
+            let schema = schema.clone()?;
+            let is_same_version =
+                schema.provider == locked.provider && schema.provider_version == locked.version;
+            is_same_version.then_some(schema)
+        });
+        schemas.collect()
+    }
+}
+
+/// Reads the files whose stamp changed, and reuses the others.
+fn reload_changed<'a, T>(
+    old_entries: &mut BTreeMap<PathBuf, (Option<FileStamp>, T)>,
+    paths: impl Iterator<Item = &'a PathBuf>,
+    has_changed: &mut bool,
+    read: impl Fn(&Path) -> T,
+) -> BTreeMap<PathBuf, (Option<FileStamp>, T)> {
+    let entries = paths.map(|path| {
+        let stamp = FileStamp::from_path(path);
+        let entry = match old_entries.remove(path) {
+            Some((old, entry)) if old == stamp => (old, entry),
+            _ => {
+                *has_changed = true;
+                (stamp, read(path))
+            }
+        };
+        (path.clone(), entry)
+    });
+    let entries = entries.collect();
+    *has_changed |= !old_entries.is_empty();
+    entries
+}

@@ -1,0 +1,102 @@
+//! The files and directories of a workspace that could not be read.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::inputs::github::cache::GithubCache;
+
+use super::paths::{is_editable, is_module_file, relative};
+use crate::inputs::project::{WORKSPACE_FILE, Workspace};
+
+/// A file or a directory in which resources or whole stacks may be hidden.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct UnreadPath {
+    pub(crate) reason: String,
+    pub(crate) is_directory: bool,
+}
+
+impl Workspace {
+    /// Configuration files that could not be read, each with the reason.
+    pub fn problems(&self) -> impl Iterator<Item = (&Path, &str)> {
+        self.config_files
+            .iter()
+            .filter_map(|(path, file)| Some((&**path, file.problem.as_deref()?)))
+    }
+
+    /// Directories that could not be listed, each with the reason.
+    pub(crate) fn unreadable_directories(&self) -> impl Iterator<Item = (&Path, &str)> {
+        let external = &self.external_files.unreadable_directories;
+        let directories = self.listing.unreadable_directories.iter().chain(external);
+        directories.map(|(path, reason)| (&**path, &**reason))
+    }
+
+    /// The user's module files and directories that could not be read at all.
+    pub(crate) fn unread_paths(&self) -> BTreeMap<Arc<Path>, UnreadPath> {
+        let files = self
+            .problems()
+            .filter(|(path, _)| self.is_unread_module_file(path))
+            .map(|file| (file, false));
+        let directories = self.unreadable_directories().map(|it| (it, true));
+        let paths = files
+            .chain(directories)
+            .map(|((path, reason), is_directory)| {
+                let reason = reason.to_owned();
+                (
+                    path.into(),
+                    UnreadPath {
+                        reason,
+                        is_directory,
+                    },
+                )
+            });
+        paths.collect()
+    }
+
+    pub(crate) fn is_unread_module_file(&self, path: &Path) -> bool {
+        let tracked = self.config_files.get(path);
+        tracked.is_some_and(|tracked| tracked.file().is_none() && tracked.problem.is_some())
+            && is_module_file(path)
+            && is_editable(path)
+            && still_exists(path)
+    }
+
+    /// One line for each thing that was not read, except states, and for each path in the settings
+    /// that matches nothing.
+    pub fn warnings(&self) -> Vec<String> {
+        let line = |path: &Path, reason: &str| format!("{}: {reason}", relative(&self.root, path));
+        let files = self.problems().filter(|(path, _)| still_exists(path));
+        let mut warnings: Vec<_> = files.map(|(path, reason)| line(path, reason)).collect();
+        for (path, reason) in self.unreadable_directories() {
+            warnings.push(line(path, &format!("{reason}: nothing in it was read")));
+        }
+        let github_cache = GithubCache::path(&self.root);
+        let github_cache =
+            Some(&*github_cache).filter(|it| self.github_cache.is_none() && it.exists());
+        for path in self.schemas.unreadable().chain(github_cache) {
+            let reason = "it is damaged or from a newer gantrycd-ls, so it is not used";
+            warnings.push(line(path, reason));
+        }
+        for problem in &self.external_files.problems {
+            warnings.push(format!("{WORKSPACE_FILE}: {problem}"));
+        }
+        for pattern in self.listing.passed_files.unmatched_patterns() {
+            warnings.push(format!(
+                "{WORKSPACE_FILE}: no stack has a file \"{pattern}\""
+            ));
+        }
+        warnings
+    }
+
+    /// How many configuration files git-crypt has locked.
+    pub(crate) fn encrypted_count(&self) -> usize {
+        let files = self.config_files.values();
+        files.filter(|file| file.is_encrypted).count()
+    }
+}
+
+/// A file that was removed while it was read is no problem.
+fn still_exists(path: &Path) -> bool {
+    let metadata = path.symlink_metadata();
+    !metadata.is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
+}

@@ -1,0 +1,405 @@
+//! Reads the files of a workspace and finds its stacks: their module trees, states and variables.
+//!
+//! A [`Workspace`] holds everything that was read, and reads changed files again.
+
+mod discovery;
+mod loading;
+mod states;
+mod variables;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::base::cache::Cache;
+use crate::base::files::{is_companion, is_encrypted};
+use crate::base::text::Source;
+use crate::identity::IdentityRegistry;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::github::cache::GithubCache;
+use crate::inputs::github::paths::{find_repository_root, is_github_file, is_workflow};
+use crate::inputs::state::{Problem, State};
+use crate::inputs::terragrunt::{Units, may_be_terragrunt_file};
+use crate::language::eval::ValueEntry;
+
+pub(crate) use crate::base::files::FileStamp;
+pub(crate) use discovery::completeness::Completeness;
+pub(crate) use discovery::discover;
+pub(crate) use discovery::module_sources::{
+    SourcePattern, is_local, local_directories, source_patterns,
+};
+pub(crate) use discovery::root_modules::RootEvidence;
+pub use discovery::stack_definition::{StackDefinition, StackState, UnreadableState};
+pub use discovery::stack_id::StackId;
+pub use discovery::stack_input::StackInput;
+pub(crate) use discovery::stack_origin::{DEFAULT_WORKSPACE, StackOrigin};
+pub(crate) use discovery::stack_trees::StackTrees;
+pub use discovery::tool::StackTool;
+pub(crate) use discovery::tool::{lock_file_tool, version_file_tool};
+pub use discovery::tree::{ModuleNode, ModuleTree, ProviderLookup, ResourceId};
+pub(crate) use loading::all_files::list_all_files;
+pub(crate) use loading::layout::find_pattern_matches;
+pub(crate) use loading::paths::is_module_file;
+pub use loading::paths::{is_editable, normalize, relative};
+pub(crate) use loading::pending_changes::PendingChanges;
+pub use loading::progress::{Phase, Progress};
+pub use loading::schemas::{
+    LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
+    locked_providers,
+};
+pub(crate) use loading::unread::UnreadPath;
+pub(crate) use states::given_plans::GivenPlan;
+pub(crate) use states::published_states::PublishedRows;
+pub(crate) use states::same_state::CheckoutPosition;
+pub(crate) use states::same_state::{OtherClaim, StateIdentity};
+pub(crate) use states::state_address::AddressGap;
+pub use states::state_address::StateAddress;
+pub(crate) use states::state_files::{local_state_path, workspace_dir};
+pub(crate) use states::state_selection::{WrittenStates, locating_arguments};
+pub(crate) use variables::input_sources::InputSources;
+pub(crate) use variables::layers::InputVariables;
+pub(crate) use variables::variable_files::{
+    is_loaded_automatically, is_variables_file, may_set_variables,
+};
+
+use loading::disk::Listing;
+use loading::layout::WorkspaceLayout;
+use loading::manifest::Manifest;
+use loading::schemas::SchemaCache;
+use loading::workspace_file::WorkspaceFile;
+use states::external::ExternalFiles;
+use states::published_states::PublishedState;
+
+/// The settings file. Its directory is the root of the workspace.
+pub(crate) const WORKSPACE_FILE: &str = "gantrycd.hcl";
+
+/// The directory with the inventories, relative to the root of the workspace.
+pub(crate) const INVENTORY_DIRECTORY: &str = ".gantrycd/state";
+
+/// Finds the workspace root at or above a directory: the nearest directory with a `gantrycd.hcl`,
+/// else the nearest with a `.git`, else the directory itself.
+pub fn find_root(directory: &Path) -> PathBuf {
+    let mut above = directory.ancestors();
+    let marked = above.find(|directory| directory.join(WORKSPACE_FILE).is_file());
+    let root = marked.or_else(|| find_repository_root(directory));
+    root.unwrap_or(directory).to_path_buf()
+}
+
+/// The files of one workspace. The text of open documents replaces the text on disk.
+pub struct Workspace {
+    pub(crate) root: Arc<Path>,
+    pub(crate) registry: Arc<IdentityRegistry>,
+    workspace_file: WorkspaceFile,
+    layout: WorkspaceLayout,
+    pub(crate) listing: Listing,
+    /// The text of all open documents, also of those that the layout leaves out.
+    documents: BTreeMap<Arc<Path>, Source>,
+    pub(crate) config_files: BTreeMap<Arc<Path>, TrackedConfigFile>,
+    states: BTreeMap<Arc<Path>, StateFile>,
+    /// States that are not loaded yet, with their previous version.
+    unread_states: Vec<(Arc<Path>, Option<StateFile>)>,
+    /// Stacks in these directories are loaded first.
+    pub(crate) priority_directories: BTreeSet<PathBuf>,
+    /// While this is set, only the modules in these directories are read.
+    first_modules: Option<BTreeSet<PathBuf>>,
+    /// State files that `local` backends name.
+    local_backend_files: BTreeSet<PathBuf>,
+    pub(crate) manifests: BTreeMap<PathBuf, (Option<FileStamp>, Arc<Manifest>)>,
+    pub(crate) schemas: SchemaCache,
+    pub(crate) github_cache: Option<Arc<GithubCache>>,
+    /// `None` until the workspace has a file of Terragrunt.
+    pub(crate) units: Option<Units>,
+    external_files: ExternalFiles,
+    plans: Vec<Arc<GivenPlan>>,
+    published_states: BTreeMap<Box<str>, Arc<PublishedState>>,
+    /// Values of root variables from the editor's settings.
+    pub(crate) editor_variables: Arc<[ValueEntry]>,
+    progress: Arc<Progress>,
+    /// The results of earlier runs. Only the first analysis uses them.
+    pub(crate) cache: Option<Arc<Cache>>,
+    pub(crate) pending_changes: PendingChanges,
+}
+
+/// A configuration file, on disk, in an editor, or both.
+#[derive(Default)]
+pub(crate) struct TrackedConfigFile {
+    /// `None` if the file is only in an editor.
+    stamp: Option<FileStamp>,
+    pub(crate) on_disk: Option<Arc<ConfigFile>>,
+    pub(crate) in_editor: Option<Arc<ConfigFile>>,
+    problem: Option<String>,
+    /// Whether git-crypt has locked the file on disk.
+    is_encrypted: bool,
+}
+
+struct StateFile {
+    stamp: Option<FileStamp>,
+    loaded: LoadedState,
+}
+
+/// The result of reading a state file.
+#[derive(Clone, Debug, Default)]
+struct LoadedState {
+    /// The last state that could be read.
+    state: Option<Arc<State>>,
+    /// Why the current file cannot be read.
+    problem: Option<Problem>,
+}
+
+impl TrackedConfigFile {
+    /// The version of the file that has this text.
+    fn with_text(&self, source: &Source) -> Option<Arc<ConfigFile>> {
+        let mut versions = self.in_editor.iter().chain(&self.on_disk);
+        versions.find(|file| file.source().is_same(source)).cloned()
+    }
+
+    pub(crate) fn file(&self) -> Option<&Arc<ConfigFile>> {
+        self.in_editor.as_ref().or(self.on_disk.as_ref())
+    }
+}
+
+impl Workspace {
+    /// Reads the workspace at `root`, an absolute path.
+    pub fn open(root: &Path, registry: Arc<IdentityRegistry>) -> Self {
+        let mut workspace = Self::open_without_states(root, registry, Arc::default());
+        workspace.load_all();
+        workspace
+    }
+
+    /// Reads the configuration but no states. `progress` counts what was read.
+    pub fn open_without_states(
+        root: &Path,
+        registry: Arc<IdentityRegistry>,
+        progress: Arc<Progress>,
+    ) -> Self {
+        let mut workspace = Self::list(root, registry, progress);
+        workspace.read_configuration_for(BTreeSet::new());
+        workspace
+    }
+
+    /// Only lists the files. [`Self::read_configuration_for`] must follow.
+    pub(crate) fn list(
+        root: &Path,
+        registry: Arc<IdentityRegistry>,
+        progress: Arc<Progress>,
+    ) -> Self {
+        let mut workspace = Self {
+            root: normalize(root).into(),
+            registry,
+            workspace_file: WorkspaceFile::default(),
+            layout: WorkspaceLayout::default(),
+            listing: Listing::default(),
+            documents: BTreeMap::new(),
+            config_files: BTreeMap::new(),
+            states: BTreeMap::new(),
+            unread_states: Vec::new(),
+            priority_directories: BTreeSet::new(),
+            first_modules: None,
+            local_backend_files: BTreeSet::new(),
+            manifests: BTreeMap::new(),
+            schemas: SchemaCache::default(),
+            github_cache: None,
+            units: None,
+            external_files: ExternalFiles::default(),
+            plans: Vec::new(),
+            published_states: BTreeMap::new(),
+            editor_variables: Arc::default(),
+            progress,
+            cache: None,
+            pending_changes: PendingChanges::default(),
+        };
+        workspace.reload_listing();
+        workspace
+    }
+
+    /// Takes unchanged states and stacks from the user's cache. The caller saves the cache after the
+    /// first analysis.
+    pub(crate) fn use_cache(&mut self) {
+        self.cache = Cache::open_default(&self.root).map(Arc::new);
+    }
+
+    /// Stack names are relative to this directory.
+    pub fn root(&self) -> &Arc<Path> {
+        &self.root
+    }
+
+    /// The file at each path. Consecutive files need no new lookup, which saves path comparisons.
+    pub(crate) fn find_config_files<'a>(
+        &'a self,
+        paths: &'a BTreeSet<Arc<Path>>,
+    ) -> impl Iterator<Item = (&'a Arc<Path>, Option<&'a TrackedConfigFile>)> {
+        let mut following = self.config_files.range::<Path, _>(..).peekable();
+        paths.iter().map(move |path| {
+            if following.peek().is_none_or(|(next, _)| *next != path) {
+                following = self.config_files.range(path.clone()..).peekable();
+            }
+            let found = following.next_if(|(next, _)| *next == path);
+            (path, found.map(|(_, file)| file))
+        })
+    }
+
+    /// The modules that `init` installed for the stack in a directory.
+    fn manifest(&self, directory: &Path) -> Option<&Manifest> {
+        let path = directory.join(".terraform/modules/modules.json");
+        self.manifests.get(&path).map(|(_, manifest)| &**manifest)
+    }
+
+    /// The directories to watch: those of the workspace, and those of files that it reads elsewhere.
+    pub(crate) fn watched_directories(&self) -> impl Iterator<Item = &Path> {
+        let walked = self.listing.directories.iter().map(|it| &**it);
+        let state_directories = self.states.keys().filter_map(|it| it.parent());
+        let elsewhere = self.external_files.directories.iter().map(|it| &**it);
+        let named = self.named_files().filter_map(|it| it.parent());
+        walked
+            .chain(state_directories)
+            .chain(elsewhere)
+            .chain(named)
+    }
+
+    /// The files that a link, a backend or `gantrycd.hcl` names. They can have any name and location.
+    fn named_files(&self) -> impl Iterator<Item = &PathBuf> {
+        let targets = self.listing.symlinks.values();
+        targets
+            .chain(&self.local_backend_files)
+            .chain(&self.listing.passed_files.paths)
+    }
+
+    /// Replaces the text of a file by that of an open document. Returns whether the file is part of
+    /// this workspace.
+    pub fn open_document(&mut self, path: &Path, source: Source) -> bool {
+        let path: Arc<Path> = normalize(path).into();
+        self.documents.insert(path.clone(), source);
+        self.update_document(&path);
+        self.is_config_file(&path)
+    }
+
+    /// Gives a file and the links to it their current text.
+    fn update_document(&mut self, path: &Path) {
+        for name in self.listing.with_links(path) {
+            self.choose_text(name.into());
+        }
+        self.reload_if_layout_changed();
+    }
+
+    /// Whether a file is read as configuration.
+    fn is_config_file(&self, path: &Path) -> bool {
+        let is_included = |directory: &Path| {
+            directory.starts_with(&self.root) && !self.layout.is_excluded(&self.root, directory)
+        };
+        self.listing.passed_files.paths.contains(path)
+            || (is_config_path(&self.root, path) || self.may_be_terragrunt_file(path))
+                && path.parent().is_some_and(is_included)
+    }
+
+    /// Whether a unit may include or read a file, by its path.
+    fn may_be_terragrunt_file(&self, path: &Path) -> bool {
+        let name = path.file_name().and_then(|name| name.to_str());
+        self.listing.uses_terragrunt
+            && name.is_some_and(may_be_terragrunt_file)
+            && path
+                .strip_prefix(&self.root)
+                .is_ok_and(loading::disk::is_walked)
+    }
+
+    /// Chooses the text of a file, in this order: its open document, the open document of its link
+    /// target, the file on disk.
+    fn choose_text(&mut self, path: Arc<Path>) {
+        let target_text = || self.documents.get(&**self.listing.symlinks.get(&*path)?);
+        let source = self.documents.get(&path).or_else(target_text).cloned();
+        let is_read =
+            |source: &Source| self.is_config_file(&path) && !is_encrypted(source.text().as_bytes());
+        let Some(source) = source.filter(is_read) else {
+            return self.use_disk_text(path);
+        };
+        let entry = self.config_files.entry(path.clone()).or_default();
+        let file = match (entry.with_text(&source), entry.file()) {
+            (Some(file), _) => file,
+            (None, Some(before)) => before.edited(source).into(),
+            (None, None) => ConfigFile::parse(path.clone(), source).into(),
+        };
+        let previous = entry.file().cloned();
+        entry.in_editor = Some(file);
+        self.pending_changes
+            .add_if_changed(&path, previous.as_ref(), entry.file());
+    }
+
+    /// Returns to the text on disk.
+    pub fn close_document(&mut self, path: &Path) {
+        let path: Arc<Path> = normalize(path).into();
+        self.documents.remove(&path);
+        self.update_document(&path);
+    }
+
+    fn use_disk_text(&mut self, path: Arc<Path>) {
+        if let Some(entry) = self.config_files.get_mut(&path) {
+            let previous = entry.file().cloned();
+            entry.in_editor = None;
+            self.pending_changes
+                .add_if_changed(&path, previous.as_ref(), entry.file());
+            if entry.on_disk.is_none() && entry.problem.is_none() && !entry.is_encrypted {
+                self.config_files.remove(&path);
+            }
+        }
+    }
+
+    /// Sets root variables from the editor's settings. They override the values that `gantrycd.hcl`
+    /// sets for all stacks.
+    pub fn set_variables(&mut self, variables: &Arc<[ValueEntry]>) {
+        self.pending_changes.editor_variables |= *self.editor_variables != **variables;
+        self.editor_variables = variables.clone();
+    }
+
+    /// Counts of read files, and the time that each phase took.
+    pub fn progress(&self) -> &Progress {
+        &self.progress
+    }
+
+    /// The size of the configuration and of the states on disk.
+    pub fn bytes(&self) -> [u64; 2] {
+        let configuration = self.config_files.values().filter_map(|it| it.stamp);
+        let states = self.states.values().filter_map(|it| it.stamp);
+        [
+            configuration.map(|it| it.length).sum(),
+            states.map(|it| it.length).sum(),
+        ]
+    }
+
+    pub(crate) fn block_count(&self) -> usize {
+        let files = self.config_files.values().filter_map(|it| it.file());
+        files.map(|file| file.block_ids().count()).sum()
+    }
+
+    pub(crate) fn state_count(&self) -> usize {
+        self.states.len()
+    }
+
+    /// The number of configuration files. Workflows do not count: any repository can have them.
+    pub(crate) fn file_count(&self) -> usize {
+        self.config_files
+            .keys()
+            .filter(|it| !is_workflow(it))
+            .count()
+    }
+}
+
+/// Whether both are the same allocation, or both are `None`.
+pub(crate) fn is_same_arc<T: ?Sized>(a: Option<&Arc<T>>, b: Option<&Arc<T>>) -> bool {
+    match (a, b) {
+        (Some(a), Some(b)) => Arc::ptr_eq(a, b),
+        (None, None) => true,
+        _ => false,
+    }
+}
+
+/// Whether a file is read as configuration, by its name: a module file, a variables file, the
+/// workspace file at the root, or a file for GitHub.
+fn is_config_path(root: &Path, path: &Path) -> bool {
+    let Some(name) = path.file_name().and_then(|it| it.to_str()) else {
+        return false;
+    };
+    let has_known_name = crate::inputs::config::is_configuration(name)
+        || is_variables_file(name)
+        || name == WORKSPACE_FILE && path.parent() == Some(root)
+        || is_github_file(root, path);
+    has_known_name && !is_companion(path)
+}

@@ -1,0 +1,351 @@
+//! States outside of the workspace, which the `states` block of the workspace file names. Their
+//! resources can be duplicates and owners, but they have no configuration here.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
+
+use globset::{GlobBuilder, GlobMatcher};
+use ignore::WalkBuilder;
+
+use crate::base::files::is_companion;
+
+use super::state_files::to_stack_state;
+use crate::inputs::project::discovery::discover::FoundStack;
+use crate::inputs::project::loading::disk::{check_entry, may_be_file};
+use crate::inputs::project::loading::paths::{normalize, relative};
+use crate::inputs::project::{StackOrigin, Workspace};
+
+/// The search for the files of one block stops after this number of files and directories.
+const MAX_VISITED: usize = crate::base::limits::Limit::ExternalFiles.maximum();
+
+/// Directories that never contain states.
+const SKIPPED_DIRECTORIES: &[&str] = &[".git", "node_modules", ".terraform", ".terragrunt-cache"];
+
+/// An `external` block.
+struct ExternalBlock {
+    name: Box<str>,
+    /// The directory that contains all its files.
+    base: PathBuf,
+    glob: GlobMatcher,
+    /// One pattern for each directory and file name below `base`.
+    path_globs: Vec<GlobMatcher>,
+    /// Whether the path has `**`, which matches any number of directories.
+    matches_any_depth: bool,
+}
+
+/// The files that `external` blocks name.
+#[derive(Default, PartialEq, Eq, Debug)]
+pub(crate) struct ExternalFiles {
+    /// By path: the block's name, and the part of the path before its pattern.
+    pub(crate) files: BTreeMap<PathBuf, (Box<str>, PathBuf)>,
+    /// Directories where new files may appear.
+    pub(crate) directories: BTreeSet<PathBuf>,
+    /// Directories that could not be listed, and why.
+    pub(crate) unreadable_directories: BTreeMap<PathBuf, String>,
+    /// A message for each block whose path matches no file, or needs too long a search.
+    pub(crate) problems: BTreeSet<String>,
+}
+
+impl ExternalBlock {
+    fn new(root: &Path, name: &str, path: &str) -> Option<Self> {
+        let special = |component: Component| {
+            let text = component.as_os_str().to_string_lossy();
+            text.contains(['*', '?', '[', ']', '{', '}', '\\'])
+        };
+        let whole = Path::new(path);
+        let plain = whole.components().take_while(|it| !special(*it));
+        let plain: PathBuf = plain.collect();
+        let rest = whole.strip_prefix(&plain).ok()?;
+        let base = normalize(&root.join(&plain));
+        // Special characters in the path to the workspace are no pattern.
+        let mut pattern = globset::escape(base.to_str()?);
+        if !rest.as_os_str().is_empty() {
+            pattern = format!("{}/{}", pattern.trim_end_matches('/'), rest.to_str()?);
+        }
+        let matcher = |glob: &str| {
+            let glob = GlobBuilder::new(glob).literal_separator(true).build();
+            glob.ok().map(|it| it.compile_matcher())
+        };
+        // A group such as `{a,b/c}` may contain several directories.
+        let is_one_name = |part: &&str| !part.contains("**") && !part.contains(['{', '[', '\\']);
+        let names: Vec<_> = rest.to_str()?.split('/').collect();
+        let path_globs = names.iter().copied().take_while(is_one_name);
+        let path_globs: Vec<_> = path_globs.filter_map(matcher).collect();
+        Some(Self {
+            name: name.into(),
+            base,
+            glob: matcher(&pattern)?,
+            matches_any_depth: path_globs.len() < names.len(),
+            path_globs,
+        })
+    }
+
+    /// Whether a directory or file of this name, `depth` levels below the base, can match or
+    /// contain a match.
+    fn may_contain(&self, name: &str, depth: usize) -> bool {
+        match depth.checked_sub(1) {
+            None => true,
+            Some(at) => match self.path_globs.get(at) {
+                Some(glob) => glob.is_match(name),
+                None => self.matches_any_depth && !SKIPPED_DIRECTORIES.contains(&name),
+            },
+        }
+    }
+
+    fn matches(&self, path: &Path) -> bool {
+        self.glob.is_match(path)
+    }
+}
+
+impl Workspace {
+    fn external_blocks(&self) -> Vec<ExternalBlock> {
+        let paths = self.settings().states.external_paths();
+        paths
+            .filter_map(|(name, path)| ExternalBlock::new(&self.root, name, path))
+            .collect()
+    }
+
+    /// Whether an `external` block can match this path.
+    pub(crate) fn is_external_file(&self, path: &Path) -> bool {
+        self.external_blocks().iter().any(|it| it.matches(path))
+    }
+
+    /// Finds the files that match the `external` blocks.
+    pub(crate) fn find_external_files(&self) -> ExternalFiles {
+        let mut files = ExternalFiles::default();
+        let own_targets = self.listing.state_links.targets();
+        for external in self.external_blocks() {
+            let external = Arc::new(external);
+            let block = external.clone();
+            let mut walk = WalkBuilder::new(&external.base)
+                .standard_filters(false)
+                .filter_entry(move |entry| {
+                    block.may_contain(&entry.file_name().to_string_lossy(), entry.depth())
+                        && !is_companion(entry.path())
+                })
+                .build();
+            let mut is_unmatched = true;
+            for entry in walk.by_ref().take(MAX_VISITED) {
+                let Some(entry) = check_entry(entry, &mut files.unreadable_directories) else {
+                    continue;
+                };
+                let kind = entry.file_type();
+                if kind.is_some_and(|it| it.is_dir()) {
+                    files.directories.insert(entry.into_path());
+                    continue;
+                }
+                if !external.matches(entry.path()) || !may_be_file(&entry) {
+                    continue;
+                }
+                is_unmatched = false;
+                // States of this workspace are loaded under their own stack.
+                let is_ours = self.listing.states.contains(entry.path())
+                    || own_targets.contains(self.listing.state_links.resolve(entry.path()))
+                    || self.listing.inventories.contains(entry.path());
+                if !is_ours {
+                    let block = (external.name.clone(), external.base.clone());
+                    files.files.entry(entry.into_path()).or_insert(block);
+                }
+            }
+            let problem = match walk.next() {
+                Some(_) => "covers too many files, so states may be missing: use a narrower path",
+                None if is_unmatched => "matches no file",
+                None => continue,
+            };
+            files.problems.insert(format!(
+                "the path of external {:?} {problem}",
+                external.name
+            ));
+        }
+        files
+    }
+}
+
+/// A stack for each external state, named after its file.
+pub(crate) fn find_external_stacks<'a>(workspace: &Workspace) -> Vec<FoundStack<'a>> {
+    let files = workspace.external_files.files.iter();
+    let stacks = files.filter_map(|(path, (block, base))| {
+        let (path, file) = workspace.states.get_key_value(&**path)?;
+        let origin = StackOrigin::External {
+            block: block.clone(),
+            name: relative(base, &path.with_extension("")),
+        };
+        Some(FoundStack::new(
+            origin,
+            &path.parent()?.into(),
+            None,
+            to_stack_state(path, file),
+        ))
+    });
+    stacks.filter(FoundStack::has_state_file).collect()
+}
+
+/// Gives each external stack the name in its inventory, unless an earlier stack has that name.
+pub(crate) fn use_inventory_names(stacks: &mut [FoundStack]) {
+    let mut taken = BTreeSet::new();
+    for stack in stacks {
+        if let StackOrigin::External { block, .. } = &stack.origin
+            && let Some(name) = stack.state.as_ref().and_then(|it| it.file.name.clone())
+            && let origin = (StackOrigin::External {
+                block: block.clone(),
+                name,
+            })
+            && !taken.contains(&*origin.to_string())
+        {
+            stack.name = origin.to_string().into();
+            stack.origin = origin;
+        }
+        taken.insert(stack.name.clone());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::ExternalBlock;
+    use crate::fixture::{Fixture, check};
+
+    /// The stacks of the workspace `here`, which has another repository beside it.
+    fn stacks(text: &str) -> Vec<String> {
+        let fixture = Fixture::new(text);
+        let registry = std::sync::Arc::new(crate::identity::IdentityRegistry::built_in());
+        let mut workspace =
+            crate::inputs::project::Workspace::open(&fixture.path("here"), registry);
+        let snapshot = crate::engine::analysis::analyze(&mut workspace);
+        snapshot
+            .stacks
+            .iter()
+            .map(|it| it.name.to_string())
+            .collect()
+    }
+
+    fn inventory(name: &str, lineage: &str, serial: u32) -> String {
+        format!(
+            r#"{{"version": 1, "name": "{name}", "state": {{"lineage": "{lineage}", "serial": {serial}}}, "resources": []}}"#
+        )
+    }
+
+    #[test]
+    fn external_states_are_prefixed_with_their_block_name() {
+        let text = format!(
+            r#"
+#- here/gantrycd.hcl
+states {{
+  external "billing" {{
+    path = "../billing/.gantrycd/state/**/*.json"
+  }}
+  external "files" {{
+    path = "../shared/*.tfstate"
+  }}
+  external "nothing" {{
+    path = "../nowhere/*.json"
+  }}
+}}
+#- here/a/main.tf
+#- here/a/terraform.tfstate
+aws_vpc.v id=x
+#- billing/.gantrycd/state/live/invoices.json
+{}
+#- billing/.gantrycd/state/unnamed.json
+{{"version": 1, "resources": []}}
+#- billing/other.json
+{{}}
+#- shared/net.tfstate
+aws_vpc.v id=y
+#- shared/deep/net.tfstate
+aws_vpc.v id=z
+"#,
+            inventory("live/invoices", "l", 1)
+        );
+        assert_eq!(
+            stacks(&text),
+            ["a", "billing:live/invoices", "billing:unnamed", "files:net"]
+        );
+    }
+
+    #[test]
+    fn only_matching_directories_are_visited() {
+        let root = Path::new("/w/here");
+        let external = |path: &str| ExternalBlock::new(root, "x", path).unwrap();
+        let beside = external("../*-infra/.gantrycd/state/**/*.json");
+        assert_eq!(beside.base, Path::new("/w"));
+        for (name, depth, expected) in [
+            ("w", 0, true),
+            ("net-infra", 1, true),
+            ("other", 1, false),
+            (".gantrycd", 2, true),
+            ("src", 2, false),
+            ("state", 3, true),
+            ("anything", 4, true),
+            ("anything", 9, true),
+            (".git", 9, false),
+        ] {
+            assert_eq!(beside.may_contain(name, depth), expected, "{name}");
+        }
+        let flat = external("/shared/*.tfstate");
+        assert_eq!(flat.base, Path::new("/shared"));
+        assert!(flat.may_contain("a.tfstate", 1));
+        assert!(!flat.may_contain("deep", 1) && !flat.may_contain("a.tfstate", 2));
+        let one = external("../a/one.json");
+        assert!(one.matches(Path::new("/w/a/one.json")));
+        assert!(!one.matches(Path::new("/w/a/another.json")));
+        let grouped = external("../{a/b,c}/*.json");
+        assert!(grouped.may_contain("a", 1) && grouped.may_contain("b", 2));
+        assert!(grouped.matches(Path::new("/w/a/b/x.json")));
+    }
+
+    #[test]
+    fn the_same_state_is_never_two_stacks() {
+        let text = format!(
+            r#"
+#- here/gantrycd.hcl
+states {{
+  external "x" {{
+    path = "../*/.gantrycd/state/**/*.json"
+  }}
+}}
+#- here/.gantrycd/state/a.json
+{}
+#- b/.gantrycd/state/a.json
+{}
+#- c/.gantrycd/state/same.json
+{}
+#- d/.gantrycd/state/same.json
+{}
+#- e/.gantrycd/state/same.json
+{}
+"#,
+            inventory("a", "ours", 1),
+            inventory("a", "ours", 2),
+            inventory("old", "theirs", 1),
+            inventory("new", "theirs", 3),
+            inventory("new", "another", 3),
+        );
+        assert_eq!(stacks(&text), ["a", "x:e/.gantrycd/state/same", "x:new"]);
+    }
+
+    #[test]
+    fn a_duplicate_in_another_workspace_is_reported() {
+        check(
+            r#"
+#- gantrycd.hcl
+states {
+  external "billing" {
+    path = "elsewhere/.gantrycd/state/*.json"
+  }
+}
+#- a/main.tf
+resource "aws_s3_bucket" "b" {}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.b of a manages the same object as aws_s3_bucket.theirs of billing:live
+resource "aws_s3_bucket" "ignored" {}
+#- a/terraform.tfstate
+aws_s3_bucket.b arn=arn:aws:s3:::x
+aws_s3_bucket.ignored arn=arn:aws:s3:::y
+#- elsewhere/.gantrycd/state/live.json
+{"version": 1, "name": "live", "resources": [{"address": "aws_s3_bucket.theirs", "provider": "registry.terraform.io/hashicorp/aws", "attributes": {"arn": "arn:aws:s3:::x"}}, {"address": "aws_s3_bucket.ignored", "provider": "registry.terraform.io/hashicorp/aws", "no_identity": {"reason": "opted-out-by-comment", "detail": null}, "attributes": {"arn": "arn:aws:s3:::y"}}]}
+"#,
+        );
+    }
+}

@@ -1,0 +1,146 @@
+//! Real plans that the user passes for stacks. The prior state of a plan replaces the stored state.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::identity::Address;
+use crate::inputs::state::State;
+use crate::inputs::state::saved_plan::SavedPlan;
+use crate::language::eval::Location;
+
+use crate::inputs::project::discovery::discover::FoundStack;
+use crate::inputs::project::{
+    DEFAULT_WORKSPACE, StackDefinition, StackInput, StackOrigin, StackState, Workspace, is_editable,
+};
+
+/// A plan, and the stack that the user passes it for.
+#[derive(Debug)]
+pub(crate) struct GivenPlan {
+    /// The names that the user's text can stand for. The first one that exists counts.
+    pub stack_names: Vec<Box<str>>,
+    /// The absolute path of the file.
+    pub path: Arc<Path>,
+    pub prior_state: Arc<State>,
+    pub saved: SavedPlan,
+}
+
+/// The plan of a stack.
+#[derive(Clone, Debug)]
+pub(crate) struct AttachedPlan {
+    pub given: Arc<GivenPlan>,
+    /// The state that the stack has without the plan.
+    pub stored: Option<StackState>,
+}
+
+impl PartialEq for AttachedPlan {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.given, &other.given) && self.stored == other.stored
+    }
+}
+
+impl Workspace {
+    /// Uses plans instead of predictions. Call it before the states are loaded: a plan whose file
+    /// has the name of a state is then neither read as one nor cached.
+    pub(crate) fn use_plans(&mut self, plans: &[Arc<GivenPlan>]) {
+        self.plans = plans.to_vec();
+        let files: Vec<_> = plans
+            .iter()
+            .filter_map(|plan| plan.path.canonicalize().ok())
+            .collect();
+        if !files.is_empty() {
+            self.unread_states
+                .retain(|(path, _)| !path.canonicalize().is_ok_and(|it| files.contains(&it)));
+        }
+    }
+}
+
+impl StackDefinition {
+    pub(crate) fn saved_plan(&self) -> Option<&SavedPlan> {
+        Some(&self.plan.as_ref()?.given.saved)
+    }
+
+    /// The state on disk, also if a plan replaces it. A plan has no lineage and no location.
+    pub(crate) fn stored_state(&self) -> Option<&StackState> {
+        self.plan
+            .as_ref()
+            .map_or(&self.state, |plan| &plan.stored)
+            .as_ref()
+    }
+}
+
+impl StackInput {
+    /// The innermost editable `module` block on the way to an address.
+    pub(crate) fn module_call_location(&self, address: &Address) -> Option<Location> {
+        let tree = self.tree.as_ref()?;
+        let mut node = Some(0);
+        let calls = address.module.steps().iter().map_while(|(name, _)| {
+            let call = self.node_module(node?).calls.get(name)?;
+            node = tree.child(node?, name);
+            Some(call.base().header_location())
+        });
+        calls.filter(|location| is_editable(&location.path)).last()
+    }
+}
+
+/// Adds the Terraform workspaces that are known only through their plans.
+pub(crate) fn add_planned_workspaces(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
+    for plan in &workspace.plans {
+        if !stacks
+            .iter()
+            .any(|stack| plan.stack_names.contains(&stack.name))
+        {
+            let found = plan
+                .stack_names
+                .iter()
+                .find_map(|name| new_workspace(name, stacks));
+            stacks.extend(found);
+        }
+    }
+}
+
+fn new_workspace<'a>(name: &str, stacks: &[FoundStack<'a>]) -> Option<FoundStack<'a>> {
+    let origin = StackOrigin::parse(name, |prefix| {
+        stacks
+            .iter()
+            .any(|it| it.origin.directory() == Some(prefix))
+    });
+    let mut siblings = stacks
+        .iter()
+        .filter(|stack| stack.origin.directory() == origin.directory());
+    if origin.workspace() == DEFAULT_WORKSPACE
+        || siblings.clone().any(|stack| stack.origin.is_backend_file())
+    {
+        return None;
+    }
+    let sibling = siblings.find(|stack| stack.module.is_some())?;
+    Some(FoundStack::new(
+        origin,
+        &sibling.directory,
+        sibling.module,
+        Default::default(),
+    ))
+}
+
+/// Gives each plan to its stack. Of two plans for one stack, the second stays without a stack.
+pub(crate) fn attach_plans(workspace: &Workspace, stacks: &mut [StackDefinition]) {
+    for given in &workspace.plans {
+        let mut names = given.stack_names.iter();
+        let position = names.find_map(|name| stacks.iter().position(|stack| stack.name == *name));
+        let Some(stack) = position
+            .map(|at| &mut stacks[at])
+            .filter(|stack| stack.plan.is_none())
+        else {
+            continue;
+        };
+        let stored = stack.state.replace(StackState {
+            path: given.path.clone(),
+            file: given.prior_state.clone(),
+            modified: None,
+        });
+        stack.unreadable.clear();
+        stack.plan = Some(AttachedPlan {
+            given: given.clone(),
+            stored,
+        });
+    }
+}

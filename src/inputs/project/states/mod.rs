@@ -1,0 +1,11 @@
+//! Assigns states to stacks: local files, inventories, given plans and published rows.
+
+pub(super) mod external;
+pub(super) mod given_plans;
+pub(super) mod published_states;
+pub(super) mod same_state;
+pub(super) mod state_address;
+pub(super) mod state_cache;
+pub(super) mod state_files;
+pub(super) mod state_links;
+pub(super) mod state_selection;

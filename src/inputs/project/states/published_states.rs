@@ -1,0 +1,203 @@
+//! Gives a stack without a state the rows that its pipeline has published to the organization index.
+//! A fresh clone then needs no access to any backend.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+
+use crate::identity::{
+    Address, IdOrigin, IdSource, Identity, Mode, NoIdentity, ProviderRules, Realm, RowAttributes,
+    StateRow,
+};
+use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap};
+use crate::inputs::state::{RecordedRow, RowVerdict, State, StateFormat};
+
+use crate::inputs::project::{StackDefinition, StackState, Workspace};
+
+/// The published rows of stacks, by the name of the stack in the workspace.
+pub(crate) type PublishedRows = BTreeMap<Box<str>, Arc<[IndexRow]>>;
+
+/// The published version of a stack's state. Like an inventory without attributes, it knows
+/// identities but no tags.
+#[derive(Debug)]
+pub(crate) struct PublishedState {
+    rows: Arc<[IndexRow]>,
+    pub(crate) state_key: IndexKey,
+    state: StackState,
+    /// The slots, lists and parents of each row of `state`.
+    overlaps: Vec<Vec<PublishedOverlap>>,
+}
+
+impl PartialEq for PublishedState {
+    fn eq(&self, other: &Self) -> bool {
+        self.state == other.state
+    }
+}
+
+impl Workspace {
+    /// Sets the rows that stand in for missing states.
+    pub(crate) fn set_published_rows(&mut self, published: &PublishedRows) {
+        let states = published.iter().filter_map(|(name, rows)| {
+            let known = self.published_states.get(name);
+            let state = match known.filter(|known| known.rows == *rows) {
+                Some(known) => known.clone(),
+                None => Arc::new(PublishedState::new(&self.root, name, rows)?),
+            };
+            Some((name.clone(), state))
+        });
+        let states = states.collect();
+        self.pending_changes.states_or_listing |= self.published_states != states;
+        self.published_states = states;
+    }
+}
+
+impl StackDefinition {
+    /// The state from a file of the workspace.
+    pub(crate) fn local_state(&self) -> Option<&StackState> {
+        self.stored_state().filter(|_| self.published.is_none())
+    }
+
+    /// Whether published rows would stand in for its state.
+    pub(crate) fn accepts_published_state(&self) -> bool {
+        self.root_module.is_some() && self.local_state().is_none() && self.unreadable.is_empty()
+    }
+
+    /// The slots, lists and parents of a recorded row. `None` unless the row is from the index.
+    pub(crate) fn published_overlaps(&self, row: usize) -> Option<&[PublishedOverlap]> {
+        let published = self.published.as_ref().filter(|_| self.plan.is_none())?;
+        published.overlaps.get(row).map(Vec::as_slice)
+    }
+}
+
+pub(crate) fn attach_published_states(workspace: &Workspace, stacks: &mut [StackDefinition]) {
+    for stack in stacks {
+        if let Some(published) = workspace.published_states.get(&stack.name)
+            && stack.accepts_published_state()
+        {
+            stack.state = Some(published.state.clone());
+            stack.published = Some(published.clone());
+        }
+    }
+}
+
+impl PublishedState {
+    /// `None` without rows.
+    fn new(root: &Path, name: &str, rows: &Arc<[IndexRow]>) -> Option<Self> {
+        let stack = &rows.first()?.stack;
+        let mut resources: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for row in rows.iter().filter(|row| belongs_to_resource(row)) {
+            let address = row.address.as_deref().and_then(Address::parse);
+            let key = address.map(|address| (address, row.details.lifecycle.is_deposed));
+            resources.entry(key).or_default().push(row);
+        }
+        let malformed_rows = resources.remove(&None).map_or(0, |rows| rows.len());
+        let resources = resources
+            .into_iter()
+            .filter_map(|(key, uses)| Some((recorded_row(key?.0, &uses), overlaps(&uses))));
+        let (records, overlaps) = resources.unzip();
+        let file = State {
+            // Two stacks with one published state are one state.
+            lineage: Some(stack.state_key.to_string().into()),
+            cached_at: Some(stack.published_at),
+            malformed_rows,
+            outputs: output_names(rows),
+            ..State::new(StateFormat::Inventory, records)
+        };
+        Some(Self {
+            rows: rows.clone(),
+            state_key: stack.state_key,
+            state: StackState {
+                // No file has this path. It keeps the states of different stacks apart.
+                path: root.join(".gantrycd/index").join(name).into(),
+                file: Arc::new(file),
+                modified: Some(stack.published_at),
+            },
+            overlaps,
+        })
+    }
+}
+
+fn belongs_to_resource(row: &IndexRow) -> bool {
+    match row.details.usage {
+        IndexUsage::Manages { .. }
+        | IndexUsage::Reads { .. }
+        | IndexUsage::ReadsState
+        | IndexUsage::Overlaps(_) => true,
+        IndexUsage::WritesState { .. }
+        | IndexUsage::DeclaresOutput
+        | IndexUsage::ReadsOutput { .. } => false,
+    }
+}
+
+fn overlaps(uses: &[&IndexRow]) -> Vec<PublishedOverlap> {
+    let overlaps = uses.iter().filter_map(|row| match &row.details.usage {
+        IndexUsage::Overlaps(overlap) => Some(overlap.clone()),
+        _ => None,
+    });
+    overlaps.collect()
+}
+
+/// `None` if the publisher did not know the address of the state, so that it published no outputs.
+fn output_names(rows: &[IndexRow]) -> Option<Box<[ArcStr]>> {
+    let writes = |row: &IndexRow| matches!(row.details.usage, IndexUsage::WritesState { .. });
+    let outputs = rows
+        .iter()
+        .filter(|row| row.details.usage == IndexUsage::DeclaresOutput);
+    let names = outputs.filter_map(|row| row.address.as_ref()?.strip_prefix("output."));
+    let mut names: Box<[_]> = names.map(ArcStr::from).collect();
+    names.sort();
+    rows.iter().any(writes).then_some(names)
+}
+
+/// The row of one resource. `uses` is not empty.
+fn recorded_row(address: Address, uses: &[&IndexRow]) -> RecordedRow {
+    let lifecycle = uses[0].details.lifecycle;
+    let identity = uses.iter().find_map(|row| identity(row));
+    // The planner compares the names in a recorded id with the block.
+    let source = IdSource::for_type(&address.resource_type, address.mode);
+    let id = identity
+        .as_ref()
+        .filter(|it| it.origin == IdOrigin::Discovered);
+    let attribute = |name: &str| Some(id.filter(|_| name == source.name())?.id.clone());
+    let mut attributes = RowAttributes::with_id(source, attribute, None);
+    attributes.survives_destroy = lifecycle.survives_destroy;
+    attributes.missing.lifecycle = lifecycle.is_unknown;
+
+    let provider = address.resource_type.split('_').next().unwrap_or_default();
+    let provider = format!("registry.terraform.io/hashicorp/{provider}");
+    let reason = match ProviderRules::in_any_registry(&provider) {
+        Some(_) => NoIdentity::NoId,
+        None => NoIdentity::UnsupportedProvider,
+    };
+    let verdict = RowVerdict {
+        looks_up: identity.clone().filter(|_| address.mode == Mode::Data),
+        identity: identity.ok_or(reason),
+        is_by_comment: false,
+    };
+    RecordedRow {
+        row: StateRow {
+            deposed: lifecycle.is_deposed.then(|| arcstr::literal!("deposed")),
+            is_tainted: lifecycle.is_tainted,
+            skip_destroy: lifecycle.skip_destroy,
+            ..StateRow::new(address, provider.into(), attributes)
+        },
+        inventory_verdict: Some(Box::new(verdict)),
+    }
+}
+
+fn identity(row: &IndexRow) -> Option<Identity> {
+    let origin = match row.details.usage {
+        IndexUsage::Manages { is_declared: true } => IdOrigin::Declared,
+        IndexUsage::Manages { is_declared: false } => IdOrigin::Discovered,
+        IndexUsage::Reads { .. } => IdOrigin::Inventory,
+        _ => return None,
+    };
+    let object = row.object.as_ref()?;
+    Some(Identity {
+        id: ArcStr::from(&*object.id),
+        realm: object.realm.as_deref().map(Realm::parse).transpose().ok()?,
+        origin,
+    })
+}

@@ -1,0 +1,132 @@
+//! The address of a state in its backend. A `terraform_remote_state` data source reads the stack that
+//! has the same address.
+
+mod reader;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use crate::inputs::config::BackendConfig;
+
+use crate::inputs::project::{DEFAULT_WORKSPACE, StackInput, relative};
+
+/// Identifies a state by the arguments that locate it. Credentials, locks and encryption are left
+/// out.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum StateAddress {
+    /// The absolute path of a local state.
+    File(PathBuf),
+    /// The type of the backend, its server, then the values that locate the state in it.
+    Remote(Box<[Box<str>]>),
+    /// The state of the Terragrunt unit in this directory, wherever it is stored.
+    Unit(PathBuf),
+}
+
+/// Stands for the name of any Terraform workspace in an address. No real name has this character.
+const ANY_WORKSPACE: &str = "\0";
+
+/// Why the address of a state is unknown.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum AddressGap {
+    /// The type of the backend is not supported.
+    Unsupported,
+    /// These arguments would locate the state. At least one list has an entry.
+    Arguments {
+        missing: Vec<&'static str>,
+        unknown: Vec<&'static str>,
+    },
+}
+
+impl StateAddress {
+    /// `None` if a locating argument or the type of the backend is unknown. `directory` is where
+    /// Terraform runs.
+    pub fn new(backend: &BackendConfig, workspace: &str, directory: &Path) -> Option<Self> {
+        Self::locate(backend, workspace, directory).ok()
+    }
+
+    /// The same as [`Self::new`], with the reason for an unknown address.
+    pub(crate) fn locate(
+        backend: &BackendConfig,
+        workspace: &str,
+        directory: &Path,
+    ) -> Result<Self, AddressGap> {
+        reader::read_address(backend, workspace, directory)
+    }
+
+    /// The address with a placeholder for each part that may name a Terraform workspace. Compare
+    /// these with [`StackInput::workspace_pattern`].
+    pub(crate) fn workspace_patterns(&self) -> Vec<Self> {
+        let Self::Remote(values) = self else {
+            return Vec::new();
+        };
+        let Some((name, others)) = values.split_last() else {
+            return Vec::new();
+        };
+        let separators = name.match_indices(['/', ':']).map(|(at, _)| at + 1);
+        let patterns = [0].into_iter().chain(separators).map(|start| {
+            let end = name[start..].find('/').map_or(name.len(), |it| start + it);
+            let name = [&name[..start], ANY_WORKSPACE, &name[end..]].concat();
+            Self::Remote(others.iter().cloned().chain([name.into()]).collect())
+        });
+        patterns.collect()
+    }
+
+    /// The address for users: a path, or the type of the backend and the names in it.
+    pub(crate) fn describe(&self, root: &Path) -> String {
+        match self {
+            Self::File(path) | Self::Unit(path) => relative(root, path).into(),
+            Self::Remote(values) => {
+                let names = values.iter().skip(2).filter(|it| !it.is_empty());
+                // The query of a URL can have a token.
+                let names: Vec<_> = names.filter_map(|it| it.split('?').next()).collect();
+                format!("{}:{}", values[0], names.join("/"))
+            }
+        }
+    }
+}
+
+impl StackInput {
+    /// Where the stack stores its state. `None` if that is unknown.
+    pub(crate) fn find_state_address(&self) -> Option<StateAddress> {
+        self.address_in(&self.workspace).or_else(|| {
+            let is_local = self.backend.as_ref().is_none_or(|it| it.is_local());
+            let state = self.stored_state().filter(|_| is_local)?;
+            Some(StateAddress::File(state.path.to_path_buf()))
+        })
+    }
+
+    /// Why the backend of the stack does not tell where its state is.
+    pub(crate) fn address_gap(&self) -> Option<AddressGap> {
+        StateAddress::locate(self.backend.as_ref()?, &self.workspace, &self.directory).err()
+    }
+
+    /// Matches the states of the other Terraform workspaces of a `default` workspace. A service such
+    /// as HCP Terraform has the workspaces of all stacks side by side, so it has no such pattern.
+    pub(crate) fn workspace_pattern(&self) -> Option<StateAddress> {
+        let backend = self.backend.as_ref()?;
+        if *self.workspace != *DEFAULT_WORKSPACE || backend.is_local() || backend.is_cloud() {
+            return None;
+        }
+        self.address_in(ANY_WORKSPACE)
+    }
+
+    /// The address by which `dependency` blocks of Terragrunt read the state of the stack.
+    pub(crate) fn unit_address(&self) -> Option<StateAddress> {
+        let is_read = self.unit.is_some() && self.origin.suffix().is_none();
+        is_read.then(|| StateAddress::Unit(self.directory.to_path_buf()))
+    }
+
+    /// Where the backend of the stack stores the state of a Terraform workspace.
+    pub(super) fn address_in(&self, workspace: &str) -> Option<StateAddress> {
+        let implicit = BackendConfig {
+            kind: "local".into(),
+            arguments: BTreeMap::new(),
+            // an unread file may have a backend
+            is_complete: self.has_all_files(),
+        };
+        let backend = self.backend.as_deref().unwrap_or(&implicit);
+        StateAddress::new(backend, workspace, &self.directory)
+    }
+}

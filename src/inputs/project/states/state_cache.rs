@@ -1,0 +1,46 @@
+//! Takes unchanged states from the cache, so that a later start reads only changed state files.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::cache::{Cache, Digest};
+use crate::base::files::FileStamp;
+use crate::inputs::state::{ReadError, State, binary};
+
+use crate::inputs::project::loading::load::read_state;
+
+/// The state in a file with this stamp. The stamp must be older than the call.
+pub(crate) fn read_cached_state(
+    cache: &Arc<Cache>,
+    path: &Path,
+    stamp: FileStamp,
+) -> Result<State, ReadError> {
+    if !cache.trusts(&stamp) {
+        return read_state(path);
+    }
+    let key = Digest::new(("state", path, stamp));
+    let state = match find_state(cache, key, path) {
+        Some(state) => state,
+        None => read_state(path).inspect(|state| {
+            if let Some(bytes) = binary::encode(state) {
+                cache.insert_bytes(key, &bytes);
+            }
+        })?,
+    };
+    Ok(State {
+        digest: Some(key),
+        ..state
+    })
+}
+
+/// The rows stay in the cache's open file until they are used, also if the state changes.
+fn find_state(cache: &Arc<Cache>, key: Digest, path: &Path) -> Option<State> {
+    let bytes = cache.get_bytes(key)?;
+    let (cache, path) = (cache.clone(), path.to_owned());
+    let load_rows = move || {
+        let cached = cache.get_bytes(key).and_then(|it| binary::decode(&it));
+        let state = cached.or_else(|| read_state(&path).ok());
+        state.map_or_else(|| Vec::new().into(), |state| state.rows)
+    };
+    binary::decode_without_rows(&bytes, Arc::new(load_rows))
+}

@@ -1,0 +1,60 @@
+//! Symbolic links to state files. Terraform follows them, so the target is the state of the link's
+//! stack. The target is read once, however many links it has.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::inputs::project::loading::disk::real_path;
+
+const WORKSPACES_DIRECTORY: &str = "terraform.tfstate.d";
+
+/// The target of each link. A broken link is its own target, which then cannot be read.
+#[derive(Default, PartialEq, Eq, Debug)]
+pub(crate) struct StateLinks(BTreeMap<PathBuf, PathBuf>);
+
+impl StateLinks {
+    pub(crate) fn add(&mut self, root: &Path, link: PathBuf) {
+        let target = real_path(root, &link).unwrap_or_else(|| link.clone());
+        self.0.insert(link, target);
+    }
+
+    /// Adds the states behind a link to `terraform.tfstate.d`, or to one workspace in it.
+    pub(crate) fn add_directory(&mut self, root: &Path, link: &Path) -> std::io::Result<()> {
+        let mut workspaces = Vec::new();
+        if link.ends_with(WORKSPACES_DIRECTORY) {
+            for entry in fs::read_dir(link)? {
+                workspaces.push(entry?.path());
+            }
+        } else {
+            fs::metadata(link)?;
+            workspaces.push(link.to_owned());
+        }
+        for workspace in workspaces {
+            let state = workspace.join("terraform.tfstate");
+            if state.is_file() || crate::base::files::is_unreachable(&state) {
+                self.add(root, state);
+            }
+        }
+        Ok(())
+    }
+
+    /// The file that a path names.
+    pub(crate) fn resolve<'a>(&'a self, path: &'a Path) -> &'a Path {
+        self.0.get(path).map_or(path, |target| target)
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Path, &Path)> {
+        self.0.iter().map(|(link, target)| (&**link, &**target))
+    }
+
+    pub(crate) fn targets(&self) -> BTreeSet<&Path> {
+        self.iter().map(|(_, target)| target).collect()
+    }
+}
+
+/// Whether a path is `terraform.tfstate.d`, or one workspace in it.
+pub(crate) fn is_workspace_directory(path: &Path) -> bool {
+    let mut directories = path.ancestors().take(2);
+    directories.any(|directory| directory.ends_with(WORKSPACES_DIRECTORY))
+}

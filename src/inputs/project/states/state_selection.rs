@@ -1,0 +1,168 @@
+//! Decides how certain it is that a stack writes the state that its backend names.
+//!
+//! The user can select another Terraform workspace, pass other arguments to `init`, or use the
+//! directory only as a template.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value as Json;
+
+use crate::inputs::config::BackendConfig;
+use crate::inputs::github::inputs::SiblingStacks;
+use crate::inputs::github::repository::GithubRepository;
+use crate::inputs::github::workflows::SelectedWorkspace;
+
+use crate::inputs::project::{
+    DEFAULT_WORKSPACE, StackDefinition, StackInput, StateAddress, Workspace,
+};
+
+/// The choices of a state that are made outside of the configuration.
+#[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
+pub(crate) struct StateSelection {
+    /// The Terraform workspaces that `.terraform/environment` and workflows select.
+    workspaces: BTreeSet<Box<str>>,
+    /// Whether a workflow may select a Terraform workspace that is not known.
+    has_unknown_workspace: bool,
+    /// Whether a workflow may replace an argument that locates the state.
+    is_overridden: bool,
+}
+
+impl StateSelection {
+    pub(crate) fn new(
+        workspace: &Workspace,
+        github: Option<&GithubRepository>,
+        stack: &StackDefinition,
+        backend: Option<&BackendConfig>,
+    ) -> Self {
+        let on_disk = workspace.listing.selected_workspaces.get(&*stack.directory);
+        let mut selection = Self {
+            workspaces: on_disk.into_iter().cloned().collect(),
+            has_unknown_workspace: stack
+                .unit
+                .as_ref()
+                .is_some_and(|it| it.may_select_workspace),
+            ..Self::default()
+        };
+        let Some(github) = github else {
+            return selection;
+        };
+        let mut arguments = backend
+            .into_iter()
+            .flat_map(|it| locating_arguments(&it.kind));
+        selection.is_overridden = arguments.any(|name| github.may_pass_to_backend(name));
+        for selected in github.selected_workspaces(&stack.directory) {
+            match selected {
+                SelectedWorkspace::Named(name) => _ = selection.workspaces.insert(name.into()),
+                SelectedWorkspace::Unknown => selection.has_unknown_workspace = true,
+                SelectedWorkspace::Unselected => {}
+            }
+        }
+        selection
+    }
+}
+
+/// The states that the applies of a stack write.
+pub(crate) enum WrittenStates {
+    /// The state at the stack's address.
+    Own,
+    /// The states of the Terraform workspaces that its directory selects.
+    Selected(Vec<StateAddress>),
+    /// The directory seems to be made for Terraform workspaces, so `default` may be unused.
+    AnyWorkspace,
+}
+
+impl StackInput {
+    pub(crate) fn written_states(&self) -> WrittenStates {
+        let selection = &self.state_selection;
+        // Some backends have only one state.
+        let has_choice = self.address_in("other") != self.address_in(DEFAULT_WORKSPACE);
+        if *self.workspace != *DEFAULT_WORKSPACE || !has_choice {
+            WrittenStates::Own
+        } else if !selection.workspaces.is_empty() {
+            let names = selection.workspaces.iter();
+            WrittenStates::Selected(names.filter_map(|it| self.address_in(it)).collect())
+        } else if selection.has_unknown_workspace || self.seems_to_use_workspaces() {
+            WrittenStates::AnyWorkspace
+        } else {
+            WrittenStates::Own
+        }
+    }
+
+    fn seems_to_use_workspaces(&self) -> bool {
+        let mut arguments = self.backend.iter().flat_map(|it| it.arguments.keys());
+        let nodes = self.tree.iter().flat_map(|tree| tree.nodes());
+        let mut texts = nodes
+            .flat_map(|it| &it.module.files)
+            .map(|it| it.source().text());
+        self.siblings == SiblingStacks::OtherWorkspaces
+            || arguments.any(|name| matches!(&**name, "workspace_key_prefix" | "workspace_dir"))
+            || texts.any(|it| it.contains("terraform.workspace") || it.contains("tofu.workspace"))
+    }
+
+    /// Whether `init` may get a part of the address from its options or its environment, although
+    /// the backend block would work without it.
+    pub(crate) fn may_have_partial_backend(&self) -> bool {
+        let Some(backend) = self.backend.as_ref().filter(|it| !it.is_local()) else {
+            return false;
+        };
+        let mut names = locating_arguments(&backend.kind).iter();
+        self.state_selection.is_overridden
+            || names.any(|name| !backend.arguments.contains_key(*name))
+    }
+
+    /// Whether the backend has a placeholder, or a name that it cannot accept.
+    pub(crate) fn is_template(&self) -> bool {
+        self.backend.as_ref().is_some_and(|backend| {
+            let mut names = locating_arguments(&backend.kind)
+                .iter()
+                .chain(&["workspace_key_prefix"]);
+            names.any(|name| {
+                let value = backend.arguments.get(*name).and_then(Option::as_ref);
+                value.is_some_and(|value| is_placeholder(&backend.kind, name, value))
+            })
+        })
+    }
+}
+
+/// The arguments that usually tell the states of a backend apart. The last one is the most specific.
+pub(crate) fn locating_arguments(kind: &str) -> &'static [&'static str] {
+    match kind {
+        "s3" | "oci" => &["bucket", "key"],
+        "gcs" | "cos" | "oss" => &["bucket", "prefix"],
+        "azurerm" => &["storage_account_name", "container_name", "key"],
+        "cloud" | "remote" => &["organization", "workspaces"],
+        "consul" => &["address", "path"],
+        "http" => &["address"],
+        "kubernetes" => &["config_context", "secret_suffix"],
+        "pg" => &["conn_str", "schema_name"],
+        "local" => &["path"],
+        _ => &[],
+    }
+}
+
+fn is_placeholder(kind: &str, argument: &str, value: &Json) -> bool {
+    match value {
+        Json::String(text) => text.contains(['$', '<', '{']) || !is_accepted(kind, argument, text),
+        Json::Object(entries) => entries
+            .values()
+            .any(|it| is_placeholder(kind, argument, it)),
+        _ => false,
+    }
+}
+
+/// Whether the service behind a backend can have something with this name.
+fn is_accepted(kind: &str, argument: &str, name: &str) -> bool {
+    let (punctuation, allows_upper_case) = match (kind, argument) {
+        ("s3", "bucket") => (".-", false),
+        ("gcs", "bucket") => (".-_", false),
+        ("cos" | "oss", "bucket") | ("azurerm", "container_name") => ("-", false),
+        ("azurerm", "storage_account_name") => ("", false),
+        ("oci", "bucket") | (_, "organization") => (".-_", true),
+        _ => return true,
+    };
+    name.starts_with(|letter: char| letter.is_ascii_alphanumeric())
+        && name
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || punctuation.contains(it))
+        && (allows_upper_case || !name.contains(|it: char| it.is_ascii_uppercase()))
+}

@@ -1,0 +1,299 @@
+//! Resolves the definition of a stack into its inputs: the backend and the values of variables.
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::inputs::config::{BackendConfig, ConfigFile, Module, StaticScope};
+use crate::inputs::github::inputs::WorkflowInputs;
+use crate::inputs::github::repository::GithubRepositories;
+use crate::language::eval::{ValueEntry, ValueOrigin};
+
+use super::layers::{InputVariables, VariableLayer};
+use super::unit_variables::UnitLayers;
+use super::variable_files::VariableFiles;
+use super::workflow_inputs::entry_values;
+use crate::inputs::project::loading::workspace_file::WorkspaceFile;
+use crate::inputs::project::states::state_selection::StateSelection;
+use crate::inputs::project::{
+    Completeness, ModuleTree, StackDefinition, StackInput, Workspace, is_same_arc,
+};
+
+/// The files outside of modules from which stacks get their inputs.
+#[derive(Clone, Default)]
+pub(crate) struct InputSources {
+    /// The root of the workspace.
+    root: Option<Arc<Path>>,
+    pub(crate) workspace_file: WorkspaceFile,
+    pub(crate) github: Arc<GithubRepositories>,
+    variable_files: VariableFiles,
+    /// The backend files and `var_files` that could be read.
+    passed_files: HashMap<Arc<Path>, Arc<ConfigFile>>,
+    editor_values: Arc<[ValueEntry]>,
+}
+
+impl InputSources {
+    pub(crate) fn new(workspace: &Workspace, github: Arc<GithubRepositories>) -> Self {
+        let passed = workspace.listing.passed_files.paths.iter();
+        let passed = passed.filter_map(|path| workspace.config_files.get(&**path)?.file());
+        Self {
+            root: Some(workspace.root.clone()),
+            workspace_file: workspace.workspace_file.clone(),
+            github,
+            variable_files: VariableFiles::new(workspace),
+            passed_files: passed.map(|it| (it.path.clone(), it.clone())).collect(),
+            editor_values: workspace.editor_variables.clone(),
+        }
+    }
+
+    /// Whether a file is a backend file, or one of the `var_files`.
+    pub(crate) fn is_passed(&self, path: &Path) -> bool {
+        self.passed_files.contains_key(path)
+    }
+
+    /// The same with another text of one `.tfvars` file.
+    pub(crate) fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
+        let mut other = self.clone();
+        let files = other.variable_files.iter_mut();
+        for known in files.chain(other.passed_files.values_mut()) {
+            if known.path == file.path {
+                *known = file.clone();
+            }
+        }
+        other
+    }
+
+    /// The inputs of a stack. `tree` is the tree of its root module.
+    pub(crate) fn resolve(
+        &self,
+        workspace: &Workspace,
+        stack: Arc<StackDefinition>,
+        tree: Option<Arc<ModuleTree>>,
+    ) -> StackInput {
+        let settings = &self.workspace_file.settings;
+        let module = tree.as_ref().map(|tree| &*tree.nodes()[0].module);
+        let backend = module.and_then(|it| self.backend(&stack, it));
+        let variables = module.map(|it| self.variables(&stack, it, backend.as_deref()));
+        let variables = variables.unwrap_or_default();
+        let github = self.github.applying(&stack.directory);
+        StackInput {
+            state_selection: StateSelection::new(workspace, github, &stack, backend.as_deref()),
+            completeness: Completeness::new(
+                &stack,
+                module,
+                backend.as_deref(),
+                &variables,
+                settings,
+            ),
+            schemas: workspace
+                .schemas
+                .for_directory(&workspace.root, &stack.directory),
+            input_variables: Arc::new(variables),
+            root: workspace.root.clone(),
+            tool_setting: stack.tool_setting(settings),
+            definition: stack,
+            backend,
+            tree,
+        }
+    }
+
+    /// The backend of a stack, with the arguments of its backend files.
+    fn backend(&self, stack: &StackDefinition, root: &Module) -> Option<Arc<BackendConfig>> {
+        if let Some(unit) = &stack.unit
+            && !is_same_arc(unit.backend.as_ref(), root.backend().map(|it| &it.config))
+        {
+            return unit.backend.clone();
+        }
+        let mut config = self.evaluate_backend(stack, root)?;
+        for path in &stack.backend_files {
+            Arc::make_mut(&mut config).add_file(self.passed_files.get(path).map(|it| &**it));
+        }
+        Some(config)
+    }
+
+    /// The backend block of a stack, with the values of the variables that it uses.
+    fn evaluate_backend(
+        &self,
+        stack: &StackDefinition,
+        root: &Module,
+    ) -> Option<Arc<BackendConfig>> {
+        let backend = root.backend()?;
+        if !backend.config.has_unknown_arguments() {
+            return Some(backend.config.clone());
+        }
+        let mut variables = self.variables(stack, root, Some(&backend.config));
+        if stack.origin.suffix().is_some() || variables.has_overridable_values() {
+            variables = variables.without_defaults(root);
+        }
+        let input = |name: &str| variables.input(name);
+        Some(backend.evaluate(&StaticScope::new(root, &input)).into())
+    }
+
+    /// The values of the root variables of a stack.
+    pub(crate) fn variables(
+        &self,
+        stack: &StackDefinition,
+        root: &Module,
+        backend: Option<&BackendConfig>,
+    ) -> InputVariables {
+        let workflows = self.workflow_inputs(stack).unwrap_or_default();
+        let (inputs, files) = match &stack.unit {
+            Some(unit) => {
+                let layers = UnitLayers {
+                    unit,
+                    module: root,
+                    root: self.root.as_deref().unwrap_or(&stack.directory),
+                };
+                (layers.inputs(), layers.overrides())
+            }
+            None => (
+                Vec::new(),
+                self.variable_files.automatic_layers(&stack.directory),
+            ),
+        };
+        let layers = [
+            inputs,
+            environment_layers(root, &workflows),
+            files,
+            self.service_layers(stack, backend),
+            self.command_line_layers(stack, root, workflows),
+            self.settings_layers(stack, root),
+        ];
+        InputVariables::new(root, layers.into_iter().flatten().collect())
+    }
+
+    fn workflow_inputs(&self, stack: &StackDefinition) -> Option<WorkflowInputs> {
+        let repository = self.github.applying(&stack.directory)?;
+        Some(repository.inputs(&stack.as_applied(), |it| self.variable_files.find(it)))
+    }
+
+    /// The variables of a workspace in HCP Terraform. They override the files that Terraform reads
+    /// by itself, but not the command line.
+    fn service_layers(
+        &self,
+        stack: &StackDefinition,
+        backend: Option<&BackendConfig>,
+    ) -> Vec<VariableLayer> {
+        if !backend.is_some_and(BackendConfig::is_cloud) {
+            return Vec::new();
+        }
+        let names = self.variable_files.automatic_names(&stack.directory);
+        vec![VariableLayer::MayOverride(names)]
+    }
+
+    /// The options `-var-file` and `-var`.
+    fn command_line_layers(
+        &self,
+        stack: &StackDefinition,
+        root: &Module,
+        workflows: WorkflowInputs,
+    ) -> Vec<VariableLayer> {
+        let mut layers = Vec::new();
+        let may_get_any_value = workflows.may_get_any_value(stack.var_files.is_some());
+        if workflows.may_override_files(stack.var_files.is_some()) {
+            layers.push(VariableLayer::Unreadable);
+        }
+        layers.push(VariableLayer::Unknown(Vec::from_iter(
+            workflows.set_by_files,
+        )));
+        match (&stack.var_files, &stack.unit) {
+            (None, None) => {
+                layers.extend(self.variable_files.manual_layers(&stack.directory, root))
+            }
+            (None, Some(unit)) => layers.push(self.variable_files.manual_layer_of_unit(unit)),
+            (Some(_), _) => {}
+        }
+        for path in stack.var_files.iter().flatten() {
+            match self.passed_files.get(path) {
+                Some(file) => layers.extend(VariableLayer::from_file(file)),
+                None => layers.push(VariableLayer::Unreadable),
+            }
+        }
+        layers.push(VariableLayer::Unknown(Vec::from_iter(workflows.overridden)));
+        if may_get_any_value {
+            layers.push(VariableLayer::MayOverride(
+                root.variables.names().map(Box::from).collect(),
+            ));
+        }
+        layers
+    }
+
+    /// `gantrycd.hcl` for all stacks, then the editor's settings, then the stack's own block.
+    fn settings_layers(&self, stack: &StackDefinition, root: &Module) -> Vec<VariableLayer> {
+        let settings = &self.workspace_file.settings;
+        let block = stack.origin.find_block(&settings.stack);
+        let label = block.map_or(&*stack.name, |block| &block.label);
+        let shared = settings.file_variables.for_all_stacks.iter();
+        let own = settings.file_variables.for_label(label).iter();
+        let unread = self
+            .workspace_file
+            .is_unread()
+            .then_some(VariableLayer::Unreadable);
+        unread
+            .into_iter()
+            .chain(shared.flat_map(VariableLayer::from_object))
+            .chain([self.editor_layer(root)])
+            .chain(own.flat_map(VariableLayer::from_object))
+            .collect()
+    }
+
+    fn editor_layer(&self, root: &Module) -> VariableLayer {
+        let values = self.editor_values.iter().filter_map(|entry| {
+            let variable = root.variables.get(&entry.key)?;
+            // The value is in no file, so findings point to the variable.
+            let origin = ValueOrigin::computed(variable.base().header_location());
+            let value = entry
+                .value
+                .map_all(&mut |it| it.with_origin(origin.clone()));
+            Some((Box::from(&*entry.key), value))
+        });
+        VariableLayer::Values(values.collect())
+    }
+}
+
+/// The environment variables `TF_VAR_NAME`.
+fn environment_layers(root: &Module, workflows: &WorkflowInputs) -> Vec<VariableLayer> {
+    let mut layers = Vec::new();
+    if root.missing_files.is_some() || workflows.may_override_defaults() {
+        layers.push(VariableLayer::Unreadable);
+    }
+    layers.push(VariableLayer::Values(entry_values(root, workflows)));
+    layers
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::plan::Action;
+    use crate::fixture::Fixture;
+
+    #[test]
+    fn a_service_may_override_the_files_that_terraform_reads_by_itself() {
+        let passed = "#- gantrycd.hcl\nstack \"a\" { var_files = [\"x.tfvars\"] }\n";
+        let given = "#- gantrycd.hcl\nvariables = { on = false }\n";
+        for (backend, file, settings, is_destroyed) in [
+            ("backend \"s3\"", "x.auto.tfvars", "", true),
+            ("cloud", "x.auto.tfvars", "", false),
+            ("cloud", "terraform.tfvars", "", false),
+            ("backend \"remote\"", "x.auto.tfvars", "", false),
+            ("cloud", "x.tfvars", passed, true),
+            ("cloud", "x.auto.tfvars", given, true),
+        ] {
+            let fixture = Fixture::new(&format!(
+                r#"
+#- a/main.tf
+terraform {{
+  {backend} {{}}
+}}
+variable "on" {{}}
+resource "aws_s3_bucket" "b" {{ count = var.on ? 1 : 0 }}
+#- a/{file}
+on = false
+#- a/terraform.tfstate
+aws_s3_bucket.b[0] arn=arn:aws:s3:::files
+{settings}"#
+            ));
+            let action = fixture.snapshot().stacks[0].rows[0].change.action;
+            assert_eq!(action == Action::Destroy, is_destroyed, "{backend} {file}");
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Values of root variables from outside of the configuration, as an ordered list of layers.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use crate::base::cache::Digest;
+use crate::inputs::config::{ConfigFile, Module};
+use crate::language::eval::{Value, ValueData, constant};
+
+/// The effect of one source on the root variables. It overrides the layers before it.
+pub(crate) enum VariableLayer {
+    /// Sets these variables.
+    Values(Vec<(Box<str>, Value)>),
+    /// Sets these variables to unknown values.
+    Unknown(Vec<Box<str>>),
+    /// May or may not set these variables, so their values are as uncertain as defaults.
+    MayOverride(Vec<Box<str>>),
+    /// May set any variable to any value.
+    Unreadable,
+}
+
+impl VariableLayer {
+    /// The layers of a `.tfvars` file. A part with a syntax error may set any variable.
+    pub(super) fn from_file(file: &ConfigFile) -> impl Iterator<Item = Self> {
+        let body = file.top_level();
+        let values = body.attributes.iter().map(|attribute| {
+            (
+                attribute.name.text.as_str().into(),
+                constant(&attribute.value, &file.path),
+            )
+        });
+        let unread = (!file.is_complete()).then_some(Self::Unreadable);
+        unread.into_iter().chain([Self::Values(values.collect())])
+    }
+
+    /// The layers of an object such as `variables = { … }`. An unknown key may be any variable.
+    pub(super) fn from_object(object: &Value) -> impl Iterator<Item = Self> {
+        let has_all_keys = matches!(object.data, ValueData::Object(_) | ValueData::Map(..));
+        let entries = object.entries().iter();
+        let values = entries.map(|entry| (Box::from(&*entry.key), entry.value.clone()));
+        let unread = (!has_all_keys).then_some(Self::Unreadable);
+        unread.into_iter().chain([Self::Values(values.collect())])
+    }
+}
+
+/// The values of a stack's root variables.
+#[derive(Clone, PartialEq, Default, Debug)]
+pub(crate) struct InputVariables {
+    pub(crate) values: HashMap<Box<str>, Value>,
+    /// Whether a variable without a value here certainly has none.
+    pub(crate) is_complete: bool,
+    /// Variables whose `values` are as uncertain as defaults.
+    overridable: BTreeSet<Box<str>>,
+}
+
+impl InputVariables {
+    /// Merges layers, the weakest first.
+    pub(crate) fn new(root: &Module, layers: Vec<VariableLayer>) -> Self {
+        let mut inputs = Self {
+            is_complete: true,
+            ..Self::default()
+        };
+        for layer in layers {
+            inputs.add_layer(layer);
+        }
+        // Values without a variable have no effect.
+        inputs
+            .values
+            .retain(|name, _| root.variables.contains(name));
+        inputs
+    }
+
+    fn add_layer(&mut self, layer: VariableLayer) {
+        match layer {
+            VariableLayer::Values(values) => {
+                for (name, value) in values {
+                    self.overridable.remove(&name);
+                    self.values.insert(name, value);
+                }
+            }
+            VariableLayer::Unknown(names) => {
+                let values = names.into_iter().map(|name| (name, Value::unknown()));
+                self.values.extend(values);
+            }
+            VariableLayer::MayOverride(mut names) => {
+                names.retain(|name| self.values.get(name).is_none_or(Value::is_known));
+                self.overridable.extend(names);
+            }
+            VariableLayer::Unreadable => {
+                self.values.clear();
+                self.is_complete = false;
+            }
+        }
+    }
+
+    /// The input of a variable. `None` if its default counts.
+    pub(crate) fn input(&self, name: &str) -> Option<Value> {
+        let value = self.values.get(name).cloned();
+        value.or_else(|| (!self.is_complete).then(Value::unknown))
+    }
+
+    /// The variables that have neither a value nor a default.
+    pub(crate) fn unset_names<'a>(&self, root: &'a Module) -> impl Iterator<Item = &'a str> {
+        let unset = root.variables.iter().filter(|(name, variable)| {
+            !self.values.contains_key(*name) && variable.attribute("default").is_none()
+        });
+        unset.map(|(name, _)| name)
+    }
+
+    pub(crate) fn digest(&self) -> Digest {
+        let values = BTreeMap::from_iter(&self.values);
+        Digest::new((values, self.is_complete, &self.overridable))
+    }
+
+    pub(crate) fn has_overridable_values(&self) -> bool {
+        !self.overridable.is_empty()
+    }
+
+    /// The same without defaults. A recorded tag may come from an environment variable that
+    /// overrode the default.
+    pub(crate) fn without_defaults(&self, root: &Module) -> Self {
+        let names = root.variables.names();
+        let unset = names.filter(|name| !self.values.contains_key(*name));
+        let uncertain = unset
+            .map(Box::from)
+            .chain(self.overridable.clone())
+            .collect();
+        let mut inputs = self.clone();
+        inputs.add_layer(VariableLayer::Unknown(uncertain));
+        inputs
+    }
+}

@@ -1,0 +1,7 @@
+//! Collects the values that reach the root variables of a stack.
+
+pub(super) mod input_sources;
+pub(super) mod layers;
+pub(super) mod unit_variables;
+pub(super) mod variable_files;
+pub(super) mod workflow_inputs;

@@ -1,0 +1,117 @@
+//! The values that Terragrunt gives to the variables of a unit.
+
+use std::path::Path;
+
+use crate::inputs::config::Module;
+use crate::inputs::terragrunt::{Unit, VariableArgument};
+use crate::language::eval::{Value, ValueData, ValueEntry, ValueOrigin};
+use crate::language::syntax::ExpressionKind;
+
+use super::layers::VariableLayer;
+use super::variable_files::load_order;
+
+/// Terragrunt writes the inputs that are null into a file with this name.
+const NULL_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
+
+/// The layers of one unit.
+pub(super) struct UnitLayers<'a> {
+    pub(crate) unit: &'a Unit,
+    pub(crate) module: &'a Module,
+    /// The root of the workspace.
+    pub(crate) root: &'a Path,
+}
+
+impl UnitLayers<'_> {
+    /// `inputs`, which arrive as environment variables unless the environment has them already.
+    pub(crate) fn inputs(&self) -> Vec<VariableLayer> {
+        self.environment_layers(&self.unit.inputs, "")
+    }
+
+    /// Everything that overrides the environment of the pipeline, the weakest first.
+    pub(super) fn overrides(&self) -> Vec<VariableLayer> {
+        let mut layers = self.environment_layers(&self.unit.environment, "TF_VAR_");
+        let files = self.unit.variable_files.iter();
+        let files = files.map(|(name, file)| (&**name, Some(file)));
+        let mut automatic: Vec<_> = files
+            .chain([(NULL_FILE, None)])
+            .filter_map(|(name, file)| Some((load_order(name)?, name, file)))
+            .collect();
+        automatic.sort_by_key(|(order, name, _)| (*order, *name));
+        for (_, _, file) in automatic {
+            match file {
+                Some(Some(file)) => layers.extend(VariableLayer::from_file(file)),
+                Some(None) => layers.push(VariableLayer::Unreadable),
+                None => layers.push(self.null_inputs()),
+            }
+        }
+        for argument in &self.unit.arguments {
+            match argument {
+                VariableArgument::File(file) => layers.extend(VariableLayer::from_file(file)),
+                VariableArgument::Text(name, text) => {
+                    layers.push(VariableLayer::Values(vec![(
+                        name.clone(),
+                        self.parse(name, text),
+                    )]));
+                }
+                VariableArgument::Unknown => layers.push(VariableLayer::Unreadable),
+            }
+        }
+        layers
+    }
+
+    fn null_inputs(&self) -> VariableLayer {
+        let entries = self.unit.inputs.entries().iter();
+        let nulls = entries.filter(|entry| entry.value.is_null());
+        VariableLayer::Values(
+            nulls
+                .map(|it| (Box::from(&*it.key), it.value.clone()))
+                .collect(),
+        )
+    }
+
+    /// The entries of an object whose keys are `prefix` and the name of a variable.
+    fn environment_layers(&self, object: &Value, prefix: &str) -> Vec<VariableLayer> {
+        let variable = |entry: &ValueEntry| {
+            let name = entry.key.strip_prefix(prefix)?;
+            let is_declared = self.module.variables.contains(name);
+            is_declared.then(|| (name.into(), self.parse(name, &entry.value)))
+        };
+        let values = VariableLayer::Values(object.entries().iter().filter_map(variable).collect());
+        let unread = (!object.is_known()).then_some(VariableLayer::Unreadable);
+        unread.into_iter().chain([values]).collect()
+    }
+
+    /// The value after it was passed as text. Terraform takes the text literally for a variable with
+    /// a primitive type or without a type, and otherwise reads it as an expression.
+    fn parse(&self, name: &str, value: &Value) -> Value {
+        let variable = self.module.variables.get(name);
+        let constraint = variable.and_then(|variable| variable.attribute("type"));
+        let is_literal = constraint.is_none_or(
+            |it| matches!(&it.value.kind, ExpressionKind::Variable(name) if **name != *"any"),
+        );
+        let parsed = match (&value.data, is_literal) {
+            (ValueData::Null(_), _) | (ValueData::Text(_), true) => value.clone(),
+            (ValueData::Text(_), false) => Value::unknown(),
+            (_, false) => value.clone(),
+            (_, true) => Value {
+                origin: value.origin.clone(),
+                ..value
+                    .to_visible_text()
+                    .map_or_else(Value::unknown, |it| Value::text(&it))
+            },
+        };
+        self.hide_root(&parsed)
+    }
+
+    /// The path of the workspace differs between machines, and no message may show it.
+    fn hide_root(&self, value: &Value) -> Value {
+        let root = self.root.to_string_lossy().replace('\\', "/");
+        value.map_all(&mut |value| match value.as_text() {
+            Some(text) if text.contains(&root) => Value {
+                origin: value.origin.map(|it| ValueOrigin::computed(it.location)),
+                ..Value::unknown_of(crate::language::eval::Type::Text)
+            },
+            _ => value,
+        })
+    }
+}

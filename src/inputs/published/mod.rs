@@ -1,0 +1,16 @@
+//! The rows that repositories publish to the organization index, and their keys.
+
+mod key;
+mod links;
+mod row;
+mod usage;
+
+pub use key::IndexKey;
+pub(crate) use links::is_web_link;
+pub(crate) use row::sanitize;
+pub use row::{IndexRow, IndexStack, PublishedObject};
+pub use usage::RowDetails;
+pub(crate) use usage::{IndexUsage, PublishedLifecycle, PublishedOverlap, ReadBy};
+
+/// The type under which the state of a stack is published. Its rows are never duplicates.
+pub(crate) const STATE_TYPE: &str = "terraform_remote_state";

@@ -1,0 +1,123 @@
+//! The rows that a reader gets. Any publisher can write their texts, so none of them is trusted.
+
+use std::sync::Arc;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::base::text::is_control_character;
+
+use super::{IndexKey, RowDetails, links};
+
+/// A text from the index is cut after this many characters.
+const MAX_CHARACTERS: usize = 300;
+
+/// One use of a key by a published stack. The optional fields are `None` in a hidden repository.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct IndexRow {
+    pub key: IndexKey,
+    pub stack: Arc<IndexStack>,
+    pub(crate) details: RowDetails,
+    /// As it was published. To print it, use [`Self::shown_address`].
+    pub(crate) address: Option<Box<str>>,
+    pub(crate) object: Option<PublishedObject>,
+    /// Relative to the root of the repository.
+    pub(crate) path: Option<Box<str>>,
+    pub line: Option<u32>,
+}
+
+/// The type and the identity behind the key of an object.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct PublishedObject {
+    pub id: Box<str>,
+    pub realm: Option<Box<str>>,
+    pub resource_type: Box<str>,
+}
+
+/// A published stack. Of a hidden repository, it has only the keys, the date and the contact.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct IndexStack {
+    pub(crate) stack_key: IndexKey,
+    pub state_key: IndexKey,
+    pub(crate) published_at: SystemTime,
+    pub(crate) contact: Option<Box<str>>,
+    pub(crate) repository: Option<Box<str>>,
+    pub(crate) name: Option<Box<str>>,
+    pub(crate) instance: Option<Box<str>>,
+    pub(crate) commit: Option<Box<str>>,
+    pub(crate) links: Option<Box<str>>,
+}
+
+impl IndexStack {
+    pub(crate) fn is_hidden(&self) -> bool {
+        self.repository.is_none()
+    }
+
+    /// `live/orders in github.com/acme/payments`.
+    pub(crate) fn describe(&self) -> String {
+        let (Some(name), Some(repository)) = (&self.name, &self.repository) else {
+            return "a stack that you may not see".to_owned();
+        };
+        match self.instance.as_deref() {
+            None | Some("") => format!("{name} in {repository}"),
+            Some(instance) => format!("{name} ({instance}) in {repository}"),
+        }
+    }
+
+    /// Whom to ask about the stack. `None` if it is visible and has no contact.
+    pub(crate) fn person_to_ask(&self) -> Option<&str> {
+        let fallback = self.is_hidden().then_some("the administrator of the index");
+        self.contact.as_deref().or(fallback)
+    }
+}
+
+impl IndexRow {
+    pub(crate) fn shown_address(&self) -> Option<Box<str>> {
+        self.address.as_deref().map(sanitize)
+    }
+
+    /// `aws_sqs_queue.this of live/orders in github.com/acme/payments`.
+    pub(crate) fn describe(&self) -> String {
+        let (address, stack) = (self.shown_address(), self.stack.describe());
+        format!("{} of {stack}", address.as_deref().unwrap_or("a resource"))
+    }
+
+    /// `live/orders/queues.tf:41`.
+    pub(crate) fn position(&self) -> Option<String> {
+        Some(format!("{}:{}", self.path.as_ref()?, self.line?))
+    }
+
+    /// The link to its line in the published commit.
+    pub(crate) fn url(&self) -> Option<String> {
+        let stack = &self.stack;
+        let template = match &stack.links {
+            Some(template) => template.to_string(),
+            None => links::default_template(stack.repository.as_ref()?)?,
+        };
+        let (commit, path) = (stack.commit.as_ref()?, self.path.as_ref()?);
+        links::fill(&template, commit, path, self.line?)
+    }
+
+    /// Its form in all JSON output.
+    pub(crate) fn to_json(&self) -> Value {
+        let published_at = self.stack.published_at.duration_since(UNIX_EPOCH);
+        json!({
+            "repository": self.stack.repository,
+            "stack": self.stack.name,
+            "instance": self.stack.instance,
+            "address": self.shown_address(),
+            "path": self.path,
+            "line": self.line,
+            "url": self.url(),
+            "contact": self.stack.contact,
+            "published_at": published_at.unwrap_or_default().as_secs(),
+        })
+    }
+}
+
+/// Removes control characters, and cuts a long text.
+pub(crate) fn sanitize(text: &str) -> Box<str> {
+    let characters = text.chars().filter(|it| !is_control_character(*it));
+    characters.take(MAX_CHARACTERS).collect()
+}

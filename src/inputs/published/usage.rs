@@ -1,0 +1,136 @@
+//! The column `details`: how a row uses its key. It is a stored format.
+//!
+//! Readers also see it for hidden repositories, so it has only flags and hashes.
+
+use std::ops::Not;
+
+use serde::{Deserialize, Serialize};
+
+use crate::identity::overlap::{ListEntry, OverlapEffect, OverlapKey};
+
+use super::IndexKey;
+
+/// Everything about a row that has no column of its own.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RowDetails {
+    #[serde(flatten)]
+    pub(crate) usage: IndexUsage,
+    #[serde(flatten)]
+    pub(crate) lifecycle: PublishedLifecycle,
+}
+
+/// The way in which a published stack uses a key.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub(crate) enum IndexUsage {
+    Manages {
+        /// Whether the id is not the provider's, but from a tag or an inventory.
+        #[serde(default, skip_serializing_if = "Not::not")]
+        is_declared: bool,
+    },
+    Reads {
+        by: ReadBy,
+    },
+    WritesState {
+        /// Whether the state certainly has no other outputs than the published ones.
+        has_all_outputs: bool,
+    },
+    ReadsState,
+    DeclaresOutput,
+    ReadsOutput {
+        is_required: bool,
+    },
+    Overlaps(PublishedOverlap),
+}
+
+/// How a data source asks for its object.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum ReadBy {
+    /// It may find another object, for example with a filter.
+    Search,
+    /// By the id, or by the name at the end of the id.
+    Id,
+    /// By a name that the id does not show. Has the hash of the name.
+    Name(Box<str>),
+}
+
+/// The use of a slot, a list or a parent.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct PublishedOverlap {
+    #[serde(with = "hexadecimal")]
+    pub key: OverlapKey,
+    /// See [`RuleId::stable_id`](crate::identity::overlap::RuleId::stable_id).
+    pub rule: u32,
+    pub effect: OverlapEffect,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub entries: Vec<ListEntry>,
+    /// The key of the object that the same resource manages.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub object: Option<IndexKey>,
+}
+
+/// The recorded facts that decide whether an apply destroys the object of a resource.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct PublishedLifecycle {
+    #[serde(skip_serializing_if = "Not::not")]
+    pub is_deposed: bool,
+    #[serde(skip_serializing_if = "Not::not")]
+    pub is_tainted: bool,
+    #[serde(skip_serializing_if = "Not::not")]
+    pub skip_destroy: bool,
+    #[serde(skip_serializing_if = "Not::not")]
+    pub survives_destroy: bool,
+    /// Whether the publisher did not know the last three.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub is_unknown: bool,
+}
+
+impl RowDetails {
+    /// The details that a null in the column stands for.
+    pub fn plain(is_lookup: bool) -> Self {
+        let usage = if is_lookup {
+            IndexUsage::Reads { by: ReadBy::Search }
+        } else {
+            IndexUsage::Manages { is_declared: false }
+        };
+        usage.into()
+    }
+
+    /// `None` for a use that only a later version knows.
+    pub(crate) fn from_column(text: Option<&str>, is_lookup: bool) -> Option<Self> {
+        text.map_or(Some(Self::plain(is_lookup)), |text| {
+            serde_json::from_str(text).ok()
+        })
+    }
+
+    pub(crate) fn to_column(&self) -> Option<String> {
+        let is_plain = *self == Self::plain(false) || *self == Self::plain(true);
+        (!is_plain).then(|| serde_json::json!(self).to_string())
+    }
+}
+
+impl From<IndexUsage> for RowDetails {
+    fn from(usage: IndexUsage) -> Self {
+        let lifecycle = PublishedLifecycle::default();
+        Self { usage, lifecycle }
+    }
+}
+
+/// Other programs lose digits of a JSON number with 64 bits.
+mod hexadecimal {
+    use serde::de::Error;
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    use super::OverlapKey;
+
+    pub(super) fn serialize<S: Serializer>(key: &OverlapKey, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(&format_args!("{:016x}", u64::from(*key)))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<OverlapKey, D::Error> {
+        let bits = u64::from_str_radix(&String::deserialize(from)?, 16);
+        bits.map(OverlapKey::from).map_err(D::Error::custom)
+    }
+}

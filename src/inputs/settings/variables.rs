@@ -1,0 +1,48 @@
+//! The values that `gantrycd.hcl` gives to input variables. They keep their locations, because
+//! findings point to them.
+
+use std::collections::HashMap;
+
+use crate::inputs::config::ConfigFile;
+use crate::language::eval::{Value, constant};
+use crate::language::syntax::Body;
+
+const KEY: &str = "variables";
+
+/// The value of each `variables = { … }`, in the order of the file. Text that may set variables but
+/// cannot be read is an unknown value.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct FileVariables {
+    pub(crate) for_all_stacks: Vec<Value>,
+    by_label: HashMap<Box<str>, Vec<Value>>,
+}
+
+impl FileVariables {
+    pub(super) fn read(file: &ConfigFile) -> Self {
+        let is_readable = file.is_complete() && file.blocks().all(|block| block.keyword != KEY);
+        let mut variables = Self {
+            for_all_stacks: read_values(file, &file.top_level(), is_readable),
+            by_label: HashMap::new(),
+        };
+        for block in file.blocks().filter(|block| block.keyword == "stack") {
+            let Some(label) = block.label() else { continue };
+            let body = file.body(block.id);
+            let is_readable = body.blocks(KEY).next().is_none();
+            let values = variables.by_label.entry(label.into()).or_default();
+            values.extend(read_values(file, &body, is_readable));
+        }
+        variables
+    }
+
+    /// The values in the `stack` blocks with this label.
+    pub(crate) fn for_label(&self, label: &str) -> &[Value] {
+        self.by_label.get(label).map_or(&[], Vec::as_slice)
+    }
+}
+
+fn read_values(file: &ConfigFile, body: &Body, is_readable: bool) -> Vec<Value> {
+    let attributes = body.attributes.iter().filter(|it| *it.name.text == *KEY);
+    let values = attributes.map(|attribute| constant(&attribute.value, &file.path));
+    let unread = (!is_readable).then(Value::unknown);
+    unread.into_iter().chain(values).collect()
+}

@@ -1,0 +1,127 @@
+//! Why a file cannot be read. Messages never quote the file, because any word in it may be a secret.
+
+use std::fmt;
+use std::io;
+
+use serde_json::error::Category;
+
+use crate::base::files::DocumentError;
+
+/// Why [`read`](super::read) returns no state.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum ReadError {
+    /// The file is empty, which is not reported.
+    Empty,
+    /// The file has a problem to report.
+    Problem(Problem),
+}
+
+/// What is wrong with a file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Problem {
+    /// The error of the operating system.
+    Unreadable(Box<str>),
+    /// A file that git-crypt has locked.
+    GitCrypt,
+    /// A Git LFS pointer.
+    LfsPointer,
+    /// The syntax error of the JSON parser, with line and column.
+    NotJson(Box<str>),
+    /// The file ends too early.
+    Truncated,
+    /// A state format before 4.
+    OldFormat(u64),
+    /// A state format after 4.
+    NewFormat(u64),
+    /// An inventory with a version after 1.
+    NewInventory(u64),
+    /// The output of `show -json` with a major version after 1.
+    NewShowFormat(u64),
+    /// A state that OpenTofu encrypted.
+    Encrypted,
+    /// JSON in none of the formats.
+    NotAState,
+    /// The format is known, but its list of resources has the wrong type.
+    Malformed,
+}
+
+impl ReadError {
+    /// `skipped_lines` is the number of lines before the JSON.
+    pub(super) fn from_json(error: serde_json::Error, skipped_lines: usize) -> Self {
+        match error.classify() {
+            Category::Io => io::Error::from(error).into(),
+            Category::Eof => Problem::Truncated.into(),
+            // our types accept any value; if one did not, the message would quote the value
+            Category::Data => Problem::NotAState.into(),
+            Category::Syntax => {
+                let [in_json, in_file] =
+                    [0, skipped_lines].map(|skipped| format!("line {}", error.line() + skipped));
+                Problem::NotJson(error.to_string().replace(&in_json, &in_file).into()).into()
+            }
+        }
+    }
+}
+
+impl From<DocumentError> for ReadError {
+    fn from(error: DocumentError) -> Self {
+        match error {
+            DocumentError::Unreadable(error) => error.into(),
+            DocumentError::Empty => ReadError::Empty,
+            DocumentError::NoObject => Problem::NotJson("a state starts with `{`".into()).into(),
+            DocumentError::TrailingText => Problem::NotJson(error.to_string().into()).into(),
+        }
+    }
+}
+
+impl From<io::Error> for ReadError {
+    fn from(error: io::Error) -> Self {
+        Problem::Unreadable(error.to_string().into()).into()
+    }
+}
+
+impl From<Problem> for ReadError {
+    fn from(problem: Problem) -> Self {
+        ReadError::Problem(problem)
+    }
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Problem::Unreadable(reason) => f.write_str(reason),
+            Problem::GitCrypt => {
+                f.write_str("the file is encrypted by git-crypt: run `git-crypt unlock`")
+            }
+            Problem::Malformed => f.write_str("its resources are malformed: get the state again"),
+            Problem::LfsPointer => {
+                f.write_str("the file is only a Git LFS pointer: run `git lfs pull`")
+            }
+            Problem::NotJson(error) => write!(f, "not JSON: {error}"),
+            Problem::Truncated => f.write_str("truncated: the file ends before its JSON does"),
+            Problem::OldFormat(version) => write!(
+                f,
+                "state format {version} is not read: run `terraform apply -refresh-only` once"
+            ),
+            Problem::NewFormat(version) => write!(
+                f,
+                "state format {version} is newer than this gantrycd-ls: update it"
+            ),
+            Problem::NewInventory(version) => write!(
+                f,
+                "inventory format {version} is newer than this gantrycd-ls: update it"
+            ),
+            Problem::NewShowFormat(version) => write!(
+                f,
+                "format {version} of `show -json` is newer than this gantrycd-ls: update it"
+            ),
+            Problem::Encrypted => {
+                f.write_str("the state is encrypted: `tofu show -json > …` writes a readable copy")
+            }
+            Problem::NotAState => f.write_str(
+                "not a state: neither state format 4, nor `show -json`, nor an inventory",
+            ),
+        }
+    }
+}
+
+impl std::error::Error for Problem {}

@@ -1,0 +1,318 @@
+//! Reads states in all formats. The content decides the format, not the name of the file.
+//!
+//! Knows nothing about HCL, the workspace, or the meaning of attributes. States contain secrets: only
+//! the values of a [`RecordedRow`] are kept, sensitive ones are hidden before they leave this
+//! module, and error messages never quote a file.
+
+mod attributes;
+pub mod binary;
+mod brackets;
+mod error;
+mod interner;
+mod inventory;
+mod inventory_facts;
+mod inventory_writer;
+mod json;
+mod json_stream;
+mod key_attributes;
+mod output_names;
+mod recognise;
+mod rows;
+pub(crate) mod saved_plan;
+mod sensitive;
+mod show_json;
+mod v4;
+
+use std::io::{BufRead, Read};
+use std::time::SystemTime;
+
+use arcstr::ArcStr;
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Serialize};
+use serde_json::Deserializer;
+
+pub use error::{Problem, ReadError};
+pub use inventory::RowVerdict;
+pub use inventory_facts::InventoryFact;
+pub use inventory_writer::{
+    InventoryWriter, identity_json, merge_objects, no_identity_json, resource_json, resource_order,
+};
+
+pub(crate) use recognise::may_be_show_output;
+pub use rows::RecordedRows;
+pub use saved_plan::read_whole_plan;
+
+use crate::base::cache::Digest;
+use crate::base::{files, text};
+use crate::identity::StateRow;
+use inventory::Inventory;
+use json::{Field, FromJson, json_object};
+use output_names::OutputNames;
+use rows::ReadRows;
+
+/// The state of one stack.
+#[derive(Clone, Debug)]
+pub struct State {
+    /// The format of the file.
+    pub format: StateFormat,
+    /// Grows with every change of the state. `show -json` does not print it.
+    pub serial: Option<u64>,
+    /// Stays the same for the life of a state, and is unique to it. `show -json` does not print it.
+    pub lineage: Option<Box<str>>,
+    /// The name of the stack. Only inventories have it.
+    pub name: Option<Box<str>>,
+    /// When the state was fetched. Only inventories have it.
+    pub cached_at: Option<SystemTime>,
+    /// In the order of the file.
+    pub rows: RecordedRows,
+    /// The number of entries that are missing in `rows`, because they could not be read.
+    pub malformed_rows: usize,
+    /// The facts that the writer of an inventory did not know.
+    pub missing_facts: Box<[InventoryFact]>,
+    /// The sorted names of the root module's outputs. `None` if the file does not list them.
+    pub outputs: Option<Box<[ArcStr]>>,
+    /// Stands for the path and the stamp of its file. `None` without a cache, and for a new file.
+    pub(crate) digest: Option<Digest>,
+}
+
+impl State {
+    pub(crate) fn new(format: StateFormat, rows: Vec<RecordedRow>) -> Self {
+        Self {
+            format,
+            serial: None,
+            lineage: None,
+            name: None,
+            cached_at: None,
+            rows: rows.into(),
+            malformed_rows: 0,
+            missing_facts: Box::default(),
+            outputs: None,
+            digest: None,
+        }
+    }
+
+    fn from_read_rows(format: StateFormat, read: ReadRows) -> Self {
+        Self {
+            malformed_rows: read.malformed,
+            ..Self::new(format, read.rows)
+        }
+    }
+
+    /// Whether an older release stored this inventory, so that fetching it again adds facts.
+    pub(crate) fn is_from_older_release(&self) -> bool {
+        self.cached_at.is_some() && !self.missing_facts.is_empty()
+    }
+}
+
+/// The supported formats.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum StateFormat {
+    /// A state file of OpenTofu, or of Terraform since 0.12.
+    StateV4,
+    /// `show -json` of a state.
+    ShowState,
+    /// `show -json` of a plan: the state that the plan was made from.
+    ShowPlan,
+    /// A file that `gantrycd-ls refresh` writes for each stack.
+    Inventory,
+}
+
+impl StateFormat {
+    /// Its name in JSON output.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            StateFormat::StateV4 => "state-v4",
+            StateFormat::ShowState => "show-state",
+            StateFormat::ShowPlan => "show-plan",
+            StateFormat::Inventory => "inventory",
+        }
+    }
+}
+
+/// A row as a file records it.
+#[derive(Clone, Debug)]
+pub struct RecordedRow {
+    /// The row. In an inventory, it may have no attributes.
+    pub row: StateRow,
+    /// The verdict of an inventory. If the inventory has the row's attributes, only the verdict of an
+    /// ignore comment is kept, because attributes do not show it.
+    pub inventory_verdict: Option<Box<RowVerdict>>,
+}
+
+impl RecordedRow {
+    /// The verdict of an inventory without attributes. It counts whatever the configuration says.
+    pub fn inventory_verdict(&self) -> Option<&RowVerdict> {
+        let verdict = self.inventory_verdict.as_deref();
+        verdict.filter(|verdict| !verdict.is_by_comment)
+    }
+
+    /// Whether an ignore comment opted the row out when the inventory was made. It counts only if the
+    /// stack has no configuration here.
+    pub fn is_ignored_by_comment(&self) -> bool {
+        let verdict = self.inventory_verdict.as_ref();
+        verdict.is_some_and(|verdict| verdict.is_by_comment)
+    }
+}
+
+impl From<StateRow> for RecordedRow {
+    fn from(row: StateRow) -> Self {
+        RecordedRow {
+            row,
+            inventory_verdict: None,
+        }
+    }
+}
+
+/// Reads a file of any format and encoding. Skips whole lines around its JSON, and counts malformed
+/// entries.
+///
+/// # Errors
+/// If the file is not a state, or its JSON has a syntax error.
+pub fn read(bytes: &[u8]) -> Result<State, ReadError> {
+    let mut json = &*text::to_utf8(bytes);
+    let skipped_lines = find_json(&mut json)?;
+    let (keys, length): (TopLevelKeys, _) = match str::from_utf8(json) {
+        // One check of the whole text is faster than one for each key.
+        Ok(text) => parse_object(Deserializer::from_str(text), skipped_lines)?,
+        Err(_) => parse_object(Deserializer::from_slice(json), skipped_lines)?,
+    };
+    files::check_lines_after(&json[length..])?;
+    if let Some(state) = keys.into_state()? {
+        return Ok(state);
+    }
+    let (inventory, _): (Inventory, _) =
+        parse_object(Deserializer::from_slice(json), skipped_lines)?;
+    Ok(inventory.into_state()?)
+}
+
+/// Reads the output of a command, without keeping it in memory. Inventories are not supported, because
+/// they are read twice.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_stream(stream: impl Read) -> Result<State, ReadError> {
+    let mut stream = files::decode_stream(stream)?;
+    let skipped_lines = find_json(&mut stream)?;
+    let (keys, _): (TopLevelKeys, _) =
+        parse_object(Deserializer::from_reader(&mut stream), skipped_lines)?;
+    files::check_lines_after(stream)?;
+    Ok(keys.into_state()?.ok_or(Problem::NotAState)?)
+}
+
+/// Moves to the start of the JSON, and returns the number of lines before it. Recognises some other
+/// files by their first bytes.
+fn find_json(input: &mut impl BufRead) -> Result<usize, ReadError> {
+    let head = input.fill_buf()?;
+    if files::is_encrypted(head) {
+        return Err(Problem::GitCrypt.into());
+    }
+    if head.starts_with(b"version https://git-lfs.github.com/spec/") {
+        return Err(Problem::LfsPointer.into());
+    }
+    Ok(files::skip_lines_before(input)?)
+}
+
+/// Parses one object. Also returns its length.
+fn parse_object<'de, T: FromJson>(
+    json: Deserializer<impl serde_json::de::Read<'de>>,
+    skipped_lines: usize,
+) -> Result<(T, usize), ReadError> {
+    let mut values = json.into_iter::<Field<T>>();
+    let value = values.next().ok_or(ReadError::Empty)?;
+    let value = value.map_err(|error| ReadError::from_json(error, skipped_lines))?;
+    Ok((value.get().ok_or(Problem::NotAState)?, values.byte_offset()))
+}
+
+json_object! {
+    /// The keys that tell the formats apart, and those with rows.
+    struct TopLevelKeys {
+        version: Field<u64> = "version",
+        serial: Field<u64> = "serial",
+        lineage: Field<Box<str>> = "lineage",
+        resources: Field<v4::V4Resources> = "resources",
+        outputs: Field<OutputNames> = "outputs",
+        modules: Option<IgnoredAny> = "modules",
+        encryption_version: Option<IgnoredAny> = "encryption_version",
+        encrypted_data: Option<IgnoredAny> = "encrypted_data",
+        format_version: Field<ArcStr> = "format_version",
+        values: Field<show_json::ShowValues> = "values",
+        prior_state: Field<show_json::PriorState> = "prior_state",
+        planned_values: Option<IgnoredAny> = "planned_values",
+        resource_changes: Option<IgnoredAny> = "resource_changes",
+        _unused: Option<IgnoredAny> = "terraform_version" | "checks",
+        /// Any other key. A file with such a key and without `values` is not a state.
+        other: Option<IgnoredAny> = _,
+    }
+}
+
+impl TopLevelKeys {
+    /// `None` for an inventory, whose rows have other keys.
+    fn into_state(mut self) -> Result<Option<State>, Problem> {
+        let format = self.format()?;
+        let outputs = match (format, &mut self.values) {
+            (StateFormat::StateV4, _) => self.outputs.or_default(),
+            (StateFormat::ShowState, Field::Value(values)) => values.take_outputs(),
+            (StateFormat::ShowState, _) => Some(OutputNames::default()),
+            // The `prior_state` of a plan already has the outputs of the new configuration.
+            (StateFormat::ShowPlan | StateFormat::Inventory, _) => None,
+        };
+        let rows = match format {
+            StateFormat::StateV4 => self.resources.or_default().map(|resources| Ok(resources.0)),
+            StateFormat::ShowState => self.values.or_default().map(|values| values.into_rows()),
+            StateFormat::ShowPlan => self.prior_state.or_default().map(|state| state.into_rows()),
+            StateFormat::Inventory => return Ok(None),
+        };
+        let mut state = State::from_read_rows(format, rows.ok_or(Problem::Malformed)??);
+        state.outputs = outputs.map(OutputNames::into_sorted);
+        if format == StateFormat::StateV4 {
+            state.serial = self.serial.get();
+            state.lineage = self.lineage.get();
+        }
+        Ok(Some(state))
+    }
+
+    fn format(&self) -> Result<StateFormat, Problem> {
+        if self.encryption_version.is_some() || self.encrypted_data.is_some() {
+            return Err(Problem::Encrypted);
+        }
+        match self.version {
+            Field::Value(4) => return Ok(StateFormat::StateV4),
+            // State format 1 has all resources in modules. An inventory has no modules.
+            Field::Value(1) if self.modules.is_some() => return Err(Problem::OldFormat(1)),
+            Field::Value(inventory::VERSION) => return Ok(StateFormat::Inventory),
+            // Formats 2 and 3 also have all resources in modules.
+            Field::Value(version @ 2..=3)
+                if self.modules.is_none() && !matches!(self.resources, Field::Absent) =>
+            {
+                return Err(Problem::NewInventory(version));
+            }
+            Field::Value(version @ 2..=3) => return Err(Problem::OldFormat(version)),
+            Field::Value(version @ 5..) => return Err(Problem::NewFormat(version)),
+            _ => {}
+        }
+        let Field::Value(format_version) = &self.format_version else {
+            return Err(Problem::NotAState);
+        };
+        let major = format_version.split('.').next().unwrap_or_default();
+        match major.parse() {
+            Ok(0..=1) => {}
+            Ok(version) => return Err(Problem::NewShowFormat(version)),
+            Err(_) => return Err(Problem::NotAState),
+        }
+        let is_plan = self.planned_values.is_some()
+            || self.resource_changes.is_some()
+            || !matches!(self.prior_state, Field::Absent);
+        // such as the output of `providers schema`, `validate` or `modules`
+        let has_other_keys = self.other.is_some()
+            || !matches!(self.version, Field::Absent)
+            || !matches!(self.resources, Field::Absent)
+            || self.modules.is_some();
+        match &self.values {
+            Field::Value(values) if values.has_root_module() => Ok(StateFormat::ShowState),
+            Field::Absent if is_plan => Ok(StateFormat::ShowPlan),
+            _ if has_other_keys => Err(Problem::NotAState),
+            // for an empty state, only the version is printed
+            _ => Ok(StateFormat::ShowState),
+        }
+    }
+}

@@ -1,0 +1,310 @@
+//! Reads the entries of `resource_changes` and `resource_drift`.
+
+use std::collections::BTreeMap;
+
+use arcstr::ArcStr;
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+use super::batches::EntryBatch;
+use super::{ArgumentFilter, PlanFileError, secrets};
+use crate::identity::{Address, StateRow, TagScheme};
+use crate::inputs::state::attributes::CandidateAttributes;
+use crate::inputs::state::json::{Field, FromJson};
+use crate::inputs::state::json_stream::{JsonStream, StreamError};
+use crate::inputs::state::sensitive::SensitivityMarks;
+
+/// The action that a plan lists for a resource or an output.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ResourceAction {
+    Keep,
+    Update,
+    Create,
+    Delete,
+    Replace,
+    Forget,
+    /// A replacement that keeps the old object.
+    ForgetAndCreate,
+}
+
+impl ResourceAction {
+    pub(super) fn parse(actions: &[String]) -> Option<Self> {
+        let actions: Vec<_> = actions.iter().map(String::as_str).collect();
+        Some(match actions[..] {
+            ["no-op"] => Self::Keep,
+            ["update"] => Self::Update,
+            ["create"] => Self::Create,
+            ["delete"] => Self::Delete,
+            ["delete", "create"] | ["create", "delete"] => Self::Replace,
+            ["forget"] => Self::Forget,
+            ["forget", "create"] | ["create", "forget"] => Self::ForgetAndCreate,
+            _ => return None,
+        })
+    }
+}
+
+/// The change of one managed resource.
+#[derive(Debug)]
+pub(crate) struct ResourceChange {
+    pub address: Address,
+    pub deposed: Option<ArcStr>,
+    /// The position in the prior state. `None` if the stack does not manage an object yet.
+    pub row: Option<usize>,
+    pub action: ResourceAction,
+    pub is_import: bool,
+    /// `action_reason`, such as `replace_by_request`.
+    pub reason: Option<ArcStr>,
+    /// The top-level arguments that force a replacement, sorted.
+    pub replacing_arguments: Vec<ArcStr>,
+    pub before: Option<ChangedObject>,
+    pub after: Option<ChangedObject>,
+    pub(super) sensitive_names: Vec<String>,
+}
+
+impl ResourceChange {
+    /// The object that counts as recorded. An import that replaces its object destroys it too.
+    pub(super) fn recorded(&self) -> Option<&ChangedObject> {
+        self.before
+            .as_ref()
+            .filter(|_| !self.is_import || self.action == ResourceAction::Replace)
+    }
+}
+
+/// An object before or after the apply. Sensitive tags are hidden, sensitive names are not.
+#[derive(Debug)]
+pub(crate) struct ChangedObject {
+    /// It lacks the unknown attributes.
+    pub row: StateRow,
+    /// Whether a gantrycd tag may be among the unknown values.
+    pub has_unknown_tags: bool,
+    /// The arguments that the [`ArgumentFilter`] accepts. `None` for an unknown value.
+    pub arguments: BTreeMap<Box<str>, Option<Json>>,
+    /// Those of the arguments that have a sensitive part.
+    pub sensitive_arguments: Vec<Box<str>>,
+}
+
+#[derive(Deserialize)]
+struct ResourceEntry {
+    address: String,
+    #[serde(default)]
+    mode: String,
+    provider_name: ArcStr,
+    deposed: Option<ArcStr>,
+    action_reason: Option<ArcStr>,
+    change: ChangeEntry,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ChangeEntry {
+    actions: Vec<String>,
+    importing: Json,
+    replace_paths: Option<Vec<Json>>,
+    before: Json,
+    before_identity: Json,
+    before_sensitive: Json,
+    after: Json,
+    after_unknown: Json,
+    after_sensitive: Json,
+}
+
+/// The facts about an entry that are known without parsing it.
+#[derive(Default)]
+pub(super) struct EntryOutline {
+    is_no_op: bool,
+    is_delete: bool,
+    is_import: bool,
+}
+
+impl EntryOutline {
+    fn read_change(&mut self, json: &mut JsonStream) -> Result<(), StreamError> {
+        json.for_each_key(|json, key| {
+            self.is_import |= key == b"importing";
+            if key != b"actions" {
+                return json.skip();
+            }
+            let actions = json.capture(JsonStream::skip)?.iter();
+            let actions = actions.filter(|byte| !byte.is_ascii_whitespace());
+            self.is_no_op = actions.clone().eq(br#"["no-op"]"#);
+            self.is_delete = actions.eq(br#"["delete"]"#);
+            Ok(())
+        })
+    }
+}
+
+pub(super) fn has_effect(entry: &EntryOutline) -> bool {
+    !entry.is_no_op || entry.is_import
+}
+
+/// Passes the next entry, and returns its text if it is wanted.
+pub(super) fn skip_unless<'a>(
+    json: &'a mut JsonStream,
+    is_wanted: fn(&EntryOutline) -> bool,
+) -> Result<Option<&'a [u8]>, StreamError> {
+    let mut outline = EntryOutline::default();
+    let text = json.capture(|json| {
+        json.for_each_key(|json, key| match key {
+            b"change" => outline.read_change(json),
+            _ => json.skip(),
+        })
+    })?;
+    Ok(is_wanted(&outline).then_some(text))
+}
+
+/// Passes an entry of `resource_drift`, and returns its address if its object no longer exists.
+pub(super) fn read_vanished(json: &mut JsonStream) -> Result<Option<Address>, StreamError> {
+    let offset = json.offset();
+    let Some(text) = skip_unless(json, |entry| entry.is_delete)? else {
+        return Ok(None);
+    };
+    Ok(Address::parse(&parse_entry(offset, text)?.address))
+}
+
+fn parse_entry(offset: usize, text: &[u8]) -> Result<ResourceEntry, StreamError> {
+    serde_json::from_slice(text).map_err(|_| StreamError::Unexpected(offset))
+}
+
+pub(super) fn parse_batch(
+    batch: &EntryBatch,
+    is_needed: ArgumentFilter,
+) -> Result<Vec<ResourceChange>, PlanFileError> {
+    let mut changes = Vec::new();
+    for (offset, text) in batch.entries() {
+        let entry = parse_entry(offset, text)?;
+        if matches!(&*entry.mode, "data" | "ephemeral") {
+            continue;
+        }
+        let address = Address::parse(&entry.address).ok_or(StreamError::Unexpected(offset))?;
+        let action = ResourceAction::parse(&entry.change.actions)
+            .ok_or_else(|| PlanFileError::UnknownAction(address.to_string()))?;
+        let change = entry.into_change(address, action, is_needed);
+        changes.push(change.ok_or(StreamError::Unexpected(offset))?);
+    }
+    Ok(changes)
+}
+
+impl ResourceEntry {
+    /// `None` if the entry lacks an object that its action needs.
+    fn into_change(
+        self,
+        address: Address,
+        action: ResourceAction,
+        is_needed: ArgumentFilter,
+    ) -> Option<ResourceChange> {
+        let change = &self.change;
+        let old = ObjectJson {
+            values: &change.before,
+            marks: &change.before_sensitive,
+            identity: &change.before_identity,
+            unknown: &Json::Null,
+        };
+        let new = ObjectJson {
+            values: &change.after,
+            marks: &change.after_sensitive,
+            // For a replacement, `after_identity` repeats the identity of the old object.
+            identity: &Json::Null,
+            unknown: &change.after_unknown,
+        };
+        let before = match action {
+            ResourceAction::Create => None,
+            _ => Some(old.read(&self, &address, is_needed)?),
+        };
+        let after = match action {
+            ResourceAction::Delete | ResourceAction::Forget => None,
+            _ => Some(new.read(&self, &address, is_needed)?),
+        };
+        let names = [old, new].map(|object| {
+            secrets::find_names(object.values, object.marks, object.identity, |name| {
+                is_needed(&address.resource_type, name)
+            })
+        });
+        // Only the first step is kept, because the key of a map may be a secret.
+        let paths = change.replace_paths.iter().flatten();
+        let mut replacing_arguments: Vec<ArcStr> = paths
+            .filter_map(|path| Some(path[0].as_str()?.into()))
+            .collect();
+        replacing_arguments.sort_unstable();
+        replacing_arguments.dedup();
+        Some(ResourceChange {
+            address,
+            row: None,
+            action,
+            is_import: !change.importing.is_null(),
+            deposed: self.deposed,
+            reason: self.action_reason,
+            replacing_arguments,
+            before,
+            after,
+            sensitive_names: names.concat(),
+        })
+    }
+}
+
+/// The parts of an entry that describe one object.
+struct ObjectJson<'a> {
+    values: &'a Json,
+    marks: &'a Json,
+    identity: &'a Json,
+    unknown: &'a Json,
+}
+
+impl ObjectJson<'_> {
+    fn read(
+        &self,
+        entry: &ResourceEntry,
+        address: &Address,
+        is_needed: ArgumentFilter,
+    ) -> Option<ChangedObject> {
+        let candidates: CandidateAttributes = to_field(self.values).get()?;
+        let mut attributes = candidates.select(address, to_field(self.identity));
+        let mut hidden = attributes.clone();
+        to_field::<SensitivityMarks>(self.marks).hide_in(address, &mut hidden);
+        (attributes.tags, attributes.tags_all) = (hidden.tags, hidden.tags_all);
+        let mut row = StateRow::new(address.clone(), entry.provider_name.clone(), attributes);
+        row.deposed.clone_from(&entry.deposed);
+
+        let objects = [self.values, self.unknown]
+            .into_iter()
+            .filter_map(Json::as_object);
+        let names = objects
+            .flat_map(|it| it.keys())
+            .filter(|name| is_needed(&address.resource_type, name));
+        Some(ChangedObject {
+            row,
+            has_unknown_tags: self.has_unknown_tags(TagScheme::for_type(&address.resource_type)),
+            sensitive_arguments: (names.clone())
+                .filter(|name| *self.marks == true || has_mark(&self.marks[name]))
+                .map(|name| name.as_str().into())
+                .collect(),
+            arguments: names
+                .map(|name| (name.as_str().into(), self.argument(name)))
+                .collect(),
+        })
+    }
+
+    fn argument(&self, name: &str) -> Option<Json> {
+        (!has_mark(&self.unknown[name])).then(|| self.values[name].clone())
+    }
+
+    fn has_unknown_tags(&self, scheme: &TagScheme) -> bool {
+        let mut maps = scheme
+            .all
+            .into_iter()
+            .chain([scheme.own])
+            .map(|name| &self.unknown[name]);
+        maps.any(|map| *map == true || scheme.keys().iter().any(|key| map[key] == true))
+    }
+}
+
+/// Whether a value or one of its parts is marked as unknown or sensitive.
+fn has_mark(marks: &Json) -> bool {
+    match marks {
+        Json::Array(elements) => elements.iter().any(has_mark),
+        Json::Object(members) => members.values().any(has_mark),
+        _ => *marks == true,
+    }
+}
+
+fn to_field<T: FromJson>(json: &Json) -> Field<T> {
+    Field::deserialize(json).unwrap_or(Field::Malformed)
+}

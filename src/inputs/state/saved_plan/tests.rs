@@ -1,0 +1,176 @@
+use std::io::Read;
+
+use serde_json::{Value, json};
+
+use super::{PlanFileError, ResourceAction, SavedPlan, State, read_plan};
+
+/// Returns a few bytes at a time, like a slow pipe.
+struct SlowPipe<'a>(&'a [u8], u64);
+
+impl Read for SlowPipe<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
+        (&mut self.0).take(self.1).read(buffer)
+    }
+}
+
+fn read(mut input: impl Read) -> Result<(State, SavedPlan), PlanFileError> {
+    read_plan(&mut input, |_, name| name == "name")
+}
+
+fn describe(input: impl Read) -> String {
+    format!("{:?}", read(input).unwrap())
+}
+
+/// A plan that deletes every second queue. Its keys are sorted, unlike those of Terraform.
+fn plan(queues: usize) -> Value {
+    let provider = "registry.terraform.io/hashicorp/aws";
+    let (mut resources, mut changes) = (Vec::new(), Vec::new());
+    for index in 0..queues {
+        let values = json!({
+            "actions": ["no-op"], "arn": format!("arn:aws:sqs:eu-west-1:111122223333:q{index}"),
+            "policy": "{\"top-secret\": [\"\\\\", "name": format!("q{index}"),
+        });
+        resources.push(json!({
+            "mode": "managed", "type": "aws_sqs_queue", "name": "q", "index": index,
+            "provider_name": provider, "values": values,
+        }));
+        let action = ["delete", "no-op"][index % 2];
+        changes.push(json!({
+            "address": format!("module.m[\"é \\\"\"].aws_sqs_queue.q[{index}]"), "mode": "managed",
+            "provider_name": provider, "change": { "actions": [action], "before": values },
+        }));
+    }
+    let module = json!({ "address": "module.m[\"é \\\"\"]", "resources": resources });
+    json!({
+        "format_version": "1.2", "errored": false, "resource_changes": changes,
+        "prior_state": { "values": { "root_module": { "child_modules": [module] } } },
+        "output_changes": { "url": { "actions": ["delete"], "before": "top-secret" } },
+    })
+}
+
+#[test]
+fn each_change_of_a_large_plan_has_its_row() {
+    let mut json = plan(3000);
+    json["resource_changes"][0]["change"]["before"]["policy"] = "x".repeat(400_000).into();
+    let (state, plan) = read(json.to_string().as_bytes()).unwrap();
+    assert_eq!((state.rows.len(), plan.changes.len()), (3000, 1500));
+    for (index, change) in plan.changes.iter().enumerate() {
+        assert_eq!(
+            (change.action, change.row),
+            (ResourceAction::Delete, Some(2 * index))
+        );
+        assert_eq!(state.rows[2 * index].row.address, change.address);
+    }
+}
+
+#[test]
+fn layout_encoding_and_the_size_of_reads_change_nothing() {
+    let compact = plan(3).to_string();
+    let expected = describe(compact.as_bytes());
+    assert!(expected.contains(":q2") && !expected.contains("top-secret"));
+    let pretty = format!("\u{feff}{:#}\n", plan(3)).replace('\n', "\r\n");
+    let variants: [Vec<u8>; _] = [
+        pretty.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        pretty.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        compact.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        compact
+            .replace("resource_changes", "resource\\u005fchanges")
+            .into(),
+        pretty.into(),
+    ];
+    for bytes in variants {
+        for size in [1, 7, 64, 100, 10_000] {
+            assert_eq!(describe(SlowPipe(&bytes, size)), expected);
+        }
+    }
+}
+
+#[test]
+fn a_plan_that_is_cut_anywhere_is_refused() {
+    let text = plan(2).to_string();
+    for length in 1..text.len() {
+        let error = read(&text.as_bytes()[..length]).unwrap_err();
+        assert_eq!(
+            error.to_string(),
+            "the file ends before its JSON does",
+            "{length}"
+        );
+    }
+}
+
+#[test]
+fn a_stray_bracket_or_quote_never_hides_a_change() {
+    let text = plan(1).to_string().into_bytes();
+    let structure = (0..text.len()).filter(|at| b"{}[],:".contains(&text[*at]));
+    for position in structure {
+        for byte in *b"{}[]\"\\ " {
+            let mut damaged = text.clone();
+            damaged[position] = byte;
+            match read(&*damaged) {
+                Ok((_, plan)) => assert_eq!(plan.changes.len(), 1),
+                Err(error) => assert!(!error.to_string().contains("top-secret")),
+            }
+        }
+    }
+}
+
+#[test]
+fn malformed_entries_are_refused() {
+    for (pointer, value) in [
+        ("/resource_changes", json!({})),
+        ("/resource_changes/0", json!(null)),
+        ("/resource_changes/0/address", json!("?")),
+        ("/resource_changes/0/change/actions", json!([])),
+        (
+            "/resource_changes/0/change/actions",
+            json!(["no-op", "delete"]),
+        ),
+        ("/resource_changes/0/change/before", json!(null)),
+        ("/output_changes/url/actions", json!(["shred"])),
+        (
+            "/prior_state/values/root_module/child_modules/0/resources/0/type",
+            json!(1),
+        ),
+    ] {
+        let mut json = plan(1);
+        *json.pointer_mut(pointer).unwrap() = value;
+        assert!(read(json.to_string().as_bytes()).is_err(), "{pointer}");
+    }
+    let deep = "{\"configuration\":".to_owned() + &"{\"module\":".repeat(100_000);
+    assert!(read(deep.as_bytes()).is_err());
+}
+
+#[test]
+fn a_deleted_object_needs_no_prior_state() {
+    let mut json = plan(2);
+    json["prior_state"].take();
+    let (state, plan) = read(json.to_string().as_bytes()).unwrap();
+    assert_eq!((state.rows.len(), plan.changes[0].row), (1, Some(0)));
+}
+
+#[test]
+fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
+    for case in [
+        "deposed",
+        "destroy-option",
+        "force-new-argument",
+        "moved",
+        "names-from-outside",
+        "replace-option",
+    ] {
+        let path = format!(
+            "{}/tests/cases/plans/{case}/plan.json",
+            env!("CARGO_MANIFEST_DIR")
+        );
+        let mut json: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        let first = &mut json["prior_state"]["values"]["root_module"]["resources"][0];
+        first["values"]["tags"] = json!({ "a": "b", "gantrycd:resource-identity": "c" });
+        let text = json.to_string().replace("gantrycd:", "gantrycd\\u003a");
+        let expected = crate::inputs::state::read(text.as_bytes()).unwrap().rows;
+        assert_eq!(
+            format!("{:?}", read(text.as_bytes()).unwrap().0.rows),
+            format!("{expected:?}"),
+            "{case}"
+        );
+    }
+}

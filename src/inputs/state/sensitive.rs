@@ -1,0 +1,221 @@
+//! Hides the values that a state marks as sensitive. A mark that cannot be understood covers
+//! everything that it could mean: a value hidden by mistake is better than a secret that is shown.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::de::{MapAccess, SeqAccess};
+
+use super::json::{Field, FromJson, Key, json_object};
+use crate::identity::{Address, ProviderRules, RowAttributes, SENSITIVE, TagScheme};
+
+/// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` gets the path of a value: an
+/// attribute, and a tag if the attribute is a map of tags.
+fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn(&[&str]) -> bool) {
+    let hide_value = |value: &mut Option<ArcStr>, path: &[&str]| {
+        if value.is_some() && is_sensitive(path) {
+            *value = Some(SENSITIVE.into());
+        }
+    };
+    hide_value(&mut attributes.arn, &["arn"]);
+    let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+    // A key of the Terraform identity is as sensitive as the attribute that it repeats.
+    for (name, value) in attributes.named_texts_mut() {
+        let attribute = behavior.attribute_of_key(&address.resource_type, name);
+        let attribute = attribute.split('.').next().unwrap_or(attribute);
+        if !value.is_empty() && is_sensitive(&[attribute]) {
+            *value = SENSITIVE.into();
+        }
+    }
+    let scheme = TagScheme::for_type(&address.resource_type);
+    for (name, tags) in [
+        (scheme.own, &mut attributes.tags),
+        (scheme.all.unwrap_or(scheme.own), &mut attributes.tags_all),
+    ] {
+        if let Some(tags) = tags {
+            let tags = Arc::make_mut(tags);
+            hide_value(&mut tags.identity, &[name, scheme.identity_key]);
+            hide_value(&mut tags.realm, &[name, scheme.realm_key]);
+        }
+    }
+    // The provider copies the own tags into the map of all tags, without their marks.
+    if let (Some(own), Some(all)) = (&attributes.tags, &mut attributes.tags_all) {
+        let all = Arc::make_mut(all);
+        for (own, copy) in [
+            (&own.identity, &mut all.identity),
+            (&own.realm, &mut all.realm),
+        ] {
+            if own.as_deref() == Some(SENSITIVE) && copy.is_some() {
+                copy.clone_from(own);
+            }
+        }
+    }
+}
+
+/// `sensitive_attributes` of state format 4: a list of paths, each a list of steps.
+pub(super) type SensitivePaths = Vec<Field<Vec<Field<PathStep>>>>;
+
+json_object! {
+    pub(super) struct PathStep {
+        kind: Field<ArcStr> = "type",
+        value: Field<StepValue> = "value",
+    }
+}
+
+impl Field<SensitivePaths> {
+    pub fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
+        let Some(paths) = self.or_default() else {
+            return hide(address, attributes, |_| true);
+        };
+        if paths.is_empty() {
+            return;
+        }
+        let paths: Vec<Vec<_>> = paths
+            .into_iter()
+            .map(|path| {
+                let steps = path.get().unwrap_or_default().into_iter();
+                steps.map_while(|step| step.get()?.name()).collect()
+            })
+            .collect();
+        // a path that ends early covers everything below it
+        let covers = |path: &Vec<ArcStr>, value: &[&str]| {
+            let mut steps = path.iter().zip(value);
+            steps.all(|(step, name)| **step == **name)
+        };
+        hide(address, attributes, |value| {
+            paths.iter().any(|path| covers(path, value))
+        });
+    }
+}
+
+impl PathStep {
+    /// The attribute or the key that the step selects.
+    fn name(self) -> Option<ArcStr> {
+        let kind = self.kind.get()?;
+        matches!(&*kind, "get_attr" | "index").then_some(self.value.get()?.0)
+    }
+}
+
+/// A name, written as text or as `{"value": …, "type": …}`.
+pub(super) struct StepValue(ArcStr);
+
+json_object! {
+    struct TypedStepValue {
+        value: Field<ArcStr> = "value",
+    }
+}
+
+impl FromJson for StepValue {
+    fn from_text(text: &str) -> Option<Self> {
+        Some(Self(text.into()))
+    }
+
+    fn from_object<'de, A: MapAccess<'de>>(object: A) -> Result<Option<Self>, A::Error> {
+        let typed = TypedStepValue::from_object(object)?;
+        Ok(typed.and_then(|typed| typed.value.get()).map(Self))
+    }
+}
+
+/// `sensitive_values` of `show -json`: `true` for a sensitive value, or an object with the marks of
+/// its parts.
+pub(super) enum SensitivityMarks {
+    Whole(bool),
+    /// Whether any element has a mark.
+    List(bool),
+    Parts(BTreeMap<ArcStr, Field<SensitivityMarks>>),
+}
+
+impl FromJson for SensitivityMarks {
+    fn from_bool(is_sensitive: bool) -> Option<Self> {
+        Some(Self::Whole(is_sensitive))
+    }
+
+    fn from_list<'de, A: SeqAccess<'de>>(mut list: A) -> Result<Option<Self>, A::Error> {
+        let mut is_sensitive = false;
+        while let Some(element) = list.next_element::<Field<Self>>()? {
+            is_sensitive |= element.has_mark();
+        }
+        Ok(Some(Self::List(is_sensitive)))
+    }
+
+    fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
+        let mut parts = BTreeMap::new();
+        while let Some(Key(key)) = object.next_key()? {
+            parts.insert(key.into(), object.next_value()?);
+        }
+        Ok(Some(Self::Parts(parts)))
+    }
+}
+
+impl SensitivityMarks {
+    /// Whether a part that `is_wanted` accepts is marked as a whole.
+    pub fn marks_any(&self, is_wanted: fn(&str) -> bool) -> bool {
+        match self {
+            Self::Whole(is_sensitive) | Self::List(is_sensitive) => *is_sensitive,
+            Self::Parts(parts) => parts.iter().any(|(name, part)| {
+                matches!(part, Field::Value(Self::Whole(true) | Self::List(true)))
+                    && is_wanted(name)
+            }),
+        }
+    }
+}
+
+impl Field<SensitivityMarks> {
+    pub fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
+        hide(address, attributes, |path| self.covers(path));
+    }
+
+    fn has_mark(&self) -> bool {
+        match self {
+            Field::Absent => false,
+            Field::Value(
+                SensitivityMarks::Whole(is_marked) | SensitivityMarks::List(is_marked),
+            ) => *is_marked,
+            Field::Value(SensitivityMarks::Parts(parts)) => parts.values().any(Self::has_mark),
+            Field::Malformed => true,
+        }
+    }
+
+    fn covers(&self, path: &[&str]) -> bool {
+        match (self, path) {
+            (Field::Absent, _) => false,
+            (Field::Value(SensitivityMarks::Whole(is_sensitive)), _)
+            | (Field::Value(SensitivityMarks::List(is_sensitive)), []) => *is_sensitive,
+            (Field::Value(SensitivityMarks::Parts(parts)), [name, rest @ ..]) => {
+                parts.get(*name).is_some_and(|part| part.covers(rest))
+            }
+            _ => true,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use crate::identity::{IDENTITY_TAG, REALM_TAG};
+
+    #[test]
+    fn copies_of_a_sensitive_value_are_hidden_too() {
+        let marks =
+            ["tags", "pipeline_name"].map(|name| json!([{ "type": "get_attr", "value": name }]));
+        let instance = json!({
+            "attributes": {
+                "tags": { IDENTITY_TAG: "secret" },
+                "tags_all": { IDENTITY_TAG: "secret", REALM_TAG: "public" },
+            },
+            "identity": { "name": "secret" },
+            "sensitive_attributes": marks,
+        });
+        let state = json!({ "version": 4, "resources": [
+            { "mode": "managed", "type": "aws_osis_pipeline", "name": "p", "instances": [instance] },
+        ] });
+        let state = crate::inputs::state::read(state.to_string().as_bytes()).unwrap();
+        let kept = format!("{:?}", state.rows[0].row);
+        assert!(
+            kept.contains("public") && !kept.contains("secret"),
+            "{kept}"
+        );
+    }
+}

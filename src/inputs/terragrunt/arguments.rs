@@ -1,0 +1,181 @@
+//! Reads the `extra_arguments` blocks of a unit.
+
+use std::sync::Arc;
+
+use crate::base::files::normalize;
+use crate::inputs::config::ConfigFile;
+use crate::language::eval::{Value, ValueEntry};
+
+use super::context::UnitContext;
+use super::root_module::RootFiles;
+use super::sections::{LabeledBlock, field};
+
+/// An option of `plan` or `apply` that sets variables.
+#[derive(Debug)]
+pub(crate) enum VariableArgument {
+    File(Arc<ConfigFile>),
+    /// `-var NAME=TEXT`
+    Text(Box<str>, Value),
+    /// It may set any variable.
+    Unknown,
+}
+
+/// An option of the command line with a value.
+pub(super) enum CommandOption {
+    /// The name without dashes, and the value.
+    Known(Box<str>, Value),
+    Unknown,
+}
+
+/// Whether a block counts for one of these commands. `None` if that is unknown.
+fn applies_to(block: &LabeledBlock, wanted: &[&str]) -> Option<bool> {
+    let commands = field(&block.value, "commands")?;
+    let mut names = commands.elements().iter().filter_map(Value::as_text);
+    let is_listed = names.any(|name| wanted.contains(&name));
+    (is_listed || commands.is_wholly_known()).then_some(is_listed)
+}
+
+/// The options with these names that the blocks add to one of `commands`, in order.
+pub(super) fn find_options(
+    blocks: &[LabeledBlock],
+    commands: &[&str],
+    names: &[&str],
+) -> Vec<CommandOption> {
+    let mut found = Vec::new();
+    for block in blocks {
+        let options = parse_options(block, names);
+        match applies_to(block, commands) {
+            Some(true) => found.extend(options),
+            None if !options.is_empty() => found.push(CommandOption::Unknown),
+            _ => {}
+        }
+    }
+    found
+}
+
+fn parse_options(block: &LabeledBlock, names: &[&str]) -> Vec<CommandOption> {
+    let Some(arguments) = field(&block.value, "arguments") else {
+        return Vec::new();
+    };
+    let mut options = Vec::from_iter((!arguments.is_known()).then_some(CommandOption::Unknown));
+    let mut words = arguments.elements().iter();
+    while let Some(word) = words.next() {
+        let Some(text) = word.as_text() else {
+            options.push(CommandOption::Unknown);
+            continue;
+        };
+        let option = text.trim_start_matches('-');
+        // Terragrunt splits an argument such as `-var a=b` at its space.
+        let (name, value) = match option.split_once(['=', ' ']) {
+            Some((name, value)) => (name, Some(with_text(word, value))),
+            None => (option, None),
+        };
+        if names.contains(&name) && text.starts_with('-') {
+            let value = value.or_else(|| words.next().cloned());
+            options.extend(value.map(|value| CommandOption::Known(name.into(), value)));
+        }
+    }
+    options
+}
+
+/// A part of a text, with the origin of the whole.
+pub(super) fn with_text(whole: &Value, part: &str) -> Value {
+    let origin = whole.origin.clone();
+    Value {
+        origin: origin.map(|it| crate::language::eval::ValueOrigin::computed(it.location)),
+        ..Value::text(part).with_marks(whole.marks)
+    }
+}
+
+/// The file at a path of the command line. `Some(None)` if it certainly does not exist.
+pub(super) fn read_passed_file(
+    context: &UnitContext,
+    files: &RootFiles,
+    path: &Value,
+) -> Option<Option<Arc<ConfigFile>>> {
+    let path = path.as_text()?;
+    if let Some(file) = files.get(path.trim_start_matches("./")) {
+        return file.clone().map(Some);
+    }
+    // Any other relative path starts in Terragrunt's cache.
+    let path = Some(std::path::Path::new(path)).filter(|it| it.is_absolute())?;
+    let entry = context.entry(&normalize(path))?;
+    if !entry.exists() {
+        return Some(None);
+    }
+    context.config_file(&entry).map(Some)
+}
+
+/// The options that set variables in `plan` or `apply`. Later ones win.
+pub(super) fn find_variable_arguments(
+    context: &UnitContext,
+    files: &RootFiles,
+    blocks: &[LabeledBlock],
+) -> Vec<VariableArgument> {
+    let read = |path: &Value, is_required: bool| match read_passed_file(context, files, path) {
+        Some(Some(file)) => Some(VariableArgument::File(file)),
+        Some(None) if !is_required => None,
+        _ => Some(VariableArgument::Unknown),
+    };
+    let mut found = Vec::new();
+    for block in blocks {
+        let applies = applies_to(block, &["plan", "apply"]);
+        if applies == Some(false) {
+            continue;
+        }
+        let options = parse_options(block, &["var", "var-file"]).into_iter();
+        let mut own = Vec::from_iter(options.filter_map(|option| match option {
+            CommandOption::Known(name, path) if *name == *"var-file" => read(&path, true),
+            CommandOption::Known(_, pair) => Some(parse_assignment(&pair)),
+            CommandOption::Unknown => Some(VariableArgument::Unknown),
+        }));
+        for (list, is_required) in [("required_var_files", true), ("optional_var_files", false)] {
+            let Some(paths) = field(&block.value, list) else {
+                continue;
+            };
+            own.extend((!paths.is_known()).then_some(VariableArgument::Unknown));
+            own.extend(
+                paths
+                    .elements()
+                    .iter()
+                    .filter_map(|it| read(it, is_required)),
+            );
+        }
+        match applies {
+            None if !own.is_empty() => found.push(VariableArgument::Unknown),
+            _ => found.extend(own),
+        }
+    }
+    found
+}
+
+fn parse_assignment(pair: &Value) -> VariableArgument {
+    match pair.as_text().and_then(|text| text.split_once('=')) {
+        Some((name, text)) => VariableArgument::Text(name.into(), with_text(pair, text)),
+        None => VariableArgument::Unknown,
+    }
+}
+
+/// The environment variables that the blocks set for `plan` or `apply`, as one object.
+pub(super) fn find_environment(blocks: &[LabeledBlock]) -> Value {
+    let (mut entries, mut may_have_more): (Vec<ValueEntry>, _) = (Vec::new(), false);
+    for block in blocks {
+        let applies = applies_to(block, &["plan", "apply"]);
+        let Some(variables) = field(&block.value, "env_vars").filter(|_| applies != Some(false))
+        else {
+            continue;
+        };
+        if !variables.is_known() {
+            may_have_more = true;
+            entries.clear();
+        }
+        entries.extend(variables.entries().iter().map(|entry| match applies {
+            Some(_) => entry.clone(),
+            None => entry.with_value(Value::unknown()),
+        }));
+    }
+    if may_have_more {
+        return Value::partial(entries, true);
+    }
+    Value::object(entries)
+}

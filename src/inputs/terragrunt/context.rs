@@ -1,0 +1,322 @@
+//! Gives the evaluation of one unit its files, and records which of them it reads.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::hash::Hash;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use dashmap::DashMap;
+use rustc_hash::FxBuildHasher;
+
+use crate::base::files::{self, is_encrypted, relative};
+use crate::base::limits::Limit;
+use crate::base::text::Source;
+use crate::inputs::config::{ConfigFile, Module};
+use crate::inputs::settings::Settings;
+use crate::language::eval::{Budget, Value};
+
+use super::file::TerragruntFile;
+use super::file_cache::{FileCache, PathEntry, PathKind, TrackedFile};
+use super::gap::UnitGap;
+use super::generated::GeneratedFile;
+use super::root_module::ModuleKey;
+
+/// Results by key, shared between threads.
+pub(super) struct SharedResults<Key, Result>(DashMap<Key, Result, FxBuildHasher>);
+
+impl<Key: Hash + Eq, Result> Default for SharedResults<Key, Result> {
+    fn default() -> Self {
+        Self(DashMap::default())
+    }
+}
+
+impl<Key: Hash + Eq, Result: Clone> SharedResults<Key, Result> {
+    /// Holds no lock while `compute` runs, because it may ask for other results.
+    pub(super) fn get_or_compute(&self, key: Key, compute: impl FnOnce() -> Result) -> Result {
+        if let Some(known) = self.0.get(&key) {
+            return known.clone();
+        }
+        let result = compute();
+        self.0.entry(key).or_insert(result).clone()
+    }
+}
+
+/// Identifies a [`PathEntry`] by its address. The file cache keeps it alive during an update.
+type EntryId = usize;
+
+fn entry_id(entry: &Arc<PathEntry>) -> EntryId {
+    Arc::as_ptr(entry).addr()
+}
+
+/// The inputs of one update, and the results that its units share.
+pub(super) struct SharedContext<'a> {
+    /// The root of the workspace.
+    pub(super) root: &'a Path,
+    /// Units read no file outside of this directory.
+    pub(super) boundary: &'a Path,
+    settings: &'a Settings,
+    files: &'a FileCache,
+    parsed: SharedResults<EntryId, Option<Arc<TerragruntFile>>>,
+    contents: SharedResults<EntryId, Option<Arc<ConfigFile>>>,
+    data: SharedResults<EntryId, Source>,
+    configs: DashMap<EntryId, Arc<(Value, Reads)>, FxBuildHasher>,
+    pub(super) generated: SharedResults<u64, Arc<GeneratedFile>>,
+    pub(super) modules: SharedResults<ModuleKey, Arc<Module>>,
+}
+
+impl<'a> SharedContext<'a> {
+    pub(super) fn new(
+        [root, boundary]: [&'a Path; 2],
+        settings: &'a Settings,
+        files: &'a FileCache,
+    ) -> Self {
+        Self {
+            root,
+            boundary,
+            settings,
+            files,
+            parsed: SharedResults::default(),
+            contents: SharedResults::default(),
+            data: SharedResults::default(),
+            configs: DashMap::default(),
+            generated: SharedResults::default(),
+            modules: SharedResults::default(),
+        }
+    }
+}
+
+/// A directory that a stack file copies to another path.
+#[derive(Clone)]
+pub(super) struct Mount {
+    pub(super) target: PathBuf,
+    pub(super) source: Arc<Path>,
+}
+
+/// Everything that an evaluation has read.
+#[derive(Clone, Default, Debug)]
+pub(super) struct Reads {
+    pub(super) entries: Vec<Arc<PathEntry>>,
+    /// The files in which values have their location, unless the workspace tracks them.
+    pub(super) data_files: BTreeMap<Arc<Path>, Source>,
+    /// The names for which `get_env` had no value.
+    pub(super) unknown_variables: BTreeSet<Box<str>>,
+    /// Whether a result depends on the unit that asks for it.
+    pub(super) is_unit_specific: bool,
+}
+
+impl Reads {
+    pub(super) fn extend(&mut self, other: &Self) {
+        self.entries.extend_from_slice(&other.entries);
+        let data_files = other.data_files.iter();
+        self.data_files
+            .extend(data_files.map(|(path, source)| (path.clone(), source.clone())));
+        self.unknown_variables
+            .extend(other.unknown_variables.iter().cloned());
+        self.is_unit_specific |= other.is_unit_specific;
+    }
+}
+
+/// The evaluation of one unit or stack file.
+pub(super) struct UnitContext<'a> {
+    pub(super) shared: &'a SharedContext<'a>,
+    /// The directory in which Terragrunt runs.
+    pub(super) directory: &'a Path,
+    /// The innermost is last.
+    mounts: &'a [Mount],
+    pub(super) budget: Budget,
+    reads: RefCell<Reads>,
+    /// The files whose `read_terragrunt_config` has not returned yet.
+    open_files: RefCell<Vec<EntryId>>,
+    gap: Cell<Option<UnitGap>>,
+}
+
+impl<'a> UnitContext<'a> {
+    pub(super) fn new(
+        shared: &'a SharedContext<'a>,
+        directory: &'a Path,
+        mounts: &'a [Mount],
+    ) -> Self {
+        Self {
+            shared,
+            directory,
+            mounts,
+            budget: Budget::default(),
+            reads: RefCell::default(),
+            open_files: RefCell::default(),
+            gap: Cell::default(),
+        }
+    }
+
+    /// Notes that the root module may have more than was found. The first reason counts.
+    pub(super) fn add_gap(&self, gap: UnitGap) {
+        self.gap.set(self.gap.get().or(Some(gap)));
+    }
+
+    pub(super) fn gap(&self) -> Option<UnitGap> {
+        self.gap.get()
+    }
+
+    pub(super) fn take_reads(&self) -> Reads {
+        self.reads.take()
+    }
+
+    pub(super) fn mark_unit_specific(&self) {
+        self.reads.borrow_mut().is_unit_specific = true;
+    }
+
+    /// The value that the settings give to an environment variable.
+    pub(super) fn environment_variable(&self, name: &str) -> Option<&str> {
+        self.mark_unit_specific();
+        let stack = relative(self.shared.root, self.directory);
+        let value = self.shared.settings.environment(&stack).get(name).copied();
+        if value.is_none() {
+            self.reads
+                .borrow_mut()
+                .unknown_variables
+                .insert(name.into());
+        }
+        value
+    }
+
+    /// The entry at a normalized path, as if all stack files were generated. `None` outside of the
+    /// boundary.
+    pub(super) fn entry(&self, path: &Path) -> Option<Arc<PathEntry>> {
+        let mut mounts = self.mounts.iter().rev();
+        let copied = mounts.find_map(|mount| {
+            let below = path.strip_prefix(&mount.target).ok()?;
+            Some(mount.source.iter().chain(below).collect::<PathBuf>())
+        });
+        self.real_entry(copied.as_deref().unwrap_or(path))
+    }
+
+    /// The entry at a normalized path on disk.
+    pub(super) fn real_entry(&self, path: &Path) -> Option<Arc<PathEntry>> {
+        is_within(path, self.shared.boundary).then(|| {
+            let entry = self.shared.files.entry(path);
+            self.reads.borrow_mut().entries.push(entry.clone());
+            entry
+        })
+    }
+
+    /// The bytes of a file. `None` if it is missing, encrypted or too large.
+    pub(super) fn bytes(&self, entry: &PathEntry) -> Option<Arc<[u8]>> {
+        match &entry.kind {
+            PathKind::TrackedFile(file) => Some(file.as_ref()?.source().text().as_bytes().into()),
+            PathKind::File(stamp) => {
+                let length = usize::try_from(stamp.length).unwrap_or(usize::MAX);
+                let is_allowed = self.budget.check(Limit::FileSize, length);
+                let bytes = is_allowed.then(|| files::read(&entry.path).ok())??;
+                (!is_encrypted(&bytes)).then(|| bytes.into())
+            }
+            _ => None,
+        }
+    }
+
+    /// A file, split into its blocks and arguments.
+    pub(super) fn config_file(&self, entry: &Arc<PathEntry>) -> Option<Arc<ConfigFile>> {
+        if let PathKind::TrackedFile(file) = &entry.kind {
+            return file.clone();
+        }
+        let file = self.shared.contents.get_or_compute(entry_id(entry), || {
+            let source = Source::from_bytes(&self.bytes(entry)?).ok()?;
+            Some(Arc::new(ConfigFile::parse(entry.path.clone(), source)))
+        })?;
+        self.add_data_file(entry, file.source());
+        Some(file)
+    }
+
+    /// A file that other units may include or read too.
+    pub(super) fn shared_file(&self, entry: &Arc<PathEntry>) -> Option<Arc<TerragruntFile>> {
+        let file = self.config_file(entry);
+        let parse = || Some(Arc::new(TerragruntFile::parse(&file?)));
+        self.shared.parsed.get_or_compute(entry_id(entry), parse)
+    }
+
+    /// Keeps the text of a file in which values will have locations.
+    pub(super) fn add_data_file(&self, entry: &Arc<PathEntry>, source: &Source) {
+        if let PathKind::File(_) = entry.kind {
+            let shared = &self.shared.data;
+            let source = shared.get_or_compute(entry_id(entry), || source.clone());
+            let data_files = &mut self.reads.borrow_mut().data_files;
+            data_files.insert(entry.path.clone(), source);
+        }
+    }
+
+    /// The files of a directory for whose names `is_wanted` is true, sorted.
+    pub(super) fn list(
+        &self,
+        directory: &PathEntry,
+        is_wanted: fn(&str) -> bool,
+    ) -> Vec<TrackedFile> {
+        if let PathKind::TrackedDirectory(files) = &directory.kind {
+            let wanted = files.iter().filter(|it| is_wanted(file_name(&it.path)));
+            return wanted.cloned().collect();
+        }
+        let paths = list_on_disk(&directory.path).into_iter();
+        let wanted = paths.filter(|path| is_wanted(file_name(path)));
+        let entries = wanted.filter_map(|path| self.real_entry(&path));
+        let files = entries.filter(|it| it.is_file()).map(|entry| TrackedFile {
+            path: entry.path.clone(),
+            content: self.config_file(&entry),
+        });
+        files.collect()
+    }
+
+    /// The value of a file for `read_terragrunt_config`. All units share it if none of them
+    /// influences it.
+    pub(super) fn read_config(
+        &self,
+        entry: &Arc<PathEntry>,
+        evaluate: impl FnOnce() -> Value,
+    ) -> Value {
+        let id = entry_id(entry);
+        let configs = Some(&self.shared.configs).filter(|_| self.mounts.is_empty());
+        if let Some(known) = configs.and_then(|it| Some(it.get(&id)?.clone())) {
+            self.reads.borrow_mut().extend(&known.1);
+            return known.0.clone();
+        }
+        if self.open_files.borrow().contains(&id) {
+            self.mark_unit_specific();
+            return Value::unknown();
+        }
+        self.open_files.borrow_mut().push(id);
+        let (outer_reads, outer_gap) = (self.reads.take(), self.gap.take());
+        let value = evaluate();
+        let mut reads = self.reads.replace(outer_reads);
+        // A file that is only read adds nothing to the root module.
+        if let Some(gap @ UnitGap::Limit(_)) = self.gap.replace(outer_gap) {
+            self.add_gap(gap);
+            reads.is_unit_specific = true;
+        }
+        self.open_files.borrow_mut().pop();
+        self.reads.borrow_mut().extend(&reads);
+        if let Some(configs) = configs.filter(|_| !reads.is_unit_specific) {
+            configs.insert(id, Arc::new((value.clone(), reads)));
+        }
+        value
+    }
+}
+
+/// The paths in a directory, sorted. Empty if it cannot be read.
+pub(super) fn list_on_disk(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+    let mut paths: Vec<_> = entries.map(|entry| entry.path()).collect();
+    paths.sort();
+    paths
+}
+
+pub(super) fn file_name(path: &Path) -> &str {
+    let name = path.file_name().and_then(|name| name.to_str());
+    name.unwrap_or_default()
+}
+
+/// Like [`Path::starts_with`] for normalized paths, which is much slower.
+fn is_within(path: &Path, directory: &Path) -> bool {
+    let [path, directory] = [path, directory].map(|it| it.as_os_str().as_encoded_bytes());
+    let is_separator = |byte: &u8| std::path::is_separator(char::from(*byte));
+    path.strip_prefix(directory).is_some_and(|rest| {
+        rest.first().is_none_or(is_separator) || directory.last().is_some_and(is_separator)
+    })
+}

@@ -1,0 +1,113 @@
+//! The names of Terragrunt's files, and their syntax.
+
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use crate::base::text::Span;
+use crate::inputs::config::ConfigFile;
+use crate::language::eval::Location;
+use crate::language::syntax::{Body, HclFile, Name, NestedBlock, parse_json_body};
+
+use super::dependencies::{OutputReference, find_output_references};
+
+/// The files that make a directory a unit. Terragrunt takes the first that exists.
+pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
+pub(super) const STACK_FILE: &str = "terragrunt.stack.hcl";
+pub(super) const VALUES_FILE: &str = "terragrunt.values.hcl";
+
+/// The directory in which Terragrunt builds the root module of a unit.
+pub(crate) const CACHE_DIRECTORY: &str = ".terragrunt-cache";
+/// The directory into which Terragrunt generates the units of a stack file.
+pub(crate) const STACK_DIRECTORY: &str = ".terragrunt-stack";
+
+/// Whether Terragrunt starts at a file with this name: that of a unit, or a stack file.
+pub(crate) fn is_entry_file(name: &str) -> bool {
+    UNIT_FILES.contains(&name) || name == STACK_FILE
+}
+
+/// Whether a unit may include or read a file with this name. Hidden files belong to other tools.
+pub(crate) fn may_be_terragrunt_file(name: &str) -> bool {
+    (name.ends_with(".hcl") || name.ends_with(".hcl.json")) && !name.starts_with('.')
+}
+
+/// A parsed file of Terragrunt.
+pub(super) struct TerragruntFile {
+    pub(super) path: Arc<Path>,
+    pub(super) body: Body,
+    pub(super) has_errors: bool,
+    text: Arc<ConfigFile>,
+    output_references: OnceLock<Vec<OutputReference>>,
+}
+
+impl TerragruntFile {
+    pub(super) fn parse(file: &Arc<ConfigFile>) -> Self {
+        let body = match file.syntax() {
+            Some(syntax) => parse_native(file, syntax),
+            None => parse_json_body(file.source(), json_label_count).unwrap_or_else(|error| Body {
+                errors: vec![error],
+                ..Body::default()
+            }),
+        };
+        let mut errors = Vec::new();
+        body.collect_errors(&mut errors);
+        Self {
+            path: file.path.clone(),
+            body,
+            has_errors: !errors.is_empty(),
+            text: file.clone(),
+            output_references: OnceLock::new(),
+        }
+    }
+
+    pub(super) fn location(&self, span: Span) -> Location {
+        Location::new(&self.path, span)
+    }
+
+    pub(super) fn first_line(&self) -> Location {
+        let source = self.text.source();
+        self.location(source.first_line(Span::new(0, source.text().len())))
+    }
+
+    /// The references to outputs of dependencies. Many units share one included file.
+    pub(super) fn output_references(&self) -> &[OutputReference] {
+        self.output_references.get_or_init(|| {
+            if self.text.source().text().contains("outputs") {
+                find_output_references(&self.path, &self.body)
+            } else {
+                Vec::new()
+            }
+        })
+    }
+}
+
+fn parse_native(file: &ConfigFile, syntax: &HclFile) -> Body {
+    let mut body = syntax.top_level();
+    body.blocks.extend(file.blocks().map(|block| {
+        let name = |text: &str, span| Name {
+            text: text.into(),
+            span,
+        };
+        let start = block.header.range().start;
+        Arc::new(NestedBlock {
+            keyword: name(block.keyword, Span::new(start, start + block.keyword.len())),
+            labels: Vec::from_iter(block.labels.iter().map(|it| name(it.text, it.span))),
+            header: block.header,
+            body: syntax.parse_body(block.id),
+        })
+    }));
+    body
+}
+
+/// Terragrunt's JSON form has no label for `include`.
+fn json_label_count(keyword: &str) -> Option<usize> {
+    match keyword {
+        "locals" | "terraform" | "remote_state" | "dependencies" | "include" | "exclude" => Some(0),
+        "generate" | "dependency" | "feature" => Some(1),
+        _ => None,
+    }
+}
+
+/// The first label of a block, or the empty text.
+pub(super) fn label(block: &NestedBlock) -> &str {
+    block.labels.first().map_or("", |label| &label.text)
+}

@@ -1,0 +1,176 @@
+//! The paths at which units have looked for a file, and whether these have changed since.
+
+use std::ffi::{OsStr, OsString};
+use std::fs;
+use std::mem;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+use dashmap::DashMap;
+use rustc_hash::FxBuildHasher;
+
+use crate::base::cache::{Cache, Digest, DigestBuilder};
+use crate::base::files::FileStamp;
+use crate::inputs::config::ConfigFile;
+
+/// A file that the workspace has loaded, with the text of an editor if it is open.
+#[derive(Clone, Debug)]
+pub(crate) struct TrackedFile {
+    pub(crate) path: Arc<Path>,
+    /// `None` if the file cannot be read.
+    pub(crate) content: Option<Arc<ConfigFile>>,
+}
+
+/// One path, as it was when a unit first asked for it.
+#[derive(Debug)]
+pub(super) struct PathEntry {
+    pub(super) path: Arc<Path>,
+    pub(super) kind: PathKind,
+    is_outdated: AtomicBool,
+}
+
+#[derive(Debug)]
+pub(super) enum PathKind {
+    /// The workspace reports changes of these two.
+    TrackedFile(Option<Arc<ConfigFile>>),
+    TrackedDirectory(Arc<Vec<TrackedFile>>),
+    File(FileStamp),
+    Directory(FileStamp),
+    Missing,
+}
+
+/// The files of a workspace, and all other paths that units asked for.
+#[derive(Default)]
+pub(super) struct FileCache {
+    /// By directory. Paths are slow to hash and to compare, so the keys are their bytes.
+    tracked: imbl::GenericHashMap<Arc<OsStr>, Arc<Vec<TrackedFile>>, FxBuildHasher, SharedPointer>,
+    entries: DashMap<OsString, Arc<PathEntry>, FxBuildHasher>,
+}
+
+type SharedPointer = imbl::shared_ptr::DefaultSharedPtr;
+
+impl PathEntry {
+    pub(super) fn is_outdated(&self) -> bool {
+        self.is_outdated.load(Relaxed)
+    }
+
+    pub(super) fn exists(&self) -> bool {
+        !matches!(self.kind, PathKind::Missing)
+    }
+
+    pub(super) fn is_file(&self) -> bool {
+        matches!(self.kind, PathKind::TrackedFile(_) | PathKind::File(_))
+    }
+
+    /// `None` if the file or the directory is too new.
+    pub(super) fn digest(&self, cache: &Cache) -> Option<Digest> {
+        let content = |file: &Option<Arc<ConfigFile>>| file.as_ref().map(|it| it.digest());
+        let mut builder = DigestBuilder::default();
+        builder.add((self.path.as_os_str(), mem::discriminant(&self.kind)));
+        match &self.kind {
+            PathKind::TrackedFile(file) => builder.add(content(file)),
+            PathKind::TrackedDirectory(files) => {
+                for file in files.iter() {
+                    builder.add((file.path.as_os_str(), content(&file.content)));
+                }
+            }
+            PathKind::File(stamp) | PathKind::Directory(stamp) => {
+                builder.add(cache.trusts(stamp).then_some(stamp)?);
+            }
+            PathKind::Missing => {}
+        }
+        Some(builder.build())
+    }
+
+    fn has_changed_on_disk(&self) -> bool {
+        let known = match self.kind {
+            PathKind::TrackedFile(_) | PathKind::TrackedDirectory(_) => return false,
+            PathKind::File(stamp) | PathKind::Directory(stamp) => Some(stamp),
+            PathKind::Missing => None,
+        };
+        known != FileStamp::from_file_or_directory(&self.path)
+    }
+}
+
+impl FileCache {
+    /// The same tracked files, without the entries.
+    pub(super) fn fork(&self) -> Self {
+        Self {
+            tracked: self.tracked.clone(),
+            entries: DashMap::default(),
+        }
+    }
+
+    /// Records the new version of a file of the workspace. `None` removes it.
+    pub(super) fn track(&mut self, path: &Path, file: Option<TrackedFile>) {
+        let Some(directory) = path.parent().map(Path::as_os_str) else {
+            return;
+        };
+        let name = path.as_os_str();
+        let address = |file: &TrackedFile| file.content.as_ref().map(Arc::as_ptr);
+        if self.find_tracked(path).map(address) == file.as_ref().map(address) {
+            return;
+        }
+        let files = Arc::make_mut(self.tracked.entry(directory.into()).or_default());
+        match (
+            files.binary_search_by_key(&name, |it| it.path.as_os_str()),
+            file,
+        ) {
+            (Ok(position), Some(file)) => files[position] = file,
+            (Ok(position), None) => _ = files.remove(position),
+            (Err(position), Some(file)) => files.insert(position, file),
+            (Err(_), None) => {}
+        }
+        if files.is_empty() {
+            self.tracked.remove(directory);
+        }
+        for changed in [name, directory] {
+            if let Some((_, entry)) = self.entries.remove(changed) {
+                entry.is_outdated.store(true, Relaxed);
+            }
+        }
+    }
+
+    /// Marks the entries that changed on disk, and drops those that no unit needs anymore.
+    pub(super) fn reload(&mut self) {
+        self.entries.retain(|_, entry| {
+            let is_current = Arc::strong_count(entry) > 1 && !entry.has_changed_on_disk();
+            entry.is_outdated.store(!is_current, Relaxed);
+            is_current
+        });
+    }
+
+    /// The entry of a normalized path.
+    pub(super) fn entry(&self, path: &Path) -> Arc<PathEntry> {
+        if let Some(known) = self.entries.get(path.as_os_str()) {
+            return known.clone();
+        }
+        let entry = Arc::new(self.look_up(path));
+        self.entries.entry(path.into()).or_insert(entry).clone()
+    }
+
+    fn find_tracked(&self, path: &Path) -> Option<&TrackedFile> {
+        let files = self.tracked.get(path.parent()?.as_os_str())?;
+        let position = files.binary_search_by_key(&path.as_os_str(), |it| it.path.as_os_str());
+        Some(&files[position.ok()?])
+    }
+
+    fn look_up(&self, path: &Path) -> PathEntry {
+        let file = self.find_tracked(path);
+        let kind = match (file, self.tracked.get(path.as_os_str())) {
+            (Some(file), _) => PathKind::TrackedFile(file.content.clone()),
+            (None, Some(files)) => PathKind::TrackedDirectory(files.clone()),
+            (None, None) => match fs::metadata(path) {
+                Ok(it) if it.is_dir() => PathKind::Directory(FileStamp::from_metadata(it)),
+                Ok(it) => PathKind::File(FileStamp::from_metadata(it)),
+                Err(_) => PathKind::Missing,
+            },
+        };
+        PathEntry {
+            path: file.map_or_else(|| path.into(), |it| it.path.clone()),
+            kind,
+            is_outdated: AtomicBool::new(false),
+        }
+    }
+}

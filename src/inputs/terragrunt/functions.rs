@@ -1,0 +1,221 @@
+//! Terragrunt's own functions: <https://docs.terragrunt.com/reference/hcl/functions/>.
+//!
+//! A function that is missing here has an unknown result. That includes all that run a program or
+//! ask a cloud.
+
+use std::path::{Component, Path};
+use std::sync::Arc;
+
+use crate::language::eval::{EvalError, EvalResult, Value, ValueEntry, constant, encode_json};
+
+use super::context::UnitContext;
+use super::file_cache::PathEntry;
+use super::scope::FileScope;
+
+type TerragruntFunction = fn(&FileScope, &[Value]) -> EvalResult;
+
+const COMMANDS_WITH_VARIABLES: [&str; 7] = [
+    "apply", "console", "destroy", "import", "plan", "push", "refresh",
+];
+const COMMANDS_WITH_LOCKS: [&str; 7] = [
+    "apply", "destroy", "import", "plan", "refresh", "taint", "untaint",
+];
+const COMMANDS_WITH_INPUT: [&str; 5] = ["apply", "import", "init", "plan", "refresh"];
+const PARALLEL_COMMANDS: [&str; 3] = ["apply", "plan", "destroy"];
+
+pub(super) fn find(name: &str) -> Option<TerragruntFunction> {
+    Some(match name {
+        "find_in_parent_folders" => find_in_parent_folders,
+        "path_relative_to_include" => |scope, arguments| {
+            with_include(scope, arguments, |it| relative_value(it, &scope.directory))
+        },
+        "path_relative_from_include" => |scope, arguments| {
+            with_include(scope, arguments, |it| relative_value(&scope.directory, it))
+        },
+        "get_parent_terragrunt_dir" => {
+            |scope, arguments| with_include(scope, arguments, path_value)
+        }
+        "get_terragrunt_dir" => |scope, _| Ok(path_value(&scope.directory)),
+        "get_original_terragrunt_dir" => |scope, _| {
+            scope.context.mark_unit_specific();
+            Ok(path_value(scope.context.directory))
+        },
+        "get_repo_root" => |scope, _| with_repository(scope, path_value),
+        "get_path_from_repo_root" => {
+            |scope, _| with_repository(scope, |it| relative_value(it, &scope.directory))
+        }
+        "get_path_to_repo_root" => {
+            |scope, _| with_repository(scope, |it| relative_value(&scope.directory, it))
+        }
+        "get_env" => get_env,
+        "read_terragrunt_config" => read_terragrunt_config,
+        "read_tfvars_file" => read_tfvars_file,
+        "mark_as_read" => |scope, arguments| mark_as_read(scope, arguments).cloned(),
+        "sops_decrypt_file" => {
+            |scope, arguments| mark_as_read(scope, arguments).map(|_| Value::unknown())
+        }
+        "get_terraform_commands_that_need_vars" => |_, _| Ok(Value::texts(COMMANDS_WITH_VARIABLES)),
+        "get_terraform_commands_that_need_locking" => |_, _| Ok(Value::texts(COMMANDS_WITH_LOCKS)),
+        "get_terraform_commands_that_need_input" => |_, _| Ok(Value::texts(COMMANDS_WITH_INPUT)),
+        "get_terraform_commands_that_need_parallelism" => {
+            |_, _| Ok(Value::texts(PARALLEL_COMMANDS))
+        }
+        _ => return None,
+    })
+}
+
+/// A path as Terragrunt prints it, with `/` on every system.
+pub(super) fn path_value(path: &Path) -> Value {
+    match path.to_str() {
+        Some(text) if cfg!(windows) => Value::text(&text.replace('\\', "/")),
+        Some(text) => Value::text(text),
+        None => Value::unknown(),
+    }
+}
+
+/// The way from one absolute directory to another.
+fn relative_value(from: &Path, to: &Path) -> Value {
+    let pairs = from.components().zip(to.components());
+    let common = pairs.take_while(|(a, b)| a == b).count();
+    let up = from.components().skip(common).map(|_| Component::ParentDir);
+    let path: std::path::PathBuf = up.chain(to.components().skip(common)).collect();
+    if path.as_os_str().is_empty() {
+        return Value::text(".");
+    }
+    path_value(&path)
+}
+
+/// Calls `apply` with the first argument as text, unless that is unknown.
+fn with_text(arguments: &[Value], apply: impl FnOnce(&str) -> EvalResult) -> EvalResult {
+    match arguments.first().ok_or(EvalError)?.to_visible_text() {
+        Some(text) => apply(&text),
+        None => Ok(Value::unknown()),
+    }
+}
+
+/// Calls `apply` with the directory of the included file that the arguments select.
+fn with_include(
+    scope: &FileScope,
+    arguments: &[Value],
+    apply: impl FnOnce(&Path) -> Value,
+) -> EvalResult {
+    if scope.is_included {
+        return Ok(apply(&scope.file_directory));
+    }
+    let Some(includes) = scope.includes.get() else {
+        return Ok(Value::unknown());
+    };
+    let include = match (&includes[..], arguments) {
+        ([], _) => return Ok(apply(&scope.directory)),
+        ([only], _) => Some(only),
+        (_, [label]) => includes
+            .iter()
+            .find(|it| label.as_text() == Some(&it.label)),
+        _ => return Err(EvalError),
+    };
+    let included = include.and_then(|it| it.scope.as_ref());
+    Ok(included.map_or_else(Value::unknown, |it| apply(&it.file_directory)))
+}
+
+fn with_repository(scope: &FileScope, apply: impl FnOnce(&Path) -> Value) -> EvalResult {
+    let has_git = |directory: &&Path| {
+        let entry = scope.context.entry(&directory.join(".git"));
+        entry.is_some_and(|it| it.exists())
+    };
+    let repository = scope.directory.ancestors().find(has_git);
+    Ok(repository.map_or_else(Value::unknown, apply))
+}
+
+fn find_in_parent_folders(scope: &FileScope, arguments: &[Value]) -> EvalResult {
+    let search = |name: &str| {
+        for directory in scope.directory.ancestors().skip(1) {
+            // Terragrunt appends even an absolute name.
+            let mut path = directory.join(name.trim_start_matches('/'));
+            if name.contains('/') || name.starts_with('.') {
+                path = crate::base::files::normalize(&path);
+            }
+            match scope.context.entry(&path) {
+                Some(entry) if entry.exists() => return Ok(path_value(&path)),
+                Some(_) => {}
+                None => break,
+            }
+        }
+        arguments.get(1).cloned().ok_or(EvalError)
+    };
+    if arguments.is_empty() {
+        return search("terragrunt.hcl");
+    }
+    with_text(arguments, search)
+}
+
+/// The default does not count, because the real environment may have the variable.
+fn get_env(scope: &FileScope, arguments: &[Value]) -> EvalResult {
+    with_text(arguments, |name| {
+        let value = scope.context.environment_variable(name);
+        Ok(value.map_or_else(
+            || Value::unknown_of(crate::language::eval::Type::Text),
+            Value::text,
+        ))
+    })
+}
+
+/// Records that the unit depends on the file in the first argument, and returns that argument.
+fn mark_as_read<'a>(scope: &FileScope, arguments: &'a [Value]) -> Result<&'a Value, EvalError> {
+    let path = arguments.first().ok_or(EvalError)?;
+    if let Some(path) = path.as_text() {
+        scope.context.entry(&scope.resolve_path(path));
+    }
+    Ok(path)
+}
+
+fn read_terragrunt_config(scope: &FileScope, arguments: &[Value]) -> EvalResult {
+    with_text(arguments, |path| {
+        let context = scope.context;
+        let mut path = scope.resolve_path(path);
+        let mut entry = context.entry(&path);
+        if entry
+            .as_ref()
+            .is_some_and(|it| it.exists() && !it.is_file())
+        {
+            path.push("terragrunt.hcl");
+            entry = context.entry(&path);
+        }
+        let Some((entry, directory)) = entry.zip(path.parent()) else {
+            return Ok(Value::unknown());
+        };
+        if !entry.exists() {
+            return arguments.get(1).cloned().ok_or(EvalError);
+        }
+        Ok(context.read_config(&entry, || {
+            let file = context.shared_file(&entry).filter(|it| !it.has_errors);
+            file.map_or_else(Value::unknown, |file| {
+                let scope = FileScope::new(context, file, directory, None);
+                scope.merged_sections().to_value(&scope)
+            })
+        }))
+    })
+}
+
+fn read_tfvars_file(scope: &FileScope, arguments: &[Value]) -> EvalResult {
+    with_text(arguments, |path| {
+        let entry = scope.context.entry(&scope.resolve_path(path));
+        if entry.as_ref().is_some_and(|it| !it.exists()) {
+            return Err(EvalError);
+        }
+        let values = entry.map(|it| read_variables_file(scope.context, &it));
+        let json = values.as_ref().and_then(encode_json);
+        Ok(json.map_or_else(Value::unknown, |json| Value::text(&json)))
+    })
+}
+
+/// The constant arguments of a file as an object.
+pub(super) fn read_variables_file(context: &UnitContext, entry: &Arc<PathEntry>) -> Value {
+    let Some(file) = context.config_file(entry).filter(|it| it.is_complete()) else {
+        return Value::unknown();
+    };
+    let body = file.top_level();
+    let attributes = body.attributes.iter();
+    let entries =
+        attributes.map(|it| ValueEntry::new(&it.name.text, constant(&it.value, &file.path)));
+    Value::object(entries.collect())
+}

@@ -1,0 +1,111 @@
+//! Maps a span of generated code to the characters that a person wrote.
+
+use std::path::Path;
+
+use crate::base::text::{Source, Span};
+use crate::language::eval::{Location, PieceText, TextPiece};
+
+use super::GeneratedFile;
+
+/// Gives the text of a file.
+type SourceLookup<'a> = &'a dyn Fn(&Path) -> Option<&'a Source>;
+
+impl GeneratedFile {
+    /// The written text behind a span. Within one interpolated value, this is the literal that the
+    /// value comes from. Otherwise it is a part of the template.
+    pub(crate) fn locate(&self, span: Span, sources: SourceLookup) -> Option<Location> {
+        let (first, last) = (self.piece_at(span.start)?, self.last_piece(span)?);
+        let within = |(piece, _): &(Span, TextPiece)| {
+            let start = span.start.clamp(piece.start, piece.end) - piece.start;
+            let end = span.end.clamp(piece.start, piece.end) - piece.start;
+            Span::from(start..end)
+        };
+        if let (PieceText::Value(text, Some(origin)), true) = (&first.1.text, first == last) {
+            return Some(locate_in(text, within(first), origin, sources));
+        }
+        let [start, end] = [first, last].map(|it| locate_in_template(&it.1, within(it), sources));
+        let is_in_order = start.path == end.path && start.span.start <= end.span.end;
+        let end = if is_in_order {
+            end.span.end
+        } else {
+            start.span.end
+        };
+        Some(Location::new(
+            &start.path,
+            Span::from(start.span.start..end),
+        ))
+    }
+
+    fn piece_at(&self, offset: u32) -> Option<&(Span, TextPiece)> {
+        let position = self.pieces.partition_point(|(span, _)| span.end <= offset);
+        self.pieces.get(position).or(self.pieces.last())
+    }
+
+    fn last_piece(&self, span: Span) -> Option<&(Span, TextPiece)> {
+        self.piece_at(span.end.saturating_sub(1).max(span.start))
+    }
+}
+
+/// A part of a literal piece, or the whole `${…}` of another piece.
+fn locate_in_template(piece: &TextPiece, part: Span, sources: SourceLookup) -> Location {
+    let location = &piece.location;
+    if let PieceText::Literal(text) = &piece.text {
+        return locate_in(text, part, location, sources);
+    }
+    let with_braces = sources(&location.path).and_then(|source| {
+        let (text, range) = (source.text(), location.span.range());
+        let is_padding = |c: char| c.is_whitespace() || c == '~';
+        let before = text.get(..range.start)?.trim_end_matches(is_padding);
+        let after = text.get(range.end..)?.trim_start_matches(is_padding);
+        let end = text.len() - after.strip_prefix('}')?.len();
+        Some(Span::new(before.strip_suffix("${")?.len(), end))
+    });
+    Location::new(&location.path, with_braces.unwrap_or(location.span))
+}
+
+/// A part of `text`, which was written at `written`. All of `written` if that computes the text.
+fn locate_in(text: &str, part: Span, written: &Location, sources: SourceLookup) -> Location {
+    let source = sources(&written.path).and_then(|it| it.text().get(written.span.range()));
+    let aligned = source.and_then(|source| align(text, part, source));
+    let span = aligned.map_or(written.span, |span| span.shifted(written.span.start));
+    Location::new(&written.path, span)
+}
+
+/// Finds a part of a decoded text in its written form. Decoding only removes indents and resolves
+/// escapes. `None` if `written` is no such form.
+fn align(text: &str, part: Span, written: &str) -> Option<Span> {
+    let mut rest = written;
+    let (mut start, mut end) = (None, 0);
+    for (offset, wanted) in text.char_indices() {
+        let length = loop {
+            let mut next = rest.chars();
+            match (next.next()?, next.next()) {
+                ('\\', Some(escaped)) if is_escape(escaped, wanted, &text[offset..]) => break 2,
+                (found, _) if found == wanted => break found.len_utf8(),
+                (' ' | '\t' | '\r' | '\n' | '$' | '%', _) => rest = &rest[1..],
+                _ => return None,
+            }
+        };
+        let position = written.len() - rest.len();
+        rest = &rest[length..];
+        if offset == part.range().start {
+            start = Some(position);
+        }
+        if offset < part.range().end {
+            end = position + length;
+        }
+    }
+    let start = start.unwrap_or(end);
+    rest.trim()
+        .is_empty()
+        .then(|| Span::new(start, end.max(start)))
+}
+
+/// Whether a backslash and `escaped` stand for `wanted`, the start of `text`. A heredoc keeps both.
+fn is_escape(escaped: char, wanted: char, text: &str) -> bool {
+    match (escaped, wanted) {
+        ('n', '\n') | ('r', '\r') | ('t', '\t') | ('"', '"') => true,
+        ('\\', '\\') => !text.starts_with("\\\\"),
+        _ => false,
+    }
+}

@@ -1,0 +1,172 @@
+//! Merges included files into a unit.
+
+use crate::language::eval::{KeyLookup, Value, ValueData, ValueEntry};
+
+use super::gap::UnitGap;
+use super::scope::{FileScope, Include};
+use super::sections::{LabeledBlock, Sections};
+
+/// The `merge_strategy` of an `include` block.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum MergeStrategy {
+    Shallow,
+    Deep,
+    NoMerge,
+}
+
+impl MergeStrategy {
+    /// `None` if the value is unknown or invalid.
+    pub(super) fn parse(value: Option<Value>) -> Option<Self> {
+        match value.as_ref().map_or(Some("shallow"), Value::as_text)? {
+            "shallow" | "" => Some(Self::Shallow),
+            "deep" => Some(Self::Deep),
+            "no_merge" => Some(Self::NoMerge),
+            _ => None,
+        }
+    }
+}
+
+impl FileScope<'_> {
+    /// The sections of the file over those of its includes. Terragrunt starts with the last include.
+    pub(super) fn merged_sections(&self) -> Sections {
+        let includes = self.includes().iter().rev();
+        let merged = includes.filter(|it| it.strategy != MergeStrategy::NoMerge);
+        let mut own = Sections::read(self, &self.file.body);
+        own.output_references = self.file.output_references().to_vec();
+        merged.fold(own, |child, include| {
+            child.merged_over(include.inherited_sections(), include.strategy)
+        })
+    }
+}
+
+impl Include<'_> {
+    fn inherited_sections(&self) -> Sections {
+        let Some(scope) = &self.scope else {
+            return Sections::unknown(&self.location);
+        };
+        let mut sections = scope.sections().clone();
+        sections.output_references = scope.file.output_references().to_vec();
+        for located in sections.source.iter_mut().chain(&mut sections.remote_state) {
+            located.location = self.location.clone();
+        }
+        sections
+    }
+}
+
+impl Sections {
+    pub(super) fn merged_over(self, mut parent: Self, strategy: MergeStrategy) -> Self {
+        let is_deep = strategy == MergeStrategy::Deep;
+        let mut gap = self.gap.or(parent.gap);
+        let mut merge_values = |parent: &Value, child: &Value| {
+            merge_objects(parent, child, is_deep).unwrap_or_else(|| {
+                gap = Some(UnitGap::MergedTypes);
+                Value::unknown()
+            })
+        };
+        let inputs = match (parent.inputs, self.inputs) {
+            (Some(parent), Some(child)) => Some(merge_values(&parent, &child)),
+            (parent, child) => child.or(parent),
+        };
+        let dependencies = merge_blocks(parent.dependencies, self.dependencies, |parent, child| {
+            Some(if is_deep {
+                merge_values(parent, &child)
+            } else {
+                child
+            })
+        });
+        let generate = merge_blocks(parent.generate, self.generate, |_, child| {
+            gap = gap.or((!is_deep).then_some(UnitGap::RepeatedGenerateLabel));
+            is_deep.then_some(child)
+        });
+        parent.dependency_paths.extend(self.dependency_paths);
+        parent.output_references.extend(self.output_references);
+        Self {
+            source: self.source.or(parent.source),
+            extra_arguments: merge_blocks(parent.extra_arguments, self.extra_arguments, |_, it| {
+                Some(it)
+            }),
+            inputs,
+            generate,
+            remote_state: self.remote_state.or(parent.remote_state),
+            dependencies,
+            dependency_paths: parent.dependency_paths,
+            output_references: parent.output_references,
+            is_excluded: self.is_excluded.or(parent.is_excluded),
+            may_select_workspace: self.may_select_workspace || parent.may_select_workspace,
+            gap,
+        }
+    }
+}
+
+/// Appends the child's blocks. `combine` gives the value for a label that both have, which keeps the
+/// parent's position. `None` drops both blocks.
+fn merge_blocks(
+    mut blocks: Vec<LabeledBlock>,
+    child: Vec<LabeledBlock>,
+    mut combine: impl FnMut(&Value, Value) -> Option<Value>,
+) -> Vec<LabeledBlock> {
+    let mut inherited = blocks.len();
+    for block in child {
+        let same = blocks[..inherited]
+            .iter()
+            .position(|it| it.label == block.label);
+        let Some(position) = same else {
+            blocks.push(block);
+            continue;
+        };
+        if let Some(value) = combine(&blocks[position].value, block.value) {
+            blocks[position] = LabeledBlock { value, ..block };
+        } else {
+            blocks.remove(position);
+            inherited -= 1;
+        }
+    }
+    blocks
+}
+
+/// Merges two objects, either of which may be known only in part. `None` if Terragrunt refuses it.
+fn merge_objects(parent: &Value, child: &Value, is_deep: bool) -> Option<Value> {
+    let inherited = parent
+        .entries()
+        .iter()
+        .filter_map(|entry| match child.get(&entry.key) {
+            KeyLookup::Absent => Some(entry.clone()),
+            KeyLookup::Unknown => Some(entry.with_value(Value::unknown())),
+            KeyLookup::Entry(_) => None,
+        });
+    let mut entries: Vec<ValueEntry> = inherited.collect();
+    for entry in child.entries() {
+        entries.push(match parent.get(&entry.key) {
+            KeyLookup::Entry(old) if is_deep => {
+                entry.with_value(merge_deep(&old.value, &entry.value)?)
+            }
+            KeyLookup::Unknown if is_deep => {
+                entry.with_value(merge_deep(&Value::unknown(), &entry.value)?)
+            }
+            _ => entry.clone(),
+        });
+    }
+    let merged = if parent.is_known() && child.is_known() {
+        Value::object(entries)
+    } else {
+        Value::partial(entries, true)
+    };
+    Some(merged.with_marks(parent.marks | child.marks))
+}
+
+fn merge_deep(parent: &Value, child: &Value) -> Option<Value> {
+    use ValueData::{List, Map, Null, Object, Partial, Set, Tuple, Unknown};
+    Some(match (&parent.data, &child.data) {
+        (Object(_) | Map(..) | Partial(_) | Unknown(_), Object(_) | Map(..) | Partial(_)) => {
+            merge_objects(parent, child, true)?
+        }
+        (Tuple(_) | List(..) | Set(..), Tuple(_) | List(..) | Set(..)) => {
+            let joined = Value::tuple([parent.elements(), child.elements()].concat());
+            joined.with_marks(parent.marks | child.marks)
+        }
+        (Unknown(_), Tuple(_) | List(..) | Set(..)) => Value::unknown(),
+        (Null(_), _) => child.clone(),
+        (_, Tuple(_) | List(..) | Set(..)) => return None,
+        _ => child.clone(),
+    })
+}

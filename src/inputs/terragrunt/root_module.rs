@@ -1,0 +1,270 @@
+//! Builds the root module of a unit as Terragrunt does: from the files of its source, then those
+//! beside `terragrunt.hcl`, then the generated ones.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::limits::Limit;
+use crate::inputs::config::{
+    ConfigFile, MissingFiles, Module, is_configuration, is_variables_file,
+};
+use crate::language::eval::{TextPiece, Value};
+
+use super::context::{UnitContext, file_name};
+use super::download::find_download;
+use super::file_cache::TrackedFile;
+use super::gap::UnitGap;
+use super::generated::{GeneratedFile, has_signature};
+use super::sections::{LabeledBlock, Sections, field};
+use super::source::SourceAddress;
+
+/// The directory of a root module, the addresses of its files, and whether these are all. Units with
+/// equal keys share one module.
+pub(super) type ModuleKey = (Arc<Path>, Vec<usize>, bool);
+
+/// Whether Terraform may read a file with this name.
+pub(super) fn is_module_input(name: &str) -> bool {
+    is_configuration(name) || is_variables_file(name)
+}
+
+/// The files with which Terragrunt runs Terraform.
+pub(super) struct RootFiles {
+    /// The directory at which the paths of module calls start.
+    directory: Arc<Path>,
+    /// The real directory of the files beside `terragrunt.hcl`.
+    pub(super) own_directory: Arc<Path>,
+    /// By name. `None` is a file with unknown content.
+    by_name: BTreeMap<Box<str>, Option<Arc<ConfigFile>>>,
+    pub(super) generated: Vec<Arc<GeneratedFile>>,
+    /// The directory that a local `source` names.
+    pub(super) local_source: Option<Arc<Path>>,
+    /// Whether a person wrote a resource or a module call beside `terragrunt.hcl`.
+    pub(super) has_own_code: bool,
+}
+
+impl RootFiles {
+    pub(super) fn new(context: &UnitContext, sections: &Sections) -> Self {
+        let own_directory = context.entry(context.directory);
+        let beside = own_directory.iter();
+        let beside: Vec<_> = beside
+            .flat_map(|it| context.list(it, is_module_input))
+            .collect();
+        let is_own_code = |file: &TrackedFile| {
+            let has_resources = |file: &ConfigFile| {
+                let mut keywords = file.blocks().map(|block| block.keyword);
+                !has_signature(file) && keywords.any(|it| matches!(it, "resource" | "module"))
+            };
+            is_configuration(file_name(&file.path))
+                && file.content.as_deref().is_none_or(has_resources)
+        };
+        let own_directory =
+            own_directory.map_or_else(|| context.directory.into(), |it| it.path.clone());
+        let mut files = Self {
+            directory: Arc::clone(&own_directory),
+            own_directory,
+            by_name: BTreeMap::new(),
+            generated: Vec::new(),
+            local_source: None,
+            has_own_code: beside.iter().any(is_own_code),
+        };
+        if let Some(source) = &sections.source
+            && let Err(gap) = files.add_source(context, &source.value)
+        {
+            context.add_gap(gap);
+        }
+        files.add_all(beside);
+        let backend_file = sections.remote_state.iter();
+        for generate in backend_file.filter_map(|it| it.value.entry_value("generate")) {
+            files.replace_by_backend(context, generate);
+        }
+        files.add_generated(context, &sections.generate);
+        files
+    }
+
+    fn add_all(&mut self, files: Vec<TrackedFile>) {
+        let named = files
+            .into_iter()
+            .map(|it| (file_name(&it.path).into(), it.content));
+        self.by_name.extend(named);
+    }
+
+    fn add_source(&mut self, context: &UnitContext, source: &Value) -> Result<(), UnitGap> {
+        let source = source.as_text().ok_or(UnitGap::UnknownSource)?;
+        let (directory, files) = match SourceAddress::parse(source, context.directory) {
+            SourceAddress::Remote { subfolder, query } => find_download(context, subfolder, query)?,
+            SourceAddress::Local(path) => {
+                let entry = context
+                    .entry(&path)
+                    .filter(|it| it.exists() && !it.is_file());
+                let entry = entry.ok_or(UnitGap::MissingSource)?;
+                self.local_source = Some(entry.path.clone());
+                (entry.path.clone(), context.list(&entry, is_module_input))
+            }
+        };
+        self.directory = directory;
+        self.add_all(files);
+        Ok(())
+    }
+
+    /// Applies the `generate` argument of `remote_state`. Its file has only the backend.
+    fn replace_by_backend(&mut self, context: &UnitContext, generate: &Value) {
+        if let Some(name) = generate.entry_value("path").and_then(Value::as_text)
+            && let Err(gap) = self.make_room(name.trim_start_matches("./"), generate)
+        {
+            context.add_gap(gap);
+        }
+    }
+
+    fn add_generated(&mut self, context: &UnitContext, blocks: &[LabeledBlock]) {
+        let mut enabled: BTreeMap<String, Vec<&LabeledBlock>> = BTreeMap::new();
+        for block in blocks {
+            match self.target_name(block) {
+                Ok(Some(name)) => enabled.entry(name).or_default().push(block),
+                Ok(None) => {}
+                Err(gap) => context.add_gap(gap),
+            }
+        }
+        for (name, blocks) in enabled {
+            let result = match blocks[..] {
+                [block] => self.generate(context, &name, block),
+                // Terragrunt writes them in any order.
+                _ => Err(UnitGap::UnknownGeneratedFile),
+            };
+            if let Err(gap) = result {
+                // A variables file hides no block, and Terraform may not even read it.
+                if is_configuration(&name) || gap == UnitGap::ExistingFile {
+                    context.add_gap(gap);
+                }
+                self.by_name.insert(name.into(), None);
+            }
+        }
+    }
+
+    /// The name of the file that a block generates, if Terraform may read it. Applies `if_disabled`.
+    fn target_name(&mut self, block: &LabeledBlock) -> Result<Option<String>, UnitGap> {
+        let path = field(&block.value, "path").ok_or(UnitGap::UnknownGeneratedFile)?;
+        let path = path.as_text().ok_or(UnitGap::UnknownGeneratedFile)?;
+        let name = path.trim_start_matches("./");
+        if !is_module_input(file_name(Path::new(name))) {
+            return Ok(None);
+        }
+        let is_disabled = field(&block.value, "disable").map_or(Some(false), |it| it.as_bool());
+        if is_disabled == Some(false) && !name.contains('/') {
+            return Ok(Some(name.to_owned()));
+        }
+        if is_disabled != Some(true) {
+            self.by_name.remove(name);
+            return Err(UnitGap::UnknownGeneratedFile);
+        }
+        let if_disabled = field(&block.value, "if_disabled");
+        match if_disabled.as_ref().map_or(Some("skip"), Value::as_text) {
+            Some("skip" | "") => {}
+            Some("remove") => _ = self.by_name.remove(name),
+            _ => _ = self.remove_signed(name)?,
+        }
+        Ok(None)
+    }
+
+    fn generate(
+        &mut self,
+        context: &UnitContext,
+        name: &str,
+        block: &LabeledBlock,
+    ) -> Result<(), UnitGap> {
+        if !self.make_room(name, &block.value)? {
+            return Ok(());
+        }
+        let contents = field(&block.value, "contents").unwrap_or_else(|| Value::text(""));
+        let pieces = TextPiece::split(&contents, &block.location);
+        // Each unknown piece needs a search through the others.
+        let unknown = pieces.iter().filter(|it| it.known_text().is_none()).count();
+        if !context
+            .budget
+            .spend_stack_steps(unknown.saturating_mul(pieces.len()))
+        {
+            return Err(UnitGap::Limit(Limit::StackSteps));
+        }
+        let file = GeneratedFile::shared(context.shared, name, pieces, &block.location);
+        if !file.has_only_backend {
+            self.by_name.insert(name.into(), Some(file.file.clone()));
+        }
+        if file.may_have_more {
+            if is_configuration(name) {
+                context.add_gap(UnitGap::UnknownGeneratedFile);
+            } else {
+                self.by_name.insert(name.into(), None);
+            }
+        }
+        self.generated.push(file);
+        Ok(())
+    }
+
+    /// Applies `if_exists`. Returns whether Terragrunt writes the file.
+    fn make_room(&mut self, name: &str, block: &Value) -> Result<bool, UnitGap> {
+        if !self.by_name.contains_key(name) {
+            return Ok(true);
+        }
+        match block.entry_value("if_exists").and_then(Value::as_text) {
+            Some("skip") => Ok(false),
+            Some("overwrite") => Ok(self.by_name.remove(name).is_some()),
+            Some("overwrite_terragrunt") => self.remove_signed(name),
+            other => {
+                self.by_name.remove(name);
+                Err(other.map_or(UnitGap::UnknownGeneratedFile, |_| UnitGap::ExistingFile))
+            }
+        }
+    }
+
+    /// Removes a file. Terragrunt refuses that unless it has generated the file.
+    fn remove_signed(&mut self, name: &str) -> Result<bool, UnitGap> {
+        match self.by_name.remove(name) {
+            Some(file) if !file.as_deref().is_some_and(has_signature) => Err(UnitGap::ExistingFile),
+            _ => Ok(true),
+        }
+    }
+
+    /// Whether Terraform would find any configuration.
+    pub(super) fn has_code(&self) -> bool {
+        self.by_name.keys().any(|name| is_configuration(name))
+    }
+
+    /// The file with this name, if Terraform may read it.
+    pub(super) fn get(&self, name: &str) -> Option<&Option<Arc<ConfigFile>>> {
+        self.by_name.get(name)
+    }
+
+    /// The `.tfvars` files by name.
+    pub(super) fn variable_files(&self) -> Vec<(Box<str>, Option<Arc<ConfigFile>>)> {
+        let files = self
+            .by_name
+            .iter()
+            .filter(|(name, _)| is_variables_file(name));
+        files
+            .map(|(name, file)| (name.clone(), file.clone()))
+            .collect()
+    }
+
+    /// Call it last, when all gaps are known.
+    pub(super) fn to_module(&self, context: &UnitContext) -> Arc<Module> {
+        let named = self
+            .by_name
+            .iter()
+            .filter(|(name, _)| is_configuration(name));
+        if named.clone().any(|(_, file)| file.is_none()) {
+            context.add_gap(UnitGap::UnreadableFile);
+        }
+        let files = named.filter_map(|(_, file)| file.as_ref());
+        let missing_files = context.gap().map(|_| MissingFiles::Terragrunt);
+        let build = || {
+            let files = files.clone().cloned().collect();
+            Arc::new(Module::new(self.directory.clone(), files, missing_files))
+        };
+        if self.local_source.is_none() {
+            return build();
+        }
+        let addresses = files.clone().map(|file| Arc::as_ptr(file).addr()).collect();
+        let key = (self.directory.clone(), addresses, missing_files.is_none());
+        context.shared.modules.get_or_compute(key, build)
+    }
+}

@@ -1,0 +1,222 @@
+//! Evaluates the blocks and arguments of one Terragrunt file.
+
+use std::sync::Arc;
+
+use crate::language::eval::{Location, Value, ValueData, ValueEntry};
+use crate::language::syntax::{Body, NestedBlock};
+
+use super::dependencies::OutputReference;
+use super::file::label;
+use super::gap::UnitGap;
+use super::scope::FileScope;
+
+/// Programs that hooks run, and that write no file into the root module.
+const HARMLESS_PROGRAMS: &[&str] = &[
+    "aws",
+    "az",
+    "checkov",
+    "echo",
+    "gcloud",
+    "infracost",
+    "printf",
+    "terraform",
+    "tflint",
+    "tfsec",
+    "tofu",
+    "trivy",
+    "true",
+];
+
+/// A value, and the text that stands for it in the unit's own file.
+#[derive(Clone)]
+pub(super) struct Located {
+    pub(super) value: Value,
+    pub(super) location: Location,
+}
+
+/// A block with a label, as an object.
+#[derive(Clone)]
+pub(super) struct LabeledBlock {
+    pub(super) label: Arc<str>,
+    pub(super) value: Value,
+    /// The header of the block.
+    pub(super) location: Location,
+}
+
+/// The parts of a configuration that decide what a unit applies. `None` means not set.
+#[derive(Clone, Default)]
+pub(super) struct Sections {
+    pub(super) source: Option<Located>,
+    pub(super) extra_arguments: Vec<LabeledBlock>,
+    pub(super) inputs: Option<Value>,
+    pub(super) generate: Vec<LabeledBlock>,
+    pub(super) remote_state: Option<Located>,
+    pub(super) dependencies: Vec<LabeledBlock>,
+    /// The lists in `dependencies` blocks.
+    pub(super) dependency_paths: Vec<Located>,
+    pub(super) output_references: Vec<OutputReference>,
+    /// Whether `skip` or `exclude` may keep the unit from being applied.
+    pub(super) is_excluded: Option<bool>,
+    /// Whether a hook or an argument may select a Terraform workspace.
+    pub(super) may_select_workspace: bool,
+    /// Counts only if the sections are merged into a unit.
+    pub(super) gap: Option<UnitGap>,
+}
+
+impl Sections {
+    /// `body` is the whole file of the scope, or an `autoinclude` block in it.
+    pub(super) fn read(scope: &FileScope, body: &Body) -> Self {
+        let located = |body: &Body, name: &str| {
+            let value = scope.attribute(body, name)?;
+            let location = scope.file.location(body.attribute(name)?.text_span());
+            Some(Located { value, location })
+        };
+        let mut sections = Self {
+            inputs: scope.attribute(body, "inputs"),
+            remote_state: located(body, "remote_state"),
+            is_excluded: scope.attribute(body, "skip").map(|it| may_be_true(&it)),
+            ..Self::default()
+        };
+        if let Some(generate) = located(body, "generate") {
+            sections.add_generate_attribute(&generate);
+        }
+        for block in &body.blocks {
+            let labeled = |block: &NestedBlock| LabeledBlock {
+                label: label(block).into(),
+                value: scope.block_value(block),
+                location: scope.file.location(block.header),
+            };
+            match &*block.keyword.text {
+                "terraform" => {
+                    sections.source = located(&block.body, "source");
+                    let arguments = block.body.blocks("extra_arguments");
+                    sections.extra_arguments = arguments.map(|it| labeled(it)).collect();
+                    sections.read_side_effects(scope, &block.body);
+                }
+                "generate" => sections.generate.push(labeled(block)),
+                "dependency" => sections.dependencies.push(labeled(block)),
+                "dependencies" => sections
+                    .dependency_paths
+                    .extend(located(&block.body, "paths")),
+                "remote_state" => {
+                    let (value, location) = (scope.block_value(block), block.header);
+                    let location = scope.file.location(location);
+                    sections.remote_state = Some(Located { value, location });
+                }
+                "exclude" => {
+                    let condition = scope.attribute(&block.body, "if");
+                    sections.is_excluded = Some(condition.is_some_and(|it| may_be_true(&it)));
+                }
+                _ => {}
+            }
+        }
+        sections
+    }
+
+    /// Stands for an included file that is not known.
+    pub(super) fn unknown(location: &Location) -> Self {
+        let unknown = Located {
+            value: Value::unknown(),
+            location: location.clone(),
+        };
+        Self {
+            source: Some(unknown.clone()),
+            inputs: Some(Value::unknown()),
+            remote_state: Some(unknown),
+            ..Self::default()
+        }
+    }
+
+    fn add_generate_attribute(&mut self, generate: &Located) {
+        if !generate.value.is_known() {
+            self.gap = Some(UnitGap::UnknownGeneratedFile);
+        }
+        let blocks = generate.value.entries().iter().map(|entry| LabeledBlock {
+            label: entry.key.clone(),
+            value: entry.value.clone(),
+            location: generate.location.clone(),
+        });
+        self.generate.extend(blocks);
+    }
+
+    /// Looks for hooks and patterns in the `terraform` block that change the root module.
+    fn read_side_effects(&mut self, scope: &FileScope, body: &Body) {
+        let patterns = scope.attribute(body, "exclude_from_copy");
+        let mut changes_files = patterns.is_some_and(|it| may_mention(&it, ".tf"));
+        for hook in &body.blocks {
+            let runs_before_apply = match &*hook.keyword.text {
+                "before_hook" => true,
+                "after_hook" => scope
+                    .attribute(&hook.body, "commands")
+                    .is_some_and(|it| may_mention(&it, "init") || may_mention(&it, "read-config")),
+                _ => false,
+            };
+            let command = runs_before_apply.then(|| scope.attribute(&hook.body, "execute"));
+            if let Some(command) = command.flatten() {
+                let program = command.elements().first().and_then(Value::as_text);
+                changes_files |= program.is_none_or(|it| !HARMLESS_PROGRAMS.contains(&it));
+                self.may_select_workspace |= may_mention(&command, "workspace");
+            }
+        }
+        if changes_files {
+            self.gap = Some(UnitGap::ChangedFiles);
+        }
+    }
+
+    /// The object that `read_terragrunt_config` and an exposed `include` give. A section that is not
+    /// set is unknown, because Terragrunt's versions differ there.
+    pub(super) fn to_value(&self, scope: &FileScope) -> Value {
+        let by_label = |blocks: &[LabeledBlock], convert: fn(&Value) -> Value| {
+            let entries = blocks.iter();
+            let entries = entries.map(|it| ValueEntry::new(&it.label, convert(&it.value)));
+            Value::object(entries.collect())
+        };
+        let value = |located: &Option<Located>| located.as_ref().map(|it| it.value.clone());
+        let terraform = [
+            ValueEntry::new("source", value(&self.source).unwrap_or_else(Value::unknown)),
+            ValueEntry::new(
+                "extra_arguments",
+                by_label(&self.extra_arguments, Value::clone),
+            ),
+        ];
+        let with_outputs = |block: &Value| Value::partial(block.entries().to_vec(), true);
+        let sections = [
+            ("locals", Some(scope.locals())),
+            ("inputs", self.inputs.clone()),
+            ("terraform", Some(Value::partial(terraform.into(), true))),
+            ("generate", Some(by_label(&self.generate, Value::clone))),
+            ("remote_state", value(&self.remote_state)),
+            (
+                "dependency",
+                Some(by_label(&self.dependencies, with_outputs)),
+            ),
+        ];
+        let body = &scope.file.body;
+        let attributes = body.attributes.iter().map(|it| &it.name);
+        let others = attributes.chain(body.blocks.iter().map(|it| &it.keyword));
+        let entries = others.map(|name| (&*name.text, None)).chain(sections);
+        let entries =
+            entries.map(|(name, it)| ValueEntry::new(name, it.unwrap_or_else(Value::unknown)));
+        Value::object(entries.collect())
+    }
+}
+
+/// The value of an argument of a block. `None` if it is certainly not set, or null.
+pub(super) fn field(block: &Value, name: &str) -> Option<Value> {
+    match block.entry_value(name) {
+        Some(value) => Some(value.clone()).filter(|it| !it.is_null()),
+        None => (!block.is_known()).then(Value::unknown),
+    }
+}
+
+pub(super) fn may_be_true(value: &Value) -> bool {
+    value.as_bool() != Some(false)
+}
+
+/// Whether a list of texts may have an element with this part.
+pub(super) fn may_mention(list: &Value, part: &str) -> bool {
+    match &list.data {
+        ValueData::Text(text) => text.contains(part),
+        _ => !list.is_known() || list.children().any(|it| may_mention(it, part)),
+    }
+}

@@ -1,0 +1,254 @@
+//! A unit: a directory that Terragrunt can apply.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::base::cache::{Cache, Digest};
+use crate::base::text::{Source, Span};
+use crate::inputs::config::{BackendConfig, ConfigFile, Module};
+use crate::language::eval::{Location, Value};
+
+use super::arguments::{VariableArgument, find_environment, find_variable_arguments};
+use super::backend::find_backend;
+use super::context::{Mount, Reads, SharedContext, UnitContext, file_name};
+use super::dependencies::{DeclaredDependency, find_dependencies, find_unknown_dependencies};
+use super::file::{TerragruntFile, UNIT_FILES, is_entry_file};
+use super::file_cache::PathEntry;
+use super::gap::UnitGap;
+use super::generated::GeneratedFile;
+use super::merge::MergeStrategy;
+use super::root_module::{RootFiles, is_module_input};
+use super::scope::FileScope;
+use super::sections::Sections;
+
+/// The evaluated configuration of a unit. A unit equals only itself: it is reused until a file that
+/// it reads changes.
+#[derive(Debug)]
+pub(crate) struct Unit {
+    /// The directory in which the user runs Terragrunt. That of a stack file's unit may not exist.
+    pub(crate) directory: Arc<Path>,
+    /// The text that stands for the whole unit: its `source`, or the `include` that sets it.
+    pub(crate) location: Location,
+    /// Its `remote_state` block, or the `include` that has it.
+    pub(crate) backend_location: Option<Location>,
+    pub(crate) module: Arc<Module>,
+    pub(crate) generated: Vec<Arc<GeneratedFile>>,
+    pub(crate) gap: Option<UnitGap>,
+    /// The text of `source`.
+    pub(crate) source: Option<Arc<str>>,
+    /// Whether `source` is set, or may be, but its value is unknown.
+    pub(crate) has_unknown_source: bool,
+    /// The directory that a local `source` names.
+    pub(crate) local_source: Option<Arc<Path>>,
+    pub(crate) backend: Option<Arc<BackendConfig>>,
+    /// An object, which may be known only in part.
+    pub(crate) inputs: Value,
+    /// The same for the environment variables of `extra_arguments`.
+    pub(crate) environment: Value,
+    /// The `.tfvars` files of the root module, by name. `None` is an unknown content.
+    pub(crate) variable_files: Vec<(Box<str>, Option<Arc<ConfigFile>>)>,
+    pub(crate) arguments: Vec<VariableArgument>,
+    pub(crate) dependencies: Vec<DeclaredDependency>,
+    /// The dependencies whose path or `enabled` is unknown.
+    pub(crate) unknown_dependencies: Vec<Location>,
+    /// Whether `skip` or `exclude` may keep it from being applied.
+    pub(crate) is_excluded: bool,
+    pub(crate) may_select_workspace: bool,
+    /// The environment variables that it reads, and that the settings do not give. Sorted.
+    pub(crate) unknown_variables: Box<[Box<str>]>,
+    /// The files outside of the workspace's configuration in which its values have locations.
+    pub(crate) data_files: BTreeMap<Arc<Path>, Source>,
+    /// The directory with its `terragrunt.hcl`. For a stack file, that is the source of its block.
+    template: Arc<Path>,
+    pub(super) code: UnitCode,
+    pub(super) includes: Vec<Arc<Path>>,
+    reads: Box<[Arc<PathEntry>]>,
+}
+
+impl PartialEq for Unit {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
+/// The configuration that Terraform would find. It decides whether a directory is a unit at all.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum UnitCode {
+    /// None, or the directory is a template that needs the `values` of a stack file.
+    Missing,
+    /// A source, generated files or variables. A file for other units can have these too.
+    Inheritable,
+    /// Resources in files beside `terragrunt.hcl`.
+    Own,
+}
+
+/// The position of a unit, and everything that a stack file gives it.
+#[derive(Default)]
+pub(super) struct UnitPlacement {
+    pub(super) directory: PathBuf,
+    pub(super) mounts: Vec<Mount>,
+    pub(super) values: Option<Value>,
+    pub(super) autoinclude: Option<Sections>,
+    /// The `source` of the `unit` block.
+    pub(super) location: Option<Location>,
+    /// Everything that the stack files have read.
+    pub(super) reads: Reads,
+}
+
+impl Unit {
+    pub(super) fn read(shared: &SharedContext, placement: UnitPlacement) -> Self {
+        let context = &UnitContext::new(shared, &placement.directory, &placement.mounts);
+        let is_unread_template = placement.location.is_some()
+            && placement
+                .mounts
+                .last()
+                .is_none_or(|it| it.target != placement.directory);
+        let entry = find_own_file(context).filter(|_| !is_unread_template);
+        let file = entry.as_ref().and_then(|it| context.config_file(it));
+        let scope = file.map(|file| {
+            let file = Arc::new(TerragruntFile::parse(&file));
+            FileScope::new(context, file, context.directory, placement.values)
+        });
+        let fallback = placement.location.clone().unwrap_or_else(|| match &scope {
+            Some(scope) => scope.file.first_line(),
+            None => {
+                let path = entry.map_or_else(|| context.directory.into(), |it| it.path.clone());
+                Location::new(&path, Span::empty_at(0))
+            }
+        });
+        let mut sections = match &scope {
+            Some(scope) => scope.merged_sections(),
+            None => {
+                let gap = [UnitGap::UnreadableFile, UnitGap::UnreadTemplate];
+                context.add_gap(gap[usize::from(is_unread_template)]);
+                Sections::unknown(&fallback)
+            }
+        };
+        if let Some(autoinclude) = placement.autoinclude {
+            sections = autoinclude.merged_over(sections, MergeStrategy::Shallow);
+        }
+        let mut unit = Self::from_sections(context, sections, fallback);
+        if let Some(location) = placement.location {
+            unit.location = location;
+            unit.backend_location = None;
+            unit.has_unknown_source &= !is_unread_template;
+        } else if scope.as_ref().is_some_and(|it| it.lacks_values.get()) {
+            unit.code = UnitCode::Missing;
+        }
+        let includes = scope.iter().flat_map(FileScope::includes);
+        let included = includes.filter_map(|include| include.scope.as_ref());
+        unit.includes = included.clone().map(|it| it.file.path.clone()).collect();
+        // A local that only a hook or a role needs can read a file too.
+        scope
+            .iter()
+            .chain(included)
+            .for_each(FileScope::evaluate_locals);
+        let mut reads = context.take_reads();
+        reads.extend(&placement.reads);
+        reads.entries.sort_unstable_by_key(Arc::as_ptr);
+        reads.entries.dedup_by_key(|entry| Arc::as_ptr(entry));
+        unit.unknown_variables = reads.unknown_variables.into_iter().collect();
+        (unit.reads, unit.data_files) = (reads.entries.into(), reads.data_files);
+        unit
+    }
+
+    fn from_sections(context: &UnitContext, sections: Sections, fallback: Location) -> Self {
+        if let Some(gap) = sections.gap {
+            context.add_gap(gap);
+        }
+        let files = RootFiles::new(context, &sections);
+        let module = files.to_module(context);
+        let environment = find_environment(&sections.extra_arguments);
+        let code = if files.has_own_code {
+            UnitCode::Own
+        } else if sections.source.is_some() || files.has_code() || context.gap().is_some() {
+            UnitCode::Inheritable
+        } else {
+            UnitCode::Missing
+        };
+        let source = sections.source.as_ref();
+        let no_inputs = || Value::object(Vec::new());
+        Self {
+            directory: context.directory.into(),
+            location: source.map_or(fallback, |it| it.location.clone()),
+            backend_location: sections.remote_state.as_ref().map(|it| it.location.clone()),
+            gap: context.gap(),
+            source: source.and_then(|it| it.value.to_visible_text()),
+            has_unknown_source: source.is_some_and(|it| !it.value.is_known()),
+            backend: find_backend(context, &sections, &files, &module),
+            module,
+            variable_files: files.variable_files(),
+            arguments: find_variable_arguments(context, &files, &sections.extra_arguments),
+            dependencies: find_dependencies(context.directory, &sections),
+            unknown_dependencies: find_unknown_dependencies(&sections),
+            is_excluded: sections.is_excluded == Some(true),
+            may_select_workspace: sections.may_select_workspace
+                || environment.entry_value("TF_WORKSPACE").is_some(),
+            environment,
+            inputs: sections.inputs.unwrap_or_else(no_inputs),
+            template: files.own_directory,
+            generated: files.generated,
+            local_source: files.local_source,
+            code,
+            unknown_variables: Box::default(),
+            data_files: BTreeMap::new(),
+            includes: Vec::new(),
+            reads: Box::default(),
+        }
+    }
+
+    /// The paths that its evaluation has looked at, also those where nothing was.
+    pub(crate) fn read_paths(&self) -> impl Iterator<Item = &Arc<Path>> {
+        self.reads.iter().map(|entry| &entry.path)
+    }
+
+    /// Stands for everything that its evaluation has read. `None` if a file is too new.
+    pub(crate) fn digest(&self, cache: &Cache) -> Option<Digest> {
+        let reads = self.reads.iter().map(|entry| entry.digest(cache));
+        let mut reads: Vec<_> = reads.collect::<Option<_>>()?;
+        reads.sort_unstable();
+        Some(Digest::new((&self.directory, &self.location, reads)))
+    }
+
+    /// The files among these paths.
+    pub(crate) fn read_files(&self) -> impl Iterator<Item = &Arc<Path>> {
+        let files = self.reads.iter().filter(|entry| entry.is_file());
+        files.map(|entry| &entry.path)
+    }
+
+    /// Whether its evaluation has looked at a path.
+    pub(crate) fn reads(&self, path: &Path) -> bool {
+        self.read_paths()
+            .any(|it| it.as_os_str() == path.as_os_str())
+    }
+
+    /// Whether a change of a file may change the unit: it reads the file, or copies it into its
+    /// root module. The file may be deleted.
+    pub(crate) fn depends_on(&self, path: &Path) -> bool {
+        let copied = [Some(&self.template), self.local_source.as_ref()];
+        let is_copied = copied
+            .into_iter()
+            .flatten()
+            .any(|it| path.parent() == Some(it));
+        self.reads(path)
+            || is_copied && (is_module_input(file_name(path)) || is_entry_file(file_name(path)))
+    }
+
+    /// Whether Terragrunt reads a variables file, or passes it to Terraform.
+    pub(crate) fn uses(&self, file: &ConfigFile) -> bool {
+        let is_file = |argument: &VariableArgument| matches!(argument, VariableArgument::File(passed) if passed.path == file.path);
+        self.reads(&file.path) || self.arguments.iter().any(is_file)
+    }
+
+    pub(super) fn is_outdated(&self) -> bool {
+        self.reads.iter().any(|entry| entry.is_outdated())
+    }
+}
+
+pub(super) fn find_own_file(context: &UnitContext) -> Option<Arc<PathEntry>> {
+    let directory = context.entry(context.directory)?;
+    let files = context.list(&directory, |name| UNIT_FILES.contains(&name));
+    // The list is sorted, and the JSON form wins.
+    context.real_entry(&files.last()?.path)
+}

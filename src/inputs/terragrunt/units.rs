@@ -1,0 +1,207 @@
+//! All units of a workspace, and their update after an edit.
+
+use std::collections::HashSet;
+use std::ffi::OsStr;
+use std::path::Path;
+use std::sync::Arc;
+
+use rayon::prelude::*;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::inputs::config::ConfigFile;
+use crate::inputs::github::paths::find_repository_root;
+use crate::inputs::settings::Settings;
+use crate::language::eval::Location;
+
+use super::context::{SharedContext, file_name};
+use super::file::{STACK_FILE, is_entry_file};
+use super::file_cache::{FileCache, PathEntry, TrackedFile};
+use super::stack_file::StackContents;
+use super::unit::{Unit, UnitCode, UnitPlacement};
+
+/// The units that one `terragrunt.hcl` or stack file stands for.
+#[derive(Default)]
+struct EntryFile {
+    is_stack_file: bool,
+    units: Vec<Arc<Unit>>,
+    copied_directories: Vec<Arc<Path>>,
+    unread: Vec<Location>,
+    reads: Vec<Arc<PathEntry>>,
+}
+
+impl EntryFile {
+    fn read(shared: &SharedContext, path: &Arc<Path>) -> Self {
+        if file_name(path) != STACK_FILE {
+            let placement = UnitPlacement {
+                directory: path.parent().unwrap_or(path).to_owned(),
+                ..UnitPlacement::default()
+            };
+            return Self {
+                units: vec![Arc::new(Unit::read(shared, placement))],
+                ..Self::default()
+            };
+        }
+        let contents = StackContents::read(shared, path);
+        let units = contents.units.into_par_iter();
+        Self {
+            is_stack_file: true,
+            units: units.map(|it| Arc::new(Unit::read(shared, it))).collect(),
+            copied_directories: contents.copied_directories,
+            unread: contents.unread,
+            reads: contents.reads.entries,
+        }
+    }
+
+    fn is_outdated(&self) -> bool {
+        self.reads.iter().any(|entry| entry.is_outdated())
+            || self.units.iter().any(|unit| unit.is_outdated())
+    }
+}
+
+/// The units of a workspace. Empty if it does not use Terragrunt.
+#[derive(Default)]
+pub(crate) struct Units {
+    files: FileCache,
+    /// `None` until a new file is evaluated.
+    entry_files: FxHashMap<Arc<Path>, Option<EntryFile>>,
+    /// The settings with which the units were evaluated.
+    settings: Arc<Settings>,
+    by_directory: FxHashMap<Arc<OsStr>, Arc<Unit>>,
+    /// The directories that units or stack files copy, and those that stack files generate.
+    copied_directories: HashSet<Arc<Path>>,
+    unread_stacks: Vec<Location>,
+    is_index_outdated: bool,
+}
+
+impl Units {
+    /// Records the new version of a file of the workspace. `None` removes it.
+    pub(crate) fn track(&mut self, path: &Arc<Path>, file: Option<TrackedFile>) {
+        if is_entry_file(file_name(path)) {
+            match file {
+                Some(_) => _ = self.entry_files.entry(path.clone()).or_default(),
+                None => self.is_index_outdated |= self.entry_files.remove(path).is_some(),
+            }
+        }
+        self.files.track(path, file);
+    }
+
+    /// Looks for changes in the files that the workspace does not track.
+    pub(crate) fn reload(&mut self) {
+        self.files.reload();
+    }
+
+    /// Evaluates the units whose files or environment changed. Returns whether there were any.
+    pub(crate) fn update(&mut self, root: &Path, settings: &Arc<Settings>) -> bool {
+        let is_all_outdated = !self.settings.has_same_environment(settings);
+        self.settings = settings.clone();
+        let outdated = self.entry_files.iter_mut().filter(|(_, file)| {
+            is_all_outdated || file.as_ref().is_none_or(EntryFile::is_outdated)
+        });
+        let mut outdated: Vec<_> = outdated.collect();
+        if outdated.is_empty() && !std::mem::take(&mut self.is_index_outdated) {
+            return false;
+        }
+        // Neighbours read the same files.
+        outdated.sort_unstable_by_key(|(path, _)| path.as_os_str());
+        let shared = SharedContext::new([root, boundary(root)], settings, &self.files);
+        let evaluate = |(path, file): (&Arc<Path>, &mut Option<EntryFile>)| {
+            *file = Some(EntryFile::read(&shared, path));
+        };
+        outdated.into_par_iter().for_each(evaluate);
+        drop(shared);
+        self.index();
+        true
+    }
+
+    /// Decides which directories are units.
+    fn index(&mut self) {
+        let files = || {
+            let files = self.entry_files.iter();
+            files.filter_map(|(path, file)| Some((path, file.as_ref()?)))
+        };
+        let copied = files().flat_map(|(_, file)| &file.copied_directories);
+        let mut copied: HashSet<Arc<Path>> = copied.cloned().collect();
+        let units = files().flat_map(|(_, file)| &file.units);
+        let included = units.flat_map(|unit| &unit.includes);
+        let included: FxHashSet<&OsStr> = included.map(|path| path.as_os_str()).collect();
+        self.by_directory.clear();
+        self.unread_stacks.clear();
+        for (path, file) in files() {
+            if !copied.is_empty() && path.parent().is_some_and(|it| copied.contains(it)) {
+                continue;
+            }
+            self.unread_stacks.extend_from_slice(&file.unread);
+            let units = file.units.iter().filter(|unit| match unit.code {
+                UnitCode::Missing => false,
+                UnitCode::Inheritable => file.is_stack_file || !included.contains(path.as_os_str()),
+                UnitCode::Own => true,
+            });
+            let units = units.map(|unit| (unit.directory.as_os_str().into(), unit.clone()));
+            self.by_directory.extend(units);
+        }
+        self.unread_stacks.sort();
+        copied.extend(self.iter().filter_map(|unit| unit.local_source.clone()));
+        self.copied_directories = copied;
+    }
+
+    /// All units, in no fixed order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Arc<Unit>> {
+        self.by_directory.values()
+    }
+
+    pub(crate) fn get(&self, directory: &Path) -> Option<&Arc<Unit>> {
+        self.by_directory.get(directory.as_os_str())
+    }
+
+    /// The directories that Terragrunt copies before it runs Terraform, and the copies that stack
+    /// files make.
+    pub(crate) fn copied_directories(&self) -> &HashSet<Arc<Path>> {
+        &self.copied_directories
+    }
+
+    /// The stack files, and the blocks in them, whose units are not known. Sorted.
+    pub(crate) fn unread_stacks(&self) -> &[Location] {
+        &self.unread_stacks
+    }
+
+    /// A cheap copy of the files, from which units can be evaluated again.
+    pub(crate) fn to_editable_copy(&self) -> UnitFiles {
+        UnitFiles {
+            files: self.files.fork(),
+            settings: self.settings.clone(),
+        }
+    }
+}
+
+/// The files of a workspace at one moment.
+#[derive(Default)]
+pub(crate) struct UnitFiles {
+    files: FileCache,
+    settings: Arc<Settings>,
+}
+
+impl UnitFiles {
+    /// A unit as it would be after an edit of one file.
+    pub(crate) fn evaluate_with(
+        &self,
+        root: &Path,
+        unit: &Unit,
+        edited: &Arc<ConfigFile>,
+    ) -> Option<Arc<Unit>> {
+        let mut files = self.files.fork();
+        let file = TrackedFile {
+            path: edited.path.clone(),
+            content: Some(edited.clone()),
+        };
+        files.track(&edited.path, Some(file));
+        let shared = SharedContext::new([root, boundary(root)], &self.settings, &files);
+        let paths = unit.read_paths().filter(|it| is_entry_file(file_name(it)));
+        let mut candidates = paths.flat_map(|path| EntryFile::read(&shared, path).units);
+        candidates.find(|it| it.directory == unit.directory)
+    }
+}
+
+/// Units may read files above the workspace, but not outside of its repository.
+fn boundary(root: &Path) -> &Path {
+    find_repository_root(root).unwrap_or(root)
+}

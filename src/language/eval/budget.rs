@@ -1,0 +1,159 @@
+//! Counts the work and the memory of evaluations, and stops them at the [limits](crate::base::limits).
+
+use std::cell::Cell;
+
+use super::functions::RegexCache;
+use super::value::Value;
+use crate::base::limits::Limit;
+
+/// The bytes of text that one step reads.
+pub(super) const BYTES_PER_STEP: usize = 128;
+
+/// The bytes of call stack that must be free at each level. A level needs up to 8 KiB in a debug
+/// build, but it can also parse a block or walk a value.
+const STACK_RESERVE: usize = 512 << 10;
+const STACK_SEGMENT: usize = 8 << 20;
+
+/// The steps and the memory that the evaluations of one stack have used.
+///
+/// A method returns false if a limit is exceeded. The caller must then return an unknown value.
+#[derive(Default)]
+pub struct Budget {
+    depth: Cell<usize>,
+    /// The steps of all expressions whose evaluation has not ended.
+    expression_steps: Cell<usize>,
+    stack_steps: Cell<usize>,
+    produced_bytes: Cell<usize>,
+    kept_values: Cell<usize>,
+    /// The limit that caused the last refusal, until it is reported.
+    exceeded: Cell<Option<Limit>>,
+    /// The compiled patterns. The steps for compiling them are already counted.
+    pub(super) regexes: RegexCache,
+}
+
+/// The size of a value. Values share their parts, so the size can exceed the memory in use.
+#[derive(Clone, Copy, Default)]
+pub(super) struct ValueSize {
+    /// The value itself and everything in it.
+    pub(super) values: usize,
+    /// The bytes of all texts and keys.
+    pub(super) bytes: usize,
+}
+
+impl ValueSize {
+    /// Adds a value. Stops at the first limit that it exceeds.
+    fn add(&mut self, value: &Value, depth: usize) -> Result<(), Limit> {
+        let keys = value.entries().iter().map(|entry| entry.key.len());
+        self.values += 1;
+        self.bytes += value.as_text().map_or_else(|| keys.sum(), str::len);
+        if !Limit::Nesting.allows(depth) {
+            return Err(Limit::Nesting);
+        }
+        if !Limit::ValueSize.allows(self.values) {
+            return Err(Limit::ValueSize);
+        }
+        value.children().try_for_each(|it| self.add(it, depth + 1))
+    }
+}
+
+impl Budget {
+    /// Whether a quantity is within a limit.
+    pub(crate) fn check(&self, limit: Limit, quantity: usize) -> bool {
+        let is_allowed = limit.allows(quantity);
+        if !is_allowed {
+            self.refuse(limit);
+        }
+        is_allowed
+    }
+
+    /// Notes that a limit makes a value unknown. The first limit is the cause of later ones.
+    pub(crate) fn refuse(&self, limit: Limit) {
+        self.exceeded.set(self.exceeded.get().or(Some(limit)));
+    }
+
+    /// The limit that was exceeded since the last call.
+    pub(crate) fn take_exceeded(&self) -> Option<Limit> {
+        self.exceeded.take()
+    }
+
+    fn add(&self, counter: &Cell<usize>, limit: Limit, quantity: usize) -> bool {
+        counter.set(counter.get().saturating_add(quantity));
+        self.check(limit, counter.get())
+    }
+
+    /// Runs `step` one level deeper. `None` if that is too deep.
+    pub(crate) fn descend<T>(&self, step: impl FnOnce() -> T) -> Option<T> {
+        let depth = self.depth.get();
+        if !self.check(Limit::EvaluationDepth, depth + 1) {
+            return None;
+        }
+        self.depth.set(depth + 1);
+        let result = stacker::maybe_grow(STACK_RESERVE, STACK_SEGMENT, step);
+        self.depth.set(depth);
+        Some(result)
+    }
+
+    /// Runs the evaluation of one expression. Afterwards, its steps count only for the stack.
+    pub(super) fn run_expression<T>(&self, evaluate: impl FnOnce() -> T) -> T {
+        let steps = self.expression_steps.get();
+        let result = evaluate();
+        self.expression_steps.set(steps);
+        result
+    }
+
+    /// Takes steps for the current expression.
+    pub(super) fn spend_steps(&self, steps: usize) -> bool {
+        self.check(Limit::ProducedText, self.produced_bytes.get())
+            && self.add(&self.expression_steps, Limit::ExpressionSteps, steps)
+            && self.spend_stack_steps(steps)
+    }
+
+    /// Takes steps for work outside of an expression.
+    pub(crate) fn spend_stack_steps(&self, steps: usize) -> bool {
+        self.add(&self.stack_steps, Limit::StackSteps, steps)
+    }
+
+    /// Takes a step for each element of a value. `None` if that exceeds a limit.
+    pub(super) fn measure(&self, value: &Value) -> Option<ValueSize> {
+        let mut size = ValueSize::default();
+        let result = size.add(value, 0).map_err(|limit| self.refuse(limit));
+        (self.spend_steps(size.values) && result.is_ok()).then_some(size)
+    }
+
+    /// Counts new text.
+    pub(super) fn produce_text(&self, bytes: usize) -> bool {
+        self.check(Limit::TextLength, bytes)
+            && self.add(&self.produced_bytes, Limit::ProducedText, bytes)
+    }
+
+    /// Like [`Self::measure`], outside of an expression. Returns the number of values.
+    pub(super) fn measure_for_stack(&self, value: &Value) -> Option<usize> {
+        let mut size = ValueSize::default();
+        let result = size.add(value, 0).map_err(|limit| self.refuse(limit));
+        (self.spend_stack_steps(size.values) && result.is_ok()).then_some(size.values)
+    }
+
+    /// Counts a value that stays in memory.
+    pub(crate) fn keep(&self, value: &Value) -> bool {
+        let Some(values) = self.measure_for_stack(value) else {
+            return false;
+        };
+        let kept = self.kept_values.get() + values;
+        let is_kept = self.check(Limit::KeptValues, kept);
+        if is_kept {
+            self.kept_values.set(kept);
+        }
+        is_kept
+    }
+
+    /// The highest use of any per-stack limit, as a fraction. 1 means that the limit is used up.
+    pub(crate) fn used_share(&self) -> f64 {
+        let counters = [
+            (&self.stack_steps, Limit::StackSteps),
+            (&self.produced_bytes, Limit::ProducedText),
+            (&self.kept_values, Limit::KeptValues),
+        ];
+        let shares = counters.map(|(used, limit)| used.get() as f64 / limit.maximum() as f64);
+        shares.into_iter().fold(0.0, f64::max)
+    }
+}

@@ -1,0 +1,196 @@
+//! Function calls.
+//!
+//! See <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go#L295> and
+//! <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/function/function.go#L211>.
+
+use std::sync::Arc;
+
+use super::convert::{EvalError, EvalResult, convert};
+use super::evaluate::{Evaluator, Frame};
+use super::functions::{self, Function};
+use super::types::Type;
+use super::value::{Marks, Value, ValueData};
+use crate::base::text::Span;
+use crate::language::syntax::{Call, Expression, ExpressionKind};
+
+impl Evaluator<'_> {
+    pub(super) fn eval_call(&self, call: &Call, span: Span, frame: Frame<'_>) -> EvalResult {
+        let name = &*call.name.text;
+        let name = name.strip_prefix("core::").unwrap_or(name);
+        match name {
+            "try" | "can" if call.expands_last => return Ok(self.unsupported()),
+            "try" => return self.eval_try(&call.arguments, frame),
+            "can" => return self.eval_can(&call.arguments, frame),
+            // templates cannot render other templates
+            "templatefile" if self.in_template => return Err(EvalError),
+            "templatestring" if !self.accepts_template(call) => return Ok(self.unsupported()),
+            _ => {}
+        }
+        if self.scope.has_function(name) {
+            let value = match self.eval_arguments(call, frame)? {
+                Some(arguments) => self.scope.call(name, &arguments)?,
+                None => self.unsupported(),
+            };
+            return Ok(match self.budget.measure(&value) {
+                Some(_) => self.fill_origins(value, span),
+                None => self.unsupported(),
+            });
+        }
+        let Some(function) = functions::find(name) else {
+            return Ok(self.unsupported());
+        };
+        let (function, call) = match file_argument(call) {
+            Some(file) if name == "yamldecode" => (&functions::yaml::DECODE_FILE, file),
+            _ => (function, call),
+        };
+        let Some(arguments) = self.eval_arguments(call, frame)? else {
+            return Ok(self.unsupported());
+        };
+        let value = self.apply_function(function, arguments)?;
+        Ok(self.fill_origins(value, span))
+    }
+
+    /// Whether `templatestring` certainly accepts its template. Terraform needs a reference.
+    fn accepts_template(&self, call: &Call) -> bool {
+        let template = call.arguments.first().map(|it| &it.kind);
+        let is_reference = matches!(template, Some(ExpressionKind::Attribute(..)));
+        !self.in_template && (is_reference || self.scope.is_opentofu())
+    }
+
+    /// Evaluates the arguments, `None` if their number is not known.
+    fn eval_arguments(
+        &self,
+        call: &Call,
+        frame: Frame<'_>,
+    ) -> Result<Option<Vec<Value>>, EvalError> {
+        let (mut arguments, rest) = match (&*call.name.text, &call.arguments[..]) {
+            ("lookup", [map, key, rest @ ..]) if !call.expands_last => {
+                (self.eval_map_and_key(map, key, frame)?.into(), rest)
+            }
+            (_, all) => (Vec::with_capacity(all.len()), all),
+        };
+        for argument in rest {
+            arguments.push(self.eval(argument, frame)?);
+        }
+        if call.expands_last
+            && let Some(last) = arguments.pop()
+        {
+            match &last.data {
+                ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => {
+                    let elements = last.elements().iter().cloned();
+                    if !self.spend_steps(elements.len()) {
+                        return Ok(None);
+                    }
+                    arguments.extend(elements.map(|it| it.with_marks(last.marks)));
+                }
+                ValueData::Unknown(ty) if ty.may_be_sequence() => return Ok(None),
+                _ => return Err(EvalError),
+            }
+        }
+        Ok(Some(arguments))
+    }
+
+    fn apply_function(&self, function: &Function, mut arguments: Vec<Value>) -> EvalResult {
+        let required = function.parameters.len();
+        if arguments.len() < required || arguments.len() > required && function.rest.is_none() {
+            return Err(EvalError);
+        }
+        if !arguments
+            .iter()
+            .all(|argument| self.spend_steps_for(argument).is_some())
+        {
+            return Ok(self.unsupported());
+        }
+        let parameters = function.parameters.iter();
+        let parameters = parameters.chain(function.rest.iter().cycle());
+        let mut is_unknown = false;
+        let mut marks = Marks::default();
+        for (argument, parameter) in arguments.iter_mut().zip(parameters) {
+            let is_known = if parameter.allows(functions::UNKNOWN_CONTENT) {
+                argument.is_known()
+            } else {
+                argument.is_wholly_known()
+            };
+            if !is_known {
+                self.note_possible_error();
+            }
+            *argument = convert(argument, &parameter.ty.to_type())?;
+            if argument.is_null() && !parameter.allows(functions::NULL) {
+                return Err(EvalError);
+            }
+            if !parameter.allows(functions::SENSITIVE) {
+                let (stripped, stripped_marks) = argument.split_marks();
+                *argument = stripped;
+                marks |= stripped_marks;
+            }
+            is_unknown |= !argument.is_known() && !parameter.allows(functions::UNKNOWN);
+        }
+        let mut value = if is_unknown {
+            Value::unknown()
+        } else {
+            (function.apply)(self, &arguments)?
+        };
+        if !self.budget.produce_text(count_new_bytes(&value)) {
+            value = self.unsupported();
+        }
+        if value.data == ValueData::Unknown(Type::Unknown) {
+            value.data = ValueData::Unknown(function.returns.to_result_type());
+        }
+        Ok(value.with_marks(marks))
+    }
+
+    /// Returns the first expression without an error.
+    ///
+    /// See <https://github.com/hashicorp/hcl/blob/v2.23.0/ext/tryfunc/tryfunc.go>.
+    fn eval_try(&self, expressions: &[Expression], frame: Frame<'_>) -> EvalResult {
+        for expression in expressions {
+            let (result, possible_errors) =
+                self.count_possible_errors(|| self.eval(expression, frame));
+            if possible_errors > 0 {
+                return Ok(self.unsupported());
+            }
+            if result.is_ok() {
+                return result;
+            }
+        }
+        Err(EvalError)
+    }
+
+    fn eval_can(&self, expressions: &[Expression], frame: Frame<'_>) -> EvalResult {
+        let [expression] = expressions else {
+            return Err(EvalError);
+        };
+        let (result, possible_errors) = self.count_possible_errors(|| self.eval(expression, frame));
+        Ok(if possible_errors > 0 {
+            Value::unknown_of(Type::Bool)
+        } else {
+            Value::bool(result.is_ok())
+        })
+    }
+}
+
+/// Counts the bytes of text in a result, except for texts that it shares with the arguments.
+fn count_new_bytes(value: &Value) -> usize {
+    let if_new = |text: &Arc<str>| match Arc::strong_count(text) {
+        1 => text.len(),
+        _ => 0,
+    };
+    if let ValueData::Text(text) = &value.data {
+        return if_new(text);
+    }
+    let keys = value.entries().iter().map(|entry| if_new(&entry.key));
+    keys.chain(value.children().map(count_new_bytes)).sum()
+}
+
+/// The only argument of a call, if it is a call of `file`.
+fn file_argument(call: &Call) -> Option<&Call> {
+    let [argument] = &call.arguments[..] else {
+        return None;
+    };
+    match &argument.kind {
+        ExpressionKind::Call(inner) if *inner.name.text == *"file" && !call.expands_last => {
+            Some(inner)
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,197 @@
+//! `predicate ? then : otherwise`
+//!
+//! HCL evaluates both branches and converts the result to their common type. It ignores errors in
+//! the branch that is not taken, but not its type.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::convert::{EvalError, EvalResult, convert, to_bool, with_unknown_type};
+use super::evaluate::{Evaluator, Frame};
+use super::types::Type;
+use super::unify::unify;
+use super::value::{KeyLookup, Marks, PartialObject, Value, ValueData};
+use crate::language::syntax::{
+    BinaryOperator, EntryExpression, Expression, ExpressionKind, TemplatePart, UnaryOperator,
+};
+
+/// A branch of a conditional.
+struct Branch {
+    result: EvalResult,
+    possible_errors: u32,
+    /// The type that the branch has in Terraform, `None` if [`Evaluator::error_type`] does not
+    /// know it.
+    ty: Option<Type>,
+}
+
+impl Branch {
+    fn is_untyped_null(&self) -> bool {
+        let value = self.result.as_ref().ok();
+        value.is_some_and(|value| {
+            matches!(value.data, ValueData::Null(Type::Any)) && !value.is_sensitive()
+        })
+    }
+
+    /// A branch makes the result sensitive even if it is not taken.
+    fn sensitive_mark(&self) -> Marks {
+        let value = self.result.as_ref();
+        value.map_or(Marks::default(), |value| value.marks.only_sensitive())
+    }
+}
+
+impl Evaluator<'_> {
+    pub(super) fn eval_conditional(&self, parts: &[Expression; 3], frame: Frame<'_>) -> EvalResult {
+        let [predicate, then, otherwise] = parts;
+        let predicate = self.eval(predicate, frame)?;
+        let taken = to_bool(&predicate)?;
+        let then = self.eval_branch(then, taken == Some(true), frame);
+        let otherwise = self.eval_branch(otherwise, taken == Some(false), frame);
+        let (Some(then_type), Some(otherwise_type)) = (&then.ty, &otherwise.ty) else {
+            return Ok(self.unsupported());
+        };
+        let ty = match (then_type, otherwise_type) {
+            (_, ty) if then.is_untyped_null() => ty.clone(),
+            (ty, _) if otherwise.is_untyped_null() => ty.clone(),
+            // Terraform does not convert the result if it does not know one of the types
+            (Type::Any, _) | (_, Type::Any) => Type::Any,
+            (then, otherwise) => {
+                if then.contains_unknown() || otherwise.contains_unknown() {
+                    self.note_possible_error();
+                }
+                unify(&[then.clone(), otherwise.clone()]).ok_or(EvalError)?
+            }
+        };
+        let marks = predicate.marks | then.sensitive_mark() | otherwise.sensitive_mark();
+        let (taken, other) = match taken {
+            Some(true) => (then, otherwise),
+            Some(false) => (otherwise, then),
+            None => {
+                self.note_possible_error();
+                let value = match (&then.result, &otherwise.result) {
+                    (Ok(then), Ok(otherwise)) => common_value(then, otherwise, ty),
+                    _ => Value::unknown_of(ty),
+                };
+                return Ok(value.with_marks(marks));
+            }
+        };
+        self.discard_possible_errors(other.possible_errors);
+        let value = taken.result?;
+        if ty.contains_unknown() && !value.is_null() || !value.is_wholly_known() && value.ty() != ty
+        {
+            self.note_possible_error();
+        }
+        Ok(convert(&value, &ty)?.with_marks(marks))
+    }
+
+    fn eval_branch(&self, expression: &Expression, is_taken: bool, frame: Frame<'_>) -> Branch {
+        let (result, possible_errors) = self.count_possible_errors(|| self.eval(expression, frame));
+        let ty = match &result {
+            // if it is an error in Terraform, it can have another type there
+            _ if possible_errors > 0 && !is_taken => Some(Type::Unknown),
+            Ok(value) => Some(value.ty()),
+            Err(_) => {
+                let (ty, ignored) =
+                    self.count_possible_errors(|| self.error_type(expression, frame));
+                self.discard_possible_errors(ignored);
+                ty
+            }
+        };
+        Branch {
+            result,
+            possible_errors,
+            ty,
+        }
+    }
+
+    /// The type that HCL gives to an expression with an error, [`Type::Any`] if HCL does not know
+    /// it. `None` for rare expressions, whose type is not computed here.
+    fn error_type(&self, expression: &Expression, frame: Frame<'_>) -> Option<Type> {
+        let child_type = |child: &Expression| match self.eval(child, frame) {
+            Ok(value) => Some(value.ty()),
+            Err(_) => self.error_type(child, frame),
+        };
+        match &expression.kind {
+            ExpressionKind::Attribute(..) | ExpressionKind::Index(..) | ExpressionKind::Call(_) => {
+                Some(Type::Any)
+            }
+            ExpressionKind::Parenthesis(inner) => self.error_type(inner, frame),
+            ExpressionKind::Template(template) => match &template.parts[..] {
+                [TemplatePart::Interpolation(inner)] => self.error_type(inner, frame),
+                _ => Some(Type::Text),
+            },
+            ExpressionKind::Unary(UnaryOperator::Minus, _) => Some(Type::Number),
+            ExpressionKind::Unary(UnaryOperator::Not, _) => Some(Type::Bool),
+            ExpressionKind::Binary(operator, ..) => Some(match operator {
+                BinaryOperator::Add
+                | BinaryOperator::Subtract
+                | BinaryOperator::Multiply
+                | BinaryOperator::Divide
+                | BinaryOperator::Modulo => Type::Number,
+                _ => Type::Bool,
+            }),
+            ExpressionKind::Tuple(elements) => {
+                let types: Option<_> = elements.iter().map(child_type).collect();
+                types.map(Type::Tuple)
+            }
+            ExpressionKind::Object(entries) => {
+                let attribute = |entry: &EntryExpression| {
+                    let name: Arc<str> = entry.key.literal()?.0.into();
+                    Some((name, child_type(&entry.value)?))
+                };
+                let mut types: Vec<_> = entries.iter().map(attribute).collect::<Option<_>>()?;
+                types.sort_by(|(a, _), (b, _)| a.cmp(b));
+                Some(Type::Object(types.into()))
+            }
+            ExpressionKind::For(node) => match self.eval(&node.collection, frame) {
+                Ok(collection) => self.iterate(&collection).is_err().then_some(Type::Any),
+                Err(_) => self
+                    .error_type(&node.collection, frame)
+                    .filter(|ty| *ty == Type::Any),
+            },
+            _ => None,
+        }
+    }
+}
+
+/// The common part of two values: the result of a conditional whose predicate is not known.
+fn common_value(a: &Value, b: &Value, ty: Type) -> Value {
+    let is_object = |value: &Value| {
+        matches!(
+            value.data,
+            ValueData::Object(_) | ValueData::Map(..) | ValueData::Partial(_)
+        )
+    };
+    match (&a.data, &b.data) {
+        (ValueData::Text(left), ValueData::Text(right)) if left == right => return a.clone(),
+        _ if is_object(a) && is_object(b) => {}
+        _ => return Value::unknown_of(ty),
+    }
+    let mut possible_keys: BTreeSet<Arc<str>> = BTreeSet::new();
+    let mut may_have_more = false;
+    for value in [a, b] {
+        possible_keys.extend(value.entries().iter().map(|entry| entry.key.clone()));
+        if let ValueData::Partial(partial) = &value.data {
+            possible_keys.extend(partial.possible_keys.iter().cloned());
+            may_have_more |= partial.may_have_more;
+        }
+    }
+    let mut entries = Vec::new();
+    for entry in a.entries() {
+        if let KeyLookup::Entry(other) = b.get(&entry.key) {
+            let (left, right) = (
+                with_unknown_type(&entry.value),
+                with_unknown_type(&other.value),
+            );
+            let marks = left.marks | right.marks;
+            let value = common_value(&left, &right, Type::Unknown).with_marks(marks);
+            entries.push(entry.with_value(value));
+            possible_keys.remove(&entry.key);
+        }
+    }
+    ValueData::Partial(Arc::new(PartialObject {
+        entries: entries.into(),
+        possible_keys: possible_keys.into_iter().collect(),
+        may_have_more,
+    }))
+    .into()
+}

@@ -1,0 +1,223 @@
+//! Type constraints of variables: conversion and default values.
+//!
+//! See <https://developer.hashicorp.com/terraform/language/expressions/type-constraints>.
+
+use std::cell::Cell;
+use std::path::Path;
+use std::sync::Arc;
+
+use super::budget::Budget;
+use super::convert::convert;
+use super::evaluate::evaluate;
+use super::types::Type;
+use super::value::{KeyLookup, Value, ValueData, ValueEntry};
+use crate::base::limits::Limit;
+use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
+
+/// The `type` of a variable.
+#[derive(Clone, Debug)]
+pub enum TypeConstraint {
+    /// A primitive type, `any`, or an unknown type.
+    Plain(Type),
+    /// `list(…)`
+    List(Box<TypeConstraint>),
+    /// `set(…)`
+    Set(Box<TypeConstraint>),
+    /// `map(…)`
+    Map(Box<TypeConstraint>),
+    /// `tuple([…])`
+    Tuple(Vec<TypeConstraint>),
+    /// `object({…})`, sorted by name.
+    Object(Vec<AttributeConstraint>),
+}
+
+/// An attribute of `object({…})`.
+#[derive(Clone, Debug)]
+pub struct AttributeConstraint {
+    name: Arc<str>,
+    constraint: TypeConstraint,
+    /// The default value, if the attribute is optional.
+    default: Option<Value>,
+}
+
+/// Reads a type constraint. An invalid one makes every value unknown.
+pub fn parse_type_constraint(expression: &Expression, file: &Arc<Path>) -> TypeConstraint {
+    parse(expression, file).unwrap_or(TypeConstraint::Plain(Type::Unknown))
+}
+
+impl TypeConstraint {
+    /// The constraint `any`.
+    pub fn any() -> Self {
+        TypeConstraint::Plain(Type::Any)
+    }
+
+    /// The type of the converted values.
+    pub fn ty(&self) -> Type {
+        match self.target() {
+            Type::Any => Type::Unknown,
+            ty => ty,
+        }
+    }
+
+    /// Converts a value and adds defaults. The result is unknown if Terraform rejects the value.
+    pub fn apply(&self, value: &Value, budget: &Budget) -> Value {
+        let target = self.target();
+        if target == Type::Unknown {
+            return Value::unknown();
+        }
+        let attributes = Cell::new(0);
+        let filled = self.add_defaults(value, &attributes);
+        let fits = budget.check(Limit::ValueSize, attributes.get())
+            && budget.measure_for_stack(&filled).is_some();
+        let converted = fits.then(|| convert(&filled, &target).ok()).flatten();
+        converted.unwrap_or_else(|| Value::unknown_of(self.ty()))
+    }
+
+    /// The type that values are converted to.
+    fn target(&self) -> Type {
+        match self {
+            TypeConstraint::Plain(ty) => ty.clone(),
+            TypeConstraint::List(element) => Type::list(element.target()),
+            TypeConstraint::Set(element) => Type::set(element.target()),
+            TypeConstraint::Map(element) => Type::map(element.target()),
+            TypeConstraint::Tuple(elements) => {
+                Type::Tuple(elements.iter().map(Self::target).collect())
+            }
+            TypeConstraint::Object(attributes) => {
+                let types = attributes.iter();
+                Type::Object(
+                    types
+                        .map(|attribute| (attribute.name.clone(), attribute.constraint.target()))
+                        .collect(),
+                )
+            }
+        }
+    }
+
+    /// Adds missing attributes to objects and removes those that are not declared. Counts the
+    /// attributes of all objects, and stops at the limit.
+    fn add_defaults(&self, value: &Value, count: &Cell<usize>) -> Value {
+        if let TypeConstraint::Object(attributes) = self {
+            count.set(count.get() + attributes.len());
+            if !Limit::ValueSize.allows(count.get()) {
+                return Value::unknown();
+            }
+        }
+        let data = match (self, &value.data) {
+            (
+                TypeConstraint::List(element) | TypeConstraint::Set(element),
+                ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..),
+            ) => {
+                let elements = value.elements().iter();
+                ValueData::Tuple(elements.map(|it| element.add_defaults(it, count)).collect())
+            }
+            (TypeConstraint::Tuple(constraints), ValueData::Tuple(elements))
+                if constraints.len() == elements.len() =>
+            {
+                let pairs = constraints.iter().zip(&**elements);
+                ValueData::Tuple(
+                    pairs
+                        .map(|(it, element)| it.add_defaults(element, count))
+                        .collect(),
+                )
+            }
+            (TypeConstraint::Map(element), ValueData::Object(_) | ValueData::Map(..)) => {
+                let entries = value.entries().iter();
+                let entries = entries
+                    .map(|entry| entry.with_value(element.add_defaults(&entry.value, count)));
+                ValueData::Object(entries.collect())
+            }
+            (TypeConstraint::Object(attributes), ValueData::Object(_) | ValueData::Map(..)) => {
+                let entries = attributes.iter().filter_map(|it| it.entry(value, count));
+                Value::object(entries.collect()).data
+            }
+            _ => return value.clone(),
+        };
+        value.with_data(data)
+    }
+}
+
+impl AttributeConstraint {
+    /// The entry of `object` for this attribute. `None` if a required attribute is missing, which
+    /// the conversion then rejects.
+    fn entry(&self, object: &Value, count: &Cell<usize>) -> Option<ValueEntry> {
+        match (object.get(&self.name), &self.default) {
+            (KeyLookup::Entry(entry), None) => {
+                Some(entry.with_value(self.constraint.add_defaults(&entry.value, count)))
+            }
+            (KeyLookup::Entry(entry), Some(_)) if !entry.value.is_null() => {
+                Some(entry.with_value(self.constraint.add_defaults(&entry.value, count)))
+            }
+            (_, default) => Some(ValueEntry::new(&self.name, default.clone()?)),
+        }
+    }
+}
+
+fn parse(expression: &Expression, file: &Arc<Path>) -> Option<TypeConstraint> {
+    let call = match &expression.kind {
+        ExpressionKind::Variable(name) => return parse_name(name),
+        ExpressionKind::Call(call) => call,
+        ExpressionKind::Parenthesis(inner) => return parse(inner, file),
+        // Terraform 0.11 has quotes around the type
+        _ => return parse_name(expression.literal()?.0),
+    };
+    let [argument] = &call.arguments[..] else {
+        return None;
+    };
+    let element = || parse(argument, file).map(Box::new);
+    Some(match (&*call.name.text, &argument.kind) {
+        ("list", _) => TypeConstraint::List(element()?),
+        ("set", _) => TypeConstraint::Set(element()?),
+        ("map", _) => TypeConstraint::Map(element()?),
+        ("tuple", ExpressionKind::Tuple(elements)) => {
+            let elements = elements.iter().map(|element| parse(element, file));
+            TypeConstraint::Tuple(elements.collect::<Option<_>>()?)
+        }
+        ("object", ExpressionKind::Object(entries)) => {
+            let attributes = entries.iter().map(|entry| parse_attribute(entry, file));
+            let mut attributes: Vec<_> = attributes.collect::<Option<_>>()?;
+            attributes.sort_by(|a, b| a.name.cmp(&b.name));
+            TypeConstraint::Object(attributes)
+        }
+        _ => return None,
+    })
+}
+
+fn parse_name(name: &str) -> Option<TypeConstraint> {
+    Some(match name {
+        "string" => TypeConstraint::Plain(Type::Text),
+        "number" => TypeConstraint::Plain(Type::Number),
+        "bool" => TypeConstraint::Plain(Type::Bool),
+        "any" => TypeConstraint::any(),
+        "list" => TypeConstraint::List(Box::new(TypeConstraint::any())),
+        "map" => TypeConstraint::Map(Box::new(TypeConstraint::any())),
+        _ => return None,
+    })
+}
+
+/// Reads `name = type`, `name = optional(type)` or `name = optional(type, default)`.
+fn parse_attribute(entry: &EntryExpression, file: &Arc<Path>) -> Option<AttributeConstraint> {
+    let (name, _) = entry.key.literal()?;
+    let optional = match &entry.value.kind {
+        ExpressionKind::Call(call) if *call.name.text == *"optional" => Some(&call.arguments[..]),
+        _ => None,
+    };
+    let (ty, default) = match optional {
+        None => (&entry.value, None),
+        Some([ty]) => (ty, None),
+        Some([ty, default]) => (ty, Some(default)),
+        Some(_) => return None,
+    };
+    let constraint = parse(ty, file)?;
+    let default = match default {
+        Some(default) => {
+            Some(constraint.add_defaults(&evaluate(default, &(), file), &Cell::new(0)))
+        }
+        None => optional.map(|_| Value::null(constraint.target())),
+    };
+    Some(AttributeConstraint {
+        name: name.into(),
+        constraint,
+        default,
+    })
+}

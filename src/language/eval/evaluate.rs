@@ -1,0 +1,333 @@
+//! Evaluates expressions.
+//!
+//! Follows HCL's evaluation in Terraform 1.11 step by step:
+//! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go>. Results beyond the
+//! [`Budget`] are unknown.
+
+use std::cell::Cell;
+use std::path::Path;
+use std::sync::Arc;
+
+use super::budget::{BYTES_PER_STEP, Budget, ValueSize};
+use super::convert::{EvalError, EvalResult, convert};
+use super::number::Number;
+use super::scope::Scope;
+use super::types::Type;
+use super::value::{Location, Marks, Value, ValueData, ValueEntry, ValueOrigin};
+use crate::base::limits::Limit;
+use crate::base::text::Span;
+use crate::language::syntax::{self, Expression, ExpressionKind, KeyExpression, Name};
+
+/// Evaluates an expression of `file`. The result is unknown if Terraform reports an error for it.
+pub fn evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) -> Value {
+    let own_budget;
+    let budget = match scope.budget() {
+        Some(shared) => shared,
+        None => {
+            own_budget = Budget::default();
+            &own_budget
+        }
+    };
+    let evaluator = Evaluator {
+        scope,
+        file,
+        budget,
+        in_template: false,
+        possible_errors: Cell::new(0),
+    };
+    let result = budget.run_expression(|| evaluator.eval(expression, Frame::default()));
+    result.unwrap_or_else(|_| Value::unknown())
+}
+
+/// Evaluates an expression without a scope: every reference is unknown.
+pub fn constant(expression: &Expression, file: &Arc<Path>) -> Value {
+    evaluate(expression, &(), file)
+}
+
+/// One evaluation.
+pub(super) struct Evaluator<'a> {
+    pub(super) scope: &'a dyn Scope,
+    file: &'a Arc<Path>,
+    pub(super) budget: &'a Budget,
+    /// Whether it evaluates a template file.
+    pub(super) in_template: bool,
+    /// The number of sub-expressions that may be an error in Terraform. If it is zero, an error is
+    /// certain, and so is a value.
+    possible_errors: Cell<u32>,
+}
+
+/// The names that an expression can use besides those of the scope.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Frame<'a> {
+    pub(super) variables: Option<&'a ForVariables<'a>>,
+    /// The value of [`ExpressionKind::Element`].
+    pub(super) element: Option<&'a Value>,
+}
+
+/// The variables of a `for`.
+pub(super) struct ForVariables<'a> {
+    key: Option<(&'a str, Value)>,
+    value: (&'a str, Value),
+    outer: Option<&'a ForVariables<'a>>,
+}
+
+impl<'a> ForVariables<'a> {
+    pub(super) fn new(
+        (key_name, value_name): (&'a Option<Name>, &'a Name),
+        (key, value): (Value, Value),
+        outer: Frame<'a>,
+    ) -> Self {
+        Self {
+            key: key_name.as_ref().map(|name| (&*name.text, key)),
+            value: (&*value_name.text, value),
+            outer: outer.variables,
+        }
+    }
+}
+
+impl<'a> Frame<'a> {
+    pub(super) fn with_variables(self, variables: &'a ForVariables<'a>) -> Self {
+        Self {
+            variables: Some(variables),
+            ..self
+        }
+    }
+
+    pub(super) fn find(&self, name: &str) -> Option<&Value> {
+        let mut scopes = std::iter::successors(self.variables, |it| it.outer);
+        // if both variables have one name, the value hides the key
+        scopes.find_map(|variables| {
+            let mut both = [Some(&variables.value), variables.key.as_ref()]
+                .into_iter()
+                .flatten();
+            both.find_map(|(variable, value)| (*variable == name).then_some(value))
+        })
+    }
+}
+
+impl Evaluator<'_> {
+    /// Evaluates a template file in its own scope.
+    pub(super) fn eval_template_file(
+        &self,
+        template: &Expression,
+        scope: &dyn Scope,
+        file: &Arc<Path>,
+    ) -> EvalResult {
+        let inner = Evaluator {
+            scope,
+            file,
+            budget: self.budget,
+            in_template: true,
+            possible_errors: self.possible_errors.clone(),
+        };
+        let result = inner.eval(template, Frame::default());
+        self.possible_errors.set(inner.possible_errors.get());
+        result
+    }
+
+    /// Takes steps. Returns false if there are not enough left.
+    pub(super) fn spend_steps(&self, steps: usize) -> bool {
+        self.budget.spend_steps(steps)
+    }
+
+    /// Takes the steps for reading a value with its texts. `None` if that exceeds a limit.
+    pub(super) fn spend_steps_for(&self, value: &Value) -> Option<ValueSize> {
+        self.budget.measure(value).filter(|size| {
+            self.budget.check(Limit::TextLength, size.bytes)
+                && self.spend_steps(size.bytes / BYTES_PER_STEP)
+        })
+    }
+
+    /// Takes the steps for a collection that a function is about to build.
+    pub(super) fn reserve_values(&self, count: usize) -> bool {
+        self.budget.check(Limit::ValueSize, count) && self.spend_steps(count)
+    }
+
+    /// Whether a function may build a text of this length.
+    pub(super) fn allows_text(&self, length: usize) -> bool {
+        self.budget.check(Limit::TextLength, length)
+    }
+
+    /// Notes that the current expression may be an error in Terraform.
+    pub(super) fn note_possible_error(&self) {
+        self.possible_errors.set(self.possible_errors.get() + 1);
+    }
+
+    /// Takes back possible errors that do not matter.
+    pub(super) fn discard_possible_errors(&self, count: u32) {
+        self.possible_errors.set(self.possible_errors.get() - count);
+    }
+
+    /// Runs a step and counts the possible errors in it.
+    pub(super) fn count_possible_errors<T>(&self, step: impl FnOnce() -> T) -> (T, u32) {
+        let before = self.possible_errors.get();
+        let result = step();
+        (result, self.possible_errors.get() - before)
+    }
+
+    pub(super) fn location(&self, span: Span) -> Location {
+        Location::new(self.file, span)
+    }
+
+    /// Sets the origin of everything in `value` that has none: the expression at `span`.
+    pub(super) fn fill_origins(&self, value: Value, span: Span) -> Value {
+        if !lacks_origin(&value) {
+            return value;
+        }
+        value.map_all(&mut |value| {
+            if value.origin.is_some() {
+                return value;
+            }
+            value.with_origin(ValueOrigin::computed(self.location(span)))
+        })
+    }
+
+    /// The result of an expression that is not supported.
+    pub(super) fn unsupported(&self) -> Value {
+        self.note_possible_error();
+        Value::unknown()
+    }
+
+    pub(super) fn eval(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
+        let result = if self.spend_steps(1) {
+            self.budget.descend(|| self.dispatch(expression, frame))
+        } else {
+            None
+        };
+        // The scope cannot use the spans of a template file, so the limit is reported at the call.
+        if !self.in_template
+            && let Some(limit) = self.budget.take_exceeded()
+        {
+            self.note_possible_error();
+            self.scope.report_limit(limit, expression.span);
+        }
+        result.unwrap_or_else(|| Ok(self.unsupported()))
+    }
+
+    /// Each arm is a single call, so that a level needs little stack.
+    fn dispatch(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
+        let span = expression.span;
+        match &expression.kind {
+            ExpressionKind::Null => Ok(self.literal(Value::null(Type::Any), span)),
+            ExpressionKind::Bool(value) => Ok(self.literal(Value::bool(*value), span)),
+            ExpressionKind::Number(text) => Ok(self.eval_number(text, span)),
+            ExpressionKind::Template(_) => match expression.literal() {
+                Some((text, inner)) => Ok(self.literal(Value::text(text), inner)),
+                None => self.eval_template(expression, frame),
+            },
+            ExpressionKind::Tuple(elements) => self.eval_tuple(elements, frame),
+            ExpressionKind::Object(entries) => self.eval_object(entries, frame),
+            ExpressionKind::Variable(_) | ExpressionKind::Attribute(..) => {
+                self.eval_traversal(expression, frame)
+            }
+            ExpressionKind::Index(source, key) => {
+                self.finish_operation(self.eval_index(source, key, frame), None)
+            }
+            ExpressionKind::Splat(splat) => {
+                self.finish_operation(self.eval_splat(splat, frame), None)
+            }
+            ExpressionKind::Element => Ok(frame
+                .element
+                .map_or_else(|| self.unsupported(), Value::clone)),
+            ExpressionKind::Call(call) => {
+                self.finish_operation(self.eval_call(call, span, frame), None)
+            }
+            ExpressionKind::Unary(operator, operand) => {
+                self.finish_operation(self.eval_unary(*operator, operand, frame), Some(span))
+            }
+            ExpressionKind::Binary(..) => {
+                self.finish_operation(self.eval_binary(expression, frame), Some(span))
+            }
+            ExpressionKind::Conditional(parts) => self.eval_conditional(parts, frame),
+            ExpressionKind::For(node) => self.finish_operation(self.eval_for(node, frame), None),
+            ExpressionKind::Parenthesis(inner) => self.eval(inner, frame),
+            ExpressionKind::Unreadable => Ok(self.unsupported()),
+        }
+    }
+
+    fn literal(&self, value: Value, span: Span) -> Value {
+        value.with_origin(ValueOrigin::literal(self.location(span)))
+    }
+
+    fn eval_number(&self, text: &str, span: Span) -> Value {
+        let value = match Number::parse(text) {
+            Ok(Some(number)) => number.into(),
+            _ => Value::unknown_of(Type::Number),
+        };
+        self.literal(value, span)
+    }
+
+    /// Notes a possible error if the result of an operation is not known. Sets the origin to `span`
+    /// if there is one.
+    fn finish_operation(&self, result: EvalResult, span: Option<Span>) -> EvalResult {
+        let value = result?;
+        if !value.is_known() {
+            self.note_possible_error();
+        }
+        Ok(match span {
+            Some(span) => self.fill_origins(value, span),
+            None => value,
+        })
+    }
+
+    fn eval_tuple(&self, elements: &[Expression], frame: Frame<'_>) -> EvalResult {
+        let elements = elements.iter().map(|element| self.eval(element, frame));
+        Ok(Value::tuple(elements.collect::<Result<Vec<_>, _>>()?))
+    }
+
+    fn eval_object(&self, entries: &[syntax::EntryExpression], frame: Frame<'_>) -> EvalResult {
+        let mut found = Vec::with_capacity(entries.len());
+        let mut may_have_more = false;
+        let mut marks = Marks::default();
+        for entry in entries {
+            let (key, span) = match &entry.key {
+                KeyExpression::Name(name) => (Value::text(&name.text), name.span),
+                KeyExpression::Expression(key) => (self.eval_object_key(key, frame)?, key.span),
+            };
+            marks |= key.marks;
+            let value = self.eval(&entry.value, frame)?;
+            if let ValueData::Text(key) = key.data {
+                let key_location = Some(self.location(span));
+                found.push(ValueEntry {
+                    key,
+                    key_location,
+                    value,
+                });
+            } else {
+                // an unknown key can replace every entry before it
+                self.note_possible_error();
+                found.clear();
+                may_have_more = true;
+            }
+        }
+        let value = if may_have_more {
+            Value::partial(found, true)
+        } else {
+            Value::object(found)
+        };
+        Ok(value.with_marks(marks))
+    }
+
+    fn eval_object_key(&self, key: &Expression, frame: Frame<'_>) -> EvalResult {
+        let value = match &key.kind {
+            ExpressionKind::Variable(name) => Value::text(name),
+            ExpressionKind::Null => Value::text("null"),
+            // Terraform requires parentheses around a reference
+            ExpressionKind::Attribute(..) => return Err(EvalError),
+            _ => self.eval(key, frame)?,
+        };
+        if value.is_null() {
+            return Err(EvalError);
+        }
+        convert(&value, &Type::Text)
+    }
+}
+
+/// Whether a value without elements in it, or the value itself, has no origin.
+fn lacks_origin(value: &Value) -> bool {
+    let mut children = value.children().peekable();
+    if children.peek().is_none() {
+        return value.origin.is_none();
+    }
+    children.any(lacks_origin)
+}

@@ -1,0 +1,138 @@
+//! Functions that choose or find an element.
+
+use super::*;
+use crate::language::eval::convert::convert;
+use crate::language::eval::set::equal;
+use crate::language::eval::unify::unify;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    fixed("alltrue", &[BOOLS], ConstType::Bool, |_, args| {
+        let is_false =
+            |value: &Value| matches!(value.data, ValueData::Bool(false) | ValueData::Null(_));
+        let has_false = has_element(&args[0], is_false);
+        Ok(has_false.map_or_else(Value::unknown, |has_false| Value::bool(!has_false)))
+    }),
+    fixed("anytrue", &[BOOLS], ConstType::Bool, |_, args| {
+        let has_true = has_element(&args[0], |value| value.data == ValueData::Bool(true));
+        Ok(has_true.map_or_else(Value::unknown, Value::bool))
+    }),
+    variadic(
+        "coalesce",
+        &[],
+        ANY.allow(UNKNOWN | NULL),
+        ConstType::Any,
+        coalesce,
+    ),
+    variadic(
+        "coalescelist",
+        &[],
+        ANY.allow(UNKNOWN | NULL),
+        ConstType::Any,
+        coalescelist,
+    ),
+    fixed(
+        "contains",
+        &[ANY.allow(UNKNOWN_CONTENT), ANY],
+        ConstType::Bool,
+        contains,
+    ),
+    fixed(
+        "element",
+        &[ANY.allow(SENSITIVE | UNKNOWN_CONTENT), NUMBER],
+        ConstType::Any,
+        element,
+    ),
+    fixed("index", &[ANY, ANY], ConstType::Number, index),
+    fixed("one", &[ANY.allow(UNKNOWN_CONTENT)], ConstType::Any, one),
+];
+
+/// Whether an element passes the test, `None` if it is not known.
+fn has_element(list: &Value, test: fn(&Value) -> bool) -> Option<bool> {
+    let has_element = list.elements().iter().any(test);
+    (has_element || list.is_wholly_known()).then_some(has_element)
+}
+
+/// The first argument that is neither null nor an empty text.
+fn coalesce(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let types: Vec<Type> = args.iter().map(Value::ty).collect();
+    let ty = unify(&types).ok_or(EvalError)?;
+    for value in args {
+        let value = convert(value, &ty)?;
+        let is_skipped = match &value.data {
+            ValueData::Text(text) => text.is_empty() && ty == Type::Text,
+            data => matches!(data, ValueData::Null(_)),
+        };
+        if !is_skipped {
+            return Ok(value);
+        }
+    }
+    Err(EvalError)
+}
+
+/// The first argument that is neither null nor an empty list.
+fn coalescelist(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    for value in args {
+        match &value.data {
+            ValueData::Null(ty) if ty.may_be_sequence() && *ty != Type::Any => {}
+            ValueData::List(..) | ValueData::Tuple(_) if value.elements().is_empty() => {}
+            ValueData::List(..) | ValueData::Tuple(_) => return Ok(value.clone()),
+            ValueData::Unknown(_) | ValueData::Partial(_) => return Ok(Value::unknown()),
+            _ => return Err(EvalError),
+        }
+    }
+    Err(EvalError)
+}
+
+fn contains(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !is_collection(&args[0]) {
+        return Err(EvalError);
+    }
+    let mut result = Some(false);
+    for element in args[0].elements() {
+        match equal(&args[1], element) {
+            Some(true) => return Ok(Value::bool(true)),
+            Some(false) => {}
+            None => result = None,
+        }
+    }
+    Ok(result.map_or_else(Value::unknown, Value::bool))
+}
+
+fn element(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let (elements, index) = (args[0].elements(), integer(&args[1])?);
+    if !is_sequence(&args[0]) || elements.is_empty() {
+        return Err(EvalError);
+    }
+    let wrapped = index.rem_euclid(elements.len() as i64) as usize;
+    if index < 0 && wrapped != 0 && matches!(args[0].data, ValueData::Tuple(_)) {
+        // an error in Terraform 1.11, but not in later versions
+        evaluator.note_possible_error();
+        return Err(EvalError);
+    }
+    Ok(elements[wrapped].clone().with_marks(args[0].marks))
+}
+
+fn index(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !is_sequence(&args[0]) {
+        return Err(EvalError);
+    }
+    for (index, element) in (0..).zip(args[0].elements()) {
+        match equal(element, &args[1]) {
+            Some(true) => return Ok(Value::integer(index)),
+            Some(false) => {}
+            None => return Ok(Value::unknown()),
+        }
+    }
+    Err(EvalError)
+}
+
+/// The only element, or null if there is none.
+fn one(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    match (&args[0].data, args[0].elements()) {
+        (ValueData::List(ty, _) | ValueData::Set(ty, _), []) => Ok(Value::null(ty.clone())),
+        (ValueData::Tuple(_), []) => Ok(Value::null(Type::Any)),
+        (_, [element]) => Ok(element.clone()),
+        _ if args[0].is_uncertain_set() => Ok(Value::unknown()),
+        _ => Err(EvalError),
+    }
+}

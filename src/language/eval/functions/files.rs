@@ -1,0 +1,167 @@
+//! Files and their paths.
+
+use std::sync::Arc;
+
+use globset::GlobBuilder;
+
+use super::*;
+use crate::language::eval::budget::BYTES_PER_STEP;
+use crate::language::eval::set::build_set;
+
+const PATH: Parameter = TEXT.allow(UNKNOWN | SENSITIVE);
+
+/// The cost of opening a file.
+const STEPS_PER_FILE: usize = 20;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    fixed("abspath", &[TEXT], ConstType::Text, |evaluator, args| {
+        let path = text(&args[0])?;
+        Ok(match evaluator.scope.working_directory() {
+            _ if path.starts_with('/') => Value::text(&clean_path(path)),
+            Some(directory) => Value::text(&clean_path(&format!("{directory}/{path}"))),
+            None => Value::unknown(),
+        })
+    }),
+    fixed("basename", &[TEXT], ConstType::Text, |_, args| {
+        let path = text(&args[0])?;
+        let name = path.trim_end_matches('/').rsplit('/').next();
+        Ok(Value::text(match name.unwrap_or_default() {
+            "" if path.is_empty() => ".",
+            "" => "/",
+            name => name,
+        }))
+    }),
+    fixed("dirname", &[TEXT], ConstType::Text, |_, args| {
+        let path = text(&args[0])?;
+        let end = path.rfind('/').map_or(0, |slash| slash + 1);
+        Ok(Value::text(&clean_path(&path[..end])))
+    }),
+    fixed("file", &[PATH], ConstType::Text, |evaluator, args| {
+        let content = match read_file(evaluator, &args[0])? {
+            Some(bytes) => {
+                let content = std::str::from_utf8(&bytes).map_err(|_| EvalError)?;
+                evaluator.file_content(text(&args[0])?, content)
+            }
+            None => Value::unknown_of(Type::Text),
+        };
+        Ok(content.with_marks(args[0].marks))
+    }),
+    fixed("fileexists", &[PATH], ConstType::Bool, |evaluator, args| {
+        let exists = match visible_path(&args[0]) {
+            Some(path) if evaluator.scope.has_file(path) => Value::bool(true),
+            Some(path) if evaluator.scope.lacks_file(path) => Value::bool(false),
+            _ => Value::unknown_of(Type::Bool),
+        };
+        Ok(exists.with_marks(args[0].marks))
+    }),
+    fixed(
+        "fileset",
+        &[TEXT, TEXT],
+        ConstType::Any,
+        |evaluator, args| {
+            let files = find_files(evaluator, text(&args[0])?, text(&args[1])?);
+            Ok(files.unwrap_or_else(|| Value::unknown_of(Type::set(Type::Text))))
+        },
+    ),
+    fixed(
+        "templatestring",
+        &[TEXT, ANY],
+        ConstType::Text,
+        |evaluator, args| {
+            let rendered = evaluator.render(text(&args[0])?, "", &args[1])?;
+            // Terraform and OpenTofu differ if the result is not a text.
+            Ok(rendered
+                .as_text()
+                .map_or_else(|| evaluator.unsupported(), Value::text))
+        },
+    ),
+    fixed(
+        "templatefile",
+        &[PATH, ANY.allow(SENSITIVE | UNKNOWN)],
+        ConstType::Any,
+        |evaluator, args| {
+            let (variables, marks) = args[1].split_marks();
+            let rendered = match (read_file(evaluator, &args[0])?, args[0].as_text()) {
+                (Some(bytes), Some(path)) => {
+                    let template = std::str::from_utf8(&bytes).map_err(|_| EvalError)?;
+                    evaluator.render(template, path, &variables)?
+                }
+                _ => Value::unknown(),
+            };
+            Ok(rendered.with_marks(marks | args[0].marks))
+        },
+    ),
+];
+
+/// The set of files that match a pattern. `None` if there are none, because they may be created
+/// before Terraform runs.
+fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Option<Value> {
+    const WILDCARDS: [char; 4] = ['*', '?', '[', '{'];
+    if directory.contains(WILDCARDS)
+        || clean_path(pattern) != pattern
+        || pattern.starts_with(['/', '.'])
+    {
+        return None;
+    }
+    let glob = GlobBuilder::new(pattern).literal_separator(true).build();
+    let glob = glob.ok()?.compile_matcher();
+    // Only the directory before the first wildcard can have matches.
+    let literal = pattern.split(WILDCARDS).next()?;
+    let (prefix, rest) = pattern.split_at(literal.rfind('/').map_or(0, |slash| slash + 1));
+    let depth = if rest.contains("**") {
+        usize::MAX
+    } else {
+        rest.split('/').count()
+    };
+    let start = format!("{}/{prefix}", clean_path(directory));
+    let paths = evaluator.scope.files_below(&start, depth)?;
+    if !evaluator.reserve_values(paths.len()) {
+        return None;
+    }
+    let paths = paths.into_iter().map(|path| format!("{prefix}{path}"));
+    let files: Vec<_> = paths
+        .filter(|it| glob.is_match(it))
+        .map(|it| Value::text(&it))
+        .collect();
+    (!files.is_empty()).then(|| build_set(Type::Text, files).into())
+}
+
+/// See <https://pkg.go.dev/path/filepath#Clean>.
+fn clean_path(path: &str) -> String {
+    let root = if path.starts_with('/') { "/" } else { "" };
+    let mut parts: Vec<&str> = Vec::new();
+    for part in path.split('/') {
+        match part {
+            "" | "." => {}
+            ".." if parts.last().is_some_and(|last| *last != "..") => {
+                parts.pop();
+            }
+            ".." if !root.is_empty() => {}
+            part => parts.push(part),
+        }
+    }
+    if root.is_empty() && parts.is_empty() {
+        return ".".into();
+    }
+    format!("{root}{}", parts.join("/"))
+}
+
+/// The content of a file. `None` if it is not known or too large.
+pub(super) fn read_file(
+    evaluator: &Evaluator<'_>,
+    path: &Value,
+) -> Result<Option<Arc<[u8]>>, EvalError> {
+    let Some(path) = visible_path(path) else {
+        return Ok(None);
+    };
+    if evaluator.scope.lacks_file(path) {
+        return Err(EvalError);
+    }
+    let bytes = evaluator.scope.file(path);
+    Ok(bytes.filter(|it| evaluator.spend_steps(STEPS_PER_FILE + it.len() / BYTES_PER_STEP)))
+}
+
+/// The text of a path. `None` if it is unknown, or starts at the home directory.
+fn visible_path(path: &Value) -> Option<&str> {
+    path.as_text().filter(|path| !path.starts_with('~'))
+}

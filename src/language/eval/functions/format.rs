@@ -1,0 +1,190 @@
+//! `format` and `formatlist`.
+//!
+//! See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/function/stdlib/format.go>.
+
+use super::*;
+use crate::language::eval::convert::convert;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    variadic(
+        "format",
+        &[TEXT],
+        ANY.allow(NULL | UNKNOWN),
+        ConstType::Text,
+        |evaluator, args| format_text(evaluator, text(&args[0])?, &args[1..]),
+    ),
+    variadic(
+        "formatlist",
+        &[TEXT],
+        ANY.allow(NULL | UNKNOWN),
+        ConstType::Texts,
+        formatlist,
+    ),
+];
+
+/// The result is unknown if a verb is not supported.
+fn format_text(evaluator: &Evaluator<'_>, template: &str, args: &[Value]) -> EvalResult {
+    let is_readable =
+        |arg: &Value| evaluator.spend_steps_for(arg).is_some() && arg.is_wholly_known();
+    if !evaluator.spend_steps(template.len() / 16) || !args.iter().all(is_readable) {
+        return Ok(Value::unknown_of(Type::Text));
+    }
+    let mut result = String::with_capacity(template.len());
+    let mut rest = template;
+    let mut args = args.iter();
+    while let Some((before, after)) = rest.split_once('%') {
+        result.push_str(before);
+        let end = after.find(|c: char| !"-.0123456789".contains(c));
+        let Some((options, verb)) = end.map(|end| after.split_at(end)) else {
+            return Err(EvalError);
+        };
+        rest = &verb[verb.chars().next().map_or(0, char::len_utf8)..];
+        if after.starts_with('%') {
+            result.push('%');
+            continue;
+        }
+        if !verb.starts_with(['s', 'q', 'v', 't', 'd', 'x', 'f']) {
+            return Ok(Value::unknown_of(Type::Text));
+        }
+        let value = args.next().ok_or(EvalError)?;
+        match format_value(evaluator, value, &verb[..1], options)? {
+            Some(text)
+                if evaluator.allows_text(result.len() + text.len())
+                    && evaluator.spend_steps(text.len() / 32) =>
+            {
+                result.push_str(&text)
+            }
+            _ => return Ok(Value::unknown_of(Type::Text)),
+        }
+    }
+    if args.next().is_some() {
+        return Err(EvalError);
+    }
+    Ok(Value::text(&(result + rest)))
+}
+
+/// Formats a value for a verb like `s` and options like `-5.2`. `None` if that is not supported.
+fn format_value(
+    evaluator: &Evaluator<'_>,
+    value: &Value,
+    verb: &str,
+    options: &str,
+) -> Result<Option<String>, EvalError> {
+    let (width, precision) = match options.split_once('.') {
+        Some((width, precision)) => (width, precision.parse::<usize>().ok()),
+        None => (options, None),
+    };
+    if value.is_null() || options.contains('.') && precision.is_none() {
+        return Ok(None);
+    }
+    let text = match (verb, precision) {
+        ("t", None) if width.is_empty() => {
+            text(&convert(&convert(value, &Type::Bool)?, &Type::Text)?)?.to_owned()
+        }
+        ("d" | "x" | "f", _) => match convert(value, &Type::Number)?.data {
+            ValueData::Number(number) => match format_number(number, verb, precision)? {
+                Some(text) => text,
+                None => return Ok(None),
+            },
+            _ => return Ok(None),
+        },
+        ("v", None) => match &value.data {
+            ValueData::Text(text) => text.to_string(),
+            // Terraform prints others with an exponent
+            ValueData::Number(number) => match number.as_integer() {
+                Some(number @ -999_999..=999_999) => number.to_string(),
+                _ => return Ok(None),
+            },
+            _ => match json::encode(value) {
+                Some(json) => json,
+                None => return Ok(None),
+            },
+        },
+        ("s" | "q", precision) => {
+            let value = convert(value, &Type::Text)?;
+            let text = match (text(&value)?, precision) {
+                (text, None | Some(0)) => text.to_owned(),
+                (text, Some(length)) => match texts::graphemes(evaluator, text) {
+                    Some(characters) => characters.into_iter().take(length).collect(),
+                    None => return Ok(None),
+                },
+            };
+            if verb == "s" {
+                text
+            } else {
+                json::quote(&text)
+            }
+        }
+        _ => return Ok(None),
+    };
+    Ok(pad(evaluator, text, width))
+}
+
+fn format_number(
+    number: Number,
+    verb: &str,
+    precision: Option<usize>,
+) -> Result<Option<String>, EvalError> {
+    if verb == "f" {
+        let number = number.to_string();
+        let (whole, decimals) = number.split_once('.').unwrap_or((&number, ""));
+        return Ok(match precision.unwrap_or(6) {
+            0 if decimals.is_empty() => Some(number),
+            precision @ 1..=64 if decimals.len() <= precision => {
+                Some(format!("{whole}.{decimals:0<precision$}"))
+            }
+            _ => None,
+        });
+    }
+    let whole = number.as_integer().ok_or(EvalError)?;
+    Ok(match verb {
+        _ if precision.is_some() => None,
+        "d" => Some(whole.to_string()),
+        _ => (whole >= 0).then(|| format!("{whole:x}")),
+    })
+}
+
+/// Adds spaces or zeros for a width like `5`, `-5` or `05`.
+fn pad(evaluator: &Evaluator<'_>, text: String, width: &str) -> Option<String> {
+    if width.is_empty() {
+        return Some(text);
+    }
+    let length: usize = width.trim_start_matches('-').parse().ok()?;
+    let missing = length.saturating_sub(texts::graphemes(evaluator, &text)?.len());
+    match width.as_bytes() {
+        _ if length > 4096 => None,
+        [b'-', b'1'..=b'9', ..] => Some(text + &" ".repeat(missing)),
+        [b'1'..=b'9', ..] => Some(" ".repeat(missing) + &text),
+        [b'0', ..] if !text.starts_with('-') => Some("0".repeat(missing) + &text),
+        _ => None,
+    }
+}
+
+fn formatlist(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let (template, args) = (text(&args[0])?, &args[1..]);
+    let is_unknown = |arg: &Value| match &arg.data {
+        ValueData::Unknown(ty) => !ty.is_primitive(),
+        _ => arg.is_uncertain_set(),
+    };
+    if args.iter().any(is_unknown) {
+        return Ok(Value::unknown());
+    }
+    let lengths = args.iter().filter(|arg| is_collection(arg));
+    let mut lengths = lengths.map(|arg| arg.elements().len());
+    let length = lengths.next();
+    if lengths.any(|other| Some(other) != length) {
+        return Err(EvalError);
+    }
+    let mut texts = Vec::new();
+    for index in 0..length.unwrap_or(1) {
+        if !evaluator.spend_steps(1 + args.len()) {
+            return Ok(Value::unknown());
+        }
+        let args = args.iter().map(|arg| {
+            let element = arg.elements().get(index).filter(|_| is_collection(arg));
+            element.unwrap_or(arg).clone()
+        });
+        texts.push(format_text(evaluator, template, &args.collect::<Vec<_>>())?);
+    }
+    Ok(ValueData::List(Type::Text, texts.into()).into())
+}

@@ -1,0 +1,96 @@
+//! `jsondecode` and `jsonencode`.
+
+use serde_json::Value as Json;
+
+use super::*;
+use crate::base::limits::Limit;
+use crate::language::eval::value::ValueEntry;
+use crate::language::syntax::JsonSize;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    fixed("jsondecode", &[TEXT], ConstType::Any, |evaluator, args| {
+        let text = text(&args[0])?;
+        let size = JsonSize::measure(text, Limit::DecodedJsonNesting.maximum());
+        if size.too_deep_at.is_some() {
+            evaluator.budget.refuse(Limit::DecodedJsonNesting);
+            return Ok(Value::unknown());
+        }
+        if !evaluator.reserve_values(size.values) || !evaluator.spend_steps(text.len() / 32) {
+            return Ok(Value::unknown());
+        }
+        match serde_json::from_str(text) {
+            Ok(json) => Ok(json_to_value(&json)),
+            // Terraform accepts half surrogate pairs, huge numbers and a bracket after the value
+            Err(_) if text.contains(|c: char| r"\]}0123456789".contains(c)) => Ok(Value::unknown()),
+            Err(_) => Err(EvalError),
+        }
+    }),
+    fixed(
+        "jsonencode",
+        &[ANY.allow(UNKNOWN | NULL)],
+        ConstType::Text,
+        |evaluator, args| {
+            let json = encode(&args[0]).filter(|json| evaluator.spend_steps(json.len() / 32));
+            Ok(json.map_or_else(Value::unknown, |json| Value::text(&json)))
+        },
+    ),
+];
+
+/// Converts JSON to a value without origins. Numbers that are not whole are unknown, because
+/// `serde_json` rounds them.
+pub fn json_to_value(json: &Json) -> Value {
+    match json {
+        Json::Null => Value::null(Type::Any),
+        Json::Bool(value) => Value::bool(*value),
+        Json::Number(number) => match number.as_i64() {
+            Some(number) => Value::integer(number),
+            None => Value::unknown_of(Type::Number),
+        },
+        Json::String(text) => Value::text(text),
+        Json::Array(elements) => {
+            Value::tuple(elements.iter().map(json_to_value).collect::<Vec<_>>())
+        }
+        Json::Object(entries) => {
+            let entries = entries.iter();
+            let entries = entries.map(|(key, json)| ValueEntry::new(key, json_to_value(json)));
+            Value::object(entries.collect())
+        }
+    }
+}
+
+/// Converts a value to JSON. `None` if it is not wholly known.
+pub fn value_to_json(value: &Value) -> Option<Json> {
+    serde_json::from_str(&encode(value)?).ok()
+}
+
+/// The value as JSON text, `None` if it is not wholly known.
+pub fn encode(value: &Value) -> Option<String> {
+    Some(match &value.data {
+        ValueData::Null(_) => "null".into(),
+        ValueData::Bool(value) => value.to_string(),
+        ValueData::Number(number) => number.to_string(),
+        ValueData::Text(text) => quote(text),
+        ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => {
+            let elements = value.elements().iter().map(encode);
+            format!("[{}]", elements.collect::<Option<Vec<_>>>()?.join(","))
+        }
+        ValueData::Map(..) | ValueData::Object(_) => {
+            let entries = value.entries().iter();
+            let entries = entries
+                .map(|entry| Some(format!("{}:{}", quote(&entry.key), encode(&entry.value)?)));
+            format!("{{{}}}", entries.collect::<Option<Vec<_>>>()?.join(","))
+        }
+        ValueData::Partial(_) | ValueData::Unknown(_) => return None,
+    })
+}
+
+/// A JSON string. Go also escapes characters that have a meaning in HTML or JavaScript.
+pub(super) fn quote(text: &str) -> String {
+    let mut quoted = Json::from(text).to_string();
+    for c in ['<', '>', '&', '\u{2028}', '\u{2029}'] {
+        if quoted.contains(c) {
+            quoted = quoted.replace(c, &format!("\\u{:04x}", c as u32));
+        }
+    }
+    quoted
+}

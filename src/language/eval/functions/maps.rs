@@ -1,0 +1,198 @@
+//! Maps and objects.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::*;
+use crate::language::eval::convert::{convert, with_unknown_type};
+use crate::language::eval::value::{KeyLookup, PartialObject, ValueEntry};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    fixed(
+        "keys",
+        &[ANY.allow(UNKNOWN | SENSITIVE | UNKNOWN_CONTENT)],
+        ConstType::Any,
+        keys,
+    ),
+    variadic(
+        "lookup",
+        &[
+            ANY.allow(UNKNOWN | SENSITIVE | UNKNOWN_CONTENT),
+            TEXT.allow(UNKNOWN | SENSITIVE),
+        ],
+        VERBATIM,
+        ConstType::Any,
+        lookup,
+    ),
+    variadic(
+        "merge",
+        &[],
+        VERBATIM.allow(UNKNOWN_CONTENT),
+        ConstType::Any,
+        merge,
+    ),
+    fixed(
+        "values",
+        &[ANY.allow(SENSITIVE | UNKNOWN_CONTENT)],
+        ConstType::Any,
+        values,
+    ),
+    fixed(
+        "zipmap",
+        &[
+            TEXTS.allow(SENSITIVE),
+            ANY.allow(SENSITIVE | UNKNOWN_CONTENT),
+        ],
+        ConstType::Any,
+        zipmap,
+    ),
+];
+
+fn keys(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let keys = args[0].entries().iter().map(ValueEntry::key_value);
+    let keys = match &args[0].data {
+        ValueData::Object(_) => ValueData::Tuple(keys.collect()).into(),
+        ValueData::Map(..) => ValueData::List(Type::Text, keys.collect()).into(),
+        ValueData::Unknown(Type::Object(attributes)) => {
+            let names = attributes.iter().map(|(name, _)| Value::text(name));
+            ValueData::Tuple(names.collect()).into()
+        }
+        ValueData::Unknown(ty) if !ty.may_be_object() => return Err(EvalError),
+        ValueData::Unknown(_) | ValueData::Partial(_) => Value::unknown(),
+        _ => return Err(EvalError),
+    };
+    Ok(keys.with_marks(args[0].marks))
+}
+
+fn values(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let values = args[0].children().cloned().collect();
+    let values = match &args[0].data {
+        ValueData::Object(_) => ValueData::Tuple(values),
+        ValueData::Map(ty, _) => ValueData::List(ty.clone(), values),
+        _ => return Err(EvalError),
+    };
+    Ok(Value::from(values).with_marks(args[0].marks))
+}
+
+fn lookup(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let (map, key, default) = match args {
+        [map, key] => (map, key, None),
+        [map, key, default] => (map, key, Some(default)),
+        _ => return Err(EvalError),
+    };
+    let element_type = match &map.data {
+        ValueData::Map(ty, _) => Some(ty),
+        ValueData::Unknown(Type::Map(ty)) => Some(&**ty),
+        ValueData::Object(_) | ValueData::Partial(_) => None,
+        ValueData::Unknown(ty) if ty.may_be_object() => None,
+        _ => return Err(EvalError),
+    };
+    let default = match (default, element_type) {
+        (Some(default), Some(ty)) => Some(convert(default, ty)?),
+        (default, _) => default.cloned(),
+    };
+    let found = match key.as_text().map(|key| map.get(key)) {
+        Some(KeyLookup::Entry(entry)) => entry.value.clone(),
+        Some(KeyLookup::Absent) => match (default.ok_or(EvalError)?, &map.data) {
+            // if it is a map, Terraform converts the default to its type
+            (default, ValueData::Partial(_)) => with_unknown_type(&default),
+            (default, _) => default,
+        },
+        Some(KeyLookup::Unknown) | None => {
+            Value::unknown_of(element_type.cloned().unwrap_or(Type::Unknown))
+        }
+    };
+    Ok(found.with_marks(map.marks | key.marks))
+}
+
+/// The last argument with a key wins. An argument with unknown keys hides all entries before it
+/// that it could replace.
+fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let mut entries: BTreeMap<Arc<str>, ValueEntry> = BTreeMap::new();
+    let mut possible_keys: BTreeSet<Arc<str>> = BTreeSet::new();
+    let mut may_have_more = false;
+    let mut is_partial = false;
+    let mut marks = Marks::default();
+    for map in args {
+        match &map.data {
+            ValueData::Object(_) | ValueData::Map(..) => {}
+            ValueData::Null(ty) | ValueData::Unknown(ty) if !ty.may_be_object() => {
+                return Err(EvalError);
+            }
+            ValueData::Null(_) => {}
+            ValueData::Unknown(Type::Object(attributes)) => {
+                for (name, ty) in attributes.iter() {
+                    let entry = ValueEntry::new(name, Value::unknown_of(ty.clone()));
+                    entries.insert(name.clone(), entry);
+                }
+            }
+            ValueData::Unknown(_) => {
+                entries.clear();
+                marks = marks.only_sensitive();
+                may_have_more = true;
+                is_partial = true;
+            }
+            ValueData::Partial(partial) => {
+                if partial.may_have_more {
+                    entries.clear();
+                    marks = marks.only_sensitive();
+                }
+                entries.retain(|key, _| !partial.possible_keys.contains(key));
+                possible_keys.extend(partial.possible_keys.iter().cloned());
+                may_have_more |= partial.may_have_more;
+                is_partial = true;
+            }
+            _ => return Err(EvalError),
+        }
+        let new = map.entries().iter();
+        entries.extend(new.map(|entry| (entry.key.clone(), entry.clone())));
+        marks |= map.marks;
+    }
+    possible_keys.retain(|key| !entries.contains_key(key));
+    let entries: Arc<[ValueEntry]> = entries.into_values().collect();
+    // The type of an object is slow to build, and only the type of a map matters here.
+    let is_object = |first: &&Value| matches!(first.data, ValueData::Object(_));
+    let ty = args.first().filter(|it| !is_object(it)).map(Value::ty);
+    let data = match &ty {
+        _ if is_partial => ValueData::Partial(Arc::new(PartialObject {
+            entries,
+            possible_keys: possible_keys.into_iter().collect(),
+            may_have_more,
+        })),
+        // maps of one type stay a map, everything else becomes an object
+        Some(map @ Type::Map(ty)) if args.iter().all(|arg| arg.ty() == *map) => {
+            ValueData::Map((**ty).clone(), entries)
+        }
+        _ => ValueData::Object(entries),
+    };
+    Ok(Value::from(data).with_marks(marks))
+}
+
+fn zipmap(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let (keys, values) = (args[0].elements(), args[1].elements());
+    if !is_sequence(&args[1]) || args[0].is_wholly_known() && keys.len() != values.len() {
+        return Err(EvalError);
+    }
+    let marks: Marks = args.iter().map(|arg| arg.marks).collect();
+    if !args[0].is_wholly_known() {
+        return Ok(Value::unknown().with_marks(marks));
+    }
+    let mut entries = Vec::with_capacity(keys.len());
+    for (key, value) in keys.iter().zip(values) {
+        let written = key.origin.as_ref().filter(|origin| !origin.is_computed);
+        entries.push(ValueEntry {
+            key: text(key)?.into(),
+            key_location: written.map(|origin| origin.location.clone()),
+            value: value.clone(),
+        });
+    }
+    let object = Value::object(entries);
+    let value = match (&args[1].data, &object.data) {
+        (ValueData::List(ty, _), ValueData::Object(entries)) => {
+            ValueData::Map(ty.clone(), entries.clone()).into()
+        }
+        _ => object,
+    };
+    let key_marks: Marks = keys.iter().map(|key| key.marks).collect();
+    Ok(value.with_marks(marks | key_marks))
+}

@@ -1,0 +1,189 @@
+//! Regular expressions and `replace`.
+//!
+//! Go's patterns have the syntax of RE2: <https://github.com/google/re2/wiki/Syntax>. The `regex`
+//! crate agrees with it for ASCII texts and most patterns. Everything else is unknown.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::{Arc, LazyLock};
+
+use regex::{Captures, Regex, RegexBuilder};
+use rustc_hash::FxHashMap;
+
+use super::*;
+use crate::language::eval::value::ValueEntry;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    fixed("regex", &[TEXT, TEXT], ConstType::Any, |evaluator, args| {
+        let text = text(&args[1])?;
+        let Some(regex) = compile(evaluator, &args[0], text) else {
+            return Ok(Value::unknown());
+        };
+        let captures = regex.captures(text).ok_or(EvalError)?;
+        captures_to_value(&regex, &captures)
+    }),
+    fixed("regexall", &[TEXT, TEXT], ConstType::Any, regexall),
+    fixed("replace", &[TEXT, TEXT, TEXT], ConstType::Text, replace),
+];
+
+/// Matches patterns that `regex` accepts but interprets differently from Go.
+static DIFFERENT_IN_GO: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"(?x) ^ (?: \\. | [^\\] )*?
+        (?: \\[<>] | \\b\{              # other word boundaries
+        | \{, | [*+?}][*+{]             # other repetitions
+        | \(\?[A-Za-z-]*[xRu]           # other flags
+        | \[ \^? \]?                    # operators and brackets inside of a class
+          (?: \[:\w+:\] | \\. | [^\]\\] )*? (?: && | -- | ~~ | \[[^:] )
+        )";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
+/// The sizes of compiled patterns, in bytes. A larger one is slower to build and to run.
+const REGEX_SIZES: [usize; 3] = [16 << 10, 128 << 10, 1 << 20];
+
+/// The last compiled patterns. All instances of a block usually use the same ones.
+#[derive(Default)]
+pub(in crate::language::eval) struct RegexCache(RefCell<FxHashMap<Box<str>, Option<SizedRegex>>>);
+
+/// A pattern, and the smallest of [`REGEX_SIZES`] that it fits into.
+type SizedRegex = (Rc<Regex>, usize);
+
+impl RegexCache {
+    const CAPACITY: usize = 32;
+
+    fn get(&self, evaluator: &Evaluator<'_>, pattern: &str) -> Option<SizedRegex> {
+        let mut cache = self.0.borrow_mut();
+        if let Some(known) = cache.get(pattern) {
+            return known.clone();
+        }
+        let mut compiled = None;
+        for size in REGEX_SIZES {
+            if !evaluator.spend_steps(size / 32 + 8 * pattern.len()) {
+                return None;
+            }
+            if DIFFERENT_IN_GO.is_match(pattern) {
+                break;
+            }
+            match RegexBuilder::new(pattern).size_limit(size).build() {
+                Err(regex::Error::CompiledTooBig(_)) => continue,
+                result => compiled = result.ok().map(|regex| (Rc::new(regex), size)),
+            }
+            break;
+        }
+        if cache.len() == Self::CAPACITY {
+            cache.clear();
+        }
+        cache.insert(pattern.into(), compiled.clone());
+        compiled
+    }
+}
+
+/// Compiles a pattern for a text, if Go matches it in the same way. Takes the steps for the search.
+fn compile(evaluator: &Evaluator<'_>, pattern: &Value, text: &str) -> Option<Rc<Regex>> {
+    // `\s` matches a vertical tab, but not in Go
+    if !text.is_ascii() || text.contains('\u{b}') {
+        return None;
+    }
+    let (regex, size) = evaluator
+        .budget
+        .regexes
+        .get(evaluator, pattern.as_text()?)?;
+    let steps_per_byte = size / REGEX_SIZES[0] + regex.captures_len();
+    let steps = text.len().saturating_mul(steps_per_byte) / 4;
+    evaluator.spend_steps(steps).then_some(regex)
+}
+
+/// The whole match if the pattern has no groups, an object if they have names, else a tuple.
+fn captures_to_value(regex: &Regex, captures: &Captures<'_>) -> EvalResult {
+    let group = |index| match captures.get(index) {
+        Some(found) => Value::text(found.as_str()),
+        None => Value::null(Type::Text),
+    };
+    let names: Vec<Option<&str>> = regex.capture_names().skip(1).collect();
+    if names.is_empty() {
+        return Ok(group(0));
+    }
+    let groups = (1..captures.len()).map(group);
+    if names.iter().all(Option::is_none) {
+        return Ok(Value::tuple(groups.collect::<Vec<_>>()));
+    }
+    let entries = names.into_iter().zip(groups);
+    let entries = entries.map(|(name, value)| Some(ValueEntry::new(name?, value)));
+    // Terraform does not allow groups with and without names in one pattern
+    let entries: Option<Vec<_>> = entries.collect();
+    Ok(Value::object(entries.ok_or(EvalError)?))
+}
+
+fn regexall(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let text = text(&args[1])?;
+    let Some(regex) = compile(evaluator, &args[0], text) else {
+        return Ok(Value::unknown());
+    };
+    let groups = regex.captures_len();
+    if !evaluator.reserve_values(regex.find_iter(text).count() * groups) {
+        return Ok(Value::unknown());
+    }
+    let matches = regex.captures_iter(text);
+    let matches = matches.map(|captures| captures_to_value(&regex, &captures));
+    let matches: Arc<[Value]> = matches.collect::<Result<_, _>>()?;
+    let ty = match matches.first().map(Value::ty) {
+        Some(ty) => ty,
+        None if regex.captures_len() == 1 => Type::Text,
+        None => Type::Any,
+    };
+    Ok(ValueData::List(ty, matches).into())
+}
+
+/// Replaces a text, or a pattern between slashes.
+fn replace(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let (whole, searched, by) = (text(&args[0])?, text(&args[1])?, text(&args[2])?);
+    let pattern = searched
+        .strip_prefix('/')
+        .and_then(|it| it.strip_suffix('/'));
+    // Over all matches, each reference to a group can insert at most the whole text.
+    let fits = |matches: usize, references: usize| {
+        let inserted = matches.saturating_mul(by.len());
+        let copied = whole.len().saturating_mul(references + 1);
+        evaluator.allows_text(inserted.saturating_add(copied)) && evaluator.spend_steps(matches / 4)
+    };
+    let replaced = match pattern {
+        None => fits(whole.matches(searched).count(), 0).then(|| whole.replace(searched, by)),
+        Some(pattern) => compile(evaluator, &Value::text(pattern), whole)
+            .filter(|regex| {
+                by.is_ascii() && fits(regex.find_iter(whole).count(), by.matches('$').count())
+            })
+            .map(|regex| regex.replace_all(whole, by).into_owned()),
+    };
+    Ok(replaced.map_or_else(Value::unknown, |replaced| Value::text(&replaced)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_that_go_reads_differently_are_unknown() {
+        for pattern in [
+            r"^\d+$",
+            r"[\w.-]+",
+            r"(?P<a>x)(?:y)(?i)z",
+            r"[[:alpha:]_][[:digit:]]",
+            r"^\[([a-z0-9-]+)\]--+$",
+            r"a+?b{2,3}",
+        ] {
+            assert!(!DIFFERENT_IN_GO.is_match(pattern), "{pattern}");
+        }
+        for pattern in [
+            r"[[:alpha:]&&x]",
+            r"[a[b]]",
+            r"[a--b]",
+            r"[]a[b]",
+            r"\<a",
+            r"a{,3}",
+            r"a**",
+            r"(?x) a",
+        ] {
+            assert!(DIFFERENT_IN_GO.is_match(pattern), "{pattern}");
+        }
+    }
+}

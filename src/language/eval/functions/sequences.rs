@@ -1,0 +1,232 @@
+//! Lists and tuples.
+
+use super::*;
+use crate::language::eval::convert::convert;
+use crate::language::eval::set::ValueSet;
+use crate::language::eval::unify::unify;
+
+/// A collection of which unknown elements cannot make the call an error.
+const COLLECTION: Parameter = ANY.allow(SENSITIVE | UNKNOWN_CONTENT);
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    fixed("compact", &[TEXTS], ConstType::Texts, compact),
+    variadic("concat", &[], COLLECTION, ConstType::Any, concat),
+    fixed("distinct", &[LIST], ConstType::Any, distinct),
+    fixed("flatten", &[COLLECTION], ConstType::Any, flatten),
+    fixed(
+        "length",
+        &[COLLECTION.allow(UNKNOWN)],
+        ConstType::Number,
+        length,
+    ),
+    variadic("max", &[], NUMBER, ConstType::Number, |_, args| {
+        let numbers: Vec<Number> = args.iter().map(number).collect::<Result<_, _>>()?;
+        Ok(numbers.into_iter().max().ok_or(EvalError)?.into())
+    }),
+    variadic("min", &[], NUMBER, ConstType::Number, |_, args| {
+        let numbers: Vec<Number> = args.iter().map(number).collect::<Result<_, _>>()?;
+        Ok(numbers.into_iter().min().ok_or(EvalError)?.into())
+    }),
+    fixed("ceil", &[NUMBER], ConstType::Number, |_, args| {
+        Ok(number(&args[0])?.ceil().into())
+    }),
+    fixed("floor", &[NUMBER], ConstType::Number, |_, args| {
+        Ok(number(&args[0])?.floor().into())
+    }),
+    variadic("range", &[], NUMBER, ConstType::Any, range),
+    fixed("reverse", &[COLLECTION], ConstType::Any, reverse),
+    fixed(
+        "slice",
+        &[COLLECTION, NUMBER, NUMBER],
+        ConstType::Any,
+        slice,
+    ),
+    fixed("sort", &[TEXTS], ConstType::Texts, sort),
+    fixed("sum", &[ANY], ConstType::Number, sum),
+];
+
+/// A tuple for a tuple, otherwise a list of the same type.
+fn sequence_like(collection: &Value, elements: Vec<Value>) -> Value {
+    let data = match &collection.data {
+        ValueData::List(ty, _) | ValueData::Set(ty, _) => {
+            ValueData::List(ty.clone(), elements.into())
+        }
+        _ => ValueData::Tuple(elements.into()),
+    };
+    Value::from(data).with_marks(collection.marks)
+}
+
+fn compact(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !args[0].is_wholly_known() {
+        return Ok(Value::unknown());
+    }
+    let elements = args[0].elements().iter();
+    let elements = elements.filter(|element| element.as_text().is_some_and(|it| !it.is_empty()));
+    Ok(sequence_like(&args[0], elements.cloned().collect()))
+}
+
+fn concat(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if args.is_empty() || !args.iter().all(is_sequence) {
+        return Err(EvalError);
+    }
+    let types: Vec<Type> = args.iter().map(Value::ty).collect();
+    let are_lists = types.iter().all(|ty| matches!(ty, Type::List(_)));
+    // lists stay a list if their elements have a common type
+    let common = unify(&types).filter(|_| are_lists);
+    let mut elements = Vec::new();
+    for list in args {
+        let list = convert(list, common.as_ref().unwrap_or(&Type::Any))?;
+        elements.extend(list.elements().iter().cloned());
+    }
+    let data = match common {
+        None => ValueData::Tuple(elements.into()),
+        Some(Type::List(element)) => ValueData::List((*element).clone(), elements.into()),
+        Some(_) => return Ok(Value::unknown()),
+    };
+    Ok(Value::from(data).with_marks(args.iter().map(|list| list.marks).collect()))
+}
+
+fn distinct(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !args[0].is_wholly_known() {
+        return Ok(Value::unknown());
+    }
+    let (mut found, mut seen) = (Vec::new(), ValueSet::default());
+    for element in args[0].elements() {
+        match seen.contains(evaluator, element) {
+            Some(true) => {}
+            Some(false) => {
+                seen.insert(element);
+                found.push(element.clone());
+            }
+            None => return Ok(Value::unknown()),
+        }
+    }
+    Ok(sequence_like(&args[0], found))
+}
+
+fn flatten(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !is_collection(&args[0]) {
+        return Err(EvalError);
+    }
+    let mut elements = Vec::new();
+    let mut marks = Marks::default();
+    let value = if flatten_into(&args[0], &mut elements, &mut marks) {
+        Value::tuple(elements)
+    } else {
+        Value::unknown()
+    };
+    Ok(value.with_marks(marks))
+}
+
+/// Returns false if the number of elements is not known.
+fn flatten_into(value: &Value, elements: &mut Vec<Value>, marks: &mut Marks) -> bool {
+    match &value.data {
+        _ if value.is_uncertain_set() => {}
+        ValueData::Unknown(ty) if ty.may_be_sequence() => {}
+        _ if is_collection(value) => {
+            *marks |= value.marks;
+            let mut nested = value.elements().iter();
+            return nested.all(|element| flatten_into(element, elements, marks));
+        }
+        _ => {
+            elements.push(value.clone());
+            return true;
+        }
+    }
+    *marks |= value.all_marks();
+    false
+}
+
+fn length(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let length = match &args[0].data {
+        _ if args[0].is_uncertain_set() => None,
+        ValueData::Text(text) => {
+            texts::graphemes(evaluator, text).map(|characters| characters.len())
+        }
+        ValueData::Unknown(Type::Bool | Type::Number) => return Err(EvalError),
+        ValueData::Unknown(ty @ (Type::Tuple(_) | Type::Object(_))) => Some(ty.children().count()),
+        ValueData::Unknown(_) => None,
+        ValueData::Partial(partial) if !partial.all_keys_known() => None,
+        ValueData::Null(_) | ValueData::Bool(_) | ValueData::Number(_) => return Err(EvalError),
+        _ => Some(args[0].children().count()),
+    };
+    let length = length.map_or_else(Value::unknown, |length| Value::integer(length as i64));
+    Ok(length.with_marks(args[0].marks))
+}
+
+fn range(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let args: Vec<Number> = args.iter().map(number).collect::<Result<_, _>>()?;
+    let zero = Number::integer(0);
+    let (start, end, step) = match args[..] {
+        [end] => (zero, end, None),
+        [start, end] => (start, end, None),
+        [start, end, step] => (start, end, Some(step)),
+        _ => return Err(EvalError),
+    };
+    let step = step.unwrap_or(Number::integer(if end < start { -1 } else { 1 }));
+    let is_downwards = step < zero;
+    if start != end && (end < start) != is_downwards {
+        return Err(EvalError);
+    }
+    let mut numbers: Vec<Value> = Vec::new();
+    let mut next = start;
+    while next != end && (next > end) == is_downwards {
+        if numbers.len() >= 1024 {
+            return Err(EvalError);
+        }
+        numbers.push(next.into());
+        match next.plus(step).filter(|_| evaluator.spend_steps(1)) {
+            Some(number) => next = number,
+            None => return Ok(Value::unknown()),
+        }
+    }
+    Ok(ValueData::List(Type::Number, numbers.into()).into())
+}
+
+fn reverse(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !is_collection(&args[0]) {
+        return Err(EvalError);
+    }
+    if args[0].is_uncertain_set() {
+        return Ok(Value::unknown());
+    }
+    let elements = args[0].elements().iter().rev().cloned();
+    Ok(sequence_like(&args[0], elements.collect()))
+}
+
+fn slice(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !is_sequence(&args[0]) {
+        return Err(EvalError);
+    }
+    let index = |value: &Value| usize::try_from(integer(value)?).map_err(|_| EvalError);
+    let range = index(&args[1])?..index(&args[2])?;
+    let elements = args[0].elements().get(range).ok_or(EvalError)?;
+    Ok(sequence_like(&args[0], elements.to_vec()))
+}
+
+fn sort(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !args[0].is_wholly_known() {
+        return Ok(Value::unknown());
+    }
+    let mut elements = args[0].elements().to_vec();
+    if elements.iter().any(Value::is_null) {
+        return Err(EvalError);
+    }
+    elements.sort_by(|a, b| a.as_text().cmp(&b.as_text()));
+    Ok(sequence_like(&args[0], elements))
+}
+
+fn sum(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !is_collection(&args[0]) || args[0].elements().is_empty() {
+        return Err(EvalError);
+    }
+    let mut sum = Some(Number::integer(0));
+    for element in args[0].elements() {
+        sum = match convert(element, &Type::Number)?.data {
+            ValueData::Number(number) => sum.and_then(|sum| sum.plus(number)),
+            ValueData::Null(_) => return Err(EvalError),
+            _ => None,
+        };
+    }
+    Ok(sum.map_or_else(Value::unknown, Value::from))
+}

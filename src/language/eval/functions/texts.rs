@@ -1,0 +1,172 @@
+//! Texts.
+
+use std::collections::BTreeSet;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use unicode_segmentation::UnicodeSegmentation;
+
+use super::*;
+use crate::base::limits::Limit;
+
+/// The bytes that count as one step in a function that reads each character.
+const CHARACTERS_PER_STEP: usize = 8;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    fixed("chomp", &[TEXT], ConstType::Text, |_, args| {
+        Ok(Value::text(text(&args[0])?.trim_end_matches(['\r', '\n'])))
+    }),
+    fixed("endswith", &[TEXT, TEXT], ConstType::Bool, |_, args| {
+        Ok(Value::bool(text(&args[0])?.ends_with(text(&args[1])?)))
+    }),
+    fixed("startswith", &[TEXT, TEXT], ConstType::Bool, |_, args| {
+        Ok(Value::bool(text(&args[0])?.starts_with(text(&args[1])?)))
+    }),
+    fixed("strcontains", &[TEXT, TEXT], ConstType::Bool, |_, args| {
+        Ok(Value::bool(text(&args[0])?.contains(text(&args[1])?)))
+    }),
+    fixed("base64encode", &[TEXT], ConstType::Text, |_, args| {
+        Ok(Value::text(&BASE64_STANDARD.encode(text(&args[0])?)))
+    }),
+    fixed("base64decode", &[TEXT], ConstType::Text, |_, args| {
+        // Go also accepts line breaks
+        let bytes = BASE64_STANDARD.decode(text(&args[0])?).ok();
+        let decoded = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
+        Ok(decoded.map_or_else(Value::unknown, |decoded| Value::text(&decoded)))
+    }),
+    variadic("join", &[TEXT], TEXTS, ConstType::Text, join),
+    fixed("lower", &[TEXT], ConstType::Text, |evaluator, args| {
+        Ok(match text(&args[0])? {
+            text if text.is_ascii() => Value::text(&text.to_ascii_lowercase()),
+            text => map_chars(evaluator, text, |c| single_char(c.to_lowercase())),
+        })
+    }),
+    fixed("upper", &[TEXT], ConstType::Text, |evaluator, args| {
+        Ok(match text(&args[0])? {
+            text if text.is_ascii() => Value::text(&text.to_ascii_uppercase()),
+            text => map_chars(evaluator, text, |c| single_char(c.to_uppercase())),
+        })
+    }),
+    fixed("title", &[TEXT], ConstType::Text, title),
+    fixed("split", &[TEXT, TEXT], ConstType::Texts, split),
+    fixed("substr", &[TEXT, NUMBER, NUMBER], ConstType::Text, substr),
+    fixed("trim", &[TEXT, TEXT], ConstType::Text, |_, args| {
+        let removed: BTreeSet<char> = text(&args[1])?.chars().collect();
+        let trimmed = text(&args[0])?.trim_matches(|c| removed.contains(&c));
+        Ok(Value::text(trimmed))
+    }),
+    fixed("trimprefix", &[TEXT, TEXT], ConstType::Text, |_, args| {
+        let whole = text(&args[0])?;
+        let trimmed = whole.strip_prefix(text(&args[1])?);
+        Ok(Value::text(trimmed.unwrap_or(whole)))
+    }),
+    fixed("trimsuffix", &[TEXT, TEXT], ConstType::Text, |_, args| {
+        let whole = text(&args[0])?;
+        let trimmed = whole.strip_suffix(text(&args[1])?);
+        Ok(Value::text(trimmed.unwrap_or(whole)))
+    }),
+    fixed("trimspace", &[TEXT], ConstType::Text, |_, args| {
+        Ok(Value::text(text(&args[0])?.trim()))
+    }),
+];
+
+/// The characters as Terraform counts them: grapheme clusters. `None` for Indic scripts, where the
+/// versions of Unicode differ.
+pub(super) fn graphemes<'a>(evaluator: &Evaluator<'_>, text: &'a str) -> Option<Vec<&'a str>> {
+    let is_indic = |c: char| {
+        matches!(c, '\u{900}'..='\u{dff}' | '\u{1000}'..='\u{109f}' | '\u{1700}'..='\u{1cff}'
+            | '\u{a800}'..='\u{abff}' | '\u{11000}'..='\u{11fff}')
+    };
+    (evaluator.spend_steps(text.len() / CHARACTERS_PER_STEP) && !text.contains(is_indic))
+        .then(|| text.graphemes(true).collect())
+}
+
+/// Go converts the case of one character to one character, Rust to up to three.
+fn single_char(mut converted: impl Iterator<Item = char>) -> Option<char> {
+    let first = converted.next();
+    first.filter(|_| converted.next().is_none())
+}
+
+fn map_chars(
+    evaluator: &Evaluator<'_>,
+    text: &str,
+    change: impl FnMut(char) -> Option<char>,
+) -> Value {
+    if !evaluator.spend_steps(text.len() / CHARACTERS_PER_STEP) {
+        return Value::unknown();
+    }
+    let changed: Option<String> = text.chars().map(change).collect();
+    changed.map_or_else(Value::unknown, |changed| Value::text(&changed))
+}
+
+/// Capitalizes each word, see <https://pkg.go.dev/strings#Title>.
+fn title(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let mut previous = ' ';
+    Ok(map_chars(evaluator, text(&args[0])?, |c| {
+        let starts_word = if previous.is_ascii() {
+            !(previous.is_ascii_alphanumeric() || previous == '_')
+        } else {
+            previous.is_whitespace()
+        };
+        previous = c;
+        match c {
+            c if !starts_word => Some(c),
+            // the title case of these characters is not their upper case
+            '\u{1c4}'..='\u{1cc}' | '\u{1f1}'..='\u{1f3}' | '\u{10d0}'..='\u{10ff}' => None,
+            c => single_char(c.to_uppercase()),
+        }
+    }))
+}
+
+fn join(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let (separator, lists) = (text(&args[0])?, &args[1..]);
+    if lists.is_empty() {
+        return Err(EvalError);
+    }
+    if !lists.iter().all(Value::is_wholly_known) {
+        return Ok(Value::unknown());
+    }
+    let parts = lists.iter().flat_map(Value::elements).map(text);
+    let parts: Vec<&str> = parts.collect::<Result<_, _>>()?;
+    let length: usize = parts.iter().map(|part| part.len() + separator.len()).sum();
+    if !evaluator.allows_text(length) {
+        return Ok(Value::unknown());
+    }
+    Ok(Value::text(&parts.join(separator)))
+}
+
+fn split(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let (separator, whole) = (text(&args[0])?, text(&args[1])?);
+    let parts = whole.matches(separator).take(Limit::ValueSize.maximum());
+    if !evaluator.reserve_values(parts.count() + 1) {
+        return Ok(Value::unknown());
+    }
+    if separator.is_empty() {
+        let characters = whole.char_indices();
+        return Ok(Value::texts(
+            characters.map(|(start, c)| &whole[start..start + c.len_utf8()]),
+        ));
+    }
+    Ok(Value::texts(whole.split(separator)))
+}
+
+fn substr(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    let (offset, length) = (integer(&args[1])?, integer(&args[2])?);
+    let Some(characters) = graphemes(evaluator, text(&args[0])?) else {
+        return Ok(Value::unknown());
+    };
+    if offset >= 0 && length == 0 {
+        return Ok(Value::text(""));
+    }
+    let start = if offset < 0 {
+        offset + characters.len() as i64
+    } else {
+        offset
+    };
+    let rest = characters
+        .into_iter()
+        .skip(usize::try_from(start).unwrap_or(0));
+    let length = usize::try_from(length).ok().filter(|length| *length > 0);
+    let part: String = rest.take(length.unwrap_or(usize::MAX)).collect();
+    Ok(Value::text(&part))
+}

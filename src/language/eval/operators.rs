@@ -1,0 +1,140 @@
+//! Operators.
+
+use super::convert::{EvalError, EvalResult, convert, to_bool};
+use super::evaluate::{Evaluator, Frame};
+use super::number::Number;
+use super::set;
+use super::types::Type;
+use super::value::{Value, ValueData};
+use crate::language::syntax::{BinaryOperator, Expression, ExpressionKind, UnaryOperator};
+
+impl Evaluator<'_> {
+    pub(super) fn eval_unary(
+        &self,
+        operator: UnaryOperator,
+        operand: &Expression,
+        frame: Frame<'_>,
+    ) -> EvalResult {
+        let operand = self.eval(operand, frame)?;
+        let value = match operator {
+            UnaryOperator::Not => bool_or_unknown(to_bool(&operand)?.map(|value| !value)),
+            UnaryOperator::Minus => {
+                number_or_unknown(to_number(&operand)?.and_then(Number::negated))
+            }
+        };
+        Ok(value.with_marks(operand.marks))
+    }
+
+    /// Evaluates a chain of operators in a loop, because the left sides can be nested deeply.
+    pub(super) fn eval_binary(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
+        let mut chain = Vec::new();
+        let mut first = expression;
+        while let ExpressionKind::Binary(operator, left, right) = &first.kind {
+            chain.push((*operator, right));
+            first = left;
+        }
+        let mut left = self.eval(first, frame);
+        for (operator, right) in chain.into_iter().rev() {
+            if !self.spend_steps(1) {
+                return Ok(self.unsupported());
+            }
+            left = match operator {
+                BinaryOperator::And | BinaryOperator::Or => {
+                    self.apply_logical(operator, left, self.eval(right, frame))
+                }
+                _ => left.and_then(|left| {
+                    self.apply_operator(operator, &left, &self.eval(right, frame)?)
+                }),
+            };
+        }
+        left
+    }
+
+    /// Terraform 1.11 fails if a side fails. Later versions do not, if the other side decides.
+    fn apply_logical(
+        &self,
+        operator: BinaryOperator,
+        left: EvalResult,
+        right: EvalResult,
+    ) -> EvalResult {
+        match (left, right) {
+            (Ok(left), Ok(right)) => self
+                .apply_operator(operator, &left, &right)
+                .inspect_err(|_| self.note_possible_error()),
+            (left, right) => {
+                self.note_possible_error();
+                let side = left.or(right)?;
+                let decisive = operator == BinaryOperator::Or;
+                if to_bool(&side)? != Some(decisive) {
+                    return Err(EvalError);
+                }
+                Ok(Value::bool(decisive).with_marks(side.marks))
+            }
+        }
+    }
+
+    fn apply_operator(&self, operator: BinaryOperator, left: &Value, right: &Value) -> EvalResult {
+        use BinaryOperator::*;
+        if !left.is_known() || !right.is_known() {
+            self.note_possible_error();
+        }
+        let value = match operator {
+            Equal | NotEqual => {
+                let fits = [left, right]
+                    .iter()
+                    .all(|side| self.spend_steps_for(side).is_some());
+                let is_equal = fits.then(|| set::equal(left, right)).flatten();
+                bool_or_unknown(is_equal.map(|is_equal| is_equal == (operator == Equal)))
+            }
+            And | Or => {
+                let sides = [to_bool(left)?, to_bool(right)?];
+                // one side can decide the result when the other is unknown
+                let decisive = operator == Or;
+                bool_or_unknown(if sides.contains(&Some(decisive)) {
+                    Some(decisive)
+                } else if sides.contains(&None) {
+                    None
+                } else {
+                    Some(!decisive)
+                })
+            }
+            Less | LessOrEqual | Greater | GreaterOrEqual => {
+                let sides = to_number(left)?.zip(to_number(right)?);
+                bool_or_unknown(sides.map(|(left, right)| match operator {
+                    Less => left < right,
+                    LessOrEqual => left <= right,
+                    Greater => left > right,
+                    _ => left >= right,
+                }))
+            }
+            Add | Subtract | Multiply | Divide | Modulo => {
+                let sides = to_number(left)?.zip(to_number(right)?);
+                number_or_unknown(sides.and_then(|(left, right)| match operator {
+                    Add => left.plus(right),
+                    Subtract => left.minus(right),
+                    Multiply => left.times(right),
+                    Divide => left.divided_by(right),
+                    _ => left.modulo(right),
+                }))
+            }
+        };
+        Ok(value.with_marks(left.all_marks() | right.all_marks()))
+    }
+}
+
+fn bool_or_unknown(value: Option<bool>) -> Value {
+    value.map_or_else(|| Value::unknown_of(Type::Bool), Value::bool)
+}
+
+fn number_or_unknown(value: Option<Number>) -> Value {
+    value.map_or_else(|| Value::unknown_of(Type::Number), Value::from)
+}
+
+/// The value as a number, `None` if it is not known.
+fn to_number(value: &Value) -> Result<Option<Number>, EvalError> {
+    match convert(value, &Type::Number)?.data {
+        ValueData::Number(number) => Ok(Some(number)),
+        ValueData::Null(_) => Err(EvalError),
+        _ => Ok(None),
+    }
+}

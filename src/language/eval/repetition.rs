@@ -1,0 +1,231 @@
+//! `for` expressions and splats.
+//!
+//! See <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression.go#L1385>.
+
+use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
+
+use super::convert::{EvalError, EvalResult, convert, element_type, to_bool};
+use super::evaluate::{Evaluator, ForVariables, Frame};
+use super::types::Type;
+use super::value::{Location, Marks, Value, ValueData, ValueEntry};
+use crate::language::syntax::{Expression, ForExpression, Splat};
+
+impl Evaluator<'_> {
+    /// The keys and values of a collection, `None` if they are not all known.
+    pub(super) fn iterate(
+        &self,
+        collection: &Value,
+    ) -> Result<Option<Vec<(Value, Value)>>, EvalError> {
+        let elements = collection.elements().iter();
+        Ok(Some(match &collection.data {
+            ValueData::Tuple(_) | ValueData::List(..) => {
+                let indexes = (0..).map(Value::integer);
+                indexes.zip(elements.cloned()).collect()
+            }
+            _ if collection.is_uncertain_set() => return Ok(None),
+            ValueData::Set(..) => elements
+                .map(|element| (element.clone(), element.clone()))
+                .collect(),
+            ValueData::Map(..) | ValueData::Object(_) => key_values(collection),
+            ValueData::Partial(partial) if partial.all_keys_known() => key_values(collection),
+            ValueData::Partial(_) => return Ok(None),
+            ValueData::Unknown(ty) if !ty.is_primitive() => return Ok(None),
+            _ => return Err(EvalError),
+        }))
+    }
+
+    pub(super) fn eval_for(&self, node: &ForExpression, frame: Frame<'_>) -> EvalResult {
+        let collection = self.eval(&node.collection, frame)?;
+        let mut marks = collection.marks;
+        self.check_condition(node, frame)?;
+        let mut all_known = true;
+        let elements = match self.iterate(&collection)? {
+            Some(elements) => elements,
+            // keys have to be distinct, so unknown entries cannot replace the known ones
+            None if node.result_key.is_some() && !node.is_grouped => {
+                all_known = false;
+                key_values(&collection)
+            }
+            None => return Ok(Value::unknown().with_marks(marks)),
+        };
+        let mut values = Vec::new();
+        let mut entries = Vec::new();
+        for element in elements {
+            if !self.spend_steps(1) {
+                return Ok(self.unsupported());
+            }
+            let variables = ForVariables::new((&node.key, &node.value), element, frame);
+            let frame = frame.with_variables(&variables);
+            match self.is_included(node, frame, &mut marks)? {
+                Some(true) => {}
+                Some(false) => continue,
+                None => {
+                    all_known = false;
+                    continue;
+                }
+            }
+            if let Some(key) = &node.result_key {
+                let key = self.eval_key(key, frame, &mut marks)?;
+                let value = self.eval(&node.result, frame)?;
+                match key {
+                    Some((key, key_location)) => entries.push(ValueEntry {
+                        key,
+                        key_location: Some(key_location),
+                        value,
+                    }),
+                    None => all_known = false,
+                }
+            } else {
+                values.push(self.eval(&node.result, frame)?);
+            }
+        }
+        let value = if node.result_key.is_some() && !node.is_grouped {
+            let mut keys = HashSet::new();
+            if !entries.iter().all(|entry| keys.insert(&*entry.key)) {
+                return Err(EvalError);
+            }
+            if all_known {
+                Value::object(entries)
+            } else {
+                Value::partial(entries, true)
+            }
+        } else if !all_known {
+            Value::unknown()
+        } else if node.is_grouped {
+            group_by_key(entries)
+        } else {
+            Value::tuple(values)
+        };
+        Ok(value.with_marks(marks))
+    }
+
+    /// Evaluates the condition for an unknown element, as HCL does first. This finds errors in it
+    /// even if the collection is empty.
+    fn check_condition(&self, node: &ForExpression, frame: Frame<'_>) -> Result<(), EvalError> {
+        let element = (Value::unknown(), Value::unknown());
+        let variables = ForVariables::new((&node.key, &node.value), element, frame);
+        let frame = frame.with_variables(&variables);
+        let (result, possible_errors) =
+            self.count_possible_errors(|| self.is_included(node, frame, &mut Marks::default()));
+        self.discard_possible_errors(possible_errors);
+        result.map(|_| ())
+    }
+
+    /// Whether the condition is true, `None` if it is not known.
+    fn is_included(
+        &self,
+        node: &ForExpression,
+        frame: Frame<'_>,
+        marks: &mut Marks,
+    ) -> Result<Option<bool>, EvalError> {
+        let Some(condition) = &node.condition else {
+            return Ok(Some(true));
+        };
+        let condition = self.eval(condition, frame)?;
+        *marks |= condition.marks;
+        let is_included = to_bool(&condition)?;
+        if is_included.is_none() {
+            self.note_possible_error();
+        }
+        Ok(is_included)
+    }
+
+    /// The key of an entry and where it was written, `None` if it is not known.
+    fn eval_key(
+        &self,
+        expression: &Expression,
+        frame: Frame<'_>,
+        marks: &mut Marks,
+    ) -> Result<Option<(Arc<str>, Location)>, EvalError> {
+        let key = self.eval(expression, frame)?;
+        *marks |= key.marks;
+        let key = convert(&key, &Type::Text)?;
+        match key.data {
+            ValueData::Text(text) => {
+                let written = key.origin.filter(|origin| !origin.is_computed);
+                let written = written.map(|origin| origin.location);
+                Ok(Some((
+                    text,
+                    written.unwrap_or_else(|| self.location(expression.span)),
+                )))
+            }
+            ValueData::Null(_) => Err(EvalError),
+            _ => {
+                self.note_possible_error();
+                Ok(None)
+            }
+        }
+    }
+
+    pub(super) fn eval_splat(&self, splat: &Splat, frame: Frame<'_>) -> EvalResult {
+        let source = self.eval(&splat.source, frame)?;
+        let unknown = || Ok(Value::unknown().with_marks(source.marks));
+        let eval_each = |element: &Value| {
+            let frame = Frame {
+                element: Some(element),
+                ..frame
+            };
+            self.eval(&splat.each, frame)
+        };
+        let elements = match &source.data {
+            ValueData::Null(Type::List(_) | Type::Set(_) | Type::Tuple(_)) => {
+                return Err(EvalError);
+            }
+            ValueData::Null(Type::Unknown) | ValueData::Unknown(_) => return unknown(),
+            _ if source.is_uncertain_set() => return unknown(),
+            ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => source.elements(),
+            // any other value counts as a sequence of one element, and null as an empty one
+            ValueData::Null(_) => &[],
+            _ => std::slice::from_ref(&source),
+        };
+        let mut values = Vec::with_capacity(elements.len());
+        for element in elements {
+            if !self.spend_steps(1) {
+                return Ok(self.unsupported());
+            }
+            values.push(eval_each(element)?);
+        }
+        let data = match &source.data {
+            ValueData::List(..) | ValueData::Set(..)
+                if values.iter().any(|value| value.ty() == Type::Unknown) =>
+            {
+                return unknown();
+            }
+            ValueData::List(ty, _) | ValueData::Set(ty, _) => {
+                let ty = if values.is_empty() {
+                    eval_each(&Value::unknown_of(ty.clone()))?.ty()
+                } else {
+                    element_type(&Type::Any, values.iter())?
+                };
+                ValueData::List(ty, values.into())
+            }
+            _ => ValueData::Tuple(values.into()),
+        };
+        Ok(Value::from(data).with_marks(source.marks))
+    }
+}
+
+fn key_values(collection: &Value) -> Vec<(Value, Value)> {
+    let entries = collection.entries().iter();
+    entries
+        .map(|entry| (entry.key_value(), entry.value.clone()))
+        .collect()
+}
+
+/// An object with a tuple of all values of each key.
+fn group_by_key(entries: Vec<ValueEntry>) -> Value {
+    let mut groups: BTreeMap<Arc<str>, (Option<Location>, Vec<Value>)> = BTreeMap::new();
+    for entry in entries {
+        let group = groups.entry(entry.key).or_default();
+        group.0 = group.0.take().or(entry.key_location);
+        group.1.push(entry.value);
+    }
+    let entries = groups.into_iter();
+    let entries = entries.map(|(key, (key_location, values))| ValueEntry {
+        key,
+        key_location,
+        value: Value::tuple(values),
+    });
+    Value::object(entries.collect())
+}

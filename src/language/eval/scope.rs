@@ -1,0 +1,121 @@
+//! The interface between the evaluator and the module: references and files.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use super::budget::Budget;
+use super::convert::EvalResult;
+use super::value::{Marks, Value};
+use crate::base::limits::Limit;
+use crate::base::text::{Source, Span};
+
+/// Resolves references and reads files for the evaluator, which does no I/O itself.
+pub trait Scope {
+    /// Returns the value of the reference `root` followed by the attributes `names`. For
+    /// `var.tags.Name` the root is `var`, and the names are `tags` and `Name`. The evaluator itself
+    /// resolves the names that the scope does not use.
+    ///
+    /// The scope has to detect cycles and return `None` for them.
+    fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference>;
+
+    /// The mark for a reference without a known value, which results that depend on it get too.
+    /// `span` is the reference in its file.
+    fn mark_unknown(&self, root: &str, names: &[&str], span: Span) -> Marks {
+        let _ = (root, names, span);
+        Marks::default()
+    }
+
+    /// The budget that this evaluation shares with others. Without one, it gets its own.
+    fn budget(&self) -> Option<&Budget> {
+        None
+    }
+
+    /// Notes that a limit makes the expression at `span` unknown.
+    fn report_limit(&self, limit: Limit, span: Span) {
+        let _ = (limit, span);
+    }
+
+    /// Whether a [file](Self::file) certainly exists.
+    fn has_file(&self, path: &str) -> bool {
+        self.file(path).is_some()
+    }
+
+    /// Whether a [file](Self::file) is certainly missing, so that reading it is an error.
+    fn lacks_file(&self, path: &str) -> bool {
+        let _ = path;
+        false
+    }
+
+    /// The content of the file that was passed to `file` or `templatefile`. Relative
+    /// paths start at the directory that Terraform runs in. `None` if the file is unknown or missing:
+    /// it may be created before Terraform runs.
+    fn file(&self, path: &str) -> Option<Arc<[u8]>> {
+        let _ = path;
+        None
+    }
+
+    /// Keeps the text of a [file](Self::file) in which values will have locations. Returns the path
+    /// for these locations.
+    fn add_data_file(&self, path: &str, source: &Source) -> Option<Arc<Path>> {
+        let _ = (path, source);
+        None
+    }
+
+    /// The files below a directory, down to `depth` levels, for `fileset`. Their paths start at this
+    /// directory. `None` if they are unknown.
+    fn files_below(&self, directory: &str, depth: usize) -> Option<Vec<String>> {
+        let _ = (directory, depth);
+        None
+    }
+
+    /// Whether the scope has a function with this name. It replaces that of Terraform.
+    fn has_function(&self, name: &str) -> bool {
+        let _ = name;
+        false
+    }
+
+    /// Calls a function of the scope. Arguments can be unknown.
+    fn call(&self, name: &str, arguments: &[Value]) -> EvalResult {
+        let _ = (name, arguments);
+        Ok(Value::unknown())
+    }
+
+    /// Whether texts can become code, so that their origins need a
+    /// [`Composition`](super::Composition).
+    fn generates_code(&self) -> bool {
+        false
+    }
+
+    /// Whether OpenTofu certainly evaluates the expression.
+    fn is_opentofu(&self) -> bool {
+        false
+    }
+
+    /// The absolute path of the directory that Terraform runs in, for `abspath`.
+    fn working_directory(&self) -> Option<&str> {
+        None
+    }
+}
+
+/// The empty scope, in which every reference is unknown.
+impl Scope for () {
+    fn resolve(&self, _: &str, _: &[&str]) -> Option<ResolvedReference> {
+        None
+    }
+}
+
+/// The value of a reference.
+#[derive(Clone, Debug)]
+pub struct ResolvedReference {
+    /// The value.
+    pub value: Value,
+    /// The number of names that belong to the reference. The others are attributes of the value.
+    pub names_used: usize,
+}
+
+impl ResolvedReference {
+    /// `value` is the result of the first `names_used` names of the reference.
+    pub fn new(value: Value, names_used: usize) -> Self {
+        Self { value, names_used }
+    }
+}

@@ -1,0 +1,303 @@
+//! Texts with interpolations and directives, and template files.
+//!
+//! See <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression_template.go>.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use compact_str::CompactString;
+
+use super::budget::BYTES_PER_STEP;
+use super::composition::{Composition, PieceText, TextPiece, may_be_code};
+use super::convert::{EvalError, EvalResult, convert, to_bool};
+use super::evaluate::{Evaluator, ForVariables, Frame};
+use super::scope::{ResolvedReference, Scope};
+use super::types::Type;
+use super::value::{KeyLookup, Location, Marks, Value, ValueData, ValueOrigin};
+use crate::base::text::{Source, Span};
+use crate::language::syntax::{Expression, ExpressionKind, TemplatePart, parse_template};
+
+/// The text that a template has produced so far.
+#[derive(Default)]
+struct TemplateText {
+    text: CompactString,
+    marks: Marks,
+    is_unknown: bool,
+    /// `None` unless the text may become code.
+    pieces: Option<Vec<TextPiece>>,
+}
+
+impl Evaluator<'_> {
+    pub(super) fn eval_template(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
+        let ExpressionKind::Template(template) = &expression.kind else {
+            return self.eval(expression, frame);
+        };
+        // `"${value}"` keeps the type of the value
+        if let [TemplatePart::Interpolation(inner)] = &template.parts[..] {
+            return self.eval(inner, frame);
+        }
+        let keeps_pieces = self.scope.generates_code() && may_be_code(template);
+        let pieces_span = keeps_pieces.then_some(expression.span);
+        let value = self.eval_parts(&template.parts, pieces_span, frame)?;
+        Ok(self.fill_origins(value, expression.span))
+    }
+
+    /// With the span of the whole template, the origin of the result has a [`Composition`].
+    fn eval_parts(
+        &self,
+        parts: &[TemplatePart],
+        pieces_span: Option<Span>,
+        frame: Frame<'_>,
+    ) -> EvalResult {
+        let mut text = TemplateText {
+            pieces: pieces_span.map(|_| Vec::new()),
+            ..TemplateText::default()
+        };
+        for part in parts {
+            self.append_part(part, frame, &mut text)?;
+        }
+        let mut value = if text.is_unknown {
+            Value::unknown_of(Type::Text)
+        } else {
+            Value::text(&text.text)
+        };
+        if let Some((pieces, span)) = text.pieces.zip(pieces_span) {
+            value.origin = Some(ValueOrigin {
+                composition: Some(Arc::new(Composition { pieces })),
+                ..ValueOrigin::computed(self.location(span))
+            });
+        }
+        Ok(value.with_marks(text.marks))
+    }
+
+    fn append_part(
+        &self,
+        part: &TemplatePart,
+        frame: Frame<'_>,
+        text: &mut TemplateText,
+    ) -> Result<(), EvalError> {
+        let keeps_pieces = text.pieces.is_some();
+        match part {
+            TemplatePart::Literal(literal, span) => {
+                self.append_text(literal, text);
+                self.add_piece(|| PieceText::Literal((**literal).into()), *span, text);
+            }
+            TemplatePart::Interpolation(inner) => {
+                self.append_value(&self.eval(inner, frame)?, inner.span, text)?;
+            }
+            TemplatePart::If(condition, then, otherwise) => {
+                let span = condition.span;
+                let pieces_span = keeps_pieces.then_some(span);
+                let condition = self.eval(condition, frame)?;
+                let is_true = to_bool(&condition)?;
+                let eval_branch = |parts| {
+                    self.count_possible_errors(|| self.eval_parts(parts, pieces_span, frame))
+                };
+                let (then, otherwise) = (eval_branch(then), eval_branch(otherwise));
+                // a sensitive branch makes the text sensitive even if it is not taken
+                let sensitive_mark = |result: &EvalResult| {
+                    let marks = result
+                        .as_ref()
+                        .map_or(Marks::default(), |value| value.marks);
+                    marks.only_sensitive()
+                };
+                text.marks |=
+                    condition.marks | sensitive_mark(&then.0) | sensitive_mark(&otherwise.0);
+                let (taken, other) = match is_true {
+                    Some(true) => (then, otherwise),
+                    Some(false) => (otherwise, then),
+                    None => {
+                        self.skip_directive(span, text);
+                        return Ok(());
+                    }
+                };
+                self.discard_possible_errors(other.1);
+                self.append_value(&taken.0?, span, text)?;
+            }
+            TemplatePart::For(node) => {
+                let span = node.collection.span;
+                let collection = self.eval(&node.collection, frame)?;
+                text.marks |= collection.marks;
+                let Some(elements) = self.iterate(&collection)? else {
+                    self.skip_directive(span, text);
+                    return Ok(());
+                };
+                for element in elements {
+                    if !self.spend_steps(1) {
+                        self.skip_directive(span, text);
+                        return Ok(());
+                    }
+                    let variables = ForVariables::new((&node.key, &node.value), element, frame);
+                    let frame = frame.with_variables(&variables);
+                    let body = self.eval_parts(&node.body, keeps_pieces.then_some(span), frame)?;
+                    self.append_value(&body, span, text)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Appends the value of the expression at `span`.
+    fn append_value(
+        &self,
+        value: &Value,
+        span: Span,
+        text: &mut TemplateText,
+    ) -> Result<(), EvalError> {
+        text.marks |= value.marks;
+        let converted = convert(value, &Type::Text)?;
+        match &converted.data {
+            ValueData::Text(part) => self.append_text(part, text),
+            ValueData::Null(_) => return Err(EvalError),
+            _ => self.set_unknown(text),
+        }
+        if let Some(pieces) = &mut text.pieces {
+            let added = TextPiece::split(&converted, &self.location(span));
+            if self.reserve_values(added.len()) {
+                pieces.extend(added);
+            } else {
+                self.skip_directive(span, text);
+            }
+        }
+        Ok(())
+    }
+
+    fn add_piece(&self, piece: impl FnOnce() -> PieceText, span: Span, text: &mut TemplateText) {
+        if let Some(pieces) = &mut text.pieces {
+            pieces.push(TextPiece {
+                text: piece(),
+                location: self.location(span),
+            });
+        }
+    }
+
+    /// Leaves out an `if` or a `for` whose result is unknown.
+    fn skip_directive(&self, span: Span, text: &mut TemplateText) {
+        self.set_unknown(text);
+        self.add_piece(|| PieceText::UnknownDirective, span, text);
+    }
+
+    fn append_text(&self, part: &str, text: &mut TemplateText) {
+        let length = text.text.len() + part.len();
+        if !text.is_unknown
+            && self.allows_text(length)
+            && self.spend_steps(part.len() / BYTES_PER_STEP)
+            && self.budget.produce_text(part.len())
+        {
+            text.text.push_str(part);
+        } else {
+            self.set_unknown(text);
+        }
+    }
+
+    fn set_unknown(&self, text: &mut TemplateText) {
+        self.note_possible_error();
+        text.is_unknown = true;
+    }
+
+    /// The result of `file`. Code keeps its location in that file.
+    pub(super) fn file_content(&self, path: &str, content: &str) -> Value {
+        let mut value = Value::text(content);
+        if self.scope.generates_code() {
+            let source = Source::new(content);
+            let span = Span::new(0, source.text().len());
+            let path = self.scope.add_data_file(path, &source);
+            value.origin = path.map(|path| ValueOrigin::literal(Location::new(&path, span)));
+        }
+        value
+    }
+
+    /// Renders the content of the template file at `path`, for `templatefile`.
+    pub(super) fn render(&self, text: &str, path: &str, variables: &Value) -> EvalResult {
+        match &variables.data {
+            ValueData::Object(_) | ValueData::Map(..) => {}
+            ValueData::Partial(_) | ValueData::Unknown(_) => return Ok(self.unsupported()),
+            _ => return Err(EvalError),
+        }
+        let source = Source::new(text);
+        if source.has_bom() || !self.spend_steps(text.len() / 16) {
+            return Ok(self.unsupported());
+        }
+        let template = parse_template(&source, Span::new(0, text.len()));
+        let is_code = self.scope.generates_code() && !path.is_empty();
+        let data_file = is_code
+            .then(|| self.scope.add_data_file(path, &source))
+            .flatten();
+        let keeps_locations = data_file.is_some();
+        let path = data_file.unwrap_or_else(|| Path::new(path).into());
+        let scope = TemplateScope {
+            variables,
+            files: self.scope,
+            keeps_locations,
+        };
+        let value = self.eval_template_file(&template, &scope, &path)?;
+        if value.is_null() {
+            return Err(EvalError);
+        }
+        if keeps_locations {
+            return Ok(value);
+        }
+        Ok(value.map_all(&mut |value| strip_template_origin(value, &path)))
+    }
+}
+
+/// The variables of a template file, and the files that its functions can read.
+struct TemplateScope<'a> {
+    variables: &'a Value,
+    files: &'a dyn Scope,
+    /// Whether the template is a data file of `files`.
+    keeps_locations: bool,
+}
+
+impl Scope for TemplateScope<'_> {
+    fn resolve(&self, root: &str, _: &[&str]) -> Option<ResolvedReference> {
+        match self.variables.get(root) {
+            KeyLookup::Entry(entry) => Some(ResolvedReference::new(entry.value.clone(), 0)),
+            KeyLookup::Absent | KeyLookup::Unknown => None,
+        }
+    }
+
+    fn file(&self, path: &str) -> Option<Arc<[u8]>> {
+        self.files.file(path)
+    }
+
+    fn has_file(&self, path: &str) -> bool {
+        self.files.has_file(path)
+    }
+
+    fn lacks_file(&self, path: &str) -> bool {
+        self.files.lacks_file(path)
+    }
+
+    fn has_function(&self, name: &str) -> bool {
+        self.files.has_function(name)
+    }
+
+    fn call(&self, name: &str, arguments: &[Value]) -> EvalResult {
+        self.files.call(name, arguments)
+    }
+
+    fn generates_code(&self) -> bool {
+        self.keeps_locations
+    }
+
+    fn working_directory(&self) -> Option<&str> {
+        self.files.working_directory()
+    }
+}
+
+/// Removes locations in the template file. They are useless to the user, who sees its path only in
+/// the call.
+fn strip_template_origin(value: Value, template: &Arc<Path>) -> Value {
+    let is_inside = |location: &Location| Arc::ptr_eq(&location.path, template);
+    let origin = value.origin.filter(|origin| !is_inside(&origin.location));
+    let origin = origin.map(|mut origin| {
+        while let Some(step) = origin.last_reference.clone()
+            && is_inside(&step.location)
+        {
+            origin.last_reference = step.previous.clone();
+        }
+        origin
+    });
+    Value { origin, ..value }
+}

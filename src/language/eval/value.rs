@@ -1,0 +1,590 @@
+//! Values and where each of them was written.
+//!
+//! Values are cheap to clone: everything that can be large is shared.
+
+use std::hash::{Hash, Hasher};
+use std::ops::{BitOr, BitOrAssign};
+use std::path::Path;
+use std::sync::Arc;
+
+use compact_str::CompactString;
+use serde::{Deserialize, Serialize};
+use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
+
+use super::composition::Composition;
+use super::convert::convert;
+use super::number::Number;
+use super::types::Type;
+use crate::base::text::Span;
+
+/// The result of an expression.
+#[derive(Clone, PartialEq, Hash, Debug)]
+pub struct Value {
+    /// The value without its marks.
+    pub data: ValueData,
+    /// The marks of the value itself. Its elements can have more.
+    pub marks: Marks,
+    /// Where it was written.
+    pub origin: Option<ValueOrigin>,
+}
+
+/// Marks of a value, which pass to every value computed from it.
+#[derive(Clone, Copy, PartialEq, Hash, Default, Debug)]
+pub struct Marks(u64);
+
+impl Marks {
+    /// Terraform hides the value.
+    pub const SENSITIVE: Self = Self(1);
+
+    /// The value depends on the unknown reference with this number. Only the first 63 have a mark.
+    pub fn unknown_reference(number: usize) -> Self {
+        Self(2_u64.checked_shl(number as u32).unwrap_or(0))
+    }
+
+    /// Whether Terraform hides the value.
+    pub fn is_sensitive(self) -> bool {
+        self.only_sensitive() != Self::default()
+    }
+
+    /// Without the marks of unknown references.
+    pub(super) fn only_sensitive(self) -> Self {
+        Self(self.0 & Self::SENSITIVE.0)
+    }
+
+    /// Only the marks of unknown references.
+    pub(super) fn only_references(self) -> Self {
+        Self(self.0 & !Self::SENSITIVE.0)
+    }
+
+    /// Whether the value depends on an unknown reference that has a mark.
+    pub fn has_references(self) -> bool {
+        self.only_references() != Self::default()
+    }
+
+    /// The numbers of the unknown references that the value depends on.
+    pub fn reference_numbers(self) -> impl Iterator<Item = usize> {
+        (0..63).filter(move |number| self.0 & Self::unknown_reference(*number).0 != 0)
+    }
+}
+
+impl BitOr for Marks {
+    type Output = Self;
+
+    fn bitor(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+}
+
+impl BitOrAssign for Marks {
+    fn bitor_assign(&mut self, other: Self) {
+        *self = *self | other;
+    }
+}
+
+impl FromIterator<Marks> for Marks {
+    fn from_iter<T: IntoIterator<Item = Marks>>(marks: T) -> Self {
+        marks.into_iter().fold(Self::default(), BitOr::bitor)
+    }
+}
+
+/// A value without its marks.
+#[derive(Clone, PartialEq, Hash, Debug)]
+pub enum ValueData {
+    /// `null` of some type.
+    Null(Type),
+    /// `true` or `false`
+    Bool(bool),
+    /// A number.
+    Number(Number),
+    /// A text in Unicode normalization form C.
+    Text(Arc<str>),
+    /// `[a, b]`
+    Tuple(Arc<[Value]>),
+    /// Elements of one type.
+    List(Type, Arc<[Value]>),
+    /// Distinct elements of one type, in Terraform's order.
+    Set(Type, Arc<[Value]>),
+    /// Entries of one type, sorted by key.
+    Map(Type, Arc<[ValueEntry]>),
+    /// `{ a = b }`, sorted by key.
+    Object(Arc<[ValueEntry]>),
+    /// An object or a map of which only a part is known.
+    Partial(Arc<PartialObject>),
+    /// A value that is not known. Its type can be known.
+    Unknown(Type),
+}
+
+/// The known part of a value that is an object or a map.
+#[derive(Clone, PartialEq, Hash, Debug)]
+pub struct PartialObject {
+    /// Entries that certainly exist, sorted by key. Their values can be unknown.
+    pub entries: Arc<[ValueEntry]>,
+    /// Other keys that may exist, sorted.
+    pub possible_keys: Arc<[Arc<str>]>,
+    /// Whether there may be keys that are in neither list.
+    pub may_have_more: bool,
+}
+
+impl PartialObject {
+    /// Whether the entries are complete.
+    pub fn all_keys_known(&self) -> bool {
+        !self.may_have_more && self.possible_keys.is_empty()
+    }
+
+    /// A value with other entries and the same uncertainty.
+    pub(super) fn with_entries(&self, entries: Arc<[ValueEntry]>) -> ValueData {
+        ValueData::Partial(Arc::new(Self {
+            entries,
+            possible_keys: self.possible_keys.clone(),
+            may_have_more: self.may_have_more,
+        }))
+    }
+}
+
+/// One entry of an object or a map.
+#[derive(Clone, PartialEq, Hash, Debug)]
+pub struct ValueEntry {
+    /// The key.
+    pub key: Arc<str>,
+    /// Where the key was written.
+    pub key_location: Option<Location>,
+    /// The value.
+    pub value: Value,
+}
+
+/// A range of text in a file.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Location {
+    /// The file.
+    pub path: Arc<Path>,
+    /// The range in bytes.
+    pub span: Span,
+}
+
+impl Location {
+    /// A span of a file.
+    pub fn new(path: &Arc<Path>, span: Span) -> Self {
+        Self {
+            path: path.clone(),
+            span,
+        }
+    }
+}
+
+/// Where a value was written, and the references that led to it.
+#[derive(Clone, PartialEq, Debug)]
+pub struct ValueOrigin {
+    /// The literal, without quotes unless it is empty, or the expression that computed the value.
+    pub location: Location,
+    /// The last reference that the value passed through.
+    pub last_reference: Option<Arc<ReferenceStep>>,
+    /// Whether an expression computed the value, so that it is written nowhere.
+    pub is_computed: bool,
+    /// The pieces of a text that may be code, if the [`Scope`](super::Scope) asks for them.
+    pub composition: Option<Arc<Composition>>,
+}
+
+/// Leaves out earlier references and pieces, which can be too many for a recursion.
+impl Hash for ValueOrigin {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let reference = self.last_reference.as_ref().map(|step| &step.location);
+        (&self.location, reference, self.is_computed).hash(hasher);
+    }
+}
+
+/// A reference that a value passed through.
+#[derive(PartialEq, Debug)]
+pub struct ReferenceStep {
+    /// The reference as written: `local.tags`, `var.realm`.
+    pub reference: CompactString,
+    /// Where it was written.
+    pub location: Location,
+    /// The reference that the value passed through before.
+    pub previous: Option<Arc<ReferenceStep>>,
+}
+
+impl Drop for ReferenceStep {
+    /// Uses a loop, because a chain of references can be too long for recursion.
+    fn drop(&mut self) {
+        let mut previous = self.previous.take();
+        while let Some(mut step) = previous.and_then(Arc::into_inner) {
+            previous = step.previous.take();
+        }
+    }
+}
+
+/// The result of looking up a key.
+#[derive(Clone, Copy, Debug)]
+pub enum KeyLookup<'a> {
+    /// The key exists.
+    Entry(&'a ValueEntry),
+    /// The key does not exist.
+    Absent,
+    /// The key may exist.
+    Unknown,
+}
+
+impl ValueOrigin {
+    /// The origin of a literal.
+    pub fn literal(location: Location) -> Self {
+        Self {
+            location,
+            last_reference: None,
+            is_computed: false,
+            composition: None,
+        }
+    }
+
+    /// The origin of a value that the text at `location` only leads to.
+    pub fn computed(location: Location) -> Self {
+        Self {
+            is_computed: true,
+            ..Self::literal(location)
+        }
+    }
+
+    /// The references that the value passed through, the last one first.
+    pub fn references(&self) -> impl Iterator<Item = &ReferenceStep> {
+        std::iter::successors(self.last_reference.as_deref(), |it| it.previous.as_deref())
+    }
+}
+
+impl From<ValueData> for Value {
+    fn from(data: ValueData) -> Self {
+        Self {
+            data,
+            marks: Marks::default(),
+            origin: None,
+        }
+    }
+}
+
+impl From<Number> for Value {
+    fn from(number: Number) -> Self {
+        ValueData::Number(number).into()
+    }
+}
+
+impl Value {
+    /// A value of unknown type.
+    pub fn unknown() -> Self {
+        Self::unknown_of(Type::Unknown)
+    }
+
+    /// An unknown value of this type.
+    pub fn unknown_of(ty: Type) -> Self {
+        ValueData::Unknown(ty).into()
+    }
+
+    /// `null`
+    pub fn null(ty: Type) -> Self {
+        ValueData::Null(ty).into()
+    }
+
+    /// A text, normalized as Terraform does.
+    pub fn text(text: &str) -> Self {
+        ValueData::Text(normalize_text(text)).into()
+    }
+
+    /// `true` or `false`
+    pub fn bool(value: bool) -> Self {
+        ValueData::Bool(value).into()
+    }
+
+    /// A whole number.
+    pub fn integer(value: i64) -> Self {
+        Number::integer(value).into()
+    }
+
+    /// `[a, b]`
+    pub fn tuple(elements: impl Into<Arc<[Value]>>) -> Self {
+        ValueData::Tuple(elements.into()).into()
+    }
+
+    /// A list of texts.
+    pub fn texts<'a>(texts: impl IntoIterator<Item = &'a str>) -> Self {
+        ValueData::List(Type::Text, texts.into_iter().map(Value::text).collect()).into()
+    }
+
+    /// An object with entries in any order. The last of several entries with one key counts.
+    pub fn object(entries: Vec<ValueEntry>) -> Self {
+        ValueData::Object(sort_entries(entries)).into()
+    }
+
+    /// An object or a map with these entries and perhaps more.
+    pub fn partial(entries: Vec<ValueEntry>, may_have_more: bool) -> Self {
+        ValueData::Partial(Arc::new(PartialObject {
+            entries: sort_entries(entries),
+            possible_keys: Arc::default(),
+            may_have_more,
+        }))
+        .into()
+    }
+
+    /// The same value with another origin.
+    pub fn with_origin(self, origin: ValueOrigin) -> Self {
+        Self {
+            origin: Some(origin),
+            ..self
+        }
+    }
+
+    /// Other data with the same marks.
+    pub(super) fn with_data(&self, data: ValueData) -> Self {
+        Self {
+            data,
+            marks: self.marks,
+            origin: self.origin.clone(),
+        }
+    }
+
+    /// The same value, but nothing in it is sensitive.
+    pub fn to_nonsensitive(&self) -> Self {
+        self.map_all(&mut |value| Value {
+            marks: value.marks.only_references(),
+            ..value
+        })
+    }
+
+    /// The same value with more marks.
+    pub fn with_marks(self, marks: Marks) -> Self {
+        Self {
+            marks: self.marks | marks,
+            ..self
+        }
+    }
+
+    /// Whether Terraform hides it.
+    pub fn is_sensitive(&self) -> bool {
+        self.marks.is_sensitive()
+    }
+
+    /// Whether it is `null`.
+    pub fn is_null(&self) -> bool {
+        matches!(self.data, ValueData::Null(_))
+    }
+
+    /// Whether it is known. Its elements can still be unknown.
+    pub fn is_known(&self) -> bool {
+        !matches!(self.data, ValueData::Unknown(_) | ValueData::Partial(_))
+    }
+
+    /// Whether it and everything in it is known.
+    pub fn is_wholly_known(&self) -> bool {
+        self.is_known() && self.children().all(Value::is_wholly_known)
+    }
+
+    /// Whether it is a set whose elements may turn out to be equal, so that it has fewer.
+    pub(super) fn is_uncertain_set(&self) -> bool {
+        matches!(self.data, ValueData::Set(..))
+            && self.elements().len() > 1
+            && !self.is_wholly_known()
+    }
+
+    /// The marks of it and of everything in it.
+    pub fn all_marks(&self) -> Marks {
+        self.children().map(Value::all_marks).collect::<Marks>() | self.marks
+    }
+
+    /// The elements, or the values of the entries.
+    pub fn children(&self) -> impl Iterator<Item = &Value> {
+        let values = self.entries().iter().map(|entry| &entry.value);
+        self.elements().iter().chain(values)
+    }
+
+    /// The elements of a tuple, a list or a set.
+    pub fn elements(&self) -> &[Value] {
+        match &self.data {
+            ValueData::Tuple(elements)
+            | ValueData::List(_, elements)
+            | ValueData::Set(_, elements) => elements,
+            _ => &[],
+        }
+    }
+
+    /// The known entries of an object or a map.
+    pub fn entries(&self) -> &[ValueEntry] {
+        match &self.data {
+            ValueData::Map(_, entries) | ValueData::Object(entries) => entries,
+            ValueData::Partial(partial) => &partial.entries,
+            _ => &[],
+        }
+    }
+
+    /// Looks up a key. Values other than objects and maps have no keys.
+    pub fn get(&self, key: &str) -> KeyLookup<'_> {
+        let entries = self.entries();
+        if let Ok(index) = entries.binary_search_by(|entry| (*entry.key).cmp(key)) {
+            return KeyLookup::Entry(&entries[index]);
+        }
+        let may_exist = match &self.data {
+            ValueData::Partial(partial) => {
+                let mut possible_keys = partial.possible_keys.iter();
+                partial.may_have_more || possible_keys.any(|possible| **possible == *key)
+            }
+            ValueData::Unknown(ty @ Type::Object(_)) => ty.attribute(key).is_some(),
+            ValueData::Unknown(_) => true,
+            _ => false,
+        };
+        if may_exist {
+            KeyLookup::Unknown
+        } else {
+            KeyLookup::Absent
+        }
+    }
+
+    /// The value of a key that certainly exists.
+    pub fn entry_value(&self, key: &str) -> Option<&Value> {
+        match self.get(key) {
+            KeyLookup::Entry(entry) => Some(&entry.value),
+            KeyLookup::Absent | KeyLookup::Unknown => None,
+        }
+    }
+
+    /// The text, if it is one.
+    pub fn as_text(&self) -> Option<&str> {
+        match &self.data {
+            ValueData::Text(text) => Some(text),
+            _ => None,
+        }
+    }
+
+    /// The value as a text, converted if necessary. `None` if it is sensitive.
+    pub fn to_visible_text(&self) -> Option<Arc<str>> {
+        match convert(self, &Type::Text).ok()?.data {
+            ValueData::Text(text) if !self.is_sensitive() => Some(text),
+            _ => None,
+        }
+    }
+
+    /// The value as a `bool`, converted from text if necessary.
+    pub fn as_bool(&self) -> Option<bool> {
+        match convert(self, &Type::Bool).ok()?.data {
+            ValueData::Bool(value) => Some(value),
+            _ => None,
+        }
+    }
+
+    /// The value as a whole number, converted from text if necessary.
+    pub fn as_integer(&self) -> Option<i64> {
+        match &self.data {
+            ValueData::Number(number) => number.as_integer(),
+            ValueData::Text(text) => text.parse().ok(),
+            _ => None,
+        }
+    }
+
+    /// Its type.
+    pub fn ty(&self) -> Type {
+        match &self.data {
+            ValueData::Null(ty) | ValueData::Unknown(ty) => ty.clone(),
+            ValueData::Bool(_) => Type::Bool,
+            ValueData::Number(_) => Type::Number,
+            ValueData::Text(_) => Type::Text,
+            ValueData::Tuple(elements) => Type::Tuple(elements.iter().map(Value::ty).collect()),
+            ValueData::List(element, _) => Type::list(element.clone()),
+            ValueData::Set(element, _) => Type::set(element.clone()),
+            ValueData::Map(element, _) => Type::map(element.clone()),
+            ValueData::Object(entries) => {
+                let types = entries.iter();
+                Type::Object(
+                    types
+                        .map(|entry| (entry.key.clone(), entry.value.ty()))
+                        .collect(),
+                )
+            }
+            ValueData::Partial(_) => Type::Unknown,
+        }
+    }
+
+    /// Applies `change` to everything in the value, then to the value itself.
+    pub fn map_all(&self, change: &mut dyn FnMut(Value) -> Value) -> Value {
+        let data = self.map_children(&mut |child| child.map_all(change));
+        change(self.with_data(data))
+    }
+
+    /// The same data with `change` applied to each element and each entry's value.
+    pub(super) fn map_children(&self, change: &mut dyn FnMut(&Value) -> Value) -> ValueData {
+        let entries = self.entries().iter();
+        match &self.data {
+            ValueData::Tuple(elements) => ValueData::Tuple(elements.iter().map(change).collect()),
+            ValueData::List(ty, elements) => {
+                ValueData::List(ty.clone(), elements.iter().map(change).collect())
+            }
+            ValueData::Set(ty, elements) => {
+                ValueData::Set(ty.clone(), elements.iter().map(change).collect())
+            }
+            ValueData::Map(ty, _) => {
+                let entries = entries.map(|entry| entry.with_value(change(&entry.value)));
+                ValueData::Map(ty.clone(), entries.collect())
+            }
+            ValueData::Object(_) => {
+                let entries = entries.map(|entry| entry.with_value(change(&entry.value)));
+                ValueData::Object(entries.collect())
+            }
+            ValueData::Partial(partial) => {
+                let entries = entries.map(|entry| entry.with_value(change(&entry.value)));
+                partial.with_entries(entries.collect())
+            }
+            data => data.clone(),
+        }
+    }
+
+    /// Removes the marks at all levels. Returns the plain value and the removed marks.
+    pub fn split_marks(&self) -> (Value, Marks) {
+        let marks = self.all_marks();
+        if marks == Marks::default() {
+            return (self.clone(), marks);
+        }
+        let mut strip = |value: Value| Value {
+            marks: Marks::default(),
+            ..value
+        };
+        (self.map_all(&mut strip), marks)
+    }
+}
+
+impl ValueEntry {
+    /// An entry whose key is written nowhere.
+    pub fn new(key: &str, value: Value) -> Self {
+        Self {
+            key: normalize_text(key),
+            key_location: None,
+            value,
+        }
+    }
+
+    /// The same key with another value.
+    pub fn with_value(&self, value: Value) -> Self {
+        Self {
+            key: self.key.clone(),
+            key_location: self.key_location.clone(),
+            value,
+        }
+    }
+
+    /// The key as a value.
+    pub(super) fn key_value(&self) -> Value {
+        Value {
+            data: ValueData::Text(self.key.clone()),
+            marks: Marks::default(),
+            origin: self.key_location.clone().map(ValueOrigin::literal),
+        }
+    }
+}
+
+/// Sorts entries by key and keeps the last one of each key.
+fn sort_entries(mut entries: Vec<ValueEntry>) -> Arc<[ValueEntry]> {
+    entries.reverse();
+    entries.sort_by(|a, b| a.key.cmp(&b.key));
+    entries.dedup_by(|a, b| a.key == b.key);
+    entries.into()
+}
+
+/// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/value_init.go#L99>.
+fn normalize_text(text: &str) -> Arc<str> {
+    if text.is_ascii() || is_nfc_quick(text.chars()) == IsNormalized::Yes {
+        return text.into();
+    }
+    text.nfc().collect::<String>().into()
+}

@@ -1,0 +1,4 @@
+//! Parses and evaluates HCL.
+
+pub mod eval;
+pub mod syntax;

@@ -1,0 +1,405 @@
+//! Reads JSON configuration into the same blocks, bodies and expressions as HCL.
+//!
+//! See <https://developer.hashicorp.com/terraform/language/syntax/json>. Only the schema of a
+//! resource decides whether a property is an argument or a nested block, so bodies have it as both.
+
+use jsonc_parser::ast::{Object, ObjectProp, ObjectPropName, StringLit, Value};
+use jsonc_parser::common::{Range, Ranged};
+use jsonc_parser::{CollectOptions, CommentCollectionStrategy, ParseOptions, parse_to_ast};
+
+use crate::base::limits::Limit;
+use crate::base::text::{Source, Span};
+
+use super::expression::{
+    Attribute, Body, EntryExpression, Expression, ExpressionKind, KeyExpression, Name, NestedBlock,
+    Template, TemplatePart,
+};
+use super::{JsonSize, SyntaxError, parse_expression, parse_template};
+
+/// A top-level block of a JSON file.
+#[derive(Debug)]
+pub struct JsonBlock {
+    /// The block. Its header is the name of its last label, with quotes.
+    pub block: NestedBlock,
+    /// From the header to the end of the object.
+    pub span: Span,
+}
+
+/// The number of labels of a top-level block.
+fn label_count(keyword: &str) -> usize {
+    match keyword {
+        "resource" | "data" | "ephemeral" => 2,
+        "provider" | "module" | "variable" | "output" | "check" => 1,
+        _ => 0,
+    }
+}
+
+/// Nested blocks that have a label.
+const LABELED_BLOCKS: &[&str] = &["backend", "dynamic", "provisioner", "provider_meta"];
+
+/// Properties below this depth are read only as arguments, not as blocks. Reading a level as a
+/// block copies all levels below it.
+const BLOCK_LEVELS: usize = 8;
+
+/// How to read the strings in the value of an argument.
+#[derive(Clone, Copy)]
+enum StringSyntax {
+    /// As HCL templates.
+    Template,
+    /// Literally. Terraform evaluates such arguments without a scope, which disables templates:
+    /// <https://github.com/hashicorp/hcl/blob/v2.23.0/json/structure.go#L370>.
+    Literal,
+    /// As HCL expressions: types and addresses.
+    Expression,
+}
+
+impl StringSyntax {
+    fn for_argument(keyword: &str, name: &str) -> Self {
+        match (keyword, name) {
+            ("variable", "default") => Self::Literal,
+            ("variable", "type") | ("moved" | "removed" | "import", "from" | "to") => {
+                Self::Expression
+            }
+            _ => Self::Template,
+        }
+    }
+}
+
+/// Reads the blocks of a `.tf.json` file.
+///
+/// # Errors
+/// If the text is not a JSON object.
+pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
+    let reader = JsonConfigReader::for_terraform(source);
+    let root = reader.parse_root()?;
+    let properties = root.properties.iter();
+    let blocks = properties.flat_map(|property| {
+        let label_count = label_count(property.name.as_str());
+        reader.read_blocks(property, label_count)
+    });
+    Ok(blocks.collect())
+}
+
+/// Reads the arguments of a `.tfvars.json` file.
+///
+/// # Errors
+/// If the text is not a JSON object.
+pub fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxError> {
+    let reader = JsonConfigReader::for_terraform(source);
+    let root = reader.parse_root()?;
+    let attributes =
+        arguments(&root).map(|property| reader.read_attribute(property, StringSyntax::Literal));
+    Ok(attributes.collect())
+}
+
+/// Reads the JSON form of another HCL language. `label_count` tells for the name of a property how
+/// many labels its blocks have; `None` is an argument. Nested blocks have one label.
+///
+/// # Errors
+/// If the text is not a JSON object.
+pub fn parse_json_body(
+    source: &Source,
+    label_count: fn(&str) -> Option<usize>,
+) -> Result<Body, SyntaxError> {
+    let reader = JsonConfigReader {
+        source,
+        level: 0,
+        is_labeled: |_| true,
+    };
+    let mut body = Body::default();
+    for property in arguments(&reader.parse_root()?) {
+        match label_count(property.name.as_str()) {
+            Some(count) => {
+                let blocks = reader.read_blocks(property, count).into_iter();
+                body.blocks.extend(blocks.map(|it| it.block.into()));
+            }
+            None => {
+                let attribute = reader.read_attribute(property, StringSyntax::Template);
+                body.attributes.push(attribute);
+            }
+        }
+    }
+    Ok(body)
+}
+
+struct JsonConfigReader<'a> {
+    source: &'a Source,
+    /// The number of blocks around the values that it reads.
+    level: usize,
+    /// Whether nested blocks with this keyword have a label.
+    is_labeled: fn(&str) -> bool,
+}
+
+impl Span {
+    fn from_range(range: Range) -> Self {
+        Span::new(range.start, range.end)
+    }
+}
+
+impl<'a> JsonConfigReader<'a> {
+    fn for_terraform(source: &'a Source) -> Self {
+        Self {
+            source,
+            level: 0,
+            is_labeled: |keyword| LABELED_BLOCKS.contains(&keyword),
+        }
+    }
+
+    fn parse_root(&self) -> Result<Object<'a>, SyntaxError> {
+        let strict = ParseOptions {
+            allow_comments: false,
+            allow_loose_object_property_names: false,
+            allow_trailing_commas: false,
+            allow_missing_commas: false,
+            allow_single_quoted_strings: false,
+            allow_hexadecimal_numbers: false,
+            allow_unary_plus_numbers: false,
+            allow_bare_decimal_point_numbers: false,
+            allow_non_finite_numbers: false,
+            allow_extended_string_escapes: false,
+        };
+        let collect = CollectOptions {
+            comments: CommentCollectionStrategy::Off,
+            tokens: false,
+        };
+        let text = self.source.text();
+        if let Some(at) = JsonSize::measure(text, Limit::Nesting.maximum()).too_deep_at {
+            return Err(SyntaxError::TooDeep(Span::new(at, at + 1)));
+        }
+        let parsed = parse_to_ast(text, &collect, &strict).map_err(|error| {
+            let range = error.range();
+            SyntaxError::InvalidJson(Span::new(range.start, range.end.max(range.start)))
+        })?;
+        let not_an_object = SyntaxError::InvalidJson(Span::new(0, text.len()));
+        match parsed.value {
+            Some(Value::Object(root)) => Ok(root),
+            // The objects of an array count as one.
+            Some(Value::Array(array)) => {
+                let mut properties = Vec::new();
+                for element in array.elements {
+                    let Value::Object(object) = element else {
+                        return Err(not_an_object);
+                    };
+                    properties.extend(object.properties);
+                }
+                let range = array.range;
+                Ok(Object { range, properties })
+            }
+            _ => Err(not_an_object),
+        }
+    }
+
+    fn read_attribute(&self, property: &ObjectProp, syntax: StringSyntax) -> Attribute {
+        Attribute {
+            name: read_name(&property.name),
+            value: self.read_expression(&property.value, syntax).into(),
+        }
+    }
+
+    /// Reads the blocks in the value of `property`. Its name is their keyword.
+    fn read_blocks(&self, property: &ObjectProp, label_count: usize) -> Vec<JsonBlock> {
+        let mut blocks = Vec::new();
+        let keyword = read_name(&property.name);
+        self.add_blocks(
+            &keyword,
+            Vec::new(),
+            label_count,
+            property,
+            &property.value,
+            &mut blocks,
+        );
+        blocks
+    }
+
+    /// Reads `label_count` more labels, then each object as a block. An array holds several blocks
+    /// with the same labels. `header` is the property with the last label.
+    fn add_blocks(
+        &self,
+        keyword: &Name,
+        labels: Vec<Name>,
+        label_count: usize,
+        header: &ObjectProp,
+        value: &Value,
+        blocks: &mut Vec<JsonBlock>,
+    ) {
+        match value {
+            Value::Array(array) => {
+                for element in &array.elements {
+                    self.add_blocks(
+                        keyword,
+                        labels.clone(),
+                        label_count,
+                        header,
+                        element,
+                        blocks,
+                    );
+                }
+            }
+            Value::Object(object) if label_count == 0 => {
+                let header = Span::from_range(header.name.range());
+                blocks.push(JsonBlock {
+                    block: NestedBlock {
+                        keyword: keyword.clone(),
+                        labels,
+                        header,
+                        body: self.read_body(&keyword.text, object),
+                    },
+                    span: Span::new(header.range().start, object.range.end),
+                });
+            }
+            Value::Object(object) => {
+                for property in arguments(object) {
+                    let mut labels = labels.clone();
+                    labels.push(read_name(&property.name));
+                    let value = &property.value;
+                    self.add_blocks(keyword, labels, label_count - 1, property, value, blocks);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn read_body(&self, keyword: &str, object: &Object) -> Body {
+        let mut body = Body::default();
+        let inner = Self {
+            level: self.level + 1,
+            ..*self
+        };
+        for property in arguments(object) {
+            let name = property.name.as_str();
+            let label_count = usize::from((self.is_labeled)(name));
+            if inner.level < BLOCK_LEVELS {
+                let blocks = inner.read_blocks(property, label_count).into_iter();
+                body.blocks.extend(blocks.map(|it| it.block.into()));
+            }
+            let syntax = StringSyntax::for_argument(keyword, name);
+            body.attributes.push(self.read_attribute(property, syntax));
+        }
+        body
+    }
+
+    fn read_expression(&self, value: &Value, syntax: StringSyntax) -> Expression {
+        let kind = match value {
+            Value::StringLit(text) => return self.read_string(text, syntax),
+            Value::NumberLit(number) => ExpressionKind::Number(number.value.into()),
+            Value::BooleanLit(it) => ExpressionKind::Bool(it.value),
+            Value::NullKeyword(_) => ExpressionKind::Null,
+            Value::Array(array) => {
+                let elements = array.elements.iter();
+                let elements = elements.map(|element| self.read_expression(element, syntax));
+                ExpressionKind::Tuple(elements.collect())
+            }
+            Value::Object(object) => {
+                let entry = |property: &ObjectProp| EntryExpression {
+                    // a key may also be a template
+                    key: KeyExpression::Expression(match &property.name {
+                        ObjectPropName::String(text) => self.read_string(text, syntax),
+                        ObjectPropName::Word(word) => literal(word.value, word.range),
+                    }),
+                    value: self.read_expression(&property.value, syntax),
+                };
+                ExpressionKind::Object(object.properties.iter().map(entry).collect())
+            }
+        };
+        Expression {
+            span: Span::from_range(value.range()),
+            kind,
+        }
+    }
+
+    /// Reads a string after JSON's own escapes are decoded.
+    fn read_string(&self, text: &StringLit, syntax: StringSyntax) -> Expression {
+        let has_template = || text.value.contains("${") || text.value.contains("%{");
+        let parse = match syntax {
+            StringSyntax::Expression => parse_expression,
+            StringSyntax::Template if has_template() => parse_template,
+            StringSyntax::Template | StringSyntax::Literal => {
+                return literal(&text.value, text.range);
+            }
+        };
+        let inner = between_quotes(text.range);
+        let raw = self.source.slice(inner);
+        let mut expression = if raw == text.value {
+            parse(self.source, inner)
+        } else {
+            let decoded = Source::new(&text.value);
+            let all = Span::new(0, text.value.len());
+            let offsets = byte_offsets(raw, inner.start);
+            // a byte order mark is not part of a `Source`, and an unpaired surrogate is not valid
+            // text
+            if decoded.text() != text.value || offsets.len() != all.len() + 1 {
+                return Expression {
+                    span: Span::from_range(text.range),
+                    kind: ExpressionKind::Unreadable,
+                };
+            }
+            let mut expression = parse(&decoded, all);
+            expression.remap_spans(&|span| {
+                (offsets[span.start as usize]..offsets[span.end as usize]).into()
+            });
+            expression
+        };
+        expression.span = Span::from_range(text.range);
+        expression
+    }
+}
+
+fn read_name(name: &ObjectPropName) -> Name {
+    Name {
+        text: name.as_str().into(),
+        span: between_quotes(name.range()),
+    }
+}
+
+/// The position in the file of each byte of a decoded string, and of its end. `raw` is the string
+/// as written, without quotes. It starts at byte `start`.
+fn byte_offsets(raw: &str, start: u32) -> Vec<u32> {
+    let mut offsets = Vec::with_capacity(raw.len() + 1);
+    let mut rest = raw;
+    while let Some(first) = rest.chars().next() {
+        let at = start + (raw.len() - rest.len()) as u32;
+        let hex = |from: usize| u16::from_str_radix(rest.get(from..from + 4)?, 16).ok();
+        let (written, decoded) = match (first, rest.as_bytes().get(1)) {
+            ('\\', Some(b'u')) => match (hex(2), hex(8)) {
+                // a surrogate pair: two escapes for one character
+                (Some(0xD800..0xDC00), Some(0xDC00..0xE000)) => (12, 4),
+                (Some(unit), _) => {
+                    let decoded = char::from_u32(unit.into()).map_or(3, char::len_utf8);
+                    (6, decoded)
+                }
+                (None, _) => (2, 1),
+            },
+            ('\\', Some(_)) => (2, 1),
+            _ => (first.len_utf8(), first.len_utf8()),
+        };
+        offsets.extend(std::iter::repeat_n(at, decoded));
+        rest = rest.get(written..).unwrap_or_default();
+    }
+    offsets.push(start + raw.len() as u32);
+    offsets
+}
+
+/// All properties except for comments, which have the name `//`.
+fn arguments<'a>(object: &'a Object<'a>) -> impl Iterator<Item = &'a ObjectProp<'a>> {
+    let properties = object.properties.iter();
+    properties.filter(|property| property.name.as_str() != "//")
+}
+
+fn between_quotes(range: Range) -> Span {
+    let start = range.start + 1;
+    Span::new(start, range.end.saturating_sub(1).max(start))
+}
+
+fn literal(text: &str, range: Range) -> Expression {
+    let inner = between_quotes(range);
+    let part = || TemplatePart::Literal(text.into(), inner);
+    let template = Template {
+        parts: (!text.is_empty()).then(part).into_iter().collect(),
+        inner,
+        is_heredoc: false,
+    };
+    Expression {
+        span: Span::from_range(range),
+        kind: ExpressionKind::Template(template),
+    }
+}

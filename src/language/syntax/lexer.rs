@@ -1,0 +1,505 @@
+//! Finds the bracket that closes an item. Recognizes only the syntax that can hide a bracket:
+//! strings, templates, heredocs and comments. Also records where to continue if an item is never
+//! closed.
+//!
+//! The lexer has its own stack instead of recursion, so it supports any depth of nesting. It reads
+//! every byte once, except for text that it first took for a part of an unclosed heredoc.
+
+use memchr::{memchr, memchr_iter, memmem, memrchr};
+
+use crate::base::text::Span;
+
+use super::string_text::{
+    byte_set, find_heredoc_stop, find_string_stop, heredoc_end, heredoc_start,
+};
+use super::{SyntaxError, header};
+
+/// Receives the comments and lines that the lexer reads.
+pub(super) trait LexerObserver {
+    /// A comment with its marks but without the end of its line. `depth` is the number of open
+    /// brackets.
+    fn on_comment(&mut self, _span: Span, _depth: usize) {}
+
+    /// The start of a line within brackets, but not within a string or heredoc.
+    fn on_line(&mut self, _start: usize, _depth: usize) {}
+}
+
+impl LexerObserver for () {}
+
+/// Why the lexer stopped.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum StopReason {
+    /// After the end of the outermost bracket, string or heredoc.
+    Closed,
+    /// Before a `\n` with no bracket open.
+    LineEnd,
+    /// Before a closing bracket with none open.
+    UnmatchedBracket,
+    /// At the end of the text, or earlier if reading further is useless. Brackets may still be
+    /// open.
+    End,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DelimiterKind {
+    Paren,
+    Square,
+    Brace,
+    /// `${` or `%{`.
+    Template,
+    Quote,
+    Heredoc,
+}
+
+#[derive(Clone, Copy)]
+struct OpenDelimiter {
+    pos: u32,
+    kind: DelimiterKind,
+}
+
+struct OpenHeredoc {
+    /// Its index on the stack of open delimiters.
+    stack_index: usize,
+    marker: Span,
+    /// Its first lines that look like the start of an item.
+    resume_points: ResumePoints,
+    /// The end of the marker on the first line that starts with it and continues with other text.
+    inexact_end: Option<usize>,
+}
+
+/// A line from which to continue if the open brackets never close.
+#[derive(Clone, Copy)]
+pub(super) struct ResumePoint {
+    /// The start of the line.
+    pub line: usize,
+    /// The innermost delimiter that is open there.
+    innermost: Option<u32>,
+}
+
+/// The first lines that look like the start of a top-level item.
+#[derive(Clone, Copy, Default)]
+struct ResumePoints {
+    /// Recognized by its keyword.
+    header: Option<ResumePoint>,
+    /// Has the form of a block or an attribute.
+    item: Option<ResumePoint>,
+}
+
+/// The bytes that open, close or hide a bracket, or end a line.
+const SPECIAL_IN_CODE: [bool; 256] = byte_set(b"\n\"()[]{}#/<");
+
+pub(super) struct Lexer<'a, N> {
+    text: &'a [u8],
+    /// The next byte to read.
+    pub pos: usize,
+    pub observer: N,
+    /// The first syntax error since the last [`Lexer::reset`].
+    pub error: Option<SyntaxError>,
+    /// The number of bytes that may still be read twice. Without this limit, a text of many broken
+    /// blocks would be read once for each of them.
+    pub budget: usize,
+    /// Whether to stop at the first line that looks like a header.
+    stops_at_header: bool,
+    /// A line that is indented deeper than this is never treated as a header.
+    pub indent: usize,
+    resume_points: ResumePoints,
+    stack: Vec<OpenDelimiter>,
+    heredocs: Vec<OpenHeredoc>,
+    /// The last comments outside of brackets, if only white space separates them.
+    last_comments: Span,
+    /// The result of the last search for `*/`: where it started, and what it found.
+    comment_end: (usize, Option<usize>),
+}
+
+impl<'a, N: LexerObserver> Lexer<'a, N> {
+    pub fn new(text: &'a [u8], pos: usize, observer: N) -> Self {
+        Self {
+            text,
+            pos,
+            observer,
+            error: None,
+            budget: 16 * text.len(),
+            stops_at_header: false,
+            indent: 0,
+            resume_points: ResumePoints::default(),
+            stack: Vec::new(),
+            heredocs: Vec::new(),
+            last_comments: Span::empty_at(0),
+            comment_end: (usize::MAX, None),
+        }
+    }
+
+    /// Prepares for an item that is indented by `indent` bytes. Forgets open delimiters and errors.
+    pub fn reset(&mut self, indent: usize, stops_at_header: bool) {
+        self.error = None;
+        self.stops_at_header = stops_at_header;
+        self.indent = indent;
+        self.resume_points = ResumePoints::default();
+        self.stack.clear();
+        self.heredocs.clear();
+    }
+
+    /// The first line within brackets that looks like a header.
+    pub fn first_header(&self) -> Option<ResumePoint> {
+        self.resume_points.header
+    }
+
+    /// The line from which to continue if the open brackets never close. `is_indented`: the item's
+    /// own lines are indented deeper than its start, so a line that has the form of an item and is
+    /// not indented starts the next item.
+    pub fn resume_point(&self, is_indented: bool) -> Option<ResumePoint> {
+        let ResumePoints { header, item } = self.resume_points;
+        let mut heredocs = self.heredocs.iter().map(|heredoc| heredoc.resume_points);
+        // items are noted only up to the first header
+        let certain = if is_indented { item.or(header) } else { header };
+        certain
+            .or_else(|| heredocs.clone().find_map(|points| points.header))
+            .or(item)
+            .or_else(|| heredocs.find_map(|points| points.item))
+    }
+
+    /// The error for an item that ends before `resume` or with the text: its innermost open
+    /// bracket.
+    pub fn unclosed_error(&self, resume: Option<ResumePoint>) -> Option<SyntaxError> {
+        let innermost = match resume {
+            Some(point) => point.innermost,
+            None => self.innermost(),
+        };
+        let at = innermost? as usize;
+        Some(SyntaxError::UnclosedBracket(Span::new(at, at + 1)))
+    }
+
+    fn innermost(&self) -> Option<u32> {
+        self.stack.last().map(|delimiter| delimiter.pos)
+    }
+
+    fn add_error(&mut self, error: SyntaxError) {
+        self.error.get_or_insert(error);
+    }
+
+    pub fn run(&mut self) -> StopReason {
+        loop {
+            let stop = match self.stack.last().map(|delimiter| delimiter.kind) {
+                Some(DelimiterKind::Quote) => self.scan_string(),
+                Some(DelimiterKind::Heredoc) => self.scan_heredoc(),
+                _ => self.scan_code(),
+            };
+            if let Some(stop) = stop {
+                return stop;
+            }
+        }
+    }
+
+    /// Reads code up to the next special byte, and consumes that byte.
+    fn scan_code(&mut self) -> Option<StopReason> {
+        let mut rest = self.text[self.pos..].iter();
+        let Some(length) = rest.position(|byte| SPECIAL_IN_CODE[*byte as usize]) else {
+            self.pos = self.text.len();
+            return self.end_unclosed();
+        };
+        self.pos += length;
+        match self.text[self.pos..] {
+            [b'\n', ..] if self.stack.is_empty() => return Some(StopReason::LineEnd),
+            [b'\n', ..] => {
+                self.pos += 1;
+                self.observer.on_line(self.pos, self.stack.len());
+                if !self.end_heredoc_in_template() && self.should_stop_at_line() {
+                    return Some(StopReason::End);
+                }
+            }
+            [b'"', ..] => self.open(DelimiterKind::Quote, 1),
+            [b'(', ..] => self.open(DelimiterKind::Paren, 1),
+            [b'[', ..] => self.open(DelimiterKind::Square, 1),
+            [b'{', ..] => self.open(DelimiterKind::Brace, 1),
+            [closer @ (b')' | b']' | b'}'), ..] => return self.close(closer),
+            [b'#', ..] | [b'/', b'/', ..] => self.add_comment(self.line_end(self.pos)),
+            [b'/', b'*', ..] => match self.block_comment_end(self.pos) {
+                Some(end) => self.add_comment(end),
+                None => {
+                    let mark = Span::new(self.pos, self.pos + 2);
+                    self.add_error(SyntaxError::UnclosedComment(mark));
+                    self.pos = self.line_end(self.pos);
+                }
+            },
+            _ => match heredoc_start(self.text, self.pos) {
+                Some((marker, first_line)) => {
+                    self.heredocs.push(OpenHeredoc {
+                        stack_index: self.stack.len(),
+                        marker,
+                        resume_points: ResumePoints::default(),
+                        inexact_end: None,
+                    });
+                    self.open(DelimiterKind::Heredoc, first_line - self.pos);
+                }
+                None => self.pos += 1,
+            },
+        }
+        None
+    }
+
+    /// Consumes an opening delimiter of `length` bytes.
+    fn open(&mut self, kind: DelimiterKind, length: usize) {
+        let pos = self.pos as u32;
+        self.stack.push(OpenDelimiter { pos, kind });
+        self.pos += length;
+    }
+
+    /// Consumes a closing bracket.
+    ///
+    /// A brace is stronger than the others: it also closes brackets that are still open within it.
+    /// `)` and `]` close only their own kind. So a typing error affects only its own line.
+    fn close(&mut self, closer: u8) -> Option<StopReason> {
+        while let Some(&OpenDelimiter { pos, kind }) = self.stack.last() {
+            let expected = match kind {
+                DelimiterKind::Paren => b')',
+                DelimiterKind::Square => b']',
+                _ => b'}',
+            };
+            if closer == expected {
+                self.pos += 1;
+                return self.pop();
+            }
+            if closer != b'}' {
+                let closer = Span::new(self.pos, self.pos + 1);
+                self.add_error(SyntaxError::UnmatchedBracket(closer));
+                self.pos += 1;
+                return None;
+            }
+            self.stack.pop();
+            let opener = Span::new(pos as usize, pos as usize + 1);
+            self.add_error(SyntaxError::UnclosedBracket(opener));
+        }
+        Some(StopReason::UnmatchedBracket)
+    }
+
+    /// Ends the innermost delimiter.
+    fn pop(&mut self) -> Option<StopReason> {
+        self.stack.pop();
+        self.stack.is_empty().then_some(StopReason::Closed)
+    }
+
+    /// Reads a quoted string up to its end or to a template in it.
+    fn scan_string(&mut self) -> Option<StopReason> {
+        self.pos = find_string_stop(self.text, self.pos);
+        match self.text.get(self.pos) {
+            Some(b'"') => {
+                self.pos += 1;
+                return self.pop();
+            }
+            Some(b'$' | b'%') => self.open(DelimiterKind::Template, 2),
+            _ => self.end_unclosed_string(),
+        }
+        None
+    }
+
+    /// Ends the innermost string with its line. If it is in a template of another string on the
+    /// same line, ends that string, too.
+    fn end_unclosed_string(&mut self) {
+        let Some(OpenDelimiter { pos, .. }) = self.stack.pop() else {
+            return;
+        };
+        let quoted = Span::new(pos as usize, self.line_end(pos as usize));
+        self.add_error(SyntaxError::UnclosedQuote(quoted));
+        let line = memrchr(b'\n', &self.text[..self.pos]).map_or(0, |newline| newline + 1);
+        let is_before_line = |delimiter: &OpenDelimiter| (delimiter.pos as usize) < line;
+        let first_on_line = self.stack.partition_point(is_before_line);
+        let mut on_line = self.stack[first_on_line..].iter();
+        if let Some(outermost) =
+            on_line.position(|delimiter| delimiter.kind == DelimiterKind::Quote)
+        {
+            self.stack.truncate(first_on_line + outermost);
+        }
+        self.pos = self.line_end(self.pos);
+    }
+
+    /// Reads a heredoc up to the next line, its end or a template in it.
+    fn scan_heredoc(&mut self) -> Option<StopReason> {
+        if self.text[..self.pos].ends_with(b"\n") {
+            let marker = self.heredocs[self.heredocs.len() - 1].marker;
+            if let Some(end) = heredoc_end(self.text, self.pos, &self.text[marker.range()]) {
+                self.pos = end;
+                self.heredocs.pop();
+                return self.pop();
+            }
+            if self.is_heredoc_end_lost() {
+                return self.end_unclosed();
+            }
+        }
+        self.pos = find_heredoc_stop(self.text, self.pos);
+        match self.text.get(self.pos) {
+            Some(b'\n') => self.pos += 1,
+            Some(_) => self.open(DelimiterKind::Template, 2),
+            None => return self.end_unclosed(),
+        }
+        None
+    }
+
+    /// Whether the line that starts here shows that the end marker of the heredoc is missing.
+    ///
+    /// A heredoc may hold code with headers. But if another heredoc with the same marker starts
+    /// after such a header, then this one cannot reach that far.
+    fn is_heredoc_end_lost(&mut self) -> bool {
+        let (text, start) = (self.text, self.pos);
+        let innermost = self.innermost();
+        let line = &text[start..self.line_end(start)];
+        let content = line.trim_ascii();
+        let last = self.heredocs.len() - 1;
+        let heredoc = &mut self.heredocs[last];
+        let marker = &text[heredoc.marker.range()];
+        if heredoc.resume_points.header.is_some()
+            && let Some(before) = content.strip_suffix(marker)
+            && (before.ends_with(b"<<") || before.ends_with(b"<<-"))
+        {
+            return true;
+        }
+        let points = &mut heredoc.resume_points;
+        points.add_line(text, start, self.indent, innermost);
+        if heredoc.inexact_end.is_none()
+            && points.header.is_none()
+            && let Some(rest) = content.strip_prefix(marker)
+            && !rest.first().copied().is_some_and(header::continues_word)
+        {
+            let blanks = line.len() - line.trim_ascii_start().len();
+            heredoc.inexact_end = Some(start + blanks + marker.len());
+        }
+        self.budget == 0
+            && (heredoc.inexact_end.is_some() || points.item.or(points.header).is_some())
+    }
+
+    /// Ends a heredoc at a line that is its end marker, although a template in it is still open.
+    /// Returns whether there is such a line here.
+    fn end_heredoc_in_template(&mut self) -> bool {
+        let Some(heredoc) = self.heredocs.last() else {
+            return false;
+        };
+        let marker = &self.text[heredoc.marker.range()];
+        let Some(end) = heredoc_end(self.text, self.pos, marker) else {
+            return false;
+        };
+        let stack_index = heredoc.stack_index;
+        if let Some(template) = self.stack.get(stack_index + 1) {
+            let opener = Span::new(template.pos as usize, template.pos as usize + 2);
+            self.add_error(SyntaxError::UnclosedBracket(opener));
+        }
+        self.pos = end;
+        self.stack.truncate(stack_index);
+        self.heredocs.pop();
+        true
+    }
+
+    /// Called when the open delimiters will never close. If a line of the outermost heredoc starts
+    /// with its end marker, ends the heredoc there and continues. Otherwise stops.
+    fn end_unclosed(&mut self) -> Option<StopReason> {
+        let Some(heredoc) = self.heredocs.first() else {
+            return Some(StopReason::End);
+        };
+        let (stack_index, marker) = (heredoc.stack_index, heredoc.marker);
+        let Some(end) = heredoc.inexact_end else {
+            let start = self.stack[stack_index].pos as usize;
+            let opener = Span::new(start, marker.range().end);
+            self.add_error(SyntaxError::UnclosedHeredoc(opener));
+            return Some(StopReason::End);
+        };
+        let end_marker = Span::new(end - marker.len(), end);
+        self.add_error(SyntaxError::HeredocEndNotAlone(end_marker));
+        self.budget = self.budget.saturating_sub(self.pos.saturating_sub(end));
+        self.pos = end;
+        self.stack.truncate(stack_index);
+        self.heredocs.clear();
+        let is_before = |point: &ResumePoint| point.line < end;
+        self.resume_points.header = self.resume_points.header.filter(is_before);
+        self.resume_points.item = self.resume_points.item.filter(is_before);
+        None
+    }
+
+    /// At the start of a line within brackets: notes it if it looks like an item, and returns
+    /// whether to stop here.
+    fn should_stop_at_line(&mut self) -> bool {
+        let innermost = self.innermost();
+        let points = &mut self.resume_points;
+        points.add_line(self.text, self.pos, self.indent, innermost);
+        let first = points.item.or(points.header);
+        (self.stops_at_header && points.header.is_some())
+            || first.is_some_and(|point| self.pos - point.line >= self.budget)
+    }
+
+    /// Consumes a comment that starts here.
+    fn add_comment(&mut self, end: usize) {
+        let span = Span::new(self.pos, end);
+        self.pos = end;
+        self.observer.on_comment(span, self.stack.len());
+        if self.stack.is_empty() {
+            let last = self.last_comments;
+            let between = self.text.get(last.range().end..span.range().start);
+            let follows = between.is_some_and(|text| text.trim_ascii().is_empty());
+            let start = if follows { last } else { span }.start;
+            self.last_comments = Span { start, ..span };
+        }
+    }
+
+    /// The end of the code between `floor` and the next byte to read, without white space and
+    /// comments after it.
+    pub fn code_end(&self, floor: usize) -> usize {
+        let comments = self.last_comments.range();
+        let behind = self.text.get(comments.end..self.pos);
+        let end = match behind {
+            Some(text) if comments.start >= floor && text.trim_ascii().is_empty() => comments.start,
+            _ => self.pos,
+        };
+        floor + self.text[floor..end].trim_ascii_end().len()
+    }
+
+    /// Whether a bracket, a string or a heredoc is open.
+    pub fn is_open(&self) -> bool {
+        !self.stack.is_empty()
+    }
+
+    /// The end of the comment whose `/*` is at byte `at`. `None` if it is not closed, or if `/*`
+    /// seems to be part of a string whose quote is missing.
+    pub fn block_comment_end(&mut self, at: usize) -> Option<usize> {
+        let (searched_from, found) = self.comment_end;
+        let start = at + 2;
+        if start < searched_from || found.is_some_and(|end| end < start) {
+            let end = memmem::find(&self.text[start..], b"*/").map(|length| start + length);
+            self.comment_end = (start, end);
+        }
+        let end = self.comment_end.1? + 2;
+        (!self.swallows_header(at, end)).then_some(end)
+    }
+
+    /// Whether the comment from `at` to `end` starts within a word, as in `sandbox/**`, and
+    /// contains a header. Any other comment ends at its first `*/`, whatever it contains.
+    fn swallows_header(&self, at: usize, end: usize) -> bool {
+        let joins = |byte: &u8| !byte.is_ascii_whitespace() && !b"{}[](),".contains(byte);
+        self.text[..at].last().is_some_and(joins)
+            && memchr_iter(b'\n', &self.text[at..end]).any(|newline| {
+                header::word_start(self.text, at + newline + 1, self.indent)
+                    .is_some_and(|word| header::is_header(&self.text[word..]))
+            })
+    }
+
+    /// The end of the line of byte `at`, before its `\n` or `\r\n`.
+    pub fn line_end(&self, at: usize) -> usize {
+        let newline = memchr(b'\n', &self.text[at..]);
+        let end = newline.map_or(self.text.len(), |length| at + length);
+        let has_return = newline.is_some() && self.text[at..end].ends_with(b"\r");
+        end - usize::from(has_return)
+    }
+}
+
+impl ResumePoints {
+    /// Notes the line that starts at byte `line` if it looks like the start of an item.
+    #[inline]
+    fn add_line(&mut self, text: &[u8], line: usize, indent: usize, innermost: Option<u32>) {
+        if self.header.is_none()
+            && let Some(at) = header::word_start(text, line, indent)
+        {
+            let point = Some(ResumePoint { line, innermost });
+            if header::is_header(&text[at..]) {
+                self.header = point;
+            } else if self.item.is_none() && header::is_item(&text[at..]) {
+                self.item = point;
+            }
+        }
+    }
+}

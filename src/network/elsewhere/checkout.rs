@@ -1,0 +1,124 @@
+//! The Git repository around a workspace, and the names that the index has for it and its stacks.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
+
+use crate::engine::analysis::Snapshot;
+use crate::inputs::github::paths::find_repository_root;
+use crate::inputs::project::{StackDefinition, normalize, relative};
+use crate::network::fetch::program_output;
+use crate::network::organization_index::Commit;
+
+/// A workspace in its repository.
+#[derive(Clone)]
+pub(crate) struct IndexedCheckout {
+    workspace: Arc<Path>,
+    /// The root of the repository. Without Git, it is the workspace.
+    root: PathBuf,
+    /// The name of the remote `origin`.
+    origin: Option<String>,
+}
+
+impl IndexedCheckout {
+    pub(crate) fn find(workspace: &Arc<Path>) -> Self {
+        let root = find_repository_root(workspace);
+        // `remote get-url` would apply `insteadOf`, which differs between machines.
+        let arguments = ["config", "--get", "remote.origin.url"];
+        let origin = root.and_then(|root| program_output(root, "git", &arguments));
+        Self {
+            workspace: workspace.clone(),
+            root: root.unwrap_or(workspace).to_owned(),
+            origin: origin.as_deref().and_then(name_of_remote),
+        }
+    }
+
+    /// The name of the repository: the setting, else the remote.
+    pub(crate) fn repository(&self, snapshot: &Snapshot) -> Option<String> {
+        let setting = snapshot.settings().index.repository.as_deref();
+        let setting = setting.map(normalize_repository_name);
+        setting.filter(|it| !it.is_empty()).or(self.origin.clone())
+    }
+
+    /// The name of a stack, relative to the root of the repository.
+    pub(crate) fn stack_name(&self, stack: &StackDefinition) -> String {
+        let path = self.relative(&normalize(&self.workspace.join(stack.base_name())));
+        match stack.origin.suffix() {
+            Some(suffix) => format!("{path}@{suffix}"),
+            None => path.into(),
+        }
+    }
+
+    pub(super) fn root(&self) -> &Path {
+        &self.root
+    }
+
+    pub(super) fn relative(&self, path: &Path) -> Box<str> {
+        relative(&self.root, path)
+    }
+
+    /// The commit that is checked out.
+    pub(crate) fn commit(&self) -> Option<Commit> {
+        let arguments = ["log", "-1", "--no-show-signature", "--format=%H %ct"];
+        let line = program_output(&self.root, "git", &arguments)?;
+        let (id, seconds) = line.split_once(' ')?;
+        Some(Commit {
+            id: id.to_owned(),
+            time: UNIX_EPOCH.checked_add(Duration::from_secs(seconds.parse().ok()?))?,
+        })
+    }
+
+    pub(super) fn is_sparse(&self) -> bool {
+        let arguments = ["config", "--type=bool", "--get", "core.sparseCheckout"];
+        program_output(&self.root, "git", &arguments).is_some_and(|value| value == "true")
+    }
+}
+
+/// Accepts the name of a repository, or the URL of its remote.
+pub(crate) fn normalize_repository_name(text: &str) -> String {
+    name_of_remote(text).unwrap_or_else(|| text.trim().trim_end_matches('/').to_lowercase())
+}
+
+/// `host/path` without scheme, user, port and `.git`, in lower case. `None` for a local path.
+fn name_of_remote(remote: &str) -> Option<String> {
+    let (authority, path) = match remote.split_once("://") {
+        Some((_, rest)) => rest.split_once('/')?,
+        None => remote.split_once(':')?,
+    };
+    let host = authority.rsplit('@').next()?.split(':').next()?;
+    let path = path.split(['?', '#']).next()?.trim_matches('/');
+    let path = path.strip_suffix(".git").unwrap_or(path);
+    // A single letter is a drive of Windows. A password with `/` moves its `@` into the path.
+    let is_valid = host.len() > 1 && !host.contains('/') && !path.contains('@');
+    (is_valid && !path.is_empty()).then(|| format!("{host}/{path}").to_lowercase())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_spellings_of_a_remote_have_one_name() {
+        for remote in [
+            "git@github.com:Acme/Payments.git",
+            "ssh://git@GitHub.com:22/acme/payments",
+            "https://user:token@github.com:443/acme/payments.git/",
+        ] {
+            let name = name_of_remote(remote);
+            assert_eq!(
+                name.as_deref(),
+                Some("github.com/acme/payments"),
+                "{remote}"
+            );
+        }
+        for remote in [
+            "/srv/git/a.git",
+            "file:///srv/a",
+            "C:/git/a",
+            "../a:b",
+            "https://user:to/ken@github.com/a/b",
+        ] {
+            assert_eq!(name_of_remote(remote), None, "{remote}");
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! Connects a snapshot to the organization index: the rows that its stacks publish, the keys that
+//! they ask for, and the stacks of other repositories in the answers. Nothing here uses the network.
+
+mod checkout;
+mod publication;
+mod question;
+
+pub(crate) use checkout::{IndexedCheckout, normalize_repository_name};
+pub(crate) use publication::{PruneRule, UnpublishedReason, stack_to_publish};
+pub(crate) use question::{IndexFacts, IndexQuestion};
+
+use crate::engine::checks::uses_emulator;
+use crate::engine::claims::IndexSubject;
+use crate::engine::plan::Stack;
+use crate::identity::SENSITIVE;
+
+/// Whether a subject means the same in all repositories. In emulators, unrelated repositories have
+/// equal ids. The keys of overlaps follow this rule already.
+fn is_comparable(stack: &Stack, subject: &IndexSubject) -> bool {
+    match subject {
+        IndexSubject::Object(object) => {
+            !object.id.contains(SENSITIVE) && (object.realm.is_some() || !uses_emulator(stack))
+        }
+        IndexSubject::State(_) | IndexSubject::Output(..) => !uses_emulator(stack),
+        IndexSubject::Overlap(..) => true,
+    }
+}

@@ -1,0 +1,258 @@
+//! Copies the backend of a stack, so that `init` can run in an empty directory.
+
+use std::path::Path;
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::Stack;
+use crate::inputs::config::ConfigFile;
+use crate::language::syntax::{Body, Expression, ExpressionKind, NestedBlock, string_literal};
+
+/// A backend argument holds a file path if its name has one of these endings.
+const FILE_ARGUMENTS: &[&str] = &[
+    "_file",
+    "_files",
+    "_path",
+    "_paths",
+    "_dir",
+    "_bundle",
+    "credentials",
+    "encryption_key",
+];
+
+/// A file for the empty directory.
+pub(super) struct CopiedFile {
+    pub(super) name: String,
+    pub(super) text: String,
+    /// Whether `init` gets it with `-backend-config`.
+    pub(super) is_backend_file: bool,
+}
+
+/// The backend block, OpenTofu's `encryption` block and the backend files of a stack. `None` if
+/// they work only in the stack's directory.
+pub(super) fn copy_backend(snapshot: &Snapshot, stack: &Stack) -> Option<Vec<CopiedFile>> {
+    let copier = |file| BlockCopier {
+        file,
+        directory: &stack.directory,
+    };
+    let mut files = Vec::new();
+    let mut add = |extension: &str, source: &ConfigFile, text| {
+        let json = if source.syntax().is_some() {
+            ""
+        } else {
+            ".json"
+        };
+        files.push(CopiedFile {
+            name: format!("{:03}{extension}{json}", files.len()),
+            text,
+            is_backend_file: extension == ".tfbackend",
+        });
+    };
+    for file in &stack.module()?.files {
+        // The tool itself decides which files it reads, and which blocks override others.
+        let name = file.path.file_name()?.to_str()?;
+        let extension = format!("_{}", name.trim_end_matches(".json"));
+        for block in file.blocks().filter(|block| block.keyword == "terraform") {
+            add(
+                &extension,
+                file,
+                copier(file).copy_settings(&file.body(block.id))?,
+            );
+        }
+    }
+    for path in &stack.backend_files {
+        let file = snapshot.file(path)?;
+        add(".tfbackend", file, copier(file).copy_backend_file());
+    }
+    Some(files)
+}
+
+struct BlockCopier<'a> {
+    file: &'a ConfigFile,
+    /// The directory of the stack.
+    directory: &'a Path,
+}
+
+impl BlockCopier<'_> {
+    /// Copies the parts of a `terraform` block that `state pull` needs.
+    fn copy_settings(&self, body: &Body) -> Option<String> {
+        let is_needed = |name: &str| matches!(name, "backend" | "cloud" | "encryption");
+        let blocks = body.blocks.iter().filter(|it| is_needed(&it.keyword.text));
+        if !blocks.clone().all(|it| is_self_contained(&it.body)) {
+            return None;
+        }
+        if self.file.syntax().is_some() {
+            let blocks: String = blocks.map(|it| self.copy_block(it)).collect();
+            return Some(format!("terraform {{\n{blocks}}}\n"));
+        }
+        let properties = body.attributes.iter().filter(|it| is_needed(&it.name.text));
+        let properties = properties.map(|property| {
+            let name = &property.name.text;
+            format!("\"{name}\": {}", self.copy_value(name, &property.value))
+        });
+        Some(format!(
+            "{{\"terraform\": {{{}}}}}",
+            properties.collect::<Vec<_>>().join(", ")
+        ))
+    }
+
+    fn copy_block(&self, block: &NestedBlock) -> String {
+        let mut text = format!("{} {{\n", self.file.source().slice(block.header));
+        for attribute in &block.body.attributes {
+            let name = &attribute.name.text;
+            text += &format!("{name} = {}\n", self.copy_value(name, &attribute.value));
+        }
+        text.extend(block.body.blocks.iter().map(|it| self.copy_block(it)));
+        text + "}\n"
+    }
+
+    fn copy_value(&self, name: &str, value: &Expression) -> String {
+        self.copy_text(value.span, self.absolute_paths(name, value))
+    }
+
+    fn copy_backend_file(&self) -> String {
+        let body = self.file.top_level();
+        let attributes = body.attributes.iter();
+        let paths = attributes
+            .flat_map(|attribute| self.absolute_paths(&attribute.name.text, &attribute.value));
+        self.copy_text(
+            Span::new(0, self.file.source().text().len()),
+            paths.collect(),
+        )
+    }
+
+    /// The text of a span with replacements, which are in order.
+    fn copy_text(&self, span: Span, replacements: Vec<(Span, String)>) -> String {
+        let mut text = self.file.source().slice(span).to_owned();
+        for (old, new) in replacements.into_iter().rev() {
+            let range = (old.start - span.start) as usize..(old.end - span.start) as usize;
+            text.replace_range(range, &new);
+        }
+        text
+    }
+
+    /// The literals in an argument that name a file, each with a literal of its absolute path.
+    fn absolute_paths(&self, name: &str, value: &Expression) -> Vec<(Span, String)> {
+        match &value.kind {
+            ExpressionKind::Tuple(elements) => elements
+                .iter()
+                .flat_map(|it| self.absolute_paths(name, it))
+                .collect(),
+            ExpressionKind::Object(entries) => {
+                let entries = entries.iter();
+                let entries =
+                    entries.filter_map(|entry| Some((entry.key.literal()?.0, &entry.value)));
+                entries
+                    .flat_map(|(name, value)| self.absolute_paths(name, value))
+                    .collect()
+            }
+            _ if FILE_ARGUMENTS.iter().any(|ending| name.ends_with(ending)) => {
+                // Some of these arguments also accept the content of the file.
+                let literal = value.literal().filter(|(text, _)| !text.is_empty());
+                let path = literal
+                    .map(|(text, _)| self.directory.join(text))
+                    .filter(|it| it.exists());
+                Vec::from_iter(
+                    path.map(|path| (value.span, string_literal(&path.to_string_lossy()))),
+                )
+            }
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// Whether a body needs nothing else of the stack: no variable, local, file or program.
+fn is_self_contained(body: &Body) -> bool {
+    let mut attributes = body.attributes.iter();
+    body.errors.is_empty()
+        && attributes
+            .all(|attribute| *attribute.name.text != *"command" && !needs_module(&attribute.value))
+        && body.blocks.iter().all(|it| is_self_contained(&it.body))
+}
+
+fn needs_module(value: &Expression) -> bool {
+    match &value.kind {
+        // These two refer to other parts of an `encryption` block.
+        ExpressionKind::Variable(name) => !matches!(&**name, "key_provider" | "method"),
+        ExpressionKind::Call(_) => true,
+        _ => value.children().into_iter().any(needs_module),
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use crate::fixture::Fixture;
+
+    /// The copied files of the first stack, on one line.
+    fn copy(text: &str) -> Option<String> {
+        let fixture = Fixture::new(text);
+        let snapshot = fixture.snapshot();
+        let files = super::copy_backend(&snapshot, &snapshot.stacks[0])?;
+        let text: String = files
+            .iter()
+            .map(|file| format!("{}: {} ", file.name, file.text))
+            .collect();
+        let text = text.replace(snapshot.root.to_str()?, "ROOT");
+        Some(text.split_whitespace().collect::<Vec<_>>().join(" "))
+    }
+
+    #[test]
+    fn only_arguments_that_name_files_become_absolute() {
+        let text = r#"
+#- main.tf
+terraform {
+  required_version = "0.1"
+  backend "s3" {
+    key                 = "x"
+    shared_config_files = ["x", "~/x"]
+  }
+}
+#- dev.tfbackend
+role = { token_file = "x" }
+#- x
+"#;
+        let expected = r#"000_main.tf: terraform { backend "s3" { key = "x" shared_config_files = ["ROOT/x", "~/x"] } } 001.tfbackend: role = { token_file = "ROOT/x" }"#;
+        assert_eq!(copy(text).unwrap(), expected);
+    }
+
+    #[test]
+    fn an_override_file_stays_one() {
+        let text = "#- override.tf\nterraform {\n  backend \"s3\" {}\n}\n";
+        let copied = copy(text).unwrap();
+        assert!(
+            crate::inputs::config::is_override(copied.split_once(':').unwrap().0),
+            "{copied}"
+        );
+    }
+
+    #[test]
+    fn json_stays_json() {
+        let text = r#"
+#- a.tf.json
+{"terraform": {"required_version": "0.1", "backend": {"gcs": {"credentials": "x"}}}}
+#- x
+"#;
+        let expected =
+            r#"000_a.tf.json: {"terraform": {"backend": {"gcs": {"credentials": "ROOT/x"}}}}"#;
+        assert_eq!(copy(text).unwrap(), expected);
+    }
+
+    #[test]
+    fn encryption_is_copied_unless_it_needs_the_module() {
+        let with = |argument: &str| {
+            copy(&format!(
+                "#- a.tf\nterraform {{\ncloud {{}}\nencryption {{\nstate {{\n{argument}\n}}\n}}\n}}\n"
+            ))
+        };
+        let expected = "000_a.tf: terraform { cloud { } encryption { state { m = method.a.b } } }";
+        assert_eq!(with("m = method.a.b").unwrap(), expected);
+        for argument in [
+            "m = var.x",
+            "m = \"a${local.x}\"",
+            "m = file(\"x\")",
+            "command = [\"./x\"]",
+        ] {
+            assert_eq!(with(argument), None, "{argument}");
+        }
+    }
+}

@@ -1,0 +1,345 @@
+//! Gets tokens of Entra ID, and the key of a storage account, from the user's login.
+//!
+//! The metadata service of a virtual machine is never asked.
+
+use serde_json::{Value as Json, json};
+use tokio::time::Instant;
+
+use crate::network::fetch::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
+use crate::network::fetch::pull::{FailureKind, FetchFailure};
+use crate::network::fetch::{CancelToken, find_program, tool_errors};
+
+use super::arguments::{BackendArguments, missing_argument, unsupported_argument};
+use super::client::{ServiceClient, ServiceRequest, escape};
+use super::{DirectError, DirectResult};
+
+/// The audience of tokens for Blob Storage, in all clouds.
+const STORAGE_AUDIENCE: &str = "https://storage.azure.com";
+
+const METADATA_VARIABLES: &[&str] = &["ARM_METADATA_HOSTNAME", "ARM_METADATA_HOST"];
+
+const REQUEST_URL_VARIABLES: &[&str] = &["ARM_OIDC_REQUEST_URL", "ACTIONS_ID_TOKEN_REQUEST_URL"];
+
+const REQUEST_TOKEN_VARIABLES: &[&str] =
+    &["ARM_OIDC_REQUEST_TOKEN", "ACTIONS_ID_TOKEN_REQUEST_TOKEN"];
+
+/// The arguments and variables that select a login which only the tool supports.
+#[rustfmt::skip]
+const OTHER_LOGINS: &[(&str, &[&str])] = &[
+    ("client_certificate", &["ARM_CLIENT_CERTIFICATE"]),
+    ("client_certificate_path", &["ARM_CLIENT_CERTIFICATE_PATH"]),
+    ("ado_service_connection_id", &[]),
+    ("ado_pipeline_service_connection_id", &["ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID", "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID"]),
+];
+
+/// The addresses of one of Azure's clouds.
+pub(super) struct AzureCloud {
+    pub(super) storage_suffix: String,
+    login_url: String,
+    manager_url: String,
+    manager_audience: String,
+    /// The audience of an OIDC token that Entra ID accepts.
+    exchange_audience: &'static str,
+}
+
+impl AzureCloud {
+    pub(super) async fn find(
+        client: &ServiceClient,
+        arguments: &BackendArguments,
+    ) -> DirectResult<Self> {
+        let Some(host) = arguments.text("metadata_host", METADATA_VARIABLES)? else {
+            let name = arguments.text("environment", &["ARM_ENVIRONMENT"])?;
+            let cloud = Self::from_name(name.as_deref().unwrap_or("public"));
+            return cloud.ok_or_else(|| unsupported_argument("environment"));
+        };
+        // That host names the servers that get the login.
+        if arguments.is_from_repository("metadata_host", METADATA_VARIABLES)? {
+            return Err(DirectError::no_login(
+                "your login for Azure is not sent to the cloud of `metadata_host`: if you trust \
+                 it, set ARM_METADATA_HOSTNAME to the same value",
+            ));
+        }
+        let url = format!("https://{host}/metadata/endpoints?api-version=2022-09-01");
+        let request = async { client.send(ServiceRequest::get(&url)).await?.text().await };
+        let cloud = Self::from_description(&client.cached(url.clone(), request).await?);
+        cloud.ok_or_else(|| DirectError::unsupported("`metadata_host` describes no cloud"))
+    }
+
+    fn from_name(name: &str) -> Option<Self> {
+        let [storage, login, manager, exchange_audience] = match &*name.to_ascii_lowercase() {
+            "public" | "global" => [
+                "core.windows.net",
+                "login.microsoftonline.com",
+                "management.azure.com",
+                "api://AzureADTokenExchange",
+            ],
+            "usgovernment" | "usgovernmentl4" => [
+                "core.usgovcloudapi.net",
+                "login.microsoftonline.us",
+                "management.usgovcloudapi.net",
+                "api://AzureADTokenExchangeUSGov",
+            ],
+            "china" => [
+                "core.chinacloudapi.cn",
+                "login.chinacloudapi.cn",
+                "management.chinacloudapi.cn",
+                "api://AzureADTokenExchangeChina",
+            ],
+            _ => return None,
+        };
+        Some(Self {
+            storage_suffix: storage.to_owned(),
+            login_url: format!("https://{login}"),
+            manager_url: format!("https://{manager}"),
+            manager_audience: format!("https://{manager}"),
+            exchange_audience,
+        })
+    }
+
+    fn from_description(text: &str) -> Option<Self> {
+        let description: Json = serde_json::from_str(text).ok()?;
+        let field = |pointer: &str| {
+            let text = description.pointer(pointer)?.as_str()?;
+            Some(text.trim_end_matches('/').to_owned())
+        };
+        Some(Self {
+            storage_suffix: field("/suffixes/storage")?,
+            login_url: field("/authentication/loginEndpoint")?,
+            manager_url: field("/resourceManager")?,
+            manager_audience: field("/authentication/audiences/0")?,
+            ..Self::from_name("public")?
+        })
+    }
+}
+
+/// The way in which the user logs in.
+enum EntraCredential {
+    ClientSecret(String),
+    OidcToken(String),
+    /// The pipeline issues an OIDC token on request, as GitHub Actions does.
+    OidcRequest {
+        url: String,
+        token: String,
+    },
+    AzureCli,
+}
+
+pub(super) struct AzureLogin<'a> {
+    client: &'a ServiceClient,
+    cloud: &'a AzureCloud,
+    credential: EntraCredential,
+    client_id: Option<String>,
+    tenant: Option<String>,
+    subscription: Option<String>,
+}
+
+impl<'a> AzureLogin<'a> {
+    pub(super) fn new(
+        client: &'a ServiceClient,
+        arguments: &BackendArguments,
+        cloud: &'a AzureCloud,
+    ) -> DirectResult<Self> {
+        Ok(Self {
+            client,
+            cloud,
+            credential: EntraCredential::find(arguments)?,
+            client_id: text_or_file(arguments, "client_id")?,
+            tenant: arguments.text("tenant_id", &["ARM_TENANT_ID"])?,
+            subscription: arguments.text("subscription_id", &["ARM_SUBSCRIPTION_ID"])?,
+        })
+    }
+
+    pub(super) async fn storage_token(&self) -> DirectResult<String> {
+        self.token(STORAGE_AUDIENCE).await
+    }
+
+    /// Asks the Resource Manager for the key, as the tool does. That `POST` changes nothing.
+    pub(super) async fn account_key(&self, group: &str, account: &str) -> DirectResult<String> {
+        let audience = &self.cloud.manager_audience;
+        let subscription = match (&self.subscription, &self.credential) {
+            (Some(subscription), _) => subscription.clone(),
+            (None, EntraCredential::AzureCli) => self.ask_cli(audience, "subscription").await?,
+            (None, _) => return Err(missing_argument("subscription_id")),
+        };
+        let url = format!(
+            "{}/subscriptions/{}/resourceGroups/{}/providers/Microsoft.Storage/storageAccounts/\
+             {account}/listKeys?api-version=2023-01-01",
+            self.cloud.manager_url,
+            escape(&subscription),
+            escape(group),
+        );
+        let token = self.token(audience).await?;
+        let request = ServiceRequest::post_json(&url, &json!({})).bearer(&token);
+        let key = self.client.token(request, "/keys/0/value");
+        self.client.cached(format!("{url} {token}"), key).await
+    }
+
+    async fn token(&self, audience: &str) -> DirectResult<String> {
+        let (field, proof) = match &self.credential {
+            EntraCredential::AzureCli => return self.ask_cli(audience, "accessToken").await,
+            EntraCredential::ClientSecret(secret) => ("client_secret", secret.clone()),
+            EntraCredential::OidcToken(token) => ("client_assertion", token.clone()),
+            EntraCredential::OidcRequest { url, token } => {
+                ("client_assertion", self.request_oidc(url, token).await?)
+            }
+        };
+        let (Some(tenant), Some(client_id)) = (&self.tenant, &self.client_id) else {
+            return Err(DirectError::no_login(
+                "the login for Azure is incomplete: set ARM_TENANT_ID and ARM_CLIENT_ID",
+            ));
+        };
+        let url = format!(
+            "{}/{}/oauth2/v2.0/token",
+            self.cloud.login_url,
+            escape(tenant)
+        );
+        let scope = format!("{audience}/.default");
+        let mut fields = vec![
+            ("grant_type", "client_credentials"),
+            ("client_id", client_id),
+            ("scope", &scope),
+            (field, &proof),
+        ];
+        if field == "client_assertion" {
+            let jwt = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+            fields.push(("client_assertion_type", jwt));
+        }
+        let request = ServiceRequest::post_form(&url, &fields);
+        let token = self.client.token(request, "/access_token");
+        self.client.cached(format!("{url} {fields:?}"), token).await
+    }
+
+    async fn request_oidc(&self, url: &str, token: &str) -> DirectResult<String> {
+        let audience = escape(self.cloud.exchange_audience);
+        let url = match url.split_once('?') {
+            Some((_, query)) if query.contains("audience=") => url.to_owned(),
+            Some(_) => format!("{url}&audience={audience}"),
+            None => format!("{url}?audience={audience}"),
+        };
+        let request = ServiceRequest::get(&url).bearer(token);
+        let issued = self.client.token(request, "/value");
+        self.client.cached(format!("{url} {token}"), issued).await
+    }
+
+    /// One field of the answer of `az account get-access-token`.
+    async fn ask_cli(&self, audience: &str, field: &str) -> DirectResult<String> {
+        let mut options = vec![format!("--scope={audience}/.default")];
+        // `az` accepts only one of the two. It would read a value with `@` from that file.
+        let account = [
+            ("subscription", &self.subscription),
+            ("tenant", &self.tenant),
+        ];
+        if let Some((name, Some(value))) = account.iter().find(|(_, value)| value.is_some()) {
+            if !value
+                .chars()
+                .all(|c| c.is_alphanumeric() || "-._ ".contains(c))
+            {
+                return Err(DirectError::unsupported(format!(
+                    "`{name}_id` is not valid"
+                )));
+            }
+            options.push(format!("--{name}={value}"));
+        }
+        let key = format!("az {options:?}");
+        let answer = self.client.cached(key, self.run_cli(options)).await?;
+        let answer: Json = serde_json::from_str(&answer).unwrap_or_default();
+        let value = answer[field].as_str().map(str::to_owned);
+        value.ok_or_else(|| DirectError::no_login("`az` printed no token"))
+    }
+
+    async fn run_cli(&self, options: Vec<String>) -> DirectResult<String> {
+        let program = find_program("az").ok_or_else(no_login)?;
+        let call = ToolCall {
+            program: &program,
+            // Python can load modules from the current directory, so it must not be the stack's.
+            directory: program.parent().unwrap_or(&program),
+            temporary: None,
+            workspace: None,
+            deadline: Instant::now() + self.client.timeout,
+            // A cancelled run drops this future, which ends the program.
+            cancel: &CancelToken::new(),
+        };
+        let read = |stdout: &mut StdoutReader| std::io::read_to_string(stdout);
+        let output = run_tool(ToolCommand::AzureToken(options), call, read).await;
+        match (output.exit, output.parsed) {
+            (ToolExit::Exited(status), Some(Ok(answer))) if status.success() => Ok(answer),
+            _ => {
+                let secrets = tool_errors::environment_secrets();
+                Err(DirectError::Failed(FetchFailure {
+                    kind: FailureKind::NoCredentials,
+                    message: "`az` gave no token".to_owned(),
+                    tool_message: tool_errors::summarize(&output.stderr, &secrets),
+                }))
+            }
+        }
+    }
+}
+
+impl EntraCredential {
+    fn find(arguments: &BackendArguments) -> DirectResult<Self> {
+        for (name, variables) in OTHER_LOGINS {
+            if arguments.text(name, variables)?.is_some() {
+                return Err(unsupported_argument(name));
+            }
+        }
+        let flag = |name: &str| arguments.flag(name, &[&variable_name(name)]);
+        if let Some(secret) = text_or_file(arguments, "client_secret")? {
+            return Ok(Self::ClientSecret(secret));
+        }
+        if flag("use_oidc")? == Some(true)
+            && let Some(credential) = Self::find_oidc(arguments)?
+        {
+            return Ok(credential);
+        }
+        for name in ["use_msi", "use_aks_workload_identity"] {
+            if flag(name)? == Some(true) {
+                return Err(unsupported_argument(name));
+            }
+        }
+        match flag("use_cli")? {
+            Some(false) => Err(no_login()),
+            _ => Ok(Self::AzureCli),
+        }
+    }
+
+    fn find_oidc(arguments: &BackendArguments) -> DirectResult<Option<Self>> {
+        if let Some(token) = text_or_file(arguments, "oidc_token")? {
+            return Ok(Some(Self::OidcToken(token)));
+        }
+        if arguments.is_from_repository("oidc_request_url", REQUEST_URL_VARIABLES)? {
+            return Err(DirectError::no_login(
+                "the token of your pipeline is not sent to `oidc_request_url`: if you trust it, \
+                 set ARM_OIDC_REQUEST_URL to the same value",
+            ));
+        }
+        let url = arguments.text("oidc_request_url", REQUEST_URL_VARIABLES)?;
+        let token = arguments.text("oidc_request_token", REQUEST_TOKEN_VARIABLES)?;
+        Ok(url
+            .zip(token)
+            .map(|(url, token)| Self::OidcRequest { url, token }))
+    }
+}
+
+/// The value of an argument, or the content of the file in `NAME_file_path`.
+fn text_or_file(arguments: &BackendArguments, name: &str) -> DirectResult<Option<String>> {
+    if let Some(text) = arguments.text(name, &[&variable_name(name)])? {
+        return Ok(Some(text));
+    }
+    let name = format!("{name}_file_path");
+    let variables = [&*variable_name(&name)];
+    // The repository could name any file of the user.
+    if arguments.is_from_repository(&name, &variables)? {
+        return Err(unsupported_argument(&name));
+    }
+    let path = arguments.text(&name, &variables)?;
+    path.map(|path| arguments.read_file(&name, &path))
+        .transpose()
+}
+
+fn variable_name(argument: &str) -> String {
+    format!("ARM_{}", argument.to_ascii_uppercase())
+}
+
+fn no_login() -> DirectError {
+    DirectError::no_login("there is no login for Azure: run `az login`")
+}

@@ -1,0 +1,50 @@
+//! Imports a state file that the user received, as if it had been fetched.
+
+use std::io;
+use std::path::Path;
+
+use crate::engine::analysis::Snapshot;
+use crate::inputs::state::{self, ReadError, StateFormat};
+
+use super::pull::{FailureKind, FetchFailure, FetchOutcome, write_inventory};
+use super::targets::find_target;
+
+/// Caches a state from a file, or from standard input without one. Returns the name of the stack: the
+/// first of `names` that exists.
+///
+/// # Errors
+/// If the stack does not exist, the state cannot be read, or the cache cannot be written.
+pub fn import_state(
+    snapshot: &Snapshot,
+    names: &[Box<str>],
+    file: Option<&Path>,
+    force: bool,
+) -> Result<(Box<str>, FetchOutcome), FetchFailure> {
+    let stack = names
+        .iter()
+        .find(|name| find_target(snapshot, name).is_ok());
+    let target = find_target(snapshot, stack.or(names.first()).map_or("", |name| name))
+        .map_err(|message| FetchFailure::new(FailureKind::NoWorkspace, message))?;
+    let name = file.map_or("standard input".to_owned(), |path| {
+        path.display().to_string()
+    });
+    let unreadable = |problem: &dyn std::fmt::Display| {
+        FetchFailure::new(FailureKind::Unreadable, format!("{name}: {problem}"))
+    };
+    let read = match file {
+        None => state::read_stream(io::stdin().lock()),
+        Some(path) => std::fs::read(path)
+            .map_err(ReadError::from)
+            .and_then(|bytes| state::read(&bytes)),
+    };
+    let state = read.map_err(|error| match error {
+        ReadError::Empty => unreadable(&"the file is empty"),
+        ReadError::Problem(problem) => unreadable(&problem),
+    })?;
+    if state.format == StateFormat::Inventory {
+        let problem = "this is an inventory of gantrycd-ls: copy it to .gantrycd/state";
+        return Err(unreadable(&problem));
+    }
+    let outcome = write_inventory(snapshot, &target, &state, force)?;
+    Ok((target.name, outcome))
+}

@@ -1,0 +1,219 @@
+//! Decides where the tool runs for a stack, and initialises a temporary directory if it can.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::{fs, io};
+
+use serde_json::Value as Json;
+use tempfile::TempDir;
+use tokio::time::Instant;
+
+use crate::engine::plan::Stack;
+use crate::inputs::config::BackendConfig;
+use crate::inputs::settings::Tool;
+
+use super::backend_copy::{CopiedFile, copy_backend};
+use super::command::{StdoutReader, ToolCommand};
+use super::pull::{
+    FailureKind, FetchContext, FetchFailure, FetchOutcome, run_stack_tool, select_tool,
+};
+use super::targets::{FetchTarget, relative_directory};
+use super::terragrunt;
+use super::workspaces::WorkspaceScheme;
+
+/// Backends whose `init` only reads. Others create what is missing: `gcs` an empty state, `cloud`
+/// a workspace, `pg` its tables.
+const READ_ONLY_BACKENDS: &[&str] = &["s3", "http"];
+
+/// The file in which `init` records the backend of a directory.
+const BACKEND_RECORD: &str = ".terraform/terraform.tfstate";
+
+/// The file with the selected Terraform workspace of a directory.
+const SELECTION_FILE: &str = ".terraform/environment";
+
+/// Makes a target ready for `state pull` and `workspace list`. Never changes the stack's directory.
+pub(super) async fn initialise(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Result<FetchTarget, FetchOutcome> {
+    let stack = &target.stack;
+    if stack.unit.is_some() {
+        // Terragrunt runs `init` itself.
+        terragrunt::check_unit(context, target, deadline).await?;
+        return Ok(target.clone());
+    }
+    let Some(backend) = stack
+        .backend
+        .as_ref()
+        .filter(|_| target.temporary.is_none())
+    else {
+        return Ok(target.clone());
+    };
+    let is_unread = |path: &&Arc<Path>| {
+        context
+            .snapshot
+            .file(path)
+            .is_none_or(|it| !it.is_complete())
+    };
+    if let Some(path) = stack.backend_files.iter().find(is_unread) {
+        let message = format!(
+            "its backend file {} cannot be read",
+            context.snapshot.relative(path)
+        );
+        return Err(FetchFailure::new(FailureKind::Unreadable, message).into());
+    }
+    // `init` finds the state, so it does not create one.
+    let has_state = target.has_state && target.scheme == WorkspaceScheme::CreatesDefault;
+    let may_init = context.always_init || has_state || READ_ONLY_BACKENDS.contains(&&*backend.kind);
+    let Some(files) = copy_if_complete(context, target).filter(|_| may_init) else {
+        if !owns_directory(stack) {
+            let message = not_initialised_message(context, target, select_tool(context, target)?.0);
+            return Err(FetchFailure::new(FailureKind::NotInitialised, message).into());
+        }
+        return Ok(target.clone());
+    };
+    let directory = write_files(&files, target).map_err(|error| {
+        let message = format!("a temporary directory could not be written: {error}");
+        FetchFailure::new(FailureKind::NotWritten, message)
+    })?;
+    let record = directory.path().join(BACKEND_RECORD);
+    let ready = FetchTarget {
+        temporary: Some(Arc::new(directory)),
+        ..target.clone()
+    };
+    let backend_files = files.into_iter().filter(|it| it.is_backend_file);
+    let command = ToolCommand::Init(backend_files.map(|it| it.name).collect());
+    match run_stack_tool(
+        context,
+        &ready,
+        command,
+        deadline,
+        |_: &mut StdoutReader| (),
+    )
+    .await
+    {
+        Ok(_) => Ok(ready),
+        // `init` fails to install the providers of the state, which `state pull` does not need.
+        Err(FetchOutcome::Failed(_)) if record.exists() => Ok(ready),
+        Err(outcome) => Err(outcome),
+    }
+}
+
+/// Whether the tool may run in a stack's directory, which can be initialised with the backend file
+/// of another stack.
+pub(super) fn owns_directory(stack: &Stack) -> bool {
+    let is_own = |backend| is_initialised_with(&stack.directory, backend) == Some(true);
+    !stack.origin.is_backend_file() || stack.backend.as_deref().is_some_and(is_own)
+}
+
+/// A copy of the backend, if the files of the repository say where the state is.
+fn copy_if_complete(context: &FetchContext, target: &FetchTarget) -> Option<Vec<CopiedFile>> {
+    let stack = &target.stack;
+    let backend = stack
+        .backend
+        .as_ref()
+        .filter(|backend| !backend.is_local() && !lacks_location(backend))?;
+    let workspaces = backend.arguments.get("workspaces").and_then(Option::as_ref);
+    let needs_selection = backend.is_cloud() && workspaces.is_none_or(|it| it["name"].is_null());
+    // The user passed more arguments to `init`.
+    let is_partial = stack.backend_files.is_empty()
+        && is_initialised_with(&stack.directory, backend) == Some(false);
+    (!needs_selection && !is_partial).then(|| copy_backend(&context.snapshot, stack))?
+}
+
+/// Whether the pipeline must pass the location of the state to `init`.
+fn lacks_location(backend: &BackendConfig) -> bool {
+    let lacks =
+        |name: &str| !backend.arguments.contains_key(name) || backend.text(name) == Some("");
+    match &*backend.kind {
+        "local" => false,
+        "s3" | "oci" => lacks("bucket") || lacks("key"),
+        // Without these, the backend takes a default location that is the same for all stacks.
+        "gcs" => lacks("bucket") || lacks("prefix"),
+        "cos" | "oss" => lacks("bucket") || lacks("prefix") && lacks("key"),
+        // With `TF_HTTP_ADDRESS`, all such stacks would get the same state.
+        "http" => lacks("address"),
+        _ => backend.arguments.is_empty(),
+    }
+}
+
+/// The `type` and the `config` of the backend that `init` recorded in a directory.
+pub(super) fn recorded_backend(directory: &Path) -> Option<Json> {
+    let path = match std::env::var_os("TF_DATA_DIR").filter(|it| !it.is_empty()) {
+        Some(data) => directory.join(data).join("terraform.tfstate"),
+        None => directory.join(BACKEND_RECORD),
+    };
+    let mut record: Json = crate::base::files::read_json(&path)?;
+    Some(record.get_mut("backend")?.take())
+}
+
+/// Whether `init` recorded exactly this backend in a directory. `None` if it recorded none.
+fn is_initialised_with(directory: &Path, backend: &BackendConfig) -> Option<bool> {
+    let record = recorded_backend(directory)?;
+    let mut recorded = record["config"].as_object()?.iter();
+    let has_same_arguments = recorded.all(|(name, value)| match backend.arguments.get(&**name) {
+        None => is_same_value(value, &Json::Null),
+        Some(written) => written.as_ref().is_none_or(|it| is_same_value(value, it)),
+    });
+    Some(record["type"] == *backend.kind && has_same_arguments)
+}
+
+/// Compares an argument with its record, which has the schema's types and nulls for unset keys.
+pub(super) fn is_same_value(recorded: &Json, written: &Json) -> bool {
+    let text = |value: &Json| {
+        value
+            .as_str()
+            .map_or_else(|| value.to_string(), str::to_owned)
+    };
+    match recorded {
+        Json::Object(entries) => entries
+            .iter()
+            .all(|(key, value)| is_same_value(value, &written[key])),
+        // Lists never locate a state, and the record reorders sets.
+        Json::Array(_) => true,
+        _ => text(recorded) == text(written),
+    }
+}
+
+fn write_files(files: &[CopiedFile], target: &FetchTarget) -> io::Result<TempDir> {
+    let mut builder = tempfile::Builder::new();
+    // A backend can contain credentials.
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+    let directory = builder.prefix("gantrycd-ls-").tempdir()?;
+    for file in files {
+        fs::write(directory.path().join(&file.name), &file.text)?;
+    }
+    // `init` then leaves `default` alone. With `TF_WORKSPACE`, it could create a misspelt workspace.
+    if target.scheme == WorkspaceScheme::CreatesDefault {
+        fs::create_dir(directory.path().join(".terraform"))?;
+        fs::write(directory.path().join(SELECTION_FILE), &*target.workspace)?;
+    }
+    Ok(directory)
+}
+
+/// The message for a stack that `refresh` did not initialise, with the possible remedies.
+pub(super) fn not_initialised_message(
+    context: &FetchContext,
+    target: &FetchTarget,
+    tool: Tool,
+) -> String {
+    let snapshot = &context.snapshot;
+    let stack = &target.stack;
+    let directory = relative_directory(snapshot, target);
+    let mut message = format!(
+        "not initialised: run `{} init` in {directory}",
+        tool.as_str()
+    );
+    if let Some(path) = stack.backend_files.last() {
+        message += &format!(" with the backend file {}", snapshot.relative(path));
+    }
+    if copy_if_complete(context, target).is_some() {
+        message +=
+            ", or use `gantrycd-ls refresh --init`, which creates the state if it is missing";
+    } else if stack.backend.as_deref().is_some_and(lacks_location) {
+        message += ", or set `backend_files` in gantrycd.hcl";
+    }
+    message
+}

@@ -1,0 +1,603 @@
+//! Fetches the state of one stack and caches it. After a failure, the old cached state stays.
+
+use std::io::{self, BufRead as _, BufReader, Read};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use tokio::time::Instant;
+
+use crate::engine::analysis::Snapshot;
+use crate::identity::Mode;
+use crate::inputs::settings::Tool;
+use crate::inputs::state::{self, ReadError, RowVerdict, State};
+
+use super::CancelToken;
+use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
+use super::direct::{self, DirectError, ServiceClient};
+use super::init::{initialise, not_initialised_message, owns_directory};
+use super::schemas::RequestedSchemas;
+use super::store::{self, InventoryWrite};
+use super::targets::{FetchTarget, relative_directory};
+use super::terragrunt::{self, UnitTurns};
+use super::tool::InstalledTools;
+use super::tool_errors;
+use super::workspaces::{WorkspaceScheme, workspace_variable};
+
+/// The longest list of workspaces that is read, in bytes.
+const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;
+
+/// How many workspaces a message names.
+const MAX_NAMED_WORKSPACES: usize = 10;
+
+/// Shared by all stacks of one run.
+pub(super) struct FetchContext {
+    pub(super) snapshot: Snapshot,
+    pub(super) tools: InstalledTools,
+    pub(super) client: ServiceClient,
+    pub(super) schemas: RequestedSchemas,
+    pub(super) unit_turns: UnitTurns,
+    /// The time limit for one stack.
+    pub(super) timeout: Duration,
+    pub(super) force: bool,
+    pub(super) always_init: bool,
+    pub(super) cancel: CancelToken,
+    /// Values that are masked in the tool's messages.
+    pub(super) secrets: Vec<String>,
+}
+
+/// The result of fetching one stack.
+#[derive(Debug)]
+pub struct StackResult {
+    /// The stack's name.
+    pub name: Box<str>,
+    /// What happened to its state.
+    pub outcome: FetchOutcome,
+    /// The absolute paths of provider schemas that were cached too.
+    pub cached_schemas: Vec<PathBuf>,
+    /// A problem with provider schemas, an old cached state or Terraform workspaces.
+    pub note: Option<String>,
+}
+
+/// What happened to the state of a stack.
+#[derive(Debug)]
+pub enum FetchOutcome {
+    /// The state is cached.
+    Fetched {
+        /// The absolute path of the inventory.
+        path: PathBuf,
+        /// The state's serial.
+        serial: Option<u64>,
+        /// The state's lineage.
+        lineage: Option<String>,
+        /// How many rows the state has.
+        rows: usize,
+    },
+    /// The stack has no state yet.
+    NoState,
+    /// The state was not read, because reading could have created it. The note says what to do.
+    Skipped,
+    /// The user cancelled the run.
+    Cancelled,
+    /// The old cached state stays.
+    Failed(FetchFailure),
+}
+
+/// Why a state could not be fetched.
+#[derive(Clone, Debug)]
+pub struct FetchFailure {
+    /// The kind of failure.
+    pub kind: FailureKind,
+    /// What is wrong and what to do, without a full stop.
+    pub message: String,
+    /// The tool's own message, without secrets. Can be empty.
+    pub tool_message: String,
+}
+
+impl std::fmt::Display for FetchFailure {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.message)?;
+        if !self.tool_message.is_empty() {
+            write!(f, ": {}", self.tool_message)?;
+        }
+        Ok(())
+    }
+}
+
+/// The kinds of failures.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[allow(missing_docs)] // the names say it
+pub enum FailureKind {
+    NotInitialised,
+    NoCredentials,
+    TimedOut,
+    ToolMissing,
+    NoWorkspace,
+    Unreadable,
+    OlderState,
+    OtherLineage,
+    NotWritten,
+    Failed,
+}
+
+impl FailureKind {
+    /// The name in a summary.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            FailureKind::NotInitialised => "not initialised",
+            FailureKind::NoCredentials => "no credentials",
+            FailureKind::TimedOut => "timeout",
+            FailureKind::ToolMissing => "tool missing",
+            FailureKind::NoWorkspace => "no such workspace",
+            FailureKind::Unreadable => "unreadable",
+            FailureKind::OlderState => "older than the cached state",
+            FailureKind::OtherLineage => "of another lineage",
+            FailureKind::NotWritten => "not written",
+            FailureKind::Failed => "other",
+        }
+    }
+}
+
+impl StackResult {
+    pub(super) fn new(target: &FetchTarget, outcome: FetchOutcome) -> Self {
+        Self {
+            name: target.name.clone(),
+            outcome,
+            cached_schemas: Vec::new(),
+            note: target.note.clone(),
+        }
+    }
+
+    pub(super) fn add_note(&mut self, note: Option<String>) {
+        self.note = match (self.note.take(), note) {
+            (Some(first), Some(second)) => Some(format!("{first}; {second}")),
+            (first, second) => first.or(second),
+        };
+    }
+
+    /// Says why the state was not read directly.
+    pub(super) fn explain(&mut self, obstacle: &DirectError) {
+        let note = obstacle.explain(&mut self.outcome);
+        self.add_note(note);
+    }
+}
+
+impl FetchFailure {
+    pub(super) fn new(kind: FailureKind, message: impl Into<String>) -> Self {
+        Self {
+            kind,
+            message: message.into(),
+            tool_message: String::new(),
+        }
+    }
+}
+
+impl From<FetchFailure> for FetchOutcome {
+    fn from(failure: FetchFailure) -> Self {
+        FetchOutcome::Failed(failure)
+    }
+}
+
+/// Fetches and caches the state of a stack, and the schemas of its providers.
+pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget) -> StackResult {
+    let deadline = Instant::now() + context.timeout;
+    let mut result = fetch_state(&context, &target, deadline).await;
+    match result.outcome {
+        FetchOutcome::NoState => {
+            result.add_note(discard_cached_state(&context, &target, context.force).err());
+        }
+        FetchOutcome::Fetched { .. } if may_read_schemas(&target) => {
+            // the providers are installed in the stack's own directory
+            let target = FetchTarget {
+                temporary: None,
+                ..target
+            };
+            match context.schemas.cache_schemas(&context, &target).await {
+                Ok(paths) => result.cached_schemas = paths,
+                Err(note) => result.add_note(Some(note)),
+            }
+        }
+        _ => {}
+    }
+    result
+}
+
+/// `providers schema` reads the state for which the directory is initialised. If that is the state
+/// of another stack, it may be missing, and some backends would create it.
+fn may_read_schemas(target: &FetchTarget) -> bool {
+    let is_own = target.scheme == WorkspaceScheme::Plain || owns_directory(&target.stack);
+    // The providers of a unit are in Terragrunt's cache.
+    is_own && target.stack.unit.is_none()
+}
+
+/// Deletes the inventory of a stack whose backend has no state, but only with `force`. The error
+/// says why it stays.
+pub(super) fn discard_cached_state(
+    context: &FetchContext,
+    target: &FetchTarget,
+    force: bool,
+) -> Result<(), String> {
+    let name = &target.name;
+    let path = store::inventory_path(&context.snapshot.root, name);
+    if !path.exists() {
+        Ok(())
+    } else if force {
+        std::fs::remove_file(path)
+            .map_err(|error| format!("the cached state of {name} could not be deleted: {error}"))
+    } else {
+        Err(format!(
+            "the cached state of {name} still counts: to delete it, use `--force`"
+        ))
+    }
+}
+
+/// Reads a state directly if that is possible, and else with the tool.
+async fn fetch_state(
+    context: &Arc<FetchContext>,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> StackResult {
+    let obstacle = match direct::read_state(context, target, deadline).await {
+        Ok(state) => return StackResult::new(target, cache_state(context, target, state).await),
+        Err(obstacle) => obstacle,
+    };
+    if let Some(outcome) = obstacle.final_outcome() {
+        // A note about its workspaces would repeat the failure.
+        let note = None;
+        return StackResult {
+            note,
+            ..StackResult::new(target, outcome)
+        };
+    }
+    let target = &FetchTarget {
+        has_state: matches!(obstacle, DirectError::Encrypted),
+        ..target.clone()
+    };
+    let outcome = match pull_state(context, target, deadline).await {
+        Ok(state) => cache_state(context, target, state).await,
+        Err(outcome) => outcome,
+    };
+    let mut result = StackResult::new(target, outcome);
+    result.explain(&obstacle);
+    result
+}
+
+/// Runs `state pull`. `None` if the stack has no state yet.
+async fn pull_state(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Result<Option<State>, FetchOutcome> {
+    let target = &initialise(context, target, deadline).await?;
+    // `state pull` would create a workspace that does not exist
+    if !target.is_default_workspace() && !target.workspace_exists {
+        let names = list_workspaces(context, target, deadline).await?;
+        if let Some(failure) = missing_workspace(context, target, &names) {
+            return Err(failure.into());
+        }
+    }
+    if target.stack.unit.is_some() {
+        return terragrunt::pull_state(context, target, deadline).await;
+    }
+    let read = |stdout: &mut StdoutReader| state::read_stream(skip_warnings(stdout)?);
+    let (tool, read) = run_stack_tool(context, target, ToolCommand::State, deadline, read).await?;
+    match read {
+        Ok(state) => Ok(Some(state)),
+        Err(ReadError::Empty) => Ok(None),
+        Err(ReadError::Problem(problem)) => {
+            let message = format!("`{} state pull` printed no state: {problem}", tool.as_str());
+            Err(FetchFailure::new(FailureKind::Unreadable, message).into())
+        }
+    }
+}
+
+/// The failure for a stack whose workspace is not among the listed ones.
+pub(super) fn missing_workspace(
+    context: &FetchContext,
+    target: &FetchTarget,
+    names: &[String],
+) -> Option<FetchFailure> {
+    if names.iter().any(|name| **name == *target.workspace) {
+        return None;
+    }
+    let message = format!(
+        "there is no workspace {} in {}: {}",
+        target.workspace,
+        relative_directory(&context.snapshot, target),
+        describe_workspaces(names)
+    );
+    Some(FetchFailure::new(FailureKind::NoWorkspace, message))
+}
+
+async fn cache_state(
+    context: &Arc<FetchContext>,
+    target: &FetchTarget,
+    state: Option<State>,
+) -> FetchOutcome {
+    let Some(state) = state.filter(|state| !is_empty_state(state)) else {
+        return FetchOutcome::NoState;
+    };
+    let (context, target) = (context.clone(), target.clone());
+    let write = move || write_inventory(&context.snapshot, &target, &state, context.force);
+    match tokio::task::spawn_blocking(write).await {
+        Ok(written) => written.unwrap_or_else(FetchOutcome::Failed),
+        Err(error) => FetchFailure::new(FailureKind::NotWritten, error.to_string()).into(),
+    }
+}
+
+/// Whether a state is the empty one that some backends return for a stack without a state.
+fn is_empty_state(state: &State) -> bool {
+    state.lineage.as_deref().unwrap_or_default().is_empty() && state.rows.is_empty()
+}
+
+/// Lists the Terraform workspaces of a stack's directory.
+pub(super) async fn list_workspaces(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Result<Vec<String>, FetchOutcome> {
+    if target.stack.unit.is_some() {
+        return terragrunt::list_workspaces(context, target, deadline).await;
+    }
+    let command = ToolCommand::Workspaces;
+    let (tool, list) = run_stack_tool(context, target, command, deadline, read_list).await?;
+    let list = list.map_err(|problem| {
+        let message = format!(
+            "`{} workspace list` printed no list: {problem}",
+            tool.as_str()
+        );
+        FetchFailure::new(FailureKind::Unreadable, message)
+    })?;
+    Ok(parse_workspaces(&list))
+}
+
+/// Skips the warnings about its own configuration that OpenTofu prints before a state or a list.
+fn skip_warnings(stdout: impl Read) -> io::Result<impl Read> {
+    const WARNING: &[u8] = b"\nWarning: ";
+    let (mut rest, mut head) = (BufReader::new(stdout), Vec::new());
+    rest.by_ref()
+        .take(WARNING.len() as u64)
+        .read_to_end(&mut head)?;
+    if head == WARNING {
+        head.clear();
+        while !matches!(rest.fill_buf()?, [] | [b'{' | b'*' | b' ', ..]) {
+            rest.skip_until(b'\n')?;
+        }
+    }
+    Ok(io::Cursor::new(head).chain(rest))
+}
+
+fn read_list(stdout: &mut impl Read) -> Result<String, &'static str> {
+    let mut list = Vec::new();
+    match skip_warnings(stdout)
+        .and_then(|rest| rest.take(MAX_LIST_BYTES + 1).read_to_end(&mut list))
+    {
+        Ok(length) if length as u64 > MAX_LIST_BYTES => Err("it is too long"),
+        _ => String::from_utf8(list).map_err(|_| "it is not UTF-8"),
+    }
+}
+
+pub(super) fn describe_workspaces(names: &[String]) -> String {
+    let shown = names[..names.len().min(MAX_NAMED_WORKSPACES)].join(", ");
+    match names.len().saturating_sub(MAX_NAMED_WORKSPACES) {
+        _ if names.is_empty() => "none is listed".to_owned(),
+        0 => format!("it has {shown}"),
+        more => format!("it has {shown} and {more} more"),
+    }
+}
+
+/// The names in the output of `workspace list`. Messages can follow after an empty line.
+fn parse_workspaces(list: &str) -> Vec<String> {
+    list.lines()
+        .map(str::trim)
+        .skip_while(|line| line.is_empty())
+        .take_while(|line| !line.is_empty())
+        .map(|line| line.trim_start_matches('*').trim())
+        .filter(|name| is_workspace_name(name))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Whether the tools accept a name. Other text could be a secret, so it must not appear in
+/// messages.
+pub(super) fn is_workspace_name(text: &str) -> bool {
+    let is_allowed = |c: char| c.is_alphanumeric() || "-_.~$&+=:@".contains(c);
+    !text.is_empty() && text.chars().all(is_allowed)
+}
+
+/// The tool of a stack, and the path of its program.
+pub(super) fn select_tool<'a>(
+    context: &'a FetchContext,
+    target: &FetchTarget,
+) -> Result<(Tool, &'a Path), FetchFailure> {
+    let selected = context
+        .tools
+        .select(&context.snapshot.root, &target.directory, target.tool);
+    selected.map_err(|missing| FetchFailure::new(FailureKind::ToolMissing, missing.to_string()))
+}
+
+/// Runs a command for a stack, with the stack's tool.
+pub(super) async fn run_stack_tool<T: Send + 'static>(
+    context: &FetchContext,
+    target: &FetchTarget,
+    command: ToolCommand,
+    deadline: Instant,
+    read: impl FnOnce(&mut StdoutReader) -> T + Send + 'static,
+) -> Result<(Tool, T), FetchOutcome> {
+    let (tool, program) = select_tool(context, target)?;
+    let program = (tool.as_str(), program);
+    match run_program(context, target, program, command, deadline, read).await {
+        Ok(parsed) => Ok((tool, parsed)),
+        Err(FetchOutcome::Failed(mut failure)) if failure.kind == FailureKind::NotInitialised => {
+            failure.message = not_initialised_message(context, target, tool);
+            Err(failure.into())
+        }
+        Err(outcome) => Err(outcome),
+    }
+}
+
+/// Runs a command in the directory of a stack. The program has a name and a path.
+pub(super) async fn run_program<T: Send + 'static>(
+    context: &FetchContext,
+    target: &FetchTarget,
+    (name, program): (&str, &Path),
+    command: ToolCommand,
+    deadline: Instant,
+    read: impl FnOnce(&mut StdoutReader) -> T + Send + 'static,
+) -> Result<T, FetchOutcome> {
+    let has_run_init = target.temporary.is_some() || target.stack.unit.is_some();
+    let call = ToolCall {
+        program,
+        directory: &target.directory,
+        temporary: target.temporary.as_ref().map(|it| it.path()),
+        workspace: workspace_variable(target, &command),
+        deadline,
+        cancel: &context.cancel,
+    };
+    let output = run_tool(command, call, read).await;
+    let (kind, message) = match (output.exit, output.parsed) {
+        (ToolExit::Exited(status), Some(parsed)) if status.success() => return Ok(parsed),
+        (ToolExit::Cancelled, _) => return Err(FetchOutcome::Cancelled),
+        (ToolExit::Exited(status), _) => {
+            let kind = match tool_errors::failure_kind(&output.stderr) {
+                // many errors of `init` mention `init`
+                FailureKind::NotInitialised if has_run_init => FailureKind::Failed,
+                kind => kind,
+            };
+            let message = match kind {
+                FailureKind::NoCredentials => "no credentials".to_owned(),
+                _ => format!("`{name}` failed ({status})"),
+            };
+            (kind, message)
+        }
+        (ToolExit::TimedOut, _) => {
+            let seconds = context.timeout.as_secs_f64();
+            let message = format!("`{name}` did not finish within {seconds} s and was stopped");
+            (FailureKind::TimedOut, message)
+        }
+        (ToolExit::NotStarted(error), _) => {
+            let message = format!("`{name}` could not be run: {error}");
+            (FailureKind::ToolMissing, message)
+        }
+    };
+    let secrets = [&*context.secrets, &*target.secrets].concat();
+    Err(FetchOutcome::Failed(FetchFailure {
+        kind,
+        message,
+        tool_message: tool_errors::summarize(&output.stderr, &secrets),
+    }))
+}
+
+/// Writes the inventory of a stack's state to the cache.
+pub(super) fn write_inventory(
+    snapshot: &Snapshot,
+    target: &FetchTarget,
+    state: &State,
+    force: bool,
+) -> Result<FetchOutcome, FetchFailure> {
+    let inventory = state::InventoryWriter {
+        name: &target.name,
+        directory: &relative_directory(snapshot, target),
+        workspace: &target.workspace,
+        cached_at: SystemTime::now(),
+        state,
+        verdicts: &row_verdicts(snapshot, target, state),
+    };
+    match store::write(&snapshot.root, &inventory, force) {
+        Ok(InventoryWrite::Written(path)) => Ok(FetchOutcome::Fetched {
+            path,
+            serial: state.serial,
+            lineage: state.lineage.as_deref().map(str::to_owned),
+            rows: state.rows.len(),
+        }),
+        Ok(InventoryWrite::CacheIsNewer {
+            cached_serial,
+            new_serial,
+        }) => {
+            let message = format!(
+                "the state has serial {new_serial}, but the cached state has serial \
+                 {cached_serial}: to replace it, use `--force`"
+            );
+            Err(FetchFailure::new(FailureKind::OlderState, message))
+        }
+        Ok(InventoryWrite::OtherLineage) => {
+            let message = format!(
+                "the state has another lineage than the cached state, so it may belong to another \
+                 environment: to keep both, import it as {}@NAME; to replace it, use `--force`",
+                relative_directory(snapshot, target)
+            );
+            Err(FetchFailure::new(FailureKind::OtherLineage, message))
+        }
+        Err(error) => {
+            let path = snapshot.relative(&store::inventory_path(&snapshot.root, &target.name));
+            let message = format!("{path} could not be written: {error}");
+            Err(FetchFailure::new(FailureKind::NotWritten, message))
+        }
+    }
+}
+
+/// The identity of each row, which the inventory stores in place of the row's attributes.
+fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec<RowVerdict> {
+    let registry = &snapshot.registry;
+    let mut stacks = snapshot.stacks.iter().filter(|stack| stack.tree.is_some());
+    let stack = stacks.find(|stack| stack.directory == target.directory);
+    let rows = state.rows.iter().map(|entry| &entry.row);
+    rows.map(|row| {
+        let is_ignored = stack.is_some_and(|stack| stack.has_ignore_comment(&row.address));
+        let is_data_source = row.address.mode == Mode::Data;
+        RowVerdict {
+            identity: registry.claim(row, is_ignored),
+            looks_up: is_data_source
+                .then(|| registry.look_up(row, is_ignored).ok())
+                .flatten(),
+            is_by_comment: is_ignored,
+        }
+    })
+    .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{MAX_LIST_BYTES, describe_workspaces, parse_workspaces, read_list};
+
+    #[test]
+    fn only_a_warning_is_skipped() {
+        let warning =
+            "\nWarning: Unable to open CLI configuration file\n\nThe file does not exist.\n";
+        let read = |text: &str| read_list(&mut text.as_bytes()).unwrap();
+        for output in ["{}\n", "  a\n* default\n", ""] {
+            assert_eq!(read(&format!("{warning}{output}")), output);
+        }
+        assert_eq!(read("another text\n{}"), "another text\n{}");
+    }
+
+    #[test]
+    fn long_lists_are_refused_or_shortened() {
+        let endless = read_list(&mut std::io::repeat(b'x'));
+        assert_eq!(endless, Err("it is too long"));
+        let longest = "x".repeat(MAX_LIST_BYTES as usize);
+        assert_eq!(read_list(&mut longest.as_bytes()), Ok(longest.clone()));
+        assert_eq!(read_list(&mut &b"\xff\n"[..]), Err("it is not UTF-8"));
+        let many: Vec<_> = (0..12).map(|it| it.to_string()).collect();
+        assert_eq!(
+            describe_workspaces(&many),
+            "it has 0, 1, 2, 3, 4, 5, 6, 7, 8, 9 and 2 more"
+        );
+        assert_eq!(describe_workspaces(&many[..2]), "it has 0, 1");
+        assert_eq!(describe_workspaces(&[]), "none is listed");
+    }
+
+    #[test]
+    fn workspace_names_are_parsed() {
+        assert_eq!(parse_workspaces("  default\n* dev\n\n"), ["default", "dev"]);
+        let overridden = "\n* default\n  dev\n\n\n\nThe active workspace is being overridden using \
+                          the TF_WORKSPACE environment\nvariable.\n\n";
+        assert_eq!(parse_workspaces(overridden), ["default", "dev"]);
+        assert_eq!(parse_workspaces(""), [""; 0]);
+        assert_eq!(parse_workspaces("* é-1_x.y~z\n"), ["é-1_x.y~z"]);
+        // output of another command
+        let state =
+            "{\"version\":4,\"password\":\"not-for-you\"}\n  \"token\": \"x\",\n  }\n  a/b\n";
+        assert_eq!(parse_workspaces(state), [""; 0]);
+    }
+}

@@ -1,0 +1,174 @@
+//! Fetches the states of many stacks, several at the same time.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures::{StreamExt as _, stream};
+
+use crate::engine::analysis::Snapshot;
+use crate::inputs::settings::StateSettings;
+
+use super::CancelToken;
+use super::direct::ServiceClient;
+use super::pull::{
+    FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, fetch_stack,
+};
+use super::schemas::RequestedSchemas;
+use super::targets::FetchTarget;
+use super::terragrunt::UnitTurns;
+use super::tool::InstalledTools;
+use super::tool_errors;
+use super::workspaces::{
+    ResolvedTargets, discard_missing_default, is_missing_default, resolve_workspaces,
+};
+
+/// The parameters of one run.
+pub struct FetchRun {
+    /// The workspace.
+    pub snapshot: Snapshot,
+    /// The stacks whose states are fetched.
+    pub targets: Vec<FetchTarget>,
+    /// The time limit, and how many stacks are fetched at the same time.
+    pub settings: StateSettings,
+    /// Whether a state can replace a cached state that is newer or has another lineage.
+    pub force: bool,
+    /// Whether `init` also runs for backends that create a missing state, if they need the tool.
+    pub always_init: bool,
+    /// Cancels the run.
+    pub cancel: CancelToken,
+}
+
+/// The progress of a run.
+pub struct FetchProgress<'a> {
+    /// How many stacks are done.
+    pub done: usize,
+    /// How many stacks there are.
+    pub total: usize,
+    /// The stack that is done since the last report.
+    pub last: Option<&'a StackResult>,
+}
+
+/// The result of a run.
+#[derive(Debug)]
+pub struct FetchSummary {
+    /// Sorted by the names of the stacks.
+    pub results: Vec<StackResult>,
+}
+
+impl FetchRun {
+    /// Fetches all states. Must be called within tokio. If the future is dropped, all programs end.
+    pub async fn run(self, on_progress: impl Fn(FetchProgress)) -> FetchSummary {
+        let context = Arc::new(FetchContext {
+            snapshot: self.snapshot,
+            tools: InstalledTools::from_environment(),
+            client: ServiceClient::new(self.settings.timeout()),
+            schemas: RequestedSchemas::default(),
+            unit_turns: UnitTurns::default(),
+            timeout: self.settings.timeout(),
+            force: self.force,
+            always_init: self.always_init,
+            cancel: self.cancel,
+            secrets: tool_errors::environment_secrets(),
+        });
+        let parallelism = self.settings.parallelism;
+        let mut missing_defaults = self.targets.clone();
+        missing_defaults.retain(|it| it.is_default_workspace() && is_missing_default(&it.stack));
+        let ResolvedTargets {
+            targets,
+            mut results,
+        } = resolve_workspaces(&context, self.targets, parallelism).await;
+        let total = targets.len() + results.len();
+        let report = |done: usize, last: Option<&StackResult>| {
+            on_progress(FetchProgress { done, total, last })
+        };
+        for (at, result) in results.iter().enumerate() {
+            report(at + 1, Some(result));
+        }
+        report(results.len(), None);
+        let fetches = targets
+            .into_iter()
+            .map(|target| fetch_stack(context.clone(), target));
+        let mut fetches = stream::iter(fetches).buffer_unordered(parallelism);
+        while let Some(result) = fetches.next().await {
+            report(results.len() + 1, Some(&result));
+            results.push(result);
+        }
+        results.sort_by(|a, b| a.name.cmp(&b.name));
+        for default in &missing_defaults {
+            discard_missing_default(&context, default, &mut results);
+        }
+        FetchSummary { results }
+    }
+}
+
+impl FetchSummary {
+    fn count(&self, is_counted: fn(&FetchOutcome) -> bool) -> usize {
+        self.results
+            .iter()
+            .filter(|result| is_counted(&result.outcome))
+            .count()
+    }
+
+    /// How many states were fetched.
+    pub fn fetched_count(&self) -> usize {
+        self.count(|outcome| matches!(outcome, FetchOutcome::Fetched { .. }))
+    }
+
+    /// The names of the stacks that failed, and why.
+    pub fn failures(&self) -> impl Iterator<Item = (&str, &FetchFailure)> {
+        self.results
+            .iter()
+            .filter_map(|result| match &result.outcome {
+                FetchOutcome::Failed(failure) => Some((&*result.name, failure)),
+                _ => None,
+            })
+    }
+
+    fn cancelled_count(&self) -> usize {
+        self.count(|outcome| matches!(outcome, FetchOutcome::Cancelled))
+    }
+
+    /// Whether the run was cancelled before all stacks were done.
+    pub fn is_cancelled(&self) -> bool {
+        self.cancelled_count() > 0
+    }
+}
+
+impl std::fmt::Display for FetchSummary {
+    /// How many stacks were refreshed, and what happened to the others, without a full stop.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let total = self.results.len();
+        if total == 0 {
+            return f.write_str("no stack is to be refreshed");
+        }
+        let stacks = if total == 1 { "stack" } else { "stacks" };
+        write!(f, "{} of {total} {stacks} refreshed", self.fetched_count())?;
+        let stateless = self.count(|outcome| matches!(outcome, FetchOutcome::NoState));
+        if stateless > 0 {
+            write!(f, ", {stateless} without a state yet")?;
+        }
+        let skipped = self.count(|outcome| matches!(outcome, FetchOutcome::Skipped));
+        if skipped > 0 {
+            write!(f, ", {skipped} skipped")?;
+        }
+        if self.is_cancelled() {
+            write!(f, ", {} cancelled", self.cancelled_count())?;
+        }
+        let mut kinds: BTreeMap<FailureKind, usize> = BTreeMap::new();
+        for (_, failure) in self.failures() {
+            *kinds.entry(failure.kind).or_default() += 1;
+        }
+        if !kinds.is_empty() {
+            let failed: usize = kinds.values().sum();
+            let kinds = kinds
+                .iter()
+                .map(|(kind, count)| format!("{count} {}", kind.as_str()));
+            write!(
+                f,
+                ", {failed} failed ({})",
+                kinds.collect::<Vec<_>>().join(", ")
+            )?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,224 @@
+//! Caches which resource types have tags and an ARN, according to the schemas of the installed
+//! providers.
+//!
+//! Each version of a provider is read once. If that fails, the states are still fetched.
+
+use std::collections::{BTreeMap, HashSet};
+use std::io::{BufReader, Read};
+use std::path::PathBuf;
+
+use parking_lot::Mutex;
+use serde::Deserialize;
+use tokio::time::Instant;
+
+use crate::identity::TagScheme;
+use crate::inputs::project::{
+    LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
+    locked_providers,
+};
+
+use super::command::{StdoutReader, ToolCommand};
+use super::pull::{FetchContext, FetchOutcome, run_stack_tool};
+use super::store;
+use super::targets::FetchTarget;
+
+/// Provider versions whose schemas are being read or are cached.
+#[derive(Default)]
+pub(super) struct RequestedSchemas(Mutex<HashSet<LockedProvider>>);
+
+/// The output of `providers schema -json`.
+#[derive(Deserialize)]
+struct PrintedSchemas {
+    #[serde(default)]
+    provider_schemas: BTreeMap<String, PrintedProvider>,
+}
+
+#[derive(Deserialize)]
+struct PrintedProvider {
+    #[serde(default)]
+    resource_schemas: BTreeMap<Box<str>, PrintedResource>,
+}
+
+#[derive(Deserialize)]
+struct PrintedResource {
+    block: PrintedBlock,
+}
+
+#[derive(Deserialize)]
+struct PrintedBlock {
+    #[serde(default)]
+    attributes: BTreeMap<Box<str>, PrintedAttribute>,
+    #[serde(default)]
+    block_types: BTreeMap<Box<str>, serde::de::IgnoredAny>,
+}
+
+#[derive(Deserialize)]
+struct PrintedAttribute {
+    /// `["map", "string"]` or another type.
+    #[serde(default)]
+    r#type: serde_json::Value,
+}
+
+impl PrintedResource {
+    fn type_schema(&self, scheme: &TagScheme) -> ResourceTypeSchema {
+        let PrintedBlock {
+            attributes,
+            block_types,
+        } = &self.block;
+        let is_map = |tags: &PrintedAttribute| tags.r#type.get(0).is_some_and(|kind| kind == "map");
+        let has_all = scheme.all.is_none_or(|it| attributes.contains_key(it));
+        let tags = match attributes.get(scheme.own) {
+            Some(tags) if is_map(tags) && has_all => TagSupport::Map,
+            Some(_) if !scheme.may_have_blocks => TagSupport::Other,
+            None if !scheme.may_have_blocks => TagSupport::None,
+            Some(tags) if is_map(tags) => TagSupport::Selector,
+            Some(_) => TagSupport::Blocks,
+            None if block_types.contains_key("tag") || block_types.contains_key("tags") => {
+                TagSupport::Blocks
+            }
+            None => TagSupport::None,
+        };
+        ResourceTypeSchema {
+            tags,
+            arn: attributes.contains_key("arn"),
+        }
+    }
+}
+
+impl RequestedSchemas {
+    /// Caches the missing schemas of a stack's providers, if gantrycd has rules for the provider.
+    /// Returns the paths of the new files.
+    ///
+    /// # Errors
+    /// If the schemas cannot be read or written, with a message for the user.
+    pub(super) async fn cache_schemas(
+        &self,
+        context: &FetchContext,
+        target: &FetchTarget,
+    ) -> Result<Vec<PathBuf>, String> {
+        let missing = self.missing_versions(context, target);
+        if missing.is_empty() {
+            return Ok(Vec::new());
+        }
+        let deadline = Instant::now() + context.timeout;
+        let read = |stdout: &mut StdoutReader| parse_schemas(stdout);
+        let output = run_stack_tool(context, target, ToolCommand::Schemas, deadline, read).await;
+        let written = match output {
+            Ok((_, schemas)) => schemas.and_then(|it| write_schemas(context, &missing, it)),
+            Err(FetchOutcome::Failed(failure)) => Err(failure.to_string()),
+            Err(_) => return Ok(Vec::new()),
+        };
+        written.map_err(|error| {
+            // lets another stack try, because it may have these providers installed
+            self.0.lock().retain(|version| !missing.contains(version));
+            format!("the schemas of its providers could not be read: {error}")
+        })
+    }
+
+    /// The provider versions of a stack whose schemas are neither cached nor requested.
+    fn missing_versions(
+        &self,
+        context: &FetchContext,
+        target: &FetchTarget,
+    ) -> Vec<LockedProvider> {
+        if !target.directory.join(".terraform/providers").is_dir() {
+            return Vec::new();
+        }
+        let snapshot = &context.snapshot;
+        let is_cached = |version: &LockedProvider| {
+            version
+                .schema_path(&snapshot.root)
+                .is_none_or(|path| path.exists())
+        };
+        let mut requested = self.0.lock();
+        locked_providers(&target.directory)
+            .into_iter()
+            .filter(|version| snapshot.registry.supports(&version.provider) && !is_cached(version))
+            .filter(|version| requested.insert(version.clone()))
+            .collect()
+    }
+}
+
+/// The error has the position of a problem but not the text there, which could be a secret.
+fn parse_schemas(stdout: impl Read) -> Result<PrintedSchemas, String> {
+    serde_json::from_reader(BufReader::new(stdout)).map_err(|error| {
+        let (line, column) = (error.line(), error.column());
+        format!("the output is no schema (line {line}, column {column})")
+    })
+}
+
+fn write_schemas(
+    context: &FetchContext,
+    versions: &[LockedProvider],
+    mut printed: PrintedSchemas,
+) -> Result<Vec<PathBuf>, String> {
+    let mut paths = Vec::new();
+    let root = &context.snapshot.root;
+    for version in versions {
+        let Some(provider) = printed.provider_schemas.remove(&*version.provider) else {
+            return Err(format!("there is none of {}", version.provider));
+        };
+        let resources = provider.resource_schemas.into_iter();
+        let schema = ProviderSchema {
+            version: SCHEMA_VERSION,
+            provider: version.provider.clone(),
+            provider_version: version.version.clone(),
+            resources: resources
+                .map(|(name, block)| {
+                    let schema = block.type_schema(TagScheme::for_type(&name));
+                    (name, schema)
+                })
+                .collect(),
+        };
+        let path = version
+            .schema_path(root)
+            .ok_or("the name of a provider is invalid")?;
+        store::write_private(root, &path, |file| {
+            Ok(serde_json::to_writer(file, &schema)?)
+        })
+        .map_err(|error| error.to_string())?;
+        paths.push(path);
+    }
+    Ok(paths)
+}
+
+#[cfg(test)]
+mod provider_tables;
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::parse_schemas;
+    use super::*;
+
+    #[test]
+    fn labels_of_google_and_tags_of_azure() {
+        let [map, list] = ["map", "list"].map(|kind| json!({ "type": [kind, "string"] }));
+        for (name, attributes, expected) in [
+            (
+                "google_x",
+                json!({ "labels": map, "terraform_labels": map }),
+                TagSupport::Map,
+            ),
+            ("google_x", json!({ "labels": map }), TagSupport::Other),
+            ("google_x", json!({ "tags": list }), TagSupport::None),
+            ("azurerm_x", json!({ "tags": map }), TagSupport::Map),
+            ("azurerm_x", json!({ "tags": list }), TagSupport::Other),
+        ] {
+            let printed = json!({ "block": { "attributes": attributes } });
+            let schema = PrintedResource::deserialize(&printed)
+                .unwrap()
+                .type_schema(TagScheme::for_type(name));
+            assert_eq!(schema.tags, expected, "{name}: {attributes}");
+        }
+    }
+
+    #[test]
+    fn errors_do_not_quote_the_output() {
+        let error = parse_schemas(&b"{\"provider_schemas\": \"not-for-you\"}"[..]).err();
+        let expected = "the output is no schema (line 1, column 34)";
+        assert_eq!(error.as_deref(), Some(expected));
+        assert!(parse_schemas(&b"{}"[..]).is_ok());
+    }
+}

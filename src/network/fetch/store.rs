@@ -1,0 +1,187 @@
+//! Writes files to the cache below `.gantrycd`: one inventory for each stack in `state`.
+//!
+//! Files in the cache are only readable by the user, always complete, and never reached through
+//! links.
+
+use std::fs;
+use std::io::{self, Write};
+use std::path::{Component, Path, PathBuf};
+
+use crate::base::files;
+use crate::inputs::state;
+
+/// The cache directory in the root of the workspace.
+const CACHE_DIRECTORY: &str = ".gantrycd";
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum InventoryWrite {
+    Written(PathBuf),
+    /// The cache has a newer version of the same state.
+    CacheIsNewer {
+        cached_serial: u64,
+        new_serial: u64,
+    },
+    /// The cache has another state under this name.
+    OtherLineage,
+}
+
+/// The path of a stack's inventory.
+pub(super) fn inventory_path(root: &Path, stack: &str) -> PathBuf {
+    let parts: Vec<_> = stack.split('/').map(file_name).collect();
+    root.join(CACHE_DIRECTORY)
+        .join("state")
+        .join(parts.join("/") + ".json")
+}
+
+/// A unique and valid file name for a part of a stack's name.
+fn file_name(part: &str) -> String {
+    if part.is_empty() {
+        return "%".to_owned();
+    }
+    let mut name = String::new();
+    for (at, c) in part.char_indices() {
+        let rest = &part[at + c.len_utf8()..];
+        let must_escape = match c {
+            '%' | '<' | '>' | ':' | '"' | '\\' | '|' | '?' | '*' => true,
+            // hidden files, and directories that would have the name of an inventory
+            '.' => at == 0 || rest.is_empty() || rest.eq_ignore_ascii_case("json"),
+            ' ' => rest.is_empty(),
+            other => other.is_control(),
+        };
+        if must_escape {
+            name.extend(c.to_string().bytes().map(|byte| format!("%{byte:02X}")));
+        } else {
+            name.push(c);
+        }
+    }
+    name
+}
+
+/// # Errors
+/// If the file cannot be written.
+pub(super) fn write(
+    root: &Path,
+    inventory: &state::InventoryWriter,
+    force: bool,
+) -> io::Result<InventoryWrite> {
+    let path = inventory_path(root, inventory.name);
+    if !force && let Some(refusal) = refuse_replacement(&path, inventory.state) {
+        return Ok(refusal);
+    }
+    write_private(root, &path, |file| inventory.write(file))?;
+    Ok(InventoryWrite::Written(path))
+}
+
+/// The reason why a state must not replace the cached one. The output of `show -json` has no
+/// lineage, so it is never refused.
+fn refuse_replacement(path: &Path, state: &state::State) -> Option<InventoryWrite> {
+    let cached = state::read(&files::read(path).ok()?).ok()?;
+    let lineage = |state: &state::State| state.lineage.clone().filter(|it| !it.is_empty());
+    if lineage(&cached)? != lineage(state)? {
+        return Some(InventoryWrite::OtherLineage);
+    }
+    let (cached_serial, new_serial) = (cached.serial?, state.serial?);
+    (cached_serial > new_serial).then_some(InventoryWrite::CacheIsNewer {
+        cached_serial,
+        new_serial,
+    })
+}
+
+/// Writes a file in the cache and creates its directories. Replaces an old file in one step.
+///
+/// # Errors
+/// If the file cannot be written, or if a directory on its path is a link.
+pub(crate) fn write_private(
+    root: &Path,
+    path: &Path,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<()> {
+    let relative = path.strip_prefix(root).map_err(io::Error::other)?;
+    let mut directory = root.to_path_buf();
+    for part in relative.parent().into_iter().flat_map(Path::components) {
+        let Component::Normal(part) = part else {
+            return Err(io::Error::other("the path is not below the workspace"));
+        };
+        directory.push(part);
+        create_private_directory(&directory)?;
+    }
+    write_gitignore(root)?;
+    files::write_privately(path, write)
+}
+
+/// Creates a directory that only the user can enter, or removes the permissions of others.
+fn create_private_directory(directory: &Path) -> io::Result<()> {
+    let mut builder = fs::DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    match builder.create(directory) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+        result => return result,
+    }
+    let metadata = fs::symlink_metadata(directory)?;
+    if !metadata.is_dir() {
+        let message = format!("{} is no directory", directory.display());
+        return Err(io::Error::other(message));
+    }
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::PermissionsExt as _;
+        if metadata.permissions().mode() & 0o077 != 0 {
+            fs::set_permissions(directory, fs::Permissions::from_mode(0o700))?;
+        }
+    }
+    Ok(())
+}
+
+/// Excludes the cache from git, unless the user has changed the file.
+fn write_gitignore(root: &Path) -> io::Result<()> {
+    let path = root.join(CACHE_DIRECTORY).join(".gitignore");
+    if path.symlink_metadata().is_ok() {
+        return Ok(());
+    }
+    files::write_privately(&path, |file| {
+        file.write_all(b"# cached states of gantrycd-ls\n*\n")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_stack_has_a_file_of_its_own() {
+        let path = |stack: &str| {
+            let path = inventory_path(Path::new("/w"), stack);
+            let below = path.strip_prefix("/w/.gantrycd/state").unwrap();
+            below.to_str().unwrap().to_owned()
+        };
+        assert_eq!(path("live/account"), "live/account.json");
+        assert_eq!(path("live/net@blue"), "live/net@blue.json");
+        assert_eq!(path("."), "%2E.json");
+        assert_eq!(path(".@dev"), "%2E@dev.json");
+        assert_eq!(path("a/.b/c"), "a/%2Eb/c.json");
+        assert_eq!(path("a.json/b"), "a%2Ejson/b.json");
+        assert_eq!(path("a:b/%2E/x*"), "a%3Ab/%252E/x%2A.json");
+        assert_eq!(path("../x"), "%2E%2E/x.json");
+        assert_eq!(path("v1.2/é"), "v1.2/é.json");
+        assert_eq!(path("a@b//c"), "a@b/%/c.json");
+        assert_eq!(path("a@b/"), "a@b/%.json");
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_named_pipe_is_not_opened() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("a.json");
+        let made = std::process::Command::new("mkfifo").arg(&path).status();
+        assert!(made.unwrap().success());
+        let (done, is_done) = std::sync::mpsc::channel();
+        std::thread::spawn(move || {
+            let state = state::read(br#"{"version":4,"serial":1,"lineage":"l","resources":[]}"#);
+            let Ok(state) = state else { return };
+            _ = done.send(refuse_replacement(&path, &state).is_none());
+        });
+        let soon = std::time::Duration::from_secs(10);
+        assert_eq!(is_done.recv_timeout(soon), Ok(true));
+    }
+}

@@ -1,0 +1,314 @@
+//! Selects the stacks whose states are fetched.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use tempfile::TempDir;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::Stack;
+use crate::inputs::config::BackendConfig;
+use crate::inputs::project::{DEFAULT_WORKSPACE, StackOrigin, is_editable, normalize, relative};
+use crate::inputs::settings::{StackName, StateSettings, Tool, compile_glob};
+use crate::inputs::state::StateFormat;
+use crate::views::report::suggest_stacks_in;
+
+use super::tool_errors;
+use super::workspaces::WorkspaceScheme;
+
+/// The stacks that the user selects.
+#[derive(Clone, Debug)]
+pub enum StackFilter {
+    /// Stacks that match these names or globs, or are below these paths. Paths are absolute, or
+    /// relative to the workspace root.
+    Named(Vec<String>),
+    /// All stacks with a `cloud` block or a backend other than `local`.
+    All,
+    /// Like `All`, but only stacks whose configuration changed after their state was cached, and
+    /// stacks without a cached state.
+    Changed,
+}
+
+/// The Terraform workspaces that the user selects.
+#[derive(Clone, Debug, Default)]
+pub enum WorkspaceFilter {
+    /// The default workspace and those with a cached state.
+    #[default]
+    Known,
+    /// Workspaces with these names.
+    Named(Vec<String>),
+    /// All workspaces that the tool lists.
+    All,
+}
+
+/// The states that the user selects.
+#[derive(Clone, Debug)]
+pub struct TargetSelection {
+    /// The selected stacks.
+    pub stacks: StackFilter,
+    /// The selected Terraform workspaces of these stacks.
+    pub workspaces: WorkspaceFilter,
+}
+
+/// A stack whose state is fetched.
+#[derive(Clone, Debug)]
+pub struct FetchTarget {
+    /// The stack's name.
+    pub name: Box<str>,
+    /// Its absolute directory.
+    pub directory: Arc<Path>,
+    /// Its Terraform workspace.
+    pub workspace: Box<str>,
+    pub(super) scheme: WorkspaceScheme,
+    /// Whether the user named the workspace.
+    pub(super) is_requested: bool,
+    /// Whether this stands for all workspaces of the directory, which must be listed first.
+    pub(super) has_all_workspaces: bool,
+    /// Whether the backend has listed the workspace.
+    pub(super) workspace_exists: bool,
+    /// Whether the backend has sent the state, which only the tool can decrypt.
+    pub(super) has_state: bool,
+    /// The stack, or that of another Terraform workspace with the same backend.
+    pub(super) stack: Arc<Stack>,
+    /// An initialised copy of the backend. Without it, the tool works in the stack's directory.
+    pub(super) temporary: Option<Arc<TempDir>>,
+    pub(super) tool: Option<Tool>,
+    /// Secrets in the configuration of the backend.
+    pub(super) secrets: Vec<String>,
+    /// A remark for the user, which the result repeats.
+    pub(super) note: Option<String>,
+}
+
+impl FetchTarget {
+    pub(super) fn is_default_workspace(&self) -> bool {
+        &*self.workspace == DEFAULT_WORKSPACE
+    }
+
+    /// The stack of the same directory in another workspace.
+    pub(super) fn with_workspace(&self, workspace: &str) -> Self {
+        let origin = StackOrigin::in_workspace(self.stack.base_name(), workspace);
+        Self {
+            name: origin.to_string().into(),
+            workspace: workspace.into(),
+            has_all_workspaces: false,
+            ..self.clone()
+        }
+    }
+
+    fn into_requested(self) -> Self {
+        Self {
+            is_requested: true,
+            ..self
+        }
+    }
+}
+
+/// The selected stacks, sorted by name.
+///
+/// # Errors
+/// If a name or glob matches no stack, with a message for the user.
+pub fn select_targets(
+    snapshot: &Snapshot,
+    settings: &StateSettings,
+    selection: &TargetSelection,
+) -> Result<Vec<FetchTarget>, String> {
+    let remote = snapshot.stacks.iter().filter(|stack| is_remote(stack));
+    let selected: Vec<FetchTarget> = match &selection.stacks {
+        StackFilter::All => remote.map(target).collect(),
+        StackFilter::Changed => {
+            let changed = remote.filter(|stack| is_config_newer(snapshot, stack));
+            changed.map(target).collect()
+        }
+        StackFilter::Named(names) => {
+            let matching = names.iter().map(|name| matching_targets(snapshot, name));
+            matching.collect::<Result<Vec<_>, _>>()?.concat()
+        }
+    };
+    // `network@blue` already names a workspace
+    let names_workspace = match &selection.stacks {
+        StackFilter::Named(names) => names
+            .iter()
+            .any(|name| parse_name(snapshot, name).suffix().is_some()),
+        _ => false,
+    };
+    let mut targets = Vec::new();
+    for target in selected {
+        match &selection.workspaces {
+            _ if names_workspace && !target.is_default_workspace() => targets.push(target),
+            // the stack of a backend file has only the default workspace
+            WorkspaceFilter::Named(names) if target.stack.origin.is_backend_file() => {
+                let is_selected = names.iter().any(|name| name == DEFAULT_WORKSPACE);
+                targets.extend(is_selected.then(|| target.into_requested()));
+            }
+            _ if target.stack.origin.is_backend_file() => targets.push(target),
+            WorkspaceFilter::Known => targets.push(target),
+            WorkspaceFilter::Named(names) => {
+                let named = names.iter().map(|name| target.with_workspace(name));
+                targets.extend(named.map(FetchTarget::into_requested));
+            }
+            // the tool cannot list such workspaces
+            WorkspaceFilter::All if target.scheme == WorkspaceScheme::FromVariable => {
+                targets.push(target);
+            }
+            WorkspaceFilter::All => targets.push(FetchTarget {
+                has_all_workspaces: true,
+                ..target.with_workspace(DEFAULT_WORKSPACE)
+            }),
+        }
+    }
+    let mut seen = BTreeSet::new();
+    targets.retain(|target| seen.insert((target.name.clone(), target.has_all_workspaces)));
+    targets.sort_by(|a, b| a.name.cmp(&b.name));
+    for target in &mut targets {
+        target.tool = settings.tool(StackName {
+            full: &target.name,
+            directory: target.stack.base_name(),
+        });
+    }
+    Ok(targets)
+}
+
+/// # Errors
+/// If there is no stack with this name, with a message for the user.
+pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget, String> {
+    let stack = snapshot.stacks.iter().find(|stack| *stack.name == *name);
+    let target = stack.map(target);
+    target
+        .or_else(|| target_in_new_workspace(snapshot, name))
+        .ok_or_else(|| unknown_stack_message(snapshot, name))
+}
+
+fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>, String> {
+    let name = name.trim_end_matches('/');
+    if let Some(stack) = snapshot.stacks.iter().find(|stack| *stack.name == *name) {
+        return match &stack.tree {
+            Some(_) => Ok(vec![target(stack)]),
+            None => Err(format!(
+                "{name} has no configuration, so its backend is not known"
+            )),
+        };
+    }
+    let path = normalize(&snapshot.root.join(name));
+    let below = snapshot
+        .stacks
+        .iter()
+        .filter(|it| it.directory.starts_with(&path));
+    if below.clone().next().is_some() {
+        return Ok(below.filter(|it| is_remote(it)).map(target).collect());
+    }
+    let glob = compile_glob(name)?;
+    let stacks = snapshot.stacks.iter().filter(|stack| stack.tree.is_some());
+    let matching = stacks.filter(|stack| glob.is_match(&*stack.name));
+    let targets: Vec<_> = matching.map(target).collect();
+    if targets.is_empty() {
+        let target = find_target(snapshot, name)?;
+        if target.stack.origin.is_backend_file() {
+            return Err(unknown_stack_message(snapshot, name));
+        }
+        return Ok(vec![target]);
+    }
+    Ok(targets)
+}
+
+/// The target for `directory@workspace` if only the directory is known.
+fn target_in_new_workspace(snapshot: &Snapshot, name: &str) -> Option<FetchTarget> {
+    let origin = parse_name(snapshot, name);
+    let stack = find_in_directory(snapshot, origin.directory()?)?;
+    Some(target(stack).with_workspace(origin.suffix()?))
+}
+
+/// Reads a name from the user.
+fn parse_name(snapshot: &Snapshot, name: &str) -> StackOrigin {
+    StackOrigin::parse(name, |it| find_in_directory(snapshot, it).is_some())
+}
+
+/// The first stack with configuration in a directory, which is relative to the workspace root.
+fn find_in_directory<'a>(snapshot: &'a Snapshot, directory: &str) -> Option<&'a Arc<Stack>> {
+    let mut stacks = snapshot.stacks.iter().filter(|stack| stack.tree.is_some());
+    stacks.find(|stack| stack.origin.directory() == Some(directory))
+}
+
+fn unknown_stack_message(snapshot: &Snapshot, name: &str) -> String {
+    let names = snapshot.stacks.iter().map(|stack| &*stack.name);
+    let nearest = names
+        .map(|other| (strsim::damerau_levenshtein(other, name), other))
+        .min();
+    let hint = suggest_stacks_in(snapshot, name).unwrap_or_else(|| match nearest {
+        Some((..=2, nearest)) => format!("did you mean {nearest}?"),
+        _ => "`gantrycd-ls status` lists them".to_owned(),
+    });
+    format!("no stack of this workspace is called {name}: {hint}")
+}
+
+fn target(stack: &Arc<Stack>) -> FetchTarget {
+    let backend = stack.backend.as_deref();
+    FetchTarget {
+        name: stack.name.clone(),
+        directory: stack.directory.clone(),
+        workspace: stack.workspace.clone(),
+        scheme: WorkspaceScheme::new(stack),
+        is_requested: false,
+        has_all_workspaces: false,
+        workspace_exists: false,
+        has_state: false,
+        stack: stack.clone(),
+        temporary: None,
+        tool: None,
+        secrets: backend.map(backend_secrets).unwrap_or_default(),
+        note: None,
+    }
+}
+
+/// Whether the state is not among the files of the workspace. A unit can keep a local state in
+/// Terragrunt's cache.
+fn is_remote(stack: &Stack) -> bool {
+    let backend = stack.backend.as_deref();
+    let has_file = stack
+        .state
+        .as_ref()
+        .is_some_and(|it| it.file.format != StateFormat::Inventory);
+    let is_in_cache = stack.unit.as_ref().is_some_and(|unit| !unit.is_excluded)
+        && !has_file
+        && backend.is_none_or(|it| it.text("path").is_none());
+    is_in_cache || backend.is_some_and(|it| !it.is_local())
+}
+
+/// Whether the configuration changed after the state was cached. Also true if no state is cached,
+/// or if an older release cached it.
+fn is_config_newer(snapshot: &Snapshot, stack: &Stack) -> bool {
+    // compares times of files, because the clock of a network drive can differ from ours
+    let modified = |path: &Path| -> Option<SystemTime> { path.metadata().ok()?.modified().ok() };
+    let cached = stack.state.as_ref();
+    let cached = cached.filter(|state| {
+        state.file.format == StateFormat::Inventory && !state.file.is_from_older_release()
+    });
+    let Some(cached_at) = cached.and_then(|state| modified(&state.path)) else {
+        return true;
+    };
+    let modules = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let files = modules.flat_map(|node| &node.module.files);
+    let mut editable = files
+        .map(|file| &file.path)
+        .chain(&stack.backend_files)
+        .chain(stack.unit.iter().flat_map(|unit| unit.read_files()))
+        .map(|path| snapshot.resolve_symlink(path))
+        .filter(|path| is_editable(path));
+    editable.any(|path| modified(path).is_some_and(|modified_at| modified_at > cached_at))
+}
+
+/// The values of arguments such as `password` in the configuration of a backend.
+fn backend_secrets(backend: &BackendConfig) -> Vec<String> {
+    let names = backend.arguments.keys();
+    names
+        .filter(|name| tool_errors::is_secret_name(name))
+        .filter_map(|name| Some(backend.text(name)?.to_owned()))
+        .filter(|value| value.len() >= tool_errors::MIN_SECRET_LENGTH)
+        .collect()
+}
+
+/// The directory of a stack, relative to the workspace root.
+pub(super) fn relative_directory(snapshot: &Snapshot, target: &FetchTarget) -> Box<str> {
+    relative(&snapshot.root, &target.directory)
+}

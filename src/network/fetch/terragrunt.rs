@@ -1,0 +1,216 @@
+//! Fetches the state of a unit with `terragrunt`, which also runs the unit's hooks and `init`.
+
+use std::io::Read;
+
+use memchr::memmem;
+use serde::Deserialize;
+use tokio::time::Instant;
+
+use crate::inputs::state::{self, ReadError, State};
+
+use super::command::{StdoutReader, ToolCommand};
+use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, run_program};
+use super::targets::FetchTarget;
+use super::tool::find_program;
+use super::workspaces::{WorkspaceScheme, may_read_default};
+
+/// Older versions create missing state buckets without asking.
+const OLDEST_VERSION: [u32; 2] = [0, 87];
+
+/// Set after the unit's own variables. Some builds print no version, so the last three also keep an
+/// old one from writing.
+const FIXED_VARIABLES: [(&str, &str); 9] = [
+    ("TG_NON_INTERACTIVE", "true"),
+    ("TG_NO_COLOR", "true"),
+    ("TG_ALL", "false"),
+    ("TG_LOG_LEVEL", "error"),
+    ("TG_LOG_FORMAT", "bare"),
+    ("TG_TF_FORWARD_STDOUT", "true"),
+    ("TG_BACKEND_BOOTSTRAP", "false"),
+    ("TG_BACKEND_REQUIRE_BOOTSTRAP", "true"),
+    ("TG_DISABLE_BUCKET_UPDATE", "true"),
+];
+
+const PULL: &[&str] = &["state", "pull"];
+
+/// A longer output is cut, so its state counts as damaged.
+const MAX_OUTPUT_BYTES: u64 = 2 << 30;
+
+/// Lets a unit that has failed run again alone. A reader runs Terraform in the directories of its dependencies too, which
+/// can disturb their own first `init`.
+#[derive(Default)]
+pub(super) struct UnitTurns(tokio::sync::RwLock<()>);
+
+/// Refuses a unit for which Terragrunt cannot run, or may write to the backend.
+pub(super) async fn check_unit(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Result<(), FetchOutcome> {
+    if !target.directory.is_dir() {
+        let message = "its directory is missing: run `terragrunt stack generate`";
+        return Err(FetchFailure::new(FailureKind::NotInitialised, message).into());
+    }
+    let has_default = target.has_state || context.always_init || may_read_default(target);
+    if target.scheme == WorkspaceScheme::CreatesDefault && !has_default {
+        let message = "Terragrunt would create an empty state if the unit has none: to accept \
+                       that, use `--init`";
+        return Err(FetchFailure::new(FailureKind::Failed, message).into());
+    }
+    let version = run(context, target, &["--version"], deadline).await?;
+    Ok(check_version(&String::from_utf8_lossy(&version))?)
+}
+
+/// The state of a unit. `None` if it has no state yet.
+pub(super) async fn pull_state(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Result<Option<State>, FetchOutcome> {
+    let waiting = Instant::now();
+    let shared = context.unit_turns.0.read().await;
+    let deadline = deadline + waiting.elapsed();
+    let first = pull_once(context, target, deadline).await;
+    drop(shared);
+    let is_connected = !context.snapshot.dependencies_of(target.stack.id).is_empty()
+        || context
+            .snapshot
+            .dependencies_on_stack(target.stack.id)
+            .next()
+            .is_some();
+    match first {
+        Err(FetchOutcome::Failed(failure))
+            if failure.kind == FailureKind::Failed && is_connected =>
+        {
+            let _alone = context.unit_turns.0.write().await;
+            pull_once(context, target, Instant::now() + context.timeout).await
+        }
+        result => result,
+    }
+}
+
+async fn pull_once(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Result<Option<State>, FetchOutcome> {
+    let output = run(context, target, PULL, deadline).await?;
+    find_state(&output).map_err(|problem| {
+        let message = format!("`terragrunt state pull` printed no state: {problem}");
+        FetchFailure::new(FailureKind::Unreadable, message).into()
+    })
+}
+
+/// The Terraform workspaces of a unit. Hooks can print other lines.
+pub(super) async fn list_workspaces(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Result<Vec<String>, FetchOutcome> {
+    let output = run(
+        context,
+        target,
+        &["run", "--", "workspace", "list"],
+        deadline,
+    )
+    .await?;
+    let output = String::from_utf8_lossy(&output);
+    let names = output
+        .lines()
+        .filter_map(|it| it.strip_prefix("* ").or(it.strip_prefix("  ")));
+    let names = names.filter(|name| super::pull::is_workspace_name(name));
+    Ok(names.map(str::to_owned).collect())
+}
+
+/// Runs a command in the directory of a unit, and returns its standard output.
+async fn run(
+    context: &FetchContext,
+    target: &FetchTarget,
+    arguments: &'static [&'static str],
+    deadline: Instant,
+) -> Result<Vec<u8>, FetchOutcome> {
+    let program = find_program("terragrunt").ok_or_else(|| {
+        FetchFailure::new(FailureKind::ToolMissing, "`terragrunt` is not on the path")
+    })?;
+    let own = context
+        .snapshot
+        .settings()
+        .environment(target.stack.base_name());
+    let selects_workspace = arguments == PULL && !target.is_default_workspace();
+    let workspace = selects_workspace.then_some(("TF_WORKSPACE", &*target.workspace));
+    let variables = own.into_iter().chain(FIXED_VARIABLES).chain(workspace);
+    let command = ToolCommand::Terragrunt {
+        arguments,
+        environment: variables
+            .map(|(name, value)| (name.into(), value.into()))
+            .collect(),
+    };
+    let read = |stdout: &mut StdoutReader| {
+        let mut output = Vec::new();
+        stdout
+            .take(MAX_OUTPUT_BYTES)
+            .read_to_end(&mut output)
+            .map(|_| output)
+    };
+    let output = run_program(
+        context,
+        target,
+        ("terragrunt", &program),
+        command,
+        deadline,
+        read,
+    )
+    .await?;
+    output.map_err(|error| FetchFailure::new(FailureKind::Unreadable, error.to_string()).into())
+}
+
+/// Accepts a build that prints no number.
+fn check_version(output: &str) -> Result<(), FetchFailure> {
+    let version = output
+        .split("version ")
+        .nth(1)
+        .and_then(|it| it.split_whitespace().next());
+    let version = version.unwrap_or_default().trim_start_matches('v');
+    let numbers = Vec::from_iter(version.split('.').map_while(|it| it.parse::<u32>().ok()));
+    if numbers.len() < 2 || numbers[..2] >= OLDEST_VERSION[..] {
+        return Ok(());
+    }
+    let message = format!(
+        "Terragrunt {version} creates missing state buckets without asking, so the state was not \
+         fetched: install Terragrunt 0.87 or later"
+    );
+    Err(FetchFailure::new(FailureKind::ToolMissing, message))
+}
+
+/// Finds the JSON object with a `lineage` among everything that hooks and `run_cmd` print.
+fn find_state(output: &[u8]) -> Result<Option<State>, String> {
+    #[derive(Deserialize)]
+    struct Candidate {
+        lineage: Option<serde::de::IgnoredAny>,
+    }
+    let (mut states, mut position) = (Vec::new(), 0);
+    while let Some(found) = memchr::memchr(b'{', &output[position..]) {
+        let rest = &output[position + found..];
+        let mut objects = serde_json::Deserializer::from_slice(rest).into_iter::<Candidate>();
+        let length = match objects.next() {
+            Some(Ok(object)) => {
+                states.extend(object.lineage.map(|_| &rest[..objects.byte_offset()]));
+                objects.byte_offset()
+            }
+            Some(Err(error)) if error.is_eof() => break,
+            _ => 1,
+        };
+        position += found + length;
+    }
+    states.dedup();
+    match states[..] {
+        [] if memmem::find(output, b"\"lineage\"").is_none() => Ok(None),
+        [] => Err("it is incomplete or damaged".to_owned()),
+        [state] => match state::read(state) {
+            Ok(state) => Ok(Some(state)),
+            Err(ReadError::Empty) => Ok(None),
+            Err(ReadError::Problem(problem)) => Err(problem.to_string()),
+        },
+        _ => Err("the output has several different states instead of one".to_owned()),
+    }
+}

@@ -1,0 +1,247 @@
+//! Finds the program that fetches the state of a stack: `tofu` or `terraform`.
+//!
+//! The choice comes from the settings, then from the stack's files, then from `PATH`. Only programs
+//! in absolute directories of `PATH` are run, never files of a workspace.
+
+use std::env::consts::EXE_SUFFIX;
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use crate::inputs::project::{lock_file_tool, version_file_tool};
+use crate::inputs::settings::Tool;
+use crate::network::organization_index::SECRET_VARIABLES;
+
+pub(super) struct InstalledTools {
+    /// The installed tools, in the order of `PATH`.
+    programs: Vec<(Tool, PathBuf)>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum MissingTool {
+    /// With the reason why only this tool can be used.
+    Required(Tool, &'static str),
+    Any,
+}
+
+impl std::fmt::Display for MissingTool {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            MissingTool::Required(tool, reason) => {
+                write!(f, "`{}`, which {reason}, is not on the path", tool.as_str())
+            }
+            MissingTool::Any => f.write_str("neither `tofu` nor `terraform` is on the path"),
+        }
+    }
+}
+
+impl InstalledTools {
+    pub(super) fn from_environment() -> Self {
+        Self::from_path(&std::env::var_os("PATH").unwrap_or_default())
+    }
+
+    fn from_path(path: &OsStr) -> Self {
+        let mut programs = Vec::new();
+        for directory in search_directories(path) {
+            for tool in [Tool::Tofu, Tool::Terraform] {
+                programs.extend(find_tool_in(&directory, tool).map(|program| (tool, program)));
+            }
+        }
+        Self { programs }
+    }
+
+    fn find(&self, tool: Tool) -> Option<(Tool, &Path)> {
+        let mut programs = self.programs.iter();
+        let (_, program) = programs.find(|(installed, _)| *installed == tool)?;
+        Some((tool, program))
+    }
+
+    /// The tool for the stack in a directory. `setting` is the tool that the user has set.
+    pub(super) fn select(
+        &self,
+        root: &Path,
+        directory: &Path,
+        setting: Option<Tool>,
+    ) -> Result<(Tool, &Path), MissingTool> {
+        let required = setting.map(|tool| (tool, "is set"));
+        if let Some((tool, reason)) = required.or_else(|| version_file_tool(root, directory)) {
+            return self.find(tool).ok_or(MissingTool::Required(tool, reason));
+        }
+        // prefers the tool that wrote the lock file, but both tools can read the state
+        let locked = lock_file_tool(directory).and_then(|tool| self.find(tool));
+        let first = || {
+            self.programs
+                .first()
+                .map(|(tool, program)| (*tool, &**program))
+        };
+        locked.or_else(first).ok_or(MissingTool::Any)
+    }
+}
+
+/// The absolute path of a program on the `PATH`.
+pub(crate) fn find_program(name: &str) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH")?;
+    search_directories(&path).find_map(|directory| find_program_in(&directory, name))
+}
+
+/// The directories of a `PATH`, without relative ones. Those would be in the workspace.
+fn search_directories(path: &OsStr) -> impl Iterator<Item = PathBuf> {
+    std::env::split_paths(path).filter(|directory| directory.is_absolute())
+}
+
+/// The actions setup-terraform and setup-opentofu rename the tool to `NAME-bin`, and put a wrapper
+/// in its place. The wrapper copies states into the outputs of the step, so this function skips it.
+fn find_tool_in(directory: &Path, tool: Tool) -> Option<PathBuf> {
+    let name = tool.as_str();
+    let wrapped = find_program_in(directory, &format!("{name}-bin"));
+    // the wrapper has no extension on Windows
+    let wrapped = wrapped.filter(|_| directory.join(name).is_file());
+    wrapped.or_else(|| find_program_in(directory, name))
+}
+
+fn find_program_in(directory: &Path, name: &str) -> Option<PathBuf> {
+    // The Azure CLI is a batch file on Windows.
+    let is_batch_file = cfg!(windows) && name == "az";
+    let suffix = if is_batch_file { ".cmd" } else { EXE_SUFFIX };
+    let program = directory.join(format!("{name}{suffix}"));
+    is_program(&program).then_some(program)
+}
+
+#[cfg(unix)]
+fn is_program(path: &Path) -> bool {
+    use std::os::unix::fs::PermissionsExt as _;
+    let metadata = path.metadata();
+    metadata.is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+}
+
+#[cfg(not(unix))]
+fn is_program(path: &Path) -> bool {
+    path.is_file()
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::fs;
+    use std::os::unix::fs::PermissionsExt as _;
+
+    use super::*;
+
+    struct ToolFixture(tempfile::TempDir);
+
+    impl ToolFixture {
+        fn new(programs: &[&str], files: &[(&str, &str)]) -> Self {
+            let disk = Self(tempfile::tempdir().unwrap());
+            for program in programs {
+                disk.write(program, "");
+                let executable = fs::Permissions::from_mode(0o755);
+                fs::set_permissions(disk.0.path().join(program), executable).unwrap();
+            }
+            for (file, text) in files {
+                disk.write(file, text);
+            }
+            disk
+        }
+
+        fn write(&self, file: &str, text: &str) {
+            let path = self.0.path().join(file);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        }
+
+        fn tool(&self, set: Option<Tool>) -> Result<String, String> {
+            let root = self.0.path().join("w");
+            let path =
+                std::env::join_paths(["first", "second"].map(|name| self.0.path().join(name)));
+            let tools = InstalledTools::from_path(&path.unwrap());
+            let found = tools.select(&root, &root.join("live/a"), set);
+            let relative = |path: &Path| {
+                path.strip_prefix(self.0.path())
+                    .unwrap()
+                    .display()
+                    .to_string()
+            };
+            found
+                .map(|(_, program)| relative(program))
+                .map_err(|it| it.to_string())
+        }
+    }
+
+    const BOTH: [&str; 2] = ["first/terraform", "second/tofu"];
+
+    #[test]
+    fn settings_win_over_files_and_files_over_path() {
+        let lock = "provider \"registry.opentofu.org/hashicorp/aws\" {\n}\n";
+        let files = [
+            ("w/.terraform-version", "1.11.4\n"),
+            ("w/live/a/.terraform.lock.hcl", lock),
+        ];
+        let all = ToolFixture::new(&BOTH, &files);
+        assert_eq!(all.tool(Some(Tool::Tofu)).unwrap(), "second/tofu");
+        assert_eq!(all.tool(None).unwrap(), "first/terraform");
+        all.write("w/live/.opentofu-version", "1.8.0\n");
+        assert_eq!(
+            all.tool(None).unwrap(),
+            "second/tofu",
+            "the nearest version file counts"
+        );
+        assert_eq!(
+            ToolFixture::new(&BOTH, &files[1..]).tool(None).unwrap(),
+            "second/tofu"
+        );
+        assert_eq!(
+            ToolFixture::new(&BOTH, &[]).tool(None).unwrap(),
+            "first/terraform"
+        );
+        let both = ToolFixture::new(&["first/terraform", "first/tofu"], &[]);
+        assert_eq!(both.tool(None).unwrap(), "first/tofu");
+    }
+
+    #[test]
+    fn a_required_tool_that_is_not_installed_is_missing() {
+        let disk = ToolFixture::new(&["first/tofu"], &[("w/.terraform-version", "")]);
+        assert_eq!(
+            disk.tool(None).unwrap_err(),
+            "`terraform`, which `.terraform-version` asks for, is not on the path"
+        );
+        assert_eq!(
+            disk.tool(Some(Tool::Terraform)).unwrap_err(),
+            "`terraform`, which is set, is not on the path"
+        );
+        let lock = "provider \"registry.terraform.io/hashicorp/aws\" {\n}\n";
+        let only_locked =
+            ToolFixture::new(&["first/tofu"], &[("w/live/a/.terraform.lock.hcl", lock)]);
+        assert_eq!(only_locked.tool(None).unwrap(), "first/tofu");
+        assert_eq!(
+            ToolFixture::new(&[], &[("first/tofu", "no program")])
+                .tool(None)
+                .unwrap_err(),
+            "neither `tofu` nor `terraform` is on the path"
+        );
+    }
+
+    #[test]
+    fn programs_in_the_workspace_are_never_run() {
+        let disk = ToolFixture::new(&["w/live/a/tofu", "w/live/a/bin/tofu"], &[]);
+        for path in [".", "", "bin", "live/a"] {
+            let found = InstalledTools::from_path(OsStr::new(path)).programs;
+            assert!(found.is_empty(), "{path}");
+        }
+        drop(disk);
+    }
+}
+
+/// Runs a helper such as `git`, and returns its trimmed output. `None` if it fails or prints nothing.
+pub(crate) fn program_output(
+    directory: &Path,
+    program: &str,
+    arguments: &[&str],
+) -> Option<String> {
+    let mut command = Command::new(find_program(program)?);
+    command.args(arguments).current_dir(directory);
+    for name in SECRET_VARIABLES {
+        command.env_remove(name);
+    }
+    let output = command.stdin(Stdio::null()).output().ok()?;
+    let text = str::from_utf8(&output.stdout).ok()?.trim();
+    (output.status.success() && !text.is_empty()).then(|| text.to_owned())
+}

@@ -1,0 +1,384 @@
+//! Decides which Terraform workspaces of a stack are fetched, and how the tool selects them.
+//!
+//! `state pull` creates a workspace that does not exist. Most backends never create `default`, but
+//! some do, so their own list is read if possible. HCP Terraform has no `default` workspace.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use futures::{StreamExt as _, stream};
+use serde_json::Value as Json;
+use tokio::time::Instant;
+
+use crate::engine::plan::Stack;
+use crate::inputs::project::DEFAULT_WORKSPACE;
+use crate::inputs::state::StateFormat;
+
+use super::command::ToolCommand;
+use super::direct::{self, DirectError};
+use super::init::{initialise, recorded_backend};
+use super::pull::{
+    FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, describe_workspaces,
+    discard_cached_state, list_workspaces,
+};
+use super::targets::FetchTarget;
+
+/// Backends with [`WorkspaceScheme::CreatesDefault`].
+const CREATING_BACKENDS: &[&str] = &["azurerm", "gcs", "kubernetes"];
+
+const NONE_LISTED: &str = "its backend lists no workspace";
+
+/// The way in which a backend names its Terraform workspaces.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum WorkspaceScheme {
+    /// The backend has `default`, and reading it never writes.
+    Plain,
+    /// The backend always lists `default`, and creates its state when the tool reads it.
+    CreatesDefault,
+    /// The stack has one workspace in a service such as HCP Terraform. With the name, the tool
+    /// refuses a missing workspace. Without it, the tool uses the selection of the directory.
+    Single(Option<Box<str>>),
+    /// `tags` or `prefix` match workspaces in such a service.
+    Matched,
+    /// A `cloud` block leaves the name to `TF_WORKSPACE`.
+    FromVariable,
+}
+
+impl WorkspaceScheme {
+    pub(super) fn new(stack: &Stack) -> Self {
+        let backend = match stack.backend.as_deref() {
+            Some(backend) if backend.is_cloud() => backend,
+            Some(backend) if CREATING_BACKENDS.contains(&&*backend.kind) => {
+                return Self::CreatesDefault;
+            }
+            _ => return Self::Plain,
+        };
+        let is_cloud_block = *backend.kind == *"cloud";
+        let workspaces = match backend.arguments.get("workspaces") {
+            Some(Some(written)) => Some(written.clone()),
+            None if is_cloud_block && backend.is_complete => Some(Json::Null),
+            // The block is computed, or the user passed it to `init`.
+            _ => recorded_backend(&stack.directory).map(|it| it["config"]["workspaces"].clone()),
+        };
+        let Some(workspaces) = workspaces.filter(|_| !stack.origin.is_backend_file()) else {
+            return Self::Single(None);
+        };
+        let is_matched = ["tags", "prefix"]
+            .iter()
+            .any(|it| !workspaces[it].is_null());
+        match workspaces["name"].as_str().filter(|name| !name.is_empty()) {
+            // The `remote` backend calls its only workspace `default`.
+            Some(name) => Self::Single(is_cloud_block.then(|| name.into())),
+            None if is_matched => Self::Matched,
+            None if is_cloud_block => Self::FromVariable,
+            None => Self::Single(None),
+        }
+    }
+}
+
+/// Whether a stack stands for `default` in a service without that workspace. Such a stack never
+/// gets a state.
+pub(crate) fn is_missing_default(stack: &Stack) -> bool {
+    use WorkspaceScheme::{FromVariable, Matched};
+    *stack.workspace == *DEFAULT_WORKSPACE
+        && matches!(WorkspaceScheme::new(stack), Matched | FromVariable)
+}
+
+/// The value of `TF_WORKSPACE` for a command. `None` leaves the selection to the directory.
+pub(super) fn workspace_variable<'a>(
+    target: &'a FetchTarget,
+    command: &ToolCommand,
+) -> Option<&'a str> {
+    use {ToolCommand::*, WorkspaceScheme::*};
+    // `init` and `workspace list` must not select a workspace that may be missing.
+    match (&target.scheme, command) {
+        (_, Terragrunt { .. }) => None,
+        (Plain, Init(_) | Workspaces) | (CreatesDefault, Workspaces) => Some(DEFAULT_WORKSPACE),
+        (_, Init(_)) | (Single(_) | Matched, Workspaces) => None,
+        (Single(name), _) if target.is_default_workspace() => name.as_deref(),
+        _ => Some(&target.workspace),
+    }
+}
+
+/// The states to fetch, and the stacks that are already done.
+#[derive(Default)]
+pub(super) struct ResolvedTargets {
+    pub(super) targets: Vec<FetchTarget>,
+    pub(super) results: Vec<StackResult>,
+}
+
+/// Replaces each target in the default workspace by the workspaces that it stands for.
+pub(super) async fn resolve_workspaces(
+    context: &FetchContext,
+    targets: Vec<FetchTarget>,
+    parallelism: usize,
+) -> ResolvedTargets {
+    let (defaults, named): (Vec<_>, Vec<_>) = targets
+        .into_iter()
+        .partition(FetchTarget::is_default_workspace);
+    let mut named_workspaces: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for target in &named {
+        let names = named_workspaces.entry(target.directory.clone());
+        names.or_default().push(target.workspace.to_string());
+    }
+    let resolver = &WorkspaceResolver {
+        context,
+        named_workspaces,
+        variable: read_variable(defaults.iter().chain(&named)),
+    };
+    let mut all = ResolvedTargets {
+        targets: named,
+        results: Vec::new(),
+    };
+    let resolutions: Vec<_> = defaults.iter().map(|it| resolver.resolve(it)).collect();
+    let mut resolutions = stream::iter(resolutions).buffer_unordered(parallelism);
+    while let Some(resolved) = resolutions.next().await {
+        all.targets.extend(resolved.targets);
+        all.results.extend(resolved.results);
+    }
+    all.targets.sort_by(|a, b| a.name.cmp(&b.name));
+    all.targets.dedup_by(|a, b| a.name == b.name);
+    all
+}
+
+/// Handles the cached state of a default workspace that does not exist. No run updates that state.
+/// Deletes it if it is a copy of a state that was just fetched, because their resources would count
+/// as duplicates.
+pub(super) fn discard_missing_default(
+    context: &FetchContext,
+    default: &FetchTarget,
+    results: &mut [StackResult],
+) {
+    let cached = default.stack.local_state();
+    let cached = cached.and_then(|state| state.file.lineage.as_deref());
+    let prefix = format!("{}@", default.name);
+    let mut own = results.iter_mut().filter(|it| it.name.starts_with(&prefix));
+    let Some(first) = own.next() else {
+        return;
+    };
+    let is_same_state = |result: &StackResult| match &result.outcome {
+        FetchOutcome::Fetched { lineage, .. } => cached.is_some() && lineage.as_deref() == cached,
+        _ => false,
+    };
+    let is_copy = is_same_state(first) || own.any(|result| is_same_state(result));
+    if let Err(note) = discard_cached_state(context, default, is_copy || context.force) {
+        first.add_note(Some(note));
+    }
+}
+
+/// The user's `TF_WORKSPACE`, unless several directories would get the same state from it.
+fn read_variable<'a>(targets: impl Iterator<Item = &'a FetchTarget>) -> Option<String> {
+    let users = targets.filter(|target| target.scheme == WorkspaceScheme::FromVariable);
+    let directories: BTreeSet<_> = users.map(|target| &target.directory).collect();
+    let name = std::env::var("TF_WORKSPACE").ok()?;
+    (directories.len() == 1 && !matches!(&*name, "" | DEFAULT_WORKSPACE)).then_some(name)
+}
+
+struct WorkspaceResolver<'a> {
+    context: &'a FetchContext,
+    /// The workspaces other than `default` that this run fetches, by directory.
+    named_workspaces: BTreeMap<Arc<Path>, Vec<String>>,
+    /// The name for [`WorkspaceScheme::FromVariable`].
+    variable: Option<String>,
+}
+
+impl WorkspaceResolver<'_> {
+    async fn resolve(&self, target: &FetchTarget) -> ResolvedTargets {
+        let obstacle = match self.resolve_directly(target).await {
+            Ok(resolved) => return resolved,
+            Err(obstacle) => obstacle,
+        };
+        if let Some(outcome) = obstacle.final_outcome() {
+            return StackResult::new(target, outcome).into();
+        }
+        let mut resolved = self.resolve_with_tool(target).await;
+        for result in &mut resolved.results {
+            result.explain(&obstacle);
+        }
+        resolved
+    }
+
+    async fn resolve_directly(&self, target: &FetchTarget) -> Result<ResolvedTargets, DirectError> {
+        let deadline = Instant::now() + self.context.timeout;
+        let list = direct::list_workspaces(self.context, target, deadline);
+        match target.scheme {
+            WorkspaceScheme::Matched => Ok(match &*list.await? {
+                [] => StackResult::new(target, no_workspace(NONE_LISTED)).into(),
+                names => listed_targets(target, names).into(),
+            }),
+            WorkspaceScheme::CreatesDefault if !target.is_requested => match list.await {
+                Ok(names) => Ok(self.resolve_listed(target, names)),
+                // A login can have the permission to read a state, but not to list.
+                Err(DirectError::Failed(failure))
+                    if failure.kind == FailureKind::NoCredentials && !target.has_all_workspaces =>
+                {
+                    let mut target = target.clone();
+                    target.note = Some(format!("its workspaces could not be listed: {failure}"));
+                    Ok(vec![target].into())
+                }
+                Err(error) => Err(error),
+            },
+            _ => Err(DirectError::OtherBackend),
+        }
+    }
+
+    /// Selects among the workspaces that have a state, and names the rest.
+    fn resolve_listed(&self, target: &FetchTarget, mut others: Vec<String>) -> ResolvedTargets {
+        let has_default = others.iter().any(|name| name == DEFAULT_WORKSPACE);
+        others.retain(|name| name != DEFAULT_WORKSPACE);
+        let mut default = target.clone();
+        if target.has_all_workspaces {
+            return [vec![default], listed_targets(target, &others)]
+                .concat()
+                .into();
+        }
+        let fetched = self.named_workspaces.get(&target.directory);
+        others.retain(|name| fetched.is_none_or(|it| !it.contains(name)));
+        if !others.is_empty() {
+            let hint = describe_unfetched(target, &others);
+            if !has_default && fetched.is_none() {
+                let message = format!("the workspace `default` has no state, but {hint}");
+                return StackResult::new(target, no_workspace(message)).into();
+            }
+            default.note = Some(format!("besides the fetched workspaces, {hint}"));
+        }
+        vec![default].into()
+    }
+
+    async fn resolve_with_tool(&self, target: &FetchTarget) -> ResolvedTargets {
+        let resolved = match target.scheme {
+            WorkspaceScheme::Plain if target.has_all_workspaces => self.resolve_all(target).await,
+            WorkspaceScheme::CreatesDefault if needs_list(target) => {
+                self.resolve_creating(target).await
+            }
+            WorkspaceScheme::Matched => self.resolve_all(target).await,
+            WorkspaceScheme::FromVariable => self.resolve_variable(target),
+            _ => Ok(vec![target.clone()].into()),
+        };
+        resolved.unwrap_or_else(|outcome| StackResult::new(target, outcome).into())
+    }
+
+    /// The initialised target, and the names of its workspaces.
+    async fn list(&self, target: &FetchTarget) -> Result<(FetchTarget, Vec<String>), FetchOutcome> {
+        let deadline = Instant::now() + self.context.timeout;
+        let ready = initialise(self.context, target, deadline).await?;
+        let names = match list_workspaces(self.context, &ready, deadline).await {
+            // some backends only have the default workspace
+            Err(FetchOutcome::Failed(failure))
+                if failure.tool_message.contains("workspaces not supported") =>
+            {
+                vec![DEFAULT_WORKSPACE.to_owned()]
+            }
+            listed => listed?,
+        };
+        if names.is_empty() {
+            return Err(no_workspace(NONE_LISTED));
+        }
+        Ok((ready, names))
+    }
+
+    async fn resolve_all(&self, target: &FetchTarget) -> Result<ResolvedTargets, FetchOutcome> {
+        let (ready, names) = self.list(target).await?;
+        Ok(listed_targets(&ready, &names).into())
+    }
+
+    /// If the backend has no other workspace, the user's `init` has created `default`. Otherwise
+    /// `default` may be missing.
+    async fn resolve_creating(
+        &self,
+        target: &FetchTarget,
+    ) -> Result<ResolvedTargets, FetchOutcome> {
+        let (mut ready, mut others) = self.list(target).await?;
+        others.retain(|name| name != DEFAULT_WORKSPACE);
+        let mut resolved = ResolvedTargets::default();
+        if target.has_all_workspaces {
+            resolved.targets = listed_targets(&ready, &others);
+        }
+        let misses_others = !others.is_empty()
+            && !target.has_all_workspaces
+            && !self.named_workspaces.contains_key(&target.directory);
+        let hint = describe_unfetched(target, &others);
+        // `--init` has just created it
+        if others.is_empty() || may_read_default(target) || ready.temporary.is_some() {
+            ready.note = misses_others.then(|| format!("besides the workspace `default`, {hint}"));
+            resolved.targets.push(ready);
+            return Ok(resolved);
+        }
+        let reason = "the workspace `default` was not read, because that creates its state if it \
+                      has none. If it has one, use `--workspace default`";
+        if misses_others {
+            return Err(no_workspace(format!("{reason}. Besides default, {hint}")));
+        }
+        resolved.results.push(StackResult {
+            note: Some(reason.to_owned()),
+            ..StackResult::new(target, FetchOutcome::Skipped)
+        });
+        Ok(resolved)
+    }
+
+    fn resolve_variable(&self, target: &FetchTarget) -> Result<ResolvedTargets, FetchOutcome> {
+        let named = self.variable.iter().map(|name| target.with_workspace(name));
+        let named: Vec<_> = named.collect();
+        if named.is_empty() && !self.named_workspaces.contains_key(&target.directory) {
+            return Err(no_workspace(format!(
+                "its `cloud` block names no workspace: run `gantrycd-ls refresh {}@NAME`",
+                target.name
+            )));
+        }
+        Ok(named.into())
+    }
+}
+
+impl From<Vec<FetchTarget>> for ResolvedTargets {
+    fn from(targets: Vec<FetchTarget>) -> Self {
+        let results = Vec::new();
+        Self { targets, results }
+    }
+}
+
+impl From<StackResult> for ResolvedTargets {
+    fn from(result: StackResult) -> Self {
+        let (targets, results) = (Vec::new(), vec![result]);
+        Self { targets, results }
+    }
+}
+
+/// Names the workspaces that a run does not fetch, and the way to get them.
+fn describe_unfetched(target: &FetchTarget, names: &[String]) -> String {
+    // the stack of a backend file has only the default workspace
+    let advice = if target.stack.origin.is_backend_file() {
+        "store them with `gantrycd-ls import-state`"
+    } else {
+        "fetch them with `--workspace NAME` or `--all-workspaces`"
+    };
+    format!("{}: {advice}", describe_workspaces(names))
+}
+
+/// Whether the workspaces of [`WorkspaceScheme::CreatesDefault`] must be listed first. An empty state
+/// in `default` can hide that the resources are in other workspaces.
+fn needs_list(target: &FetchTarget) -> bool {
+    let is_empty = target.stack.records().len() == 0;
+    target.has_all_workspaces || !target.is_requested && (is_empty || !may_read_default(target))
+}
+
+/// Whether the user asked for the default workspace, or a cached state shows that it exists. The
+/// output of `show -json` has no lineage, and can come from any workspace.
+pub(super) fn may_read_default(target: &FetchTarget) -> bool {
+    let state = target.stack.local_state().map(|state| &state.file);
+    let is_cached =
+        state.is_some_and(|it| it.format == StateFormat::Inventory && it.lineage.is_some());
+    target.is_requested || is_cached && *target.stack.workspace == *DEFAULT_WORKSPACE
+}
+
+fn listed_targets(target: &FetchTarget, names: &[String]) -> Vec<FetchTarget> {
+    let targets = names.iter().map(|name| FetchTarget {
+        workspace_exists: true,
+        ..target.with_workspace(name)
+    });
+    targets.collect()
+}
+
+fn no_workspace(message: impl Into<String>) -> FetchOutcome {
+    FetchFailure::new(FailureKind::NoWorkspace, message).into()
+}

@@ -1,0 +1,289 @@
+//! Finds the repository, the address of the API, and the token for that address.
+
+use std::path::Path;
+
+use ureq::http::Uri;
+
+use crate::network::fetch::https::is_confidential;
+use crate::network::fetch::program_output;
+
+/// The target and the credentials of all requests. It has no `Debug`, so that no code prints the
+/// token by accident.
+pub struct GithubConnection {
+    /// `OWNER/NAME`.
+    pub repository: String,
+    /// Whether `origin` names this repository. Without that remote, `GITHUB_REPOSITORY` counts.
+    pub is_checked_out: bool,
+    pub(super) api: Uri,
+    pub(super) token: String,
+    /// The environment variable or the command that gave the token.
+    pub(super) token_source: &'static str,
+}
+
+/// The inputs of a connection.
+struct ConnectionSources<'a> {
+    /// Reads an environment variable.
+    variable: &'a dyn Fn(&str) -> Option<String>,
+    /// Runs a program with arguments, and returns its output.
+    run: &'a dyn Fn(&str, &[&str]) -> Option<String>,
+}
+
+impl GithubConnection {
+    /// The connection for the Git repository in `directory`. `repository` is the value of `--repo`.
+    pub fn find(directory: &Path, repository: Option<&str>) -> Result<Self, String> {
+        let non_empty = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
+        let run = |program: &str, arguments: &[&str]| program_output(directory, program, arguments);
+        let variable = &|name: &str| non_empty(&std::env::var(name).ok()?);
+        ConnectionSources {
+            variable,
+            run: &run,
+        }
+        .connect(repository)
+    }
+
+    /// Whether the API is that of a GitHub Enterprise Server.
+    pub(super) fn is_enterprise_server(&self) -> bool {
+        self.api.path().starts_with("/api/v3")
+    }
+}
+
+impl ConnectionSources<'_> {
+    fn connect(&self, repository: Option<&str>) -> Result<GithubConnection, String> {
+        let origin = (self.run)("git", &["remote", "get-url", "origin"]);
+        let (origin_host, origin_repository) = origin.as_deref().and_then(parse_remote).unzip();
+        let from_variable = (self.variable)("GITHUB_REPOSITORY");
+        let checked_out = origin_repository.clone().or(from_variable.clone());
+        let repository = repository
+            .map(str::to_owned)
+            .or(from_variable)
+            .or(origin_repository)
+            .ok_or("the Git remote `origin` names no repository. Pass `--repo OWNER/NAME`.")?;
+        if !is_repository_name(&repository) {
+            return Err(
+                "the name of the repository is not valid. Pass `--repo OWNER/NAME`.".into(),
+            );
+        }
+        let chosen_api = (self.variable)("GITHUB_API_URL");
+        let api = parse_api_address(&match (&chosen_api, origin_host) {
+            (Some(address), _) => address.clone(),
+            (None, None) => "https://api.github.com".to_owned(),
+            (None, Some(host)) => match self.resolve_alias(host) {
+                host if is_github_cloud(&host) => format!("https://api.{host}"),
+                host => format!("https://{host}/api/v3"),
+            },
+        })?;
+        let (token, token_source) = self.find_token(&api, chosen_api.is_some())?;
+        Ok(GithubConnection {
+            is_checked_out: checked_out.is_some_and(|name| name.eq_ignore_ascii_case(&repository)),
+            repository,
+            api,
+            token,
+            token_source,
+        })
+    }
+
+    /// The server behind an alias in the user's SSH configuration. `ssh -G` does not connect.
+    fn resolve_alias(&self, host: RemoteHost) -> String {
+        if !host.is_ssh || is_github_cloud(&host.name) {
+            return host.name;
+        }
+        let settings = (self.run)("ssh", &["-G", &host.written]).unwrap_or_default();
+        let server = settings.lines().find_map(|it| it.strip_prefix("hostname "));
+        // A host with a full domain name can use different addresses for SSH and for its API.
+        let server = server.and_then(parse_host);
+        let server = server.filter(|it| is_github_cloud(it) || !host.name.contains('.'));
+        server.unwrap_or(host.name)
+    }
+
+    /// The token and its source. A remote can name any host, so a token for github.com goes to
+    /// another host only if the user chose that host.
+    fn find_token(&self, api: &Uri, is_chosen: bool) -> Result<(String, &'static str), String> {
+        let host = api.authority().map_or("", |it| it.as_str());
+        let cloud_host = host.strip_prefix("api.").filter(|it| is_github_cloud(it));
+        let names = if is_chosen || cloud_host.is_some() {
+            ["GH_TOKEN", "GITHUB_TOKEN"]
+        } else {
+            ["GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN"]
+        };
+        let host = cloud_host.unwrap_or(host);
+        let from_variable = |name| Some(((self.variable)(name)?, name));
+        let from_gh = || {
+            let token = (self.run)("gh", &["auth", "token", "--hostname", host])?;
+            Some((token, "gh auth token"))
+        };
+        let token = names.into_iter().find_map(from_variable).or_else(from_gh);
+        let [name, _] = names;
+        let mut error =
+            format!("there is no token for {host}. Set {name}, or run `gh auth login`.");
+        if !is_chosen && cloud_host.is_none() {
+            error += " If this host is not a GitHub Enterprise Server, set GITHUB_API_URL to \
+                      https://api.github.com.";
+        }
+        token.ok_or(error)
+    }
+}
+
+fn is_github_cloud(host: &str) -> bool {
+    host == "github.com" || host.ends_with(".ghe.com")
+}
+
+fn is_repository_name(text: &str) -> bool {
+    let is_valid = |part: &str| {
+        let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
+        !matches!(part, "" | "." | "..") && part.chars().all(is_allowed)
+    };
+    text.split_once('/')
+        .is_some_and(|(owner, name)| is_valid(owner) && is_valid(name))
+}
+
+/// The host in a Git remote.
+struct RemoteHost {
+    /// In lower case. Only HTTPS keeps its port.
+    name: String,
+    /// The host as written, because SSH aliases are case-sensitive.
+    written: String,
+    is_ssh: bool,
+}
+
+/// The host and the repository of a Git remote, without its credentials.
+fn parse_remote(remote: &str) -> Option<(RemoteHost, String)> {
+    let (scheme, (authority, path)) = match remote.split_once("://") {
+        Some((scheme, rest)) => (scheme, rest.split_once('/')?),
+        None => ("ssh", remote.split_once(':')?),
+    };
+    let mut host = authority.rsplit('@').next()?;
+    if scheme != "https" {
+        // the port of SSH is not that of the API
+        host = host.split(':').next()?;
+    }
+    let host = RemoteHost {
+        name: parse_host(host)?,
+        written: host.to_owned(),
+        is_ssh: scheme.contains("ssh"),
+    };
+    let path = path.trim_matches('/');
+    let repository = path.strip_suffix(".git").unwrap_or(path);
+    is_repository_name(repository).then(|| (host, repository.to_owned()))
+}
+
+/// Reads `NAME` or `NAME:PORT`. Refuses text that `ssh` takes for an option, and text that only
+/// ends like a host of GitHub.
+fn parse_host(text: &str) -> Option<String> {
+    let name = match text.rsplit_once(':') {
+        Some((name, port)) if port.parse::<u16>().is_ok() => name,
+        _ => text,
+    };
+    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
+    let is_name = name.starts_with(|first: char| first != '-') && name.chars().all(is_allowed);
+    let is_address = name.starts_with('[') && name.ends_with(']');
+    (is_name || is_address).then(|| match &*text.to_ascii_lowercase() {
+        "ssh.github.com" | "www.github.com" => "github.com".to_owned(),
+        host => host.to_owned(),
+    })
+}
+
+fn parse_api_address(address: &str) -> Result<Uri, String> {
+    let api = address
+        .parse::<Uri>()
+        .ok()
+        .filter(|_| !address.contains('@'));
+    let api = api.ok_or("the address of GitHub's API is not valid. Correct GITHUB_API_URL.")?;
+    if !is_confidential(&api) {
+        return Err(
+            "GITHUB_API_URL would send the token without encryption. Use `https://`.".into(),
+        );
+    }
+    Ok(api)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `REPOSITORY API TOKEN`, or the error. The token of `gh` is the name of the host.
+    /// Variables also stand for the aliases of SSH.
+    fn connect(origin: &str, variables: &str) -> String {
+        let variable = &|name: &str| {
+            let mut pairs = variables.split(' ').filter_map(|pair| pair.split_once('='));
+            Some(pairs.find(|pair| pair.0 == name)?.1.to_owned())
+        };
+        let run = &|program: &str, arguments: &[&str]| match program {
+            "git" => Some(origin.to_owned()),
+            "ssh" => Some(format!("user git\nhostname {}", variable(arguments[1])?)),
+            _ => Some(arguments[3].to_owned()),
+        };
+        match (ConnectionSources { variable, run }).connect(variable("--repo").as_deref()) {
+            Ok(found) => format!("{} {} {}", found.repository, found.api, found.token),
+            Err(error) => error,
+        }
+    }
+
+    #[test]
+    #[rustfmt::skip]
+    fn the_first_source_counts_and_each_host_gets_its_own_token() {
+        let github = "git@github.com:a/b.git";
+        for (origin, variables, expected) in [
+            (github, "GH_TOKEN=1 GITHUB_TOKEN=2", "a/b https://api.github.com/ 1"),
+            (github, "GITHUB_TOKEN=2 GITHUB_REPOSITORY=c/d", "c/d https://api.github.com/ 2"),
+            (github, "GH_ENTERPRISE_TOKEN=3", "a/b https://api.github.com/ github.com"),
+            (github, "GITHUB_API_URL=http://[::1]:8 GH_TOKEN=1", "a/b http://[::1]:8/ 1"),
+            ("", "--repo=e/f GITHUB_REPOSITORY=c/d GH_TOKEN=1", "e/f https://api.github.com/ 1"),
+            ("https://me:secret@GitHub.com/a/b/", "GH_TOKEN=1", "a/b https://api.github.com/ 1"),
+            ("ssh://git@ssh.github.com:443/a/b", "GH_TOKEN=1", "a/b https://api.github.com/ 1"),
+            ("x@x.ghe.com:a/b", "GH_TOKEN=1", "a/b https://api.x.ghe.com/ 1"),
+            ("git@x.test:a/b", "GH_TOKEN=1", "a/b https://x.test/api/v3 x.test"),
+            ("https://x.test:8/a/b", "GITHUB_ENTERPRISE_TOKEN=4", "a/b https://x.test:8/api/v3 4"),
+        ] {
+            assert_eq!(connect(origin, variables), expected, "{origin} {variables}");
+        }
+    }
+
+    #[test]
+    #[rustfmt::skip]
+    fn an_alias_of_ssh_stands_for_its_server() {
+        let cloud = "a/b https://api.github.com/ 1";
+        for (origin, alias, expected) in [
+            ("git@Work:a/b", "Work=github.com", cloud),
+            ("ssh://github.com-work/a/b", "github.com-work=ssh.github.com", cloud),
+            ("work:a/b", "work=x.test", "a/b https://x.test/api/v3 x.test"),
+            ("git@x.test:a/b", "x.test=10.0.0.1", "a/b https://x.test/api/v3 x.test"),
+            ("git@github.com:a/b", "github.com=x.test", cloud),
+            ("https://office/a/b", "office=github.com", "a/b https://office/api/v3 office"),
+        ] {
+            assert_eq!(connect(origin, &format!("GH_TOKEN=1 {alias}")), expected, "{origin}");
+        }
+    }
+
+    #[test]
+    fn a_remote_with_a_malformed_host_is_ignored() {
+        for origin in ["git@-V:a/b", "https://x.test:1.ghe.com/a/b"] {
+            assert!(connect(origin, "GH_TOKEN=1").contains("names no repository"));
+        }
+    }
+
+    #[test]
+    fn unsafe_addresses_and_names_are_refused() {
+        for (variables, error) in [
+            ("", "names no repository"),
+            ("--repo=a/..", "repository is not valid"),
+            ("--repo=a/b/c", "repository is not valid"),
+            (
+                "--repo=a/b GITHUB_API_URL=http://x.test",
+                "without encryption",
+            ),
+            (
+                "--repo=a/b GITHUB_API_URL=http://127.0.0.1.test",
+                "without encryption",
+            ),
+            (
+                "--repo=a/b GITHUB_API_URL=http://127.0.0.1@x.test",
+                "API is not valid",
+            ),
+        ] {
+            assert!(
+                connect("../local", variables).contains(error),
+                "{variables}"
+            );
+        }
+    }
+}

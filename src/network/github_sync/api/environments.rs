@@ -1,0 +1,358 @@
+//! Requests for environments. GitHub reads and writes them in different formats, and keeps their
+//! branch patterns at another address.
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+use ureq::http::Method;
+
+use crate::inputs::github::file::{BranchPolicy, Environment, FieldDiff, Reviewer, SettingsFormat};
+use crate::inputs::github::names::is_same_environment;
+use crate::network::github_sync::service::{ApiError, ApiResult};
+
+use super::http::Freshness::{self, Cached, Fresh};
+use super::http::READ_DELAY;
+use super::response::{ApiResponse, parse};
+use super::{GithubClient, encode_segment, require_success};
+
+#[derive(Deserialize)]
+struct EnvironmentResponse {
+    name: String,
+    can_admins_bypass: Option<bool>,
+    /// Inactive rules are absent.
+    #[serde(default)]
+    protection_rules: Vec<ProtectionRule>,
+    deployment_branch_policy: Option<PolicyResponse>,
+}
+
+#[derive(Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum ProtectionRule {
+    WaitTimer {
+        wait_timer: u32,
+    },
+    RequiredReviewers {
+        #[serde(default)]
+        prevent_self_review: bool,
+        #[serde(default)]
+        reviewers: Vec<ReviewerResponse>,
+    },
+    #[serde(other)]
+    Other,
+}
+
+#[derive(Deserialize)]
+#[serde(tag = "type", content = "reviewer")]
+enum ReviewerResponse {
+    User { login: String },
+    Team { slug: String },
+}
+
+#[derive(Deserialize)]
+struct PolicyResponse {
+    custom_branch_policies: bool,
+}
+
+#[derive(Deserialize)]
+struct PatternResponse {
+    id: u64,
+    name: String,
+    /// Old servers know only branches, and omit it.
+    r#type: Option<String>,
+}
+
+impl PatternResponse {
+    /// The form of [`Environment::patterns`].
+    fn pattern(&self) -> (&str, &str) {
+        (self.r#type.as_deref().unwrap_or("branch"), &self.name)
+    }
+}
+
+const CUSTOM_POLICY: BranchPolicy = BranchPolicy::Custom {
+    branches: Some(Vec::new()),
+    tags: Some(Vec::new()),
+};
+
+impl From<EnvironmentResponse> for Environment {
+    fn from(response: EnvironmentResponse) -> Self {
+        let mut environment = Self::GITHUB_DEFAULT;
+        environment.name = response.name;
+        environment.can_admins_bypass = response.can_admins_bypass.or(Some(true));
+        environment.deployment_branch_policy = Some(match response.deployment_branch_policy {
+            None => BranchPolicy::Any,
+            Some(policy) if policy.custom_branch_policies => CUSTOM_POLICY,
+            Some(_) => BranchPolicy::Protected,
+        });
+        for rule in response.protection_rules {
+            match rule {
+                ProtectionRule::WaitTimer { wait_timer } => {
+                    environment.wait_timer = Some(wait_timer)
+                }
+                ProtectionRule::RequiredReviewers {
+                    prevent_self_review,
+                    reviewers,
+                } => {
+                    let reviewers = reviewers.into_iter().map(|reviewer| match reviewer {
+                        ReviewerResponse::User { login } => Reviewer::User(login),
+                        ReviewerResponse::Team { slug } => Reviewer::Team(slug),
+                    });
+                    environment.reviewers = Some(reviewers.collect());
+                    environment.prevent_self_review = Some(prevent_self_review);
+                }
+                ProtectionRule::Other => {}
+            }
+        }
+        environment
+    }
+}
+
+impl GithubClient {
+    /// All environments, without their patterns.
+    pub(super) fn read_environments(&self, freshness: Freshness) -> ApiResult<Vec<Environment>> {
+        let url = self.http.repository_url() + "/environments?per_page=100";
+        let list = self
+            .http
+            .read_list::<EnvironmentResponse>(&url, "environments", freshness);
+        let context = format!("cannot read the environments of {}", self.repository());
+        let list = list.map_err(|error| error.in_context(&context))?;
+        Ok(list.into_iter().map(Environment::from).collect())
+    }
+
+    /// One environment without its patterns, with the name spelled as given.
+    pub(super) fn find_environment(
+        &self,
+        name: &str,
+        freshness: Freshness,
+    ) -> ApiResult<Option<Environment>> {
+        let mut environments = self.read_environments(freshness)?.into_iter();
+        let found = environments.find(|environment| is_same_environment(&environment.name, name));
+        let name = name.to_owned();
+        Ok(found.map(|environment| Environment {
+            name,
+            ..environment
+        }))
+    }
+
+    pub(super) fn with_patterns(&self, mut environment: Environment) -> ApiResult<Environment> {
+        if let Some(BranchPolicy::Custom {
+            branches: Some(branches),
+            tags: Some(tags),
+        }) = &mut environment.deployment_branch_policy
+        {
+            for existing in self.read_patterns(&environment.name, Cached)? {
+                match existing.pattern() {
+                    ("tag", name) => tags.push(name.to_owned()),
+                    (_, name) => branches.push(name.to_owned()),
+                }
+            }
+        }
+        Ok(environment)
+    }
+
+    fn patterns_url(&self, environment: &str) -> String {
+        self.environment_url(environment) + "/deployment-branch-policies"
+    }
+
+    fn read_patterns(
+        &self,
+        environment: &str,
+        freshness: Freshness,
+    ) -> ApiResult<Vec<PatternResponse>> {
+        let url = self.patterns_url(environment) + "?per_page=100";
+        let patterns = self.http.read_list(&url, "branch_policies", freshness);
+        let context = format!("cannot read the branch patterns of environment {environment}");
+        patterns.map_err(|error| error.in_context(&context))
+    }
+
+    /// Fails if the reviewers of a declaration would make [`Self::write_environment`] fail.
+    pub(super) fn check_reviewers(
+        &self,
+        existing: Option<Environment>,
+        declared: &Environment,
+    ) -> ApiResult<()> {
+        let before = existing.unwrap_or(Environment::GITHUB_DEFAULT);
+        let after = before.updated_by(declared);
+        if after.prevent_self_review == Some(true) && !has_reviewers(&after) {
+            let error = ApiError::new("`prevent_self_review` needs a reviewer, but there is none");
+            return Err(error.with_help("add `reviewers`, or set it to false"));
+        }
+        if before.diff(&after).iter().any(|it| it.name == "reviewers") {
+            self.identify_reviewers(after.reviewers.as_deref().unwrap_or_default())?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn write_environment(
+        &self,
+        existing: Option<Environment>,
+        declared: &Environment,
+    ) -> ApiResult<()> {
+        let is_new = existing.is_none();
+        let before = existing.unwrap_or(Environment::GITHUB_DEFAULT);
+        let after = before.updated_by(declared);
+        let expected = without_patterns(&after);
+        let changed = without_patterns(&before).diff(&expected);
+        if is_new || !changed.is_empty() {
+            let sets_reviewers =
+                has_reviewers(&expected) && changed.iter().any(|field| field.name == "reviewers");
+            self.put_environment(&changed, &expected)
+                .map_err(|mut error| {
+                    if sets_reviewers
+                        && let Some(outcome) = self.restore_reviewers(&expected.name, &before)
+                    {
+                        error.message =
+                            format!("{}. {outcome}", error.message.trim_end_matches('.'));
+                    }
+                    error
+                })?;
+        }
+        // with another policy, GitHub deletes the patterns itself
+        if expected.deployment_branch_policy == Some(CUSTOM_POLICY) {
+            self.write_patterns(&before, &after)?;
+        }
+        Ok(())
+    }
+
+    /// Restores the previous reviewers if a failed write has left none. GitHub drops reviewers
+    /// without read access. Returns a sentence for the error message. `None` if the environment
+    /// still has reviewers or does not exist.
+    fn restore_reviewers(&self, name: &str, before: &Environment) -> Option<&'static str> {
+        std::thread::sleep(READ_DELAY);
+        let Ok(actual) = self.find_environment(name, Fresh) else {
+            return Some(
+                "The environment may have lost its reviewers, so deployments may run without approval. Check it on GitHub",
+            );
+        };
+        let actual = actual.filter(|actual| !has_reviewers(actual))?;
+        let restored = Environment {
+            reviewers: before.reviewers.clone(),
+            prevent_self_review: before.prevent_self_review,
+            ..actual.clone()
+        };
+        if has_reviewers(before)
+            && self
+                .put_environment(&actual.diff(&restored), &restored)
+                .is_ok()
+        {
+            Some("The previous reviewers were restored")
+        } else {
+            Some("The environment has no reviewers, so deployments need no approval")
+        }
+    }
+
+    /// Sends only changed fields: on GitHub's cheaper plans, the API rejects protection rules even
+    /// with default values.
+    fn put_environment(&self, changed: &[FieldDiff], expected: &Environment) -> ApiResult<()> {
+        let reviewers = expected.reviewers.as_deref().unwrap_or_default();
+        let mut body = json!({});
+        for FieldDiff { name, after, .. } in changed {
+            body[name] = match *name {
+                "reviewers" => self.identify_reviewers(reviewers)?,
+                // without reviewers, GitHub turns this off itself and rejects the key
+                "prevent_self_review" if reviewers.is_empty() && *after == false.into() => continue,
+                "deployment_branch_policy" if !after.is_null() => json!({
+                    "protected_branches": after.is_string(),
+                    "custom_branch_policies": after.is_object(),
+                }),
+                _ => json!(after),
+            };
+        }
+        let check = |response: &ApiResponse| {
+            let actual: EnvironmentResponse = parse(response.success()?)?;
+            require_expected(&actual.into(), expected)
+        };
+        let is_applied = || {
+            let actual = self.find_environment(&expected.name, Fresh)?;
+            Ok(actual.is_some_and(|actual| actual.diff(expected).is_empty()))
+        };
+        let request = (
+            Method::PUT,
+            &*self.environment_url(&expected.name),
+            Some(body),
+        );
+        self.http.write(request, check, is_applied)
+    }
+
+    fn identify_reviewers(&self, reviewers: &[Reviewer]) -> ApiResult<Value> {
+        let owner = self.repository().split('/').next().unwrap_or_default();
+        let identify = |reviewer: &Reviewer| {
+            let (kind, path, name) = match reviewer {
+                Reviewer::User(login) => ("User", "/users/".to_owned(), login),
+                Reviewer::Team(slug) => ("Team", format!("/orgs/{owner}/teams/"), slug),
+            };
+            let response = self
+                .http
+                .read(&self.http.url(&(path + &encode_segment(name))), Cached);
+            let id = response.and_then(|response| parse::<u64>(&response.success()?["id"]));
+            let id =
+                id.map_err(|error| error.in_context(&format!("cannot find reviewer {name}")))?;
+            Ok(json!({ "type": kind, "id": id }))
+        };
+        reviewers.iter().map(identify).collect()
+    }
+
+    /// Creates new patterns before it deletes old ones, so that deployments stay possible.
+    fn write_patterns(&self, before: &Environment, after: &Environment) -> ApiResult<()> {
+        let (old, new) = (before.patterns(), after.patterns());
+        let url = self.patterns_url(&after.name);
+        let exists = |pattern: (&str, &str)| {
+            let existing = self.read_patterns(&after.name, Fresh)?;
+            Ok(existing
+                .iter()
+                .any(|existing| existing.pattern() == pattern))
+        };
+        for &(kind, name) in new.difference(&old) {
+            let request = (
+                Method::POST,
+                &*url,
+                Some(json!({ "name": name, "type": kind })),
+            );
+            self.http
+                .write(request, require_success, || exists((kind, name)))?;
+        }
+        if old.is_subset(&new) {
+            return Ok(());
+        }
+        for existing in self.read_patterns(&after.name, Cached)? {
+            if !new.contains(&existing.pattern()) {
+                let request = (Method::DELETE, &*format!("{url}/{}", existing.id), None);
+                self.http.write(request, require_success, || {
+                    Ok(!exists(existing.pattern())?)
+                })?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn has_reviewers(environment: &Environment) -> bool {
+    environment
+        .reviewers
+        .as_ref()
+        .is_some_and(|reviewers| !reviewers.is_empty())
+}
+
+fn without_patterns(environment: &Environment) -> Environment {
+    let mut environment = environment.clone();
+    if let Some(policy @ BranchPolicy::Custom { .. }) = &mut environment.deployment_branch_policy {
+        *policy = CUSTOM_POLICY;
+    }
+    environment
+}
+
+/// Fails if GitHub accepted a request, but ignored or changed a field.
+fn require_expected(actual: &Environment, expected: &Environment) -> ApiResult<()> {
+    let Some(FieldDiff {
+        name,
+        before,
+        after,
+    }) = actual.diff(expected).into_iter().next()
+    else {
+        return Ok(());
+    };
+    let [actual, expected] = [before, after].map(|value| SettingsFormat::Hcl.inline(&value));
+    let help = "give each reviewer read access to the repository";
+    Err(ApiError {
+        message: format!("GitHub set `{name}` to {actual} instead of {expected}"),
+        help: (name == "reviewers").then(|| help.to_owned()),
+    })
+}

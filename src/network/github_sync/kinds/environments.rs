@@ -1,0 +1,116 @@
+//! Environments with their protection rules and branch patterns.
+//!
+//! The variables of an environment are written in this section, but the kind `variables` plans and
+//! applies them. Only `export` includes them here: it is split by section, so that each kind
+//! produces one complete section of the file.
+
+use hcl::Value;
+
+use crate::inputs::github::file::{Environment, RepositorySettings, SettingPath, SettingsSection};
+use crate::inputs::github::names::{environment_key, is_same_environment};
+use crate::inputs::github::scope::SettingScope;
+use crate::network::github_sync::change::{ChangeAction, SettingChange};
+use crate::network::github_sync::service::{ApiResult, SettingsApi, read_each};
+
+use super::variables::export_scope;
+use super::{KindId, Prune, SettingKind};
+
+pub(super) struct EnvironmentsKind;
+
+pub(super) struct CurrentEnvironments {
+    /// The names of all environments.
+    names: Vec<String>,
+    /// The settings of each requested environment. `None` if it does not exist.
+    requested: Vec<Option<Environment>>,
+}
+
+impl SettingKind for EnvironmentsKind {
+    type Desired = SettingsSection<Environment>;
+    type Current = CurrentEnvironments;
+
+    const ID: KindId = KindId::Environments;
+    const DEPENDS_ON: &'static [KindId] = &[];
+
+    fn desired(settings: &RepositorySettings) -> Option<Self::Desired> {
+        settings.environments.clone()
+    }
+
+    fn scopes(desired: &Self::Desired) -> Vec<SettingScope> {
+        desired.items.iter().map(Environment::scope).collect()
+    }
+
+    fn current(api: &dyn SettingsApi, scopes: &[SettingScope]) -> ApiResult<Self::Current> {
+        let requested: Vec<_> = scopes.iter().filter_map(|it| it.environment()).collect();
+        Ok(CurrentEnvironments {
+            names: api.list_environments()?,
+            requested: read_each(&requested, |name| api.read_environment(name))?,
+        })
+    }
+
+    fn diff(desired: &Self::Desired, current: &Self::Current, prune: Prune) -> Vec<SettingChange> {
+        let change = |action, name: &String, path, fields| SettingChange {
+            kind: Self::ID,
+            action,
+            scope: SettingScope::Repository,
+            name: name.clone(),
+            path,
+            fields,
+        };
+        let mut changes = Vec::new();
+        for (index, declared) in desired.items.iter().enumerate() {
+            let path = Some(SettingPath::new("environments").join(index));
+            if let Some(existing) = &current.requested[index] {
+                let fields = existing.diff(&existing.updated_by(declared));
+                if !fields.is_empty() {
+                    changes.push(change(ChangeAction::Update, &declared.name, path, fields));
+                }
+            } else {
+                let mut fields = Environment::GITHUB_DEFAULT.diff(declared);
+                fields
+                    .iter_mut()
+                    .for_each(|field| field.before = Value::Null);
+                changes.push(change(ChangeAction::Create, &declared.name, path, fields));
+            }
+        }
+        for name in current.names.iter().filter(|_| prune.is_on(desired)) {
+            if find_declared(desired, name).is_none() {
+                changes.push(change(ChangeAction::Delete, name, None, Vec::new()));
+            }
+        }
+        changes
+    }
+
+    fn apply(
+        api: &dyn SettingsApi,
+        desired: &Self::Desired,
+        change: &SettingChange,
+    ) -> ApiResult<()> {
+        if change.action == ChangeAction::Delete {
+            return api.delete_environment(&change.name);
+        }
+        let declared = find_declared(desired, &change.name);
+        api.update_environment(declared.expect("the change was planned from this file"))
+    }
+
+    fn export(api: &dyn SettingsApi) -> ApiResult<Value> {
+        let mut names = api.list_environments()?;
+        names.sort_by_cached_key(|name| environment_key(name));
+        let items = read_each(&names, |name| {
+            let environment = api.read_environment(name)?.unwrap_or_default();
+            let variables = export_scope(api, &SettingScope::Environment(name.clone()))?;
+            let mut entries = vec![("name", name.clone().into())];
+            entries.extend(environment.fields());
+            entries.push(("variables", variables));
+            Ok(Value::from_iter(entries))
+        });
+        items.map(Value::Array)
+    }
+}
+
+fn find_declared<'a>(
+    section: &'a SettingsSection<Environment>,
+    name: &str,
+) -> Option<&'a Environment> {
+    let mut items = section.items.iter();
+    items.find(|declared| is_same_environment(&declared.name, name))
+}

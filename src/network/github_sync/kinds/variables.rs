@@ -1,0 +1,191 @@
+//! Actions variables of the repository and of its environments.
+//!
+//! This kind spans two sections: `variables`, and the lists `environments[].variables`. GitHub
+//! treats both scopes alike, so they share one `diff` and one `apply`, and `--only variables` covers
+//! both. `export` is split by section instead, because a nested list can only be written within its
+//! environment. So this kind exports only the variables of the repository.
+
+use std::collections::BTreeMap;
+
+use hcl::Value;
+
+use crate::inputs::github::file::{FieldDiff, ManagedScope, RepositorySettings};
+use crate::inputs::github::names::stored_variable_name;
+use crate::inputs::github::scope::SettingScope;
+use crate::network::github_sync::change::{ChangeAction, SettingChange};
+use crate::network::github_sync::service::{
+    ApiError, ApiResult, HIDDEN_TOKEN, SettingsApi, read_each,
+};
+
+use super::{KindId, Prune, SettingKind};
+
+pub(super) struct VariablesKind;
+
+/// The values of one scope, by stored name.
+type ScopeValues = BTreeMap<String, String>;
+
+impl SettingKind for VariablesKind {
+    type Desired = Vec<ManagedScope>;
+    /// The values of each requested scope.
+    type Current = Vec<ScopeValues>;
+
+    const ID: KindId = KindId::Variables;
+    const DEPENDS_ON: &'static [KindId] = &[KindId::Environments];
+
+    fn desired(settings: &RepositorySettings) -> Option<Self::Desired> {
+        Some(settings.managed_scopes()).filter(|scopes| !scopes.is_empty())
+    }
+
+    fn scopes(desired: &Self::Desired) -> Vec<SettingScope> {
+        desired
+            .iter()
+            .map(|managed| managed.scope.clone())
+            .collect()
+    }
+
+    fn current(api: &dyn SettingsApi, scopes: &[SettingScope]) -> ApiResult<Self::Current> {
+        read_each(scopes, |scope| read_scope(api, scope))
+    }
+
+    fn diff(desired: &Self::Desired, current: &Self::Current, prune: Prune) -> Vec<SettingChange> {
+        let scopes = desired.iter().zip(current);
+        let changes = scopes.flat_map(|(managed, values)| diff_scope(managed, values, prune));
+        changes.collect()
+    }
+
+    fn apply(api: &dyn SettingsApi, _: &Self::Desired, change: &SettingChange) -> ApiResult<()> {
+        let (scope, name) = (&change.scope, &change.name);
+        let value = change.fields[0].after.as_str().unwrap_or_default();
+        match change.action {
+            ChangeAction::Create => api.create_variable(scope, name, value),
+            ChangeAction::Update => api.update_variable(scope, name, value),
+            ChangeAction::Delete => api.delete_variable(scope, name),
+        }
+    }
+
+    fn export(api: &dyn SettingsApi) -> ApiResult<Value> {
+        export_scope(api, &SettingScope::Repository)
+    }
+}
+
+/// An environment that does not exist yet has no variables.
+fn read_scope(api: &dyn SettingsApi, scope: &SettingScope) -> ApiResult<ScopeValues> {
+    let variables = api.list_variables(scope)?.into_iter().flatten();
+    let entries = variables.map(|variable| (stored_variable_name(&variable.name), variable.value));
+    Ok(entries.collect())
+}
+
+/// The list that declares the variables of a scope, sorted by name.
+pub(super) fn export_scope(api: &dyn SettingsApi, scope: &SettingScope) -> ApiResult<Value> {
+    let values = read_scope(api, scope)?;
+    if let Some((name, _)) = values
+        .iter()
+        .find(|(_, value)| value.contains(HIDDEN_TOKEN))
+    {
+        let variable = match scope.environment() {
+            Some(environment) => format!("{name} in environment {environment}"),
+            None => name.clone(),
+        };
+        let message = format!("variable {variable} contains your token, so nothing was exported");
+        return Err(
+            ApiError::new(message).with_help("move the value to a secret, and replace the token")
+        );
+    }
+    let items = values
+        .into_iter()
+        .map(|(name, value)| Value::from_iter([("name", name), ("value", value)]));
+    Ok(items.collect())
+}
+
+fn diff_scope(managed: &ManagedScope, current: &ScopeValues, prune: Prune) -> Vec<SettingChange> {
+    let change = |name, path, before: Option<String>, after: Option<String>| SettingChange {
+        kind: KindId::Variables,
+        action: match (&before, &after) {
+            (None, _) => ChangeAction::Create,
+            (_, None) => ChangeAction::Delete,
+            _ => ChangeAction::Update,
+        },
+        scope: managed.scope.clone(),
+        name,
+        path,
+        fields: vec![FieldDiff {
+            name: "value",
+            before: before.map_or(Value::Null, Value::String),
+            after: after.map_or(Value::Null, Value::String),
+        }],
+    };
+    let mut changes = Vec::new();
+    let mut undeclared = current.clone();
+    for (index, declared) in managed.variables.items.iter().enumerate() {
+        let name = stored_variable_name(&declared.name);
+        let (before, after) = (undeclared.remove(&name), Some(declared.value.clone()));
+        if before != after {
+            changes.push(change(name, Some(managed.path.join(index)), before, after));
+        }
+    }
+    if prune.is_on(&managed.variables) {
+        for (name, value) in undeclared {
+            changes.push(change(name, None, Some(value), None));
+        }
+    }
+    changes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::inputs::github::file::{SettingPath, SettingsSection, Variable};
+    use crate::network::github_sync::kinds::deletions_last;
+
+    fn pairs(list: &str) -> impl Iterator<Item = (String, String)> {
+        let pairs = list.split(',').filter_map(|pair| pair.split_once('='));
+        pairs.map(|(name, value)| (name.to_owned(), value.to_owned()))
+    }
+
+    #[test]
+    fn both_scopes_get_the_same_changes() {
+        use Prune::{Always, AsDeclared, Never};
+        for (declared, current, flag, option, expected) in [
+            ("region=eu", "REGION=eu", true, AsDeclared, ""),
+            (
+                "region=eu ",
+                "REGION=eu",
+                false,
+                AsDeclared,
+                "Update REGION",
+            ),
+            ("A=x", "A=X", false, AsDeclared, "Update A"),
+            ("", "A=1", false, AsDeclared, ""),
+            ("", "A=1", false, Always, "Delete A"),
+            ("", "A=1", true, Never, ""),
+            (
+                "z=1,C=1",
+                "B=1,C=2,A=1",
+                true,
+                AsDeclared,
+                "Create Z,Update C,Delete A,Delete B",
+            ),
+        ] {
+            for scope in [
+                SettingScope::Repository,
+                SettingScope::Environment("live".into()),
+            ] {
+                let items = pairs(declared).map(|(name, value)| Variable { name, value });
+                let desired = vec![ManagedScope {
+                    scope: scope.clone(),
+                    path: SettingPath::new("variables"),
+                    variables: SettingsSection {
+                        prune: flag,
+                        items: items.collect(),
+                    },
+                }];
+                let changes =
+                    VariablesKind::diff(&desired, &vec![pairs(current).collect()], option);
+                assert!(changes.iter().all(|change| change.scope == scope));
+                let changes = deletions_last(changes).into_iter();
+                let changes = changes.map(|change| format!("{:?} {}", change.action, change.name));
+                assert_eq!(changes.collect::<Vec<_>>().join(","), expected);
+            }
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! Plans, applies and exports all kinds of settings. Planning ends before the first write.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use super::change::{ChangeAction, SettingChange};
+use super::kinds::{KindId, Prune, registry};
+use super::service::{ApiError, ApiResult, SettingsApi, read_each};
+use crate::inputs::github::file::{RepositorySettings, max_variables};
+use crate::inputs::github::scope::SettingScope;
+
+/// The changes that make GitHub match a settings file.
+pub struct SettingsPlan<'a> {
+    settings: &'a RepositorySettings,
+    /// In the order in which they are applied.
+    pub changes: Vec<SettingChange>,
+    /// The contents of each environment that the plan deletes, by its name.
+    pub deleted_contents: BTreeMap<String, EnvironmentContents>,
+}
+
+/// The numbers of settings that GitHub deletes with an environment.
+pub struct EnvironmentContents {
+    pub variables: usize,
+    pub secrets: usize,
+}
+
+/// The change at which an apply stopped. All changes before it are applied, and none after it.
+pub struct FailedChange {
+    /// The position in [`SettingsPlan::changes`].
+    pub index: usize,
+    pub error: ApiError,
+}
+
+impl<'a> SettingsPlan<'a> {
+    /// Plans the kinds in `only`, or all kinds if it is empty.
+    pub fn new(
+        api: &dyn SettingsApi,
+        settings: &'a RepositorySettings,
+        only: &[KindId],
+        prune: Prune,
+    ) -> ApiResult<Self> {
+        let is_selected = |kind| only.is_empty() || only.contains(&kind);
+        let mut changes = Vec::new();
+        for kind in registry().into_iter().filter(|kind| is_selected(kind.id)) {
+            changes.extend((kind.plan)(api, settings, prune)?);
+        }
+        if !is_selected(KindId::Environments) {
+            require_environments(api, &changes)?;
+        }
+        check_environments(api, settings, &changes)?;
+        check_variable_counts(api, &changes)?;
+        Ok(Self {
+            settings,
+            deleted_contents: count_deleted_contents(api, &changes)?,
+            changes,
+        })
+    }
+
+    /// The number of changes with this action.
+    pub fn count(&self, action: ChangeAction) -> usize {
+        self.changes
+            .iter()
+            .filter(|change| change.action == action)
+            .count()
+    }
+
+    /// The number of requests that apply the plan, including those for branch patterns.
+    pub fn count_writes(&self, api: &dyn SettingsApi) -> ApiResult<usize> {
+        let mut count = self.changes.len();
+        if self
+            .changes
+            .iter()
+            .any(|change| change.kind == KindId::Environments)
+        {
+            for declared in self.settings.declared_environments() {
+                let before = api.read_environment(&declared.name)?.unwrap_or_default();
+                let after = before.updated_by(declared);
+                count += before
+                    .patterns()
+                    .symmetric_difference(&after.patterns())
+                    .count();
+            }
+        }
+        Ok(count)
+    }
+
+    /// Applies one change after the other, and stops at the first failure.
+    pub fn apply(
+        &self,
+        api: &dyn SettingsApi,
+        mut on_applied: impl FnMut(&SettingChange),
+    ) -> Result<(), FailedChange> {
+        let kinds = registry();
+        for (index, change) in self.changes.iter().enumerate() {
+            let kind = kinds.iter().find(|kind| kind.id == change.kind);
+            let apply = kind.expect("a registered kind planned the change").apply;
+            apply(api, self.settings, change).map_err(|error| FailedChange { index, error })?;
+            on_applied(change);
+        }
+        Ok(())
+    }
+}
+
+/// Fails if a change needs an environment that does not exist.
+fn require_environments(api: &dyn SettingsApi, changes: &[SettingChange]) -> ApiResult<()> {
+    for change in changes {
+        if let Some(name) = change.scope.environment()
+            && api.list_variables(&change.scope)?.is_none()
+        {
+            return Err(ApiError::new(format!(
+                "environment `{name}` does not exist, so its variables cannot be created. Run the \
+                 command without `--only`."
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Fails if GitHub would refuse the change of an environment.
+fn check_environments(
+    api: &dyn SettingsApi,
+    settings: &RepositorySettings,
+    changes: &[SettingChange],
+) -> ApiResult<()> {
+    for declared in settings.declared_environments() {
+        let mut changes = changes.iter();
+        if let Some(change) =
+            changes.find(|it| it.kind == KindId::Environments && it.name == declared.name)
+        {
+            let checked = api.check_environment(declared);
+            checked.map_err(|error| error.in_context(&change.to_string()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Fails if a scope has no room for its new variables. Deletions come too late to make room.
+fn check_variable_counts(api: &dyn SettingsApi, changes: &[SettingChange]) -> ApiResult<()> {
+    let mut counts = BTreeMap::new();
+    for change in changes {
+        if (change.kind, change.action) != (KindId::Variables, ChangeAction::Create) {
+            continue;
+        }
+        let count = match counts.entry(&change.scope) {
+            Entry::Occupied(count) => count.into_mut(),
+            Entry::Vacant(count) => {
+                count.insert(api.list_variables(&change.scope)?.map_or(0, |it| it.len()))
+            }
+        };
+        *count += 1;
+        let max = max_variables(&change.scope);
+        if *count > max {
+            let message = format!("{change}: GitHub allows at most {max} variables here");
+            return Err(ApiError::new(message)
+                .with_help("first delete other variables, in an apply of its own"));
+        }
+    }
+    Ok(())
+}
+
+fn count_deleted_contents(
+    api: &dyn SettingsApi,
+    changes: &[SettingChange],
+) -> ApiResult<BTreeMap<String, EnvironmentContents>> {
+    let deleted = changes.iter().filter(|change| {
+        change.kind == KindId::Environments && change.action == ChangeAction::Delete
+    });
+    let names: Vec<_> = deleted.map(|change| change.name.clone()).collect();
+    let contents = read_each(&names, |name| {
+        let variables = api.list_variables(&SettingScope::Environment(name.clone()))?;
+        Ok(EnvironmentContents {
+            variables: variables.unwrap_or_default().len(),
+            secrets: api.count_secrets(name)?,
+        })
+    })?;
+    Ok(names.into_iter().zip(contents).collect())
+}
+
+/// All settings on GitHub, as an object with the sections of a settings file.
+pub fn export(api: &dyn SettingsApi) -> ApiResult<hcl::Value> {
+    let kinds = registry().into_iter();
+    let sections = kinds.map(|kind| Ok((kind.id.as_str(), (kind.export)(api)?)));
+    sections.collect()
+}

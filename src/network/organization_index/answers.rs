@@ -1,0 +1,112 @@
+//! The answers of the index, in memory and in the user's cache.
+
+use std::collections::BTreeMap;
+use std::fs::DirBuilder;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use etcetera::BaseStrategy as _;
+use serde::{Deserialize, Serialize};
+
+use crate::base::files;
+
+use super::IndexServer;
+use crate::inputs::published::{IndexKey, IndexRow};
+
+/// An answer that was not renewed for this long is dropped.
+const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
+/// The keys to ask for.
+#[derive(Default)]
+pub struct IndexQuery {
+    /// Asks for all rows with these keys.
+    pub keys: Vec<IndexKey>,
+    /// The rows of these states are left out of the answers for `keys`.
+    pub own_states: Vec<IndexKey>,
+    /// Asks for all rows of these stacks.
+    pub stacks: Vec<IndexKey>,
+}
+
+/// The answer for each key that was asked. Most answers have no rows.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct IndexAnswers {
+    pub by_key: BTreeMap<IndexKey, IndexAnswer>,
+    pub by_stack: BTreeMap<IndexKey, IndexAnswer>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub struct IndexAnswer {
+    pub rows: Arc<[IndexRow]>,
+    pub(crate) answered_at: SystemTime,
+}
+
+impl IndexQuery {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.keys.is_empty() && self.stacks.is_empty()
+    }
+}
+
+impl IndexAnswers {
+    pub(crate) fn merge(&mut self, newer: Self) {
+        self.by_key.extend(newer.by_key);
+        self.by_stack.extend(newer.by_stack);
+    }
+
+    pub(crate) fn has_key(&self, key: IndexKey, since: SystemTime) -> bool {
+        self.by_key
+            .get(&key)
+            .is_some_and(|it| it.answered_at >= since)
+    }
+
+    pub(crate) fn has_stack(&self, key: IndexKey, since: SystemTime) -> bool {
+        self.by_stack
+            .get(&key)
+            .is_some_and(|it| it.answered_at >= since)
+    }
+
+    /// The time of the latest answer.
+    pub(crate) fn answered_at(&self) -> Option<SystemTime> {
+        let answers = self.by_key.values().chain(self.by_stack.values());
+        answers.map(|answer| answer.answered_at).max()
+    }
+
+    pub(crate) fn drop_old(&mut self) {
+        for answers in [&mut self.by_key, &mut self.by_stack] {
+            answers.retain(|_, answer| answer.answered_at.elapsed().unwrap_or_default() < MAX_AGE);
+        }
+    }
+}
+
+/// The file with the last answers of one database for one workspace.
+#[derive(Clone)]
+pub(crate) struct AnswerFile(PathBuf);
+
+impl AnswerFile {
+    /// `None` if the user has no cache directory.
+    pub(crate) fn new(server: &IndexServer, workspace: &Path) -> Option<Self> {
+        let cache = etcetera::choose_base_strategy().ok()?.cache_dir();
+        let workspace = IndexKey::new([&*workspace.to_string_lossy()]);
+        let path = cache.join(format!(
+            "gantrycd-ls/index/{}-{workspace}.json",
+            server.key()
+        ));
+        path.is_absolute().then_some(Self(path))
+    }
+
+    /// `None` if the file is missing, damaged, or from a version with another format.
+    pub(crate) fn read(&self) -> Option<IndexAnswers> {
+        serde_json::from_slice(&files::read(&self.0).ok()?).ok()
+    }
+
+    pub(crate) fn write(&self, answers: &IndexAnswers) -> io::Result<()> {
+        let mut builder = DirBuilder::new();
+        #[cfg(unix)]
+        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+        if let Some(directory) = self.0.parent() {
+            builder.recursive(true).create(directory)?;
+        }
+        files::write_privately(&self.0, |file| Ok(serde_json::to_writer(file, answers)?))
+    }
+}

@@ -1,0 +1,217 @@
+//! One connection to the index, and its errors.
+
+use std::error::Error as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+use rustls::ClientConfig;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+use rustls_platform_verifier::Verifier;
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+use tokio_postgres::config::SslMode;
+use tokio_postgres::error::SqlState;
+use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{Client, Config, NoTls, Row};
+use tokio_postgres_rustls::MakeRustlsConnect;
+
+use super::IndexServer;
+use crate::inputs::published::sanitize;
+
+/// The time for TCP, TLS and the login together.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The values of a statement, with their types.
+pub(super) type Parameters<'a> = &'a [(&'a (dyn ToSql + Sync), Type)];
+
+/// An open connection. Dropping it closes it, also in the middle of a statement.
+pub struct IndexConnection {
+    client: Client,
+    task: SocketTask,
+    answer_timeout: Duration,
+}
+
+/// Why the index gave no result. The text follows the name of the host.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum IndexError {
+    #[error("did not answer ({0})")]
+    Unreachable(Box<str>),
+    #[error("denied access ({0})")]
+    Denied(Box<str>),
+    #[error("has no index yet (its owner must run `gantrycd-ls index init`)")]
+    NoSchema,
+    #[error("has an index that needs a newer gantrycd-ls")]
+    NewerSchema,
+    /// Another transaction was in the way. The same statements may succeed now.
+    #[error("was too busy ({0})")]
+    Conflict(Box<str>),
+    #[error("reported an error ({0})")]
+    Failed(Box<str>),
+}
+
+impl IndexError {
+    /// The state of the index in JSON output.
+    pub(crate) fn state(&self) -> &'static str {
+        match self {
+            Self::Denied(_) => "denied",
+            _ => "unreachable",
+        }
+    }
+
+    fn timed_out(limit: Duration) -> Self {
+        Self::Unreachable(format!("waited {} s", limit.as_secs()).into())
+    }
+}
+
+impl From<tokio_postgres::Error> for IndexError {
+    fn from(error: tokio_postgres::Error) -> Self {
+        let Some(reported) = error.as_db_error() else {
+            let cause = error.source().map(ToString::to_string);
+            return match sanitize(&cause.unwrap_or_else(|| error.to_string())) {
+                reason if *reason == *"password missing" => Self::Denied(reason),
+                reason => Self::Unreachable(reason),
+            };
+        };
+        let (code, message) = (reported.code(), sanitize(reported.message()));
+        match *code {
+            SqlState::UNDEFINED_TABLE | SqlState::INVALID_SCHEMA_NAME => Self::NoSchema,
+            SqlState::INVALID_PASSWORD
+            | SqlState::INVALID_AUTHORIZATION_SPECIFICATION
+            | SqlState::INSUFFICIENT_PRIVILEGE => Self::Denied(message),
+            SqlState::T_R_SERIALIZATION_FAILURE | SqlState::T_R_DEADLOCK_DETECTED => {
+                Self::Conflict(message)
+            }
+            _ => Self::Failed(message),
+        }
+    }
+}
+
+impl IndexConnection {
+    /// Connects. Each statement may then take `answer_timeout`.
+    pub async fn open(server: &IndexServer, answer_timeout: Duration) -> Result<Self, IndexError> {
+        let (client, task) = timeout(CONNECT_TIMEOUT, connect(server))
+            .await
+            .map_err(|_| IndexError::timed_out(CONNECT_TIMEOUT))??;
+        Ok(Self {
+            client,
+            task,
+            answer_timeout,
+        })
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        self.client.is_closed()
+    }
+
+    /// Sends one statement in one round trip. It prepares nothing, so it also works behind a pooler.
+    pub(super) async fn query(
+        &self,
+        statement: &str,
+        parameters: Parameters<'_>,
+    ) -> Result<Vec<Row>, IndexError> {
+        self.wait_for(self.client.query_typed(statement, parameters))
+            .await
+    }
+
+    /// Sends statements without values and results.
+    pub(super) async fn execute(&self, statements: &str) -> Result<(), IndexError> {
+        self.wait_for(self.client.batch_execute(statements)).await
+    }
+
+    /// Runs `statements` in one transaction, and again if another transaction was in the way.
+    pub(super) async fn transaction<T>(
+        &self,
+        statements: impl AsyncFn() -> Result<T, IndexError>,
+    ) -> Result<T, IndexError> {
+        let attempt = async || {
+            self.execute("begin").await?;
+            let result = statements().await?;
+            self.execute("commit").await.map(|()| result)
+        };
+        for _ in 0..5 {
+            match attempt().await {
+                Err(IndexError::Conflict(_)) => self.execute("rollback").await?,
+                result => return result,
+            }
+        }
+        attempt().await
+    }
+
+    async fn wait_for<T>(
+        &self,
+        answer: impl Future<Output = Result<T, tokio_postgres::Error>>,
+    ) -> Result<T, IndexError> {
+        let answer = timeout(self.answer_timeout, answer).await;
+        Ok(answer.map_err(|_| IndexError::timed_out(self.answer_timeout))??)
+    }
+
+    /// Logs out, so that the server does not log a lost connection.
+    pub async fn close(self) {
+        let Self { client, task, .. } = self;
+        drop(client);
+        _ = timeout(Duration::from_millis(100), task.finish()).await;
+    }
+}
+
+/// The task that reads and writes the socket. It ends when it is dropped.
+struct SocketTask(JoinHandle<Result<(), tokio_postgres::Error>>);
+
+impl SocketTask {
+    async fn finish(mut self) {
+        _ = (&mut self.0).await;
+    }
+}
+
+impl Drop for SocketTask {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+async fn connect(server: &IndexServer) -> Result<(Client, SocketTask), IndexError> {
+    let mut config = Config::new();
+    config
+        .host(&server.host)
+        .port(server.port)
+        .dbname(&server.database)
+        .user(&server.user)
+        .application_name(env!("CARGO_PKG_NAME"));
+    if let Some(password) = server.password() {
+        config.password(password);
+    }
+    if server.uses_tls {
+        let tls = tls_connector(server).map_err(|it| IndexError::Unreachable(it.into()))?;
+        let (client, socket) = config.ssl_mode(SslMode::Require).connect(tls).await?;
+        Ok((client, SocketTask(tokio::spawn(socket))))
+    } else {
+        let (client, socket) = config.ssl_mode(SslMode::Disable).connect(NoTls).await?;
+        Ok((client, SocketTask(tokio::spawn(socket))))
+    }
+}
+
+/// Checks the certificate and its host name against the roots of the system and of `sslrootcert`.
+fn tls_connector(server: &IndexServer) -> Result<MakeRustlsConnect, String> {
+    let roots = server.root_certificates.as_ref().map(|path| {
+        let roots: Result<Vec<_>, _> = CertificateDer::pem_file_iter(path)?.collect();
+        roots
+    });
+    let roots = roots
+        .transpose()
+        .map_err(|error| format!("cannot read the file of `sslrootcert`: {error}"))?;
+    #[allow(
+        deprecated,
+        reason = "the alternative to ring takes minutes to compile"
+    )]
+    let crypto = Arc::new(rustls::crypto::ring::default_provider());
+    let config = || {
+        let verifier = Verifier::new_with_extra_roots(roots.unwrap_or_default(), crypto.clone())?;
+        let builder = ClientConfig::builder_with_provider(crypto);
+        let builder = builder.with_safe_default_protocol_versions()?.dangerous();
+        let builder = builder.with_custom_certificate_verifier(Arc::new(verifier));
+        Ok::<_, rustls::Error>(builder.with_no_client_auth())
+    };
+    config()
+        .map(MakeRustlsConnect::new)
+        .map_err(|error| error.to_string())
+}

@@ -1,0 +1,183 @@
+//! Reads the view `visible_resource`, which is all that a reader needs.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use tokio_postgres::Row;
+use tokio_postgres::types::Type;
+use uuid::Uuid;
+
+use super::{IndexAnswer, IndexAnswers, IndexConnection, IndexError, IndexQuery};
+use crate::inputs::published::sanitize;
+use crate::inputs::published::{IndexKey, IndexRow, IndexStack, PublishedObject, RowDetails};
+
+/// The most keys in one statement.
+const MAX_KEYS: usize = 10_000;
+
+/// The most rows in the answer for some keys.
+const MAX_ROWS: usize = 20_000;
+
+/// The most stacks whose rows one statement reads.
+const MAX_STACKS: usize = 40;
+
+/// The columns that [`RowDecoder`] reads, in this order.
+pub(super) const COLUMNS: &str = "identity_key, is_lookup, details, address, path, line, type, \
+    cloud_identity_id, cloud_identity_realm, stack_key, state_key, published_at, contact, \
+    repository, stack, instance, commit_id, links";
+
+impl IndexQuery {
+    /// The SQL for `keys` and `own_states`.
+    pub fn statement() -> String {
+        format!(
+            "select {COLUMNS} from gantrycd_index.visible_resource \
+             where identity_key = any($1) and state_key <> all($2) limit {MAX_ROWS}"
+        )
+    }
+
+    /// Splits a large query into at most `count` queries, for as many connections.
+    pub(crate) fn split(self, count: usize) -> Vec<Self> {
+        let statements = self.keys.len().div_ceil(MAX_KEYS);
+        let count = statements
+            .max(self.stacks.len().div_ceil(MAX_STACKS))
+            .min(count);
+        let share = |keys: &[IndexKey], part| {
+            keys[keys.len() * part / count..keys.len() * (part + 1) / count].to_vec()
+        };
+        let queries = (0..count).map(|part| Self {
+            keys: share(&self.keys, part),
+            own_states: self.own_states.clone(),
+            stacks: share(&self.stacks, part),
+        });
+        queries.collect()
+    }
+}
+
+impl IndexConnection {
+    /// Answers all keys of a query. Up to 10,000 keys need one round trip.
+    pub async fn look_up(&self, query: &IndexQuery) -> Result<IndexAnswers, IndexError> {
+        let mut answers = IndexAnswers::default();
+        let own_states = uuids(&query.own_states);
+        let mut pending: Vec<_> = query.keys.chunks(MAX_KEYS).collect();
+        while let Some(keys) = pending.pop() {
+            let wanted = uuids(keys);
+            let rows = self
+                .query(
+                    &IndexQuery::statement(),
+                    &[(&wanted, Type::UUID_ARRAY), (&own_states, Type::UUID_ARRAY)],
+                )
+                .await?;
+            if rows.len() == MAX_ROWS && keys.len() > 1 {
+                // Rows may be missing, so each half is asked again.
+                pending.extend(keys.chunks(keys.len().div_ceil(2)));
+            } else {
+                let rows = decode_rows(&rows)?;
+                answers.by_key.extend(group(keys, rows, |row| row.key));
+            }
+        }
+        for stacks in query.stacks.chunks(MAX_STACKS) {
+            let statement = format!(
+                "select {COLUMNS} from gantrycd_index.visible_resource where stack_key = any($1)"
+            );
+            let wanted = uuids(stacks);
+            let rows = self
+                .query(&statement, &[(&wanted, Type::UUID_ARRAY)])
+                .await?;
+            let by_stack = group(stacks, decode_rows(&rows)?, |row| row.stack.stack_key);
+            answers.by_stack.extend(by_stack);
+        }
+        Ok(answers)
+    }
+}
+
+fn uuids(keys: &[IndexKey]) -> Vec<Uuid> {
+    keys.iter().map(|key| key.0).collect()
+}
+
+/// One answer for each key. Its rows are sorted, so that equal answers compare as equal.
+fn group(
+    keys: &[IndexKey],
+    rows: Vec<IndexRow>,
+    key_of: fn(&IndexRow) -> IndexKey,
+) -> impl Iterator<Item = (IndexKey, IndexAnswer)> {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for row in rows {
+        groups.entry(key_of(&row)).or_default().push(row);
+    }
+    let answered_at = SystemTime::now();
+    keys.iter().map(move |key| {
+        let rows = groups.remove(key).map_or_else(Arc::default, |mut rows| {
+            rows.sort_by(|a, b| order(a).cmp(&order(b)));
+            rows.into()
+        });
+        (*key, IndexAnswer { rows, answered_at })
+    })
+}
+
+fn order(row: &IndexRow) -> impl Ord {
+    let stack = &row.stack;
+    let name = (&stack.repository, &stack.name, stack.state_key);
+    (stack.is_hidden(), name, &row.address, row.key, row.line)
+}
+
+/// Decodes rows with [`COLUMNS`]. Leaves out the uses that only a later version knows.
+pub(super) fn decode_rows(rows: &[Row]) -> Result<Vec<IndexRow>, IndexError> {
+    let mut decoder = RowDecoder::default();
+    let rows = rows
+        .iter()
+        .filter_map(|row| decoder.decode(row).transpose());
+    let rows = rows.collect::<Result<_, _>>();
+    rows.map_err(|error| IndexError::Failed(error.to_string().into()))
+}
+
+/// Shares one [`IndexStack`] between the rows of a stack.
+#[derive(Default)]
+struct RowDecoder {
+    stacks: HashMap<(Uuid, Uuid), Arc<IndexStack>>,
+}
+
+impl RowDecoder {
+    fn decode(&mut self, row: &Row) -> Result<Option<IndexRow>, tokio_postgres::Error> {
+        let text = |column: usize| row.try_get::<_, Option<&str>>(column);
+        let Some(details) = RowDetails::from_column(text(2)?, row.try_get(1)?) else {
+            return Ok(None);
+        };
+        let realm = text(8)?.map(Box::from);
+        let object = text(6)?.zip(text(7)?);
+        let line: Option<i32> = row.try_get(5)?;
+        Ok(Some(IndexRow {
+            key: IndexKey(row.try_get(0)?),
+            stack: self.stack(row)?,
+            details,
+            address: text(3)?.map(Box::from),
+            object: object.map(|(resource_type, id)| PublishedObject {
+                resource_type: resource_type.into(),
+                id: id.into(),
+                realm,
+            }),
+            path: text(4)?.map(sanitize),
+            line: line.and_then(|line| line.try_into().ok()),
+        }))
+    }
+
+    fn stack(&mut self, row: &Row) -> Result<Arc<IndexStack>, tokio_postgres::Error> {
+        let keys = (row.try_get(9)?, row.try_get(10)?);
+        if let Some(known) = self.stacks.get(&keys) {
+            return Ok(known.clone());
+        }
+        let text = |column: usize| row.try_get(column).map(|it: Option<&str>| it.map(sanitize));
+        let stack = Arc::new(IndexStack {
+            stack_key: IndexKey(keys.0),
+            state_key: IndexKey(keys.1),
+            published_at: row.try_get(11)?,
+            contact: text(12)?,
+            repository: text(13)?,
+            name: text(14)?,
+            instance: text(15)?,
+            commit: text(16)?,
+            links: text(17)?,
+        });
+        self.stacks.insert(keys, stack.clone());
+        Ok(stack)
+    }
+}

@@ -1,0 +1,61 @@
+//! Finds a password in PostgreSQL's password file.
+
+use std::path::PathBuf;
+
+/// The password for a host, port, database and user. As in `psql`, a file that other users can read
+/// does not count.
+pub(super) fn find_password(login: [&str; 4]) -> Option<String> {
+    let path = std::env::var_os("PGPASSFILE").map(PathBuf::from);
+    let path = path.or_else(default_path)?;
+    #[cfg(unix)]
+    if std::os::unix::fs::MetadataExt::mode(&path.metadata().ok()?) & 0o077 != 0 {
+        return None;
+    }
+    find_in_text(&crate::base::files::read_text(&path).ok()?, login)
+}
+
+fn default_path() -> Option<PathBuf> {
+    if cfg!(windows) {
+        Some(PathBuf::from(std::env::var_os("APPDATA")?).join("postgresql/pgpass.conf"))
+    } else {
+        Some(etcetera::home_dir().ok()?.join(".pgpass"))
+    }
+}
+
+fn find_in_text(text: &str, login: [&str; 4]) -> Option<String> {
+    let lines = text.lines().filter(|line| !line.starts_with('#'));
+    lines.map(split_fields).find_map(|fields| {
+        let mut pairs = fields.iter().zip(login);
+        let matches = pairs.all(|(field, wanted)| field == "*" || field == wanted);
+        fields.into_iter().nth(login.len()).filter(|_| matches)
+    })
+}
+
+/// Splits a line at each `:`. A backslash protects the next character.
+fn split_fields(line: &str) -> Vec<String> {
+    let (mut fields, mut field) = (Vec::new(), String::new());
+    let mut characters = line.chars();
+    while let Some(character) = characters.next() {
+        match character {
+            ':' => fields.push(std::mem::take(&mut field)),
+            '\\' => field.extend(characters.next()),
+            _ => field.push(character),
+        }
+    }
+    fields.push(field);
+    fields
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_matching_line_counts() {
+        let text = "# db:*:*:*:comment\r\ndb:5432\r\ndb:5432:other:*:one\r\n\
+                    db:*:index:reader:t\\:w\\\\o\r\n*:*:*:*:three\r\n";
+        let find = |user| find_in_text(text, ["db", "5432", "index", user]);
+        assert_eq!(find("reader").as_deref(), Some("t:w\\o"));
+        assert_eq!(find("auditor").as_deref(), Some("three"));
+    }
+}

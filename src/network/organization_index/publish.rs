@@ -1,0 +1,279 @@
+//! Writes stacks to the index. The index keeps the newest state of each, in any order of arrival.
+
+mod tables;
+
+use std::collections::BTreeSet;
+use std::time::SystemTime;
+
+use tokio_postgres::types::Type;
+use uuid::Uuid;
+
+use super::{IndexConnection, IndexError};
+use crate::inputs::published::{IndexKey, PublishedObject, RowDetails};
+use tables::ResourceTable;
+
+/// The checkout from which stacks are published.
+pub struct PublishSource {
+    pub repository: String,
+    pub contact: Option<String>,
+    pub links: Option<String>,
+    pub is_hidden: bool,
+    /// Separates several states of one stack. It is usually empty.
+    pub instance: String,
+    pub commit: Commit,
+}
+
+pub struct Commit {
+    pub id: String,
+    pub time: SystemTime,
+}
+
+pub struct StackToPublish {
+    /// Relative to the root of the repository.
+    pub name: String,
+    pub state_key: IndexKey,
+    pub serial: i64,
+    /// When the state was read from its backend.
+    pub read_at: SystemTime,
+    /// Equal rows must have the same order each time.
+    pub rows: Vec<RowToPublish>,
+}
+
+pub struct RowToPublish {
+    pub key: IndexKey,
+    pub details: RowDetails,
+    /// `None` for the use of an output, a slot, a list or a parent.
+    pub object: Option<PublishedObject>,
+    pub address: String,
+    /// The path below the root of the repository, and the line.
+    pub position: Option<(String, u32)>,
+}
+
+/// The result for one stack.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum PublishOutcome {
+    /// Counts the objects that the stack has begun and ceased to manage.
+    Published {
+        new: usize,
+        removed: usize,
+    },
+    Unchanged,
+    /// The index has the same state with this higher serial.
+    KeptSerial(i64),
+    /// The index has the same serial from a newer commit.
+    KeptCommit,
+    /// The index has another state, which was read later.
+    KeptState,
+    /// Another state has replaced this one before.
+    Refused,
+}
+
+impl StackToPublish {
+    /// The number of objects that the stack manages.
+    pub(crate) fn object_count(&self) -> usize {
+        self.rows.iter().filter(|row| row.is_claim()).count()
+    }
+
+    fn digest(&self) -> Uuid {
+        let rows = self.rows.iter().map(|row| {
+            let (path, line) = row.position.clone().unwrap_or_default();
+            let details = row.details.to_column().unwrap_or_default();
+            format!("{}\0{}\0{path}\0{line}\0{details}", row.key, row.address)
+        });
+        let state = format!("{} {}", self.state_key, self.serial);
+        let texts: Vec<_> = rows.chain([state]).collect();
+        IndexKey::new(texts.iter().map(String::as_str)).0
+    }
+}
+
+const WRITE_REPOSITORY: &str = "
+insert into gantrycd_index.repository as r (name, contact, links, hidden) values ($1, $2, $3, $4)
+on conflict (name) do update
+  set contact = excluded.contact, links = excluded.links, hidden = r.hidden or excluded.hidden
+returning id";
+
+/// The subquery locks the stacks in one order, so that two publishers cannot deadlock.
+const RENEW_UNCHANGED: &str = "
+update gantrycd_index.stack s set
+  published_at = now(),
+  read_at = greatest(s.read_at, k.read_at),
+  commit_id = case when $7 >= s.commit_at then $6 else s.commit_id end,
+  commit_at = greatest(s.commit_at, $7)
+from (
+  select l.id, n.read_at from gantrycd_index.stack l
+  join unnest($3, $4, $5) n(name, digest, read_at) on n.name = l.name and n.digest = l.digest
+  where l.repository_id = $1 and l.instance = $2
+  order by l.id for no key update of l
+) k
+where s.id = k.id
+returning s.name";
+
+/// Locks the stack. Returns no row if the index keeps its state.
+const WRITE_STACK: &str = "
+insert into gantrycd_index.stack as s
+  (repository_id, name, instance, stack_key, state_key, serial, read_at, commit_id, commit_at, digest)
+values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+on conflict (repository_id, name, instance) do update set
+  previous_state_key =
+    case when s.state_key <> excluded.state_key then s.state_key else s.previous_state_key end,
+  state_key = excluded.state_key, serial = excluded.serial, digest = excluded.digest,
+  read_at = greatest(s.read_at, excluded.read_at),
+  commit_id = excluded.commit_id, commit_at = excluded.commit_at, published_at = now()
+where case when s.state_key = excluded.state_key
+  then (excluded.serial, excluded.commit_at) >= (s.serial, s.commit_at)
+  else excluded.read_at > s.read_at and s.previous_state_key is distinct from excluded.state_key end
+returning id";
+
+const READ_STACK: &str = "
+select state_key, previous_state_key, serial from gantrycd_index.stack
+where repository_id = $1 and name = $2 and instance = $3";
+
+impl IndexConnection {
+    /// Publishes each stack in its own transaction, and reports its outcome at once.
+    pub async fn publish(
+        &self,
+        publisher: &PublishSource,
+        stacks: &[StackToPublish],
+        mut report: impl FnMut(&StackToPublish, PublishOutcome),
+    ) -> Result<(), IndexError> {
+        self.require_writable_schema().await?;
+        let writer = StackWriter {
+            connection: self,
+            publisher,
+            repository_id: self.write_repository(publisher).await?,
+        };
+        let digests: Vec<_> = stacks.iter().map(StackToPublish::digest).collect();
+        let renew = async || writer.renew_unchanged(stacks, &digests).await;
+        let unchanged = self.transaction(renew).await?;
+        for (stack, digest) in stacks.iter().zip(digests) {
+            let outcome = if unchanged.contains(&stack.name) {
+                PublishOutcome::Unchanged
+            } else {
+                let write = async || writer.write(stack, digest).await;
+                self.transaction(write).await?
+            };
+            report(stack, outcome);
+        }
+        Ok(())
+    }
+
+    async fn write_repository(&self, publisher: &PublishSource) -> Result<i64, IndexError> {
+        let write = async || {
+            self.query(
+                WRITE_REPOSITORY,
+                &[
+                    (&publisher.repository, Type::TEXT),
+                    (&publisher.contact, Type::TEXT),
+                    (&publisher.links, Type::TEXT),
+                    (&publisher.is_hidden, Type::BOOL),
+                ],
+            )
+            .await
+        };
+        let rows = self.transaction(write).await?;
+        Ok(rows.first().ok_or(IndexError::NoSchema)?.try_get(0)?)
+    }
+}
+
+/// Writes the stacks of one repository.
+struct StackWriter<'a> {
+    connection: &'a IndexConnection,
+    publisher: &'a PublishSource,
+    repository_id: i64,
+}
+
+impl StackWriter<'_> {
+    /// Gives new dates to the stacks whose digest the index has, and returns their names.
+    async fn renew_unchanged(
+        &self,
+        stacks: &[StackToPublish],
+        digests: &[Uuid],
+    ) -> Result<BTreeSet<String>, IndexError> {
+        let names: Vec<_> = stacks.iter().map(|stack| &stack.name).collect();
+        let read_at: Vec<_> = stacks.iter().map(|stack| stack.read_at).collect();
+        let rows = self
+            .connection
+            .query(
+                RENEW_UNCHANGED,
+                &[
+                    (&self.repository_id, Type::INT8),
+                    (&self.publisher.instance, Type::TEXT),
+                    (&names, Type::TEXT_ARRAY),
+                    (&digests, Type::UUID_ARRAY),
+                    (&read_at, Type::TIMESTAMPTZ_ARRAY),
+                    (&self.publisher.commit.id, Type::TEXT),
+                    (&self.publisher.commit.time, Type::TIMESTAMPTZ),
+                ],
+            )
+            .await?;
+        rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
+    }
+
+    async fn write(
+        &self,
+        stack: &StackToPublish,
+        digest: Uuid,
+    ) -> Result<PublishOutcome, IndexError> {
+        let publisher = self.publisher;
+        let stack_key = IndexKey::for_stack(&publisher.repository, &stack.name);
+        let rows = self
+            .connection
+            .query(
+                WRITE_STACK,
+                &[
+                    (&self.repository_id, Type::INT8),
+                    (&stack.name, Type::TEXT),
+                    (&publisher.instance, Type::TEXT),
+                    (&stack_key.0, Type::UUID),
+                    (&stack.state_key.0, Type::UUID),
+                    (&stack.serial, Type::INT8),
+                    (&stack.read_at, Type::TIMESTAMPTZ),
+                    (&publisher.commit.id, Type::TEXT),
+                    (&publisher.commit.time, Type::TIMESTAMPTZ),
+                    (&digest, Type::UUID),
+                ],
+            )
+            .await?;
+        let Some(row) = rows.first() else {
+            return self.explain_kept(stack).await;
+        };
+        let stack_id = row.try_get(0)?;
+        let before = self.connection.claimed_keys(stack_id).await?;
+        for table in ResourceTable::ALL {
+            table.write(self.connection, stack_id, &stack.rows).await?;
+        }
+        let claims = stack.rows.iter().filter(|row| row.is_claim());
+        let after: BTreeSet<_> = claims.map(|row| row.key.0).collect();
+        Ok(PublishOutcome::Published {
+            new: after.difference(&before).count(),
+            removed: before.difference(&after).count(),
+        })
+    }
+
+    /// The reason why the index keeps its state of a stack.
+    async fn explain_kept(&self, stack: &StackToPublish) -> Result<PublishOutcome, IndexError> {
+        let rows = self
+            .connection
+            .query(
+                READ_STACK,
+                &[
+                    (&self.repository_id, Type::INT8),
+                    (&stack.name, Type::TEXT),
+                    (&self.publisher.instance, Type::TEXT),
+                ],
+            )
+            .await?;
+        let row = rows.first().ok_or(IndexError::NoSchema)?;
+        let (current, previous): (Uuid, Option<Uuid>) = (row.try_get(0)?, row.try_get(1)?);
+        let (own, serial) = (stack.state_key.0, row.try_get(2)?);
+        Ok(if current == own && serial > stack.serial {
+            PublishOutcome::KeptSerial(serial)
+        } else if current == own {
+            PublishOutcome::KeptCommit
+        } else if previous == Some(own) {
+            PublishOutcome::Refused
+        } else {
+            PublishOutcome::KeptState
+        })
+    }
+}

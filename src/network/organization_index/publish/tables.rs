@@ -1,0 +1,155 @@
+//! Replaces the rows of one stack. A row that stays the same is not written.
+
+use std::collections::{BTreeSet, HashMap};
+
+use tokio_postgres::types::{ToSql, Type};
+use uuid::Uuid;
+
+use crate::inputs::published::{IndexUsage, STATE_TYPE};
+use crate::network::organization_index::{IndexConnection, IndexError};
+
+use super::RowToPublish;
+
+/// One of the tables with the rows of stacks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ResourceTable {
+    Index,
+    Lookup,
+    Use,
+}
+
+impl RowToPublish {
+    pub(super) fn is_claim(&self) -> bool {
+        matches!(self.details.usage, IndexUsage::Manages { .. })
+    }
+
+    fn table(&self) -> ResourceTable {
+        match self.details.usage {
+            IndexUsage::Manages { .. } | IndexUsage::WritesState { .. } => ResourceTable::Index,
+            IndexUsage::Reads { .. } | IndexUsage::ReadsState => ResourceTable::Lookup,
+            IndexUsage::DeclaresOutput
+            | IndexUsage::ReadsOutput { .. }
+            | IndexUsage::Overlaps(_) => ResourceTable::Use,
+        }
+    }
+}
+
+/// The values of some rows, column by column.
+#[derive(Default)]
+struct TableColumns<'a> {
+    keys: Vec<Uuid>,
+    ordinals: Vec<i32>,
+    lines: Vec<Option<i32>>,
+    addresses: Vec<&'a str>,
+    paths: Vec<Option<&'a str>>,
+    details: Vec<Option<String>>,
+    types: Vec<Option<&'a str>>,
+    ids: Vec<Option<&'a str>>,
+    realms: Vec<Option<&'a str>>,
+}
+
+impl<'a> TableColumns<'a> {
+    fn new(rows: impl Iterator<Item = &'a RowToPublish>) -> Self {
+        let mut columns = Self::default();
+        let mut counts = HashMap::new();
+        for row in rows {
+            let (position, object) = (row.position.as_ref(), row.object.as_ref());
+            let count = counts.entry(row.key).or_insert(0);
+            columns.keys.push(row.key.0);
+            columns.ordinals.push(*count);
+            *count += 1;
+            columns.lines.push(position.map(|(_, line)| *line as i32));
+            columns.addresses.push(&row.address);
+            columns.paths.push(position.map(|(path, _)| &**path));
+            columns.details.push(row.details.to_column());
+            columns.types.push(object.map(|it| &*it.resource_type));
+            columns.ids.push(object.map(|it| &*it.id));
+            columns
+                .realms
+                .push(object.and_then(|it| it.realm.as_deref()));
+        }
+        columns
+    }
+}
+
+impl ResourceTable {
+    pub(super) const ALL: [Self; 3] = [Self::Index, Self::Lookup, Self::Use];
+
+    /// Makes those of `rows` that belong in this table its only rows for the stack.
+    pub(super) async fn write(
+        self,
+        connection: &IndexConnection,
+        stack_id: i64,
+        rows: &[RowToPublish],
+    ) -> Result<(), IndexError> {
+        let columns = TableColumns::new(rows.iter().filter(|row| row.table() == self));
+        let parameters: [(&(dyn ToSql + Sync), Type); _] = [
+            (&stack_id, Type::INT8),
+            (&columns.keys, Type::UUID_ARRAY),
+            (&columns.ordinals, Type::INT4_ARRAY),
+            (&columns.lines, Type::INT4_ARRAY),
+            (&columns.addresses, Type::TEXT_ARRAY),
+            (&columns.paths, Type::TEXT_ARRAY),
+            (&columns.details, Type::TEXT_ARRAY),
+            (&columns.types, Type::TEXT_ARRAY),
+            (&columns.ids, Type::TEXT_ARRAY),
+            (&columns.realms, Type::TEXT_ARRAY),
+        ];
+        connection.query(&self.delete(), &parameters[..3]).await?;
+        if !columns.keys.is_empty() {
+            connection.query(&self.insert(), &parameters).await?;
+        }
+        Ok(())
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Index => "gantrycd_index.resource_index",
+            Self::Lookup => "gantrycd_index.resource_lookup",
+            Self::Use => "gantrycd_index.resource_use",
+        }
+    }
+
+    fn delete(self) -> String {
+        format!(
+            "delete from {} i where stack_id = $1 and not exists (
+               select 1 from unnest($2, $3) k(identity_key, ordinal)
+               where k.identity_key = i.identity_key and k.ordinal = i.ordinal)",
+            self.name()
+        )
+    }
+
+    /// The `where` of the `select` keeps `on conflict` from locking the rows that stay the same.
+    fn insert(self) -> String {
+        const COMMON: &str = "identity_key, ordinal, line, address, path, details";
+        const OBJECT: &str = ", type, cloud_identity_id, cloud_identity_realm";
+        let (table, object) = (self.name(), if self == Self::Use { "" } else { OBJECT });
+        format!(
+            "insert into {table} (stack_id, {COMMON}{object})
+             select $1, {COMMON}{object}
+             from unnest($2, $3, $4, $5, $6, $7, $8, $9, $10) k({COMMON}{OBJECT})
+             where not exists (
+               select 1 from {table} i
+               where (i.identity_key, i.stack_id, i.ordinal) = (k.identity_key, $1, k.ordinal)
+                 and (i.line, i.address, i.path, i.details)
+                   is not distinct from (k.line, k.address, k.path, k.details))
+             on conflict (identity_key, stack_id, ordinal) do update set line = excluded.line,
+               address = excluded.address, path = excluded.path, details = excluded.details"
+        )
+    }
+}
+
+impl IndexConnection {
+    /// The keys of the objects that a stack manages in the index.
+    pub(super) async fn claimed_keys(&self, stack_id: i64) -> Result<BTreeSet<Uuid>, IndexError> {
+        let statement = "select identity_key from gantrycd_index.resource_index \
+                         where stack_id = $1 and type <> $2";
+        let rows = self
+            .query(
+                statement,
+                &[(&stack_id, Type::INT8), (&STATE_TYPE, Type::TEXT)],
+            )
+            .await?;
+        rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
+    }
+}

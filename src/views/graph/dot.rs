@@ -1,0 +1,99 @@
+//! Renders the graph for Graphviz: <https://graphviz.org/doc/info/lang.html>.
+
+use std::fmt::Write;
+
+use crate::base::text::escape_control_characters;
+use crate::views::report::{OutputSyntax, count_noun, escape_output};
+
+use super::{Graph, timing_name};
+
+/// Tooltips do not list more objects than this.
+const MAX_TOOLTIP_LINES: usize = 12;
+
+/// Renders the graph with owners to the left of their readers.
+pub(super) fn render(graph: &Graph) -> String {
+    let mut out = String::from(
+        "digraph stacks {\n  rankdir=RL\n  node [shape=box, style=rounded, fontname=\"sans-serif\"]\n  \
+         edge [fontname=\"sans-serif\", fontsize=10]\n",
+    );
+    let cycle_style =
+        |cycle: Option<usize>| cycle.map_or("", |_| ", color=\"#c2410c\", penwidth=2");
+    for (at, node) in graph.stacks.iter().enumerate() {
+        let (id, label) = (quote(graph.name(at)), escape(graph.name(at)));
+        if graph.is_elsewhere(at) {
+            let link = graph.url(at).map(|url| format!(", URL={}", quote(&url)));
+            let link = link.unwrap_or_default();
+            _ = writeln!(
+                out,
+                "  {id} [label=\"{label}\", color=gray, fontcolor=gray40{link}]"
+            );
+            continue;
+        }
+        let (claims, style) = (count_noun(node.claims, "claim"), cycle_style(node.cycle));
+        _ = writeln!(out, "  {id} [label=\"{label}\\n{claims}\"{style}]");
+    }
+    for dependency in &graph.dependencies {
+        let reads = &dependency.reads;
+        let objects = reads.iter().map(|read| {
+            let identity = graph.snapshot.object_of(read);
+            identity.map_or_else(|| read.kind().to_owned(), ToString::to_string)
+        });
+        let is_recorded = reads.iter().any(|read| read.timing.is_recorded());
+        _ = writeln!(
+            out,
+            "  {} -> {} [label=\"{}\", edgetooltip=\"{}\"{}{}]",
+            quote(graph.name(dependency.reader)),
+            quote(graph.name(dependency.owner)),
+            reads.len(),
+            tooltip(objects, reads.len()),
+            cycle_style(dependency.cycle),
+            if is_recorded { "" } else { ", style=dotted" },
+        );
+    }
+    for line in &graph.duplicate_lines {
+        let objects = line.duplicates.iter().map(|index| {
+            let group = graph.duplicates[*index];
+            let realm = group.realm.as_ref().map(|realm| format!(" in {realm}"));
+            let (realm, timing) = (realm.unwrap_or_default(), timing_name(group.timing()));
+            format!("{}{realm}, {timing}", group.id)
+        });
+        let objects = objects.chain(line.overlaps.iter().map(|it| graph.describe_overlap(*it)));
+        let [a, b] = line.stacks.map(|stack| quote(graph.name(stack)));
+        _ = writeln!(
+            out,
+            "  {a} -> {b} [label=\"{}\", edgetooltip=\"{}\", dir=none, style=dashed, \
+             color=\"#be123c\", fontcolor=\"#be123c\", constraint=false]",
+            line.label(),
+            tooltip(objects, line.duplicates.len() + line.overlaps.len()),
+        );
+    }
+    out.push_str("}\n");
+    out
+}
+
+fn tooltip(lines: impl Iterator<Item = String>, count: usize) -> String {
+    let shown = lines.take(MAX_TOOLTIP_LINES).map(|line| escape(&line));
+    let shown = shown.collect::<Vec<_>>().join("\\n");
+    match count.saturating_sub(MAX_TOOLTIP_LINES) {
+        0 => shown,
+        more => format!("{shown}\\nand {more} more"),
+    }
+}
+
+fn quote(name: &str) -> String {
+    format!("\"{}\"", escape(name))
+}
+
+/// Escapes text in quotes. Graphviz also reads HTML entities there.
+fn escape(text: &str) -> String {
+    let mut out = String::new();
+    for c in escape_control_characters(text).chars() {
+        match c {
+            '"' => out.push_str("\\\""),
+            '\\' => out.push_str("\\\\"),
+            '&' => out.push_str("&amp;"),
+            _ => out.push(c),
+        }
+    }
+    escape_output(&out, OutputSyntax::Xml)
+}

@@ -1,0 +1,137 @@
+//! Renders the graph as JSON, for programs and for the HTML page. The format is stable.
+
+use serde_json::{Value, json};
+
+use crate::engine::claims::{DuplicateGroup, RowOrStack, RowRef};
+use crate::inputs::state::merge_objects;
+use crate::views::report::MissingOwner;
+use crate::views::report::json::{
+    FORMAT_VERSION, dependency_object_json, location_json, timed_state_json,
+};
+
+use super::neighbours::node_id;
+use super::overlaps::overlap_json;
+use super::unowned_readers::UnownedReader;
+use super::{DuplicateLine, Graph, GraphDependency, timing_name};
+
+/// The graph. `cycle` is an index in `cycles`, and the `duplicates` of a line are indices in
+/// `duplicates`.
+pub(super) fn graph_json(graph: &Graph) -> Value {
+    let stacks = (0..graph.stacks.len()).map(|at| stack_json(graph, at));
+    let dependencies = graph.dependencies.iter();
+    let dependencies = dependencies.map(|it| dependency_json(graph, it));
+    let duplicates = graph.duplicates.iter().map(|it| duplicate_json(graph, it));
+    let overlaps = graph.overlaps.iter().map(|it| overlap_json(graph, it));
+    let (lines, overlap_lines): (Vec<_>, Vec<_>) = graph
+        .duplicate_lines
+        .iter()
+        .partition(|line| !line.duplicates.is_empty());
+    let line_json = |line: &DuplicateLine| {
+        let stacks = line.stacks.map(|stack| graph.name(stack));
+        json!({ "stacks": stacks, "duplicates": line.duplicates, "overlaps": line.overlaps })
+    };
+    json!({
+        "version": FORMAT_VERSION,
+        "stacks": stacks.collect::<Vec<_>>(),
+        "dependencies": dependencies.collect::<Vec<_>>(),
+        "duplicates": duplicates.collect::<Vec<_>>(),
+        "duplicate_lines": Vec::from_iter(lines.into_iter().map(line_json)),
+        "overlaps": overlaps.collect::<Vec<_>>(),
+        "overlap_lines": Vec::from_iter(overlap_lines.into_iter().map(line_json)),
+        "cycles": graph.cycles,
+        "left_out": graph.left_out,
+    })
+}
+
+/// The graph with the parts that the HTML page does not show.
+pub(super) fn document_json(graph: &Graph) -> Value {
+    let readers = graph.unowned_readers();
+    let readers: Vec<_> = readers.iter().map(|it| reader_json(graph, it)).collect();
+    merge_objects([
+        graph_json(graph),
+        json!({ "readers_without_owner": readers }),
+    ])
+}
+
+fn reader_json(graph: &Graph, reader: &UnownedReader) -> Value {
+    json!({
+        "stack": reader.stack.name(),
+        "source": location_json(graph.snapshot, &reader.location),
+        "reasons": Vec::from_iter(reader.reasons.iter().map(MissingOwner::to_json)),
+    })
+}
+
+fn stack_json(graph: &Graph, at: usize) -> Value {
+    let (snapshot, node) = (graph.snapshot, &graph.stacks[at]);
+    let Some(stack) = graph.stack(at) else {
+        return graph.neighbour_json(at);
+    };
+    let state = stack.state.as_ref();
+    let unreadable = stack.unreadable.iter();
+    let unreadable =
+        unreadable.map(|it| json!({ "path": snapshot.relative(&it.path), "problem": it.problem }));
+    json!({
+        "name": stack.name,
+        "directory": snapshot.relative(&stack.directory),
+        "workspace": stack.workspace,
+        "rows": stack.records().len(),
+        "claims": node.claims,
+        "state": state.map(|it| timed_state_json(snapshot, it, "modified")),
+        "unreadable": unreadable.collect::<Vec<_>>(),
+        "source": stack.location().map(|it| location_json(snapshot, &it)),
+        "cycle": node.cycle,
+    })
+}
+
+fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
+    let objects = dependency.reads.iter().map(|read| {
+        let fields = json!({
+            "when": timing_name(read.timing),
+            "reader": row_json(graph, read.reader),
+            "owner": row_json(graph, read.owner),
+        });
+        merge_objects([fields, dependency_object_json(graph.snapshot, read)])
+    });
+    json!({
+        "reader": graph.name(dependency.reader),
+        "owner": graph.name(dependency.owner),
+        "cycle": dependency.cycle,
+        "objects": objects.collect::<Vec<_>>(),
+    })
+}
+
+/// A row or a whole stack, located at its block or at its state.
+fn row_json(graph: &Graph, row: impl Into<RowOrStack>) -> Value {
+    let (snapshot, row) = (graph.snapshot, row.into());
+    let location = snapshot.target_location(row);
+    let fields = json!({
+        "address": row.row().and_then(|row| snapshot.address_text(row)),
+        "source": location.map(|it| location_json(snapshot, &it)),
+    });
+    let published = row
+        .stack
+        .is_elsewhere()
+        .then(|| snapshot.published_target(row));
+    let published = published
+        .flatten()
+        .and_then(|row| snapshot.row_elsewhere(row));
+    let url = published.map(|row| json!({ "url": row.url() }));
+    merge_objects([fields, url.unwrap_or_default()])
+}
+
+pub(super) fn stack_and_row_json(graph: &Graph, row: RowRef) -> Value {
+    let stack = json!({ "stack": node_id(graph.snapshot, row.stack).name() });
+    merge_objects([stack, row_json(graph, row)])
+}
+
+fn duplicate_json(graph: &Graph, group: &DuplicateGroup) -> Value {
+    let claims = group.claimants().rows.iter();
+    let claims = claims.map(|claim| stack_and_row_json(graph, *claim));
+    json!({
+        "cloud_identity_id": *group.id,
+        "cloud_identity_realm": group.realm.as_ref().map(|realm| realm.as_str()),
+        "type": *group.resource_type,
+        "when": timing_name(group.timing()),
+        "claims": claims.collect::<Vec<_>>(),
+    })
+}

@@ -1,0 +1,74 @@
+//! Renders the graph for Mermaid: <https://mermaid.js.org/syntax/flowchart.html>.
+
+use std::fmt::Write;
+
+use crate::base::text::escape_control_characters;
+use crate::views::report::count_noun;
+
+use super::Graph;
+
+/// Renders the graph with owners to the left of their readers.
+pub(super) fn render(graph: &Graph) -> String {
+    let mut out = String::from("flowchart RL\n");
+    for (at, node) in graph.stacks.iter().enumerate() {
+        let name = escape(graph.name(at));
+        if graph.is_elsewhere(at) {
+            _ = writeln!(
+                out,
+                "  n{at}[\"{name}\"]\n  style n{at} fill:#eee,stroke:#aaa,color:#666"
+            );
+            out.extend(
+                graph
+                    .url(at)
+                    .map(|url| format!("  click n{at} href \"{url}\"\n")),
+            );
+            continue;
+        }
+        let claims = count_noun(node.claims, "claim");
+        let class = node.cycle.map_or("", |_| ":::cycle");
+        _ = writeln!(out, "  n{at}[\"{name}<br>{claims}\"]{class}");
+    }
+    for dependency in &graph.dependencies {
+        let (reader, owner) = (dependency.reader, dependency.owner);
+        _ = writeln!(out, "  n{reader} -->|{}| n{owner}", dependency.reads.len());
+    }
+    for line in &graph.duplicate_lines {
+        let [a, b] = line.stacks;
+        _ = writeln!(out, "  n{a} -.-|{}| n{b}", line.label());
+    }
+    if !graph.cycles.is_empty() {
+        out.push_str("  classDef cycle stroke:#c2410c,stroke-width:3px\n");
+    }
+    let dependencies = graph.dependencies.iter().enumerate();
+    let on_cycles = dependencies
+        .filter(|(_, it)| it.cycle.is_some())
+        .map(|(at, _)| at);
+    style_links(&mut out, on_cycles, "stroke:#c2410c,stroke-width:3px");
+    let first = graph.dependencies.len();
+    let duplicates = first..first + graph.duplicate_lines.len();
+    style_links(&mut out, duplicates, "stroke:#be123c");
+    out
+}
+
+/// Styles lines by their position in the text. Mermaid does not accept a style without lines.
+fn style_links(out: &mut String, links: impl Iterator<Item = usize>, style: &str) {
+    let links: Vec<_> = links.map(|at| at.to_string()).collect();
+    if !links.is_empty() {
+        _ = writeln!(out, "  linkStyle {} {style}", links.join(","));
+    }
+}
+
+/// Escapes text in quotes, where Mermaid reads HTML, entities, Markdown, formulas and `%%{`
+/// directives.
+fn escape(name: &str) -> String {
+    let mut out = String::new();
+    for c in escape_control_characters(name).chars() {
+        match c {
+            _ if c.is_ascii_punctuation() && !"-_./@".contains(c) => {
+                _ = write!(out, "#{};", u32::from(c));
+            }
+            _ => out.push(c),
+        }
+    }
+    out
+}

@@ -1,0 +1,341 @@
+//! The dependency graph of the stacks, with duplicates and cycles, as text, picture or HTML page.
+
+mod dot;
+mod json;
+mod layout;
+mod mermaid;
+mod neighbours;
+mod overlaps;
+mod page;
+mod selection;
+mod svg;
+mod unowned_readers;
+
+use std::collections::BTreeMap;
+
+use clap::ValueEnum;
+pub use page::DEFAULT_LINKS;
+pub use selection::{DEFAULT_DEPTH, Selection, SelectionError};
+use serde::{Deserialize, Serialize};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks;
+use crate::engine::claims::{DuplicateGroup, Overlap, StackDependency, Timing};
+use crate::engine::plan::Stack;
+use crate::inputs::project::StackId;
+use crate::views::report;
+
+/// The formats of a graph. The comments of the variants are help texts of the command line.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum GraphFormat {
+    /// For Graphviz
+    Dot,
+    /// For Mermaid, for example in GitHub comments
+    Mermaid,
+    /// One JSON document with a version
+    Json,
+    /// A picture
+    Svg,
+    /// An interactive page in one file
+    Html,
+}
+
+impl GraphFormat {
+    /// The usual extension of files in this format.
+    pub fn extension(self) -> &'static str {
+        match self {
+            GraphFormat::Dot => "dot",
+            GraphFormat::Mermaid => "mmd",
+            GraphFormat::Json => "json",
+            GraphFormat::Svg => "svg",
+            GraphFormat::Html => "html",
+        }
+    }
+}
+
+/// In larger groups of duplicates, lines only connect the first stack with each other one. Lines
+/// between all stacks would hide everything else.
+const MAX_FULLY_JOINED: usize = 6;
+
+/// The stacks of a workspace and the lines between them. The same snapshot always gives the same
+/// graph.
+pub struct Graph<'a> {
+    snapshot: &'a Snapshot,
+    /// Sorted by name.
+    pub stacks: Vec<GraphNode>,
+    /// Sorted by reader and owner.
+    pub dependencies: Vec<GraphDependency>,
+    /// Objects that several of the stacks manage, sorted by id.
+    pub duplicates: Vec<&'a DuplicateGroup>,
+    /// Sorted by their cause.
+    pub overlaps: Vec<&'a Overlap>,
+    /// The pairs of stacks with duplicates, sorted, and then those with only overlaps, sorted.
+    pub duplicate_lines: Vec<DuplicateLine>,
+    /// The cycles that contain one of the stacks, each with the names of all its stacks.
+    pub cycles: Vec<Vec<&'a str>>,
+    /// How many stacks of the workspace are not in the graph.
+    pub left_out: usize,
+}
+
+/// A stack of the graph.
+#[derive(Debug)]
+pub struct GraphNode {
+    pub stack: StackId,
+    /// How many rows of its state claim an object.
+    pub claims: usize,
+    /// An index in [`Graph::cycles`].
+    pub cycle: Option<usize>,
+}
+
+/// A stack reads objects that another stack owns, or its state.
+#[derive(Debug)]
+pub struct GraphDependency {
+    /// An index in [`Graph::stacks`].
+    pub reader: usize,
+    /// An index in [`Graph::stacks`].
+    pub owner: usize,
+    /// An index in [`Graph::cycles`].
+    pub cycle: Option<usize>,
+    /// The data sources and the rows that they read, sorted. Never empty.
+    pub reads: Vec<StackDependency>,
+}
+
+/// Two stacks manage the same objects, or overlap.
+#[derive(Debug)]
+pub struct DuplicateLine {
+    /// Indices in [`Graph::stacks`], the smaller one first.
+    pub stacks: [usize; 2],
+    /// Indices in [`Graph::duplicates`].
+    pub duplicates: Vec<usize>,
+    /// Indices in [`Graph::overlaps`].
+    pub overlaps: Vec<usize>,
+}
+
+impl<'a> Graph<'a> {
+    /// The selected part of the graph. Cycles are marked even if they leave this part.
+    ///
+    /// # Errors
+    /// If the selection matches nothing.
+    pub fn new(snapshot: &'a Snapshot, selection: &Selection) -> Result<Self, SelectionError> {
+        let mut reads: BTreeMap<(StackId, StackId), Vec<StackDependency>> = BTreeMap::new();
+        let elsewhere = snapshot
+            .claims_elsewhere()
+            .filter(|_| selection.has_neighbours);
+        let claims = elsewhere.unwrap_or(&snapshot.claims);
+        let node_id = |stack| neighbours::node_id(snapshot, stack);
+        for read in claims.dependencies() {
+            let (reader, owner) = stacks_of(read);
+            if reader.is_elsewhere() && owner.is_elsewhere() {
+                continue;
+            }
+            let realm = snapshot
+                .object_of(read)
+                .and_then(|object| object.realm.as_ref());
+            if selection.includes_realm(realm) {
+                reads
+                    .entry((node_id(reader), node_id(owner)))
+                    .or_default()
+                    .push(*read);
+            }
+        }
+        let groups = claims.duplicates.values().map(|it| &**it).filter(|group| {
+            group.claimants().across_stacks && selection.includes_realm(group.realm.as_ref())
+        });
+        let groups: Vec<_> = groups.map(|group| (group, member_stacks(group))).collect();
+        let overlaps = overlaps::find_overlaps(snapshot, claims, selection);
+        let lines = reads.keys().map(|(reader, owner)| vec![*reader, *owner]);
+        let lines: Vec<_> = lines
+            .chain(groups.iter().map(|(_, stacks)| stacks.clone()))
+            .chain(overlaps.iter().map(|it| overlaps::overlap_stacks(it)))
+            .collect();
+        let own_lines = neighbours::lines_within_workspace(&lines);
+        let mut selected = selection.select_stacks(snapshot, &own_lines)?;
+        let left_out = snapshot.stacks.len() - selected.len();
+        let neighbours = neighbours::find_neighbours(&lines, &selected);
+        selected.extend(neighbours.into_iter().map(node_id));
+
+        let mut graph = Self {
+            snapshot,
+            left_out,
+            stacks: selected
+                .iter()
+                .map(|stack| node(snapshot, *stack))
+                .collect(),
+            dependencies: Vec::new(),
+            duplicates: Vec::new(),
+            overlaps: Vec::new(),
+            duplicate_lines: Vec::new(),
+            cycles: Vec::new(),
+        };
+        graph.add_dependencies(reads);
+        graph.add_duplicates(groups);
+        graph.add_overlaps(overlaps);
+        for cycle in dependency_cycles(snapshot) {
+            graph.mark_cycle(&cycle);
+        }
+        Ok(graph)
+    }
+
+    /// Renders the graph. `links` is the template for links to sources in an HTML page.
+    pub fn render(&self, format: GraphFormat, links: &str) -> String {
+        match format {
+            GraphFormat::Dot => dot::render(self),
+            GraphFormat::Mermaid => mermaid::render(self),
+            GraphFormat::Json => {
+                let document = report::json::format_json(&json::document_json(self));
+                report::escape_output(&document, report::OutputSyntax::Json)
+            }
+            GraphFormat::Svg => svg::render(self),
+            GraphFormat::Html => page::render(self, links),
+        }
+    }
+
+    fn position(&self, stack: StackId) -> Option<usize> {
+        self.stacks
+            .binary_search_by_key(&neighbours::node_id(self.snapshot, stack), |node| {
+                node.stack
+            })
+            .ok()
+    }
+
+    fn add_dependencies(&mut self, reads: BTreeMap<(StackId, StackId), Vec<StackDependency>>) {
+        for ((reader, owner), mut reads) in reads {
+            if let (Some(reader), Some(owner)) = (self.position(reader), self.position(owner)) {
+                reads.sort_by_cached_key(|read| {
+                    let addresses = [read.reader, read.owner]
+                        .map(|it| report::name_in_stack(self.snapshot, it));
+                    (addresses, read.reader, read.owner)
+                });
+                self.dependencies.push(GraphDependency {
+                    reader,
+                    owner,
+                    cycle: None,
+                    reads,
+                });
+            }
+        }
+    }
+
+    fn add_duplicates(&mut self, groups: Vec<(&'a DuplicateGroup, Vec<StackId>)>) {
+        let mut lines: BTreeMap<[usize; 2], Vec<usize>> = BTreeMap::new();
+        for (group, stacks) in groups {
+            let mut stacks: Vec<_> = stacks.iter().filter_map(|it| self.position(*it)).collect();
+            stacks.sort_unstable();
+            stacks.dedup();
+            if stacks.len() < 2 || stacks.iter().all(|at| self.is_elsewhere(*at)) {
+                continue;
+            }
+            for pair in joined_pairs(&stacks) {
+                lines.entry(pair).or_default().push(self.duplicates.len());
+            }
+            self.duplicates.push(group);
+        }
+        let lines = lines.into_iter();
+        let lines = lines.map(|(stacks, duplicates)| DuplicateLine {
+            stacks,
+            duplicates,
+            overlaps: Vec::new(),
+        });
+        self.duplicate_lines = lines.collect();
+    }
+
+    fn mark_cycle(&mut self, cycle: &[StackId]) {
+        let positions: Vec<_> = cycle.iter().filter_map(|it| self.position(*it)).collect();
+        if positions.is_empty() {
+            return;
+        }
+        let number = Some(self.cycles.len());
+        let names = cycle.iter().map(|stack| stack.name());
+        self.cycles.push(names.collect());
+        for at in &positions {
+            self.stacks[*at].cycle = number;
+        }
+        for dependency in &mut self.dependencies {
+            if positions.contains(&dependency.reader) && positions.contains(&dependency.owner) {
+                dependency.cycle = number;
+            }
+        }
+    }
+
+    /// A stack by its index in [`Graph::stacks`]. `None` for one of another repository.
+    pub fn stack(&self, at: usize) -> Option<&'a Stack> {
+        self.snapshot
+            .stacks
+            .get(self.stacks[at].stack)
+            .map(|it| &**it)
+    }
+
+    /// The name of a stack by its index in [`Graph::stacks`].
+    pub fn name(&self, at: usize) -> &'a str {
+        self.stacks[at].stack.name()
+    }
+}
+
+fn timing_name(timing: Timing) -> &'static str {
+    match timing {
+        Timing::Always => "now",
+        Timing::UntilApply => "until-applied",
+        Timing::AfterApply => "after-apply",
+    }
+}
+
+fn stacks_of(read: &StackDependency) -> (StackId, StackId) {
+    (read.reader.stack, read.owner.stack)
+}
+
+/// The cycles of stacks that read from each other, recorded or planned.
+fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<StackId>> {
+    // a dependency that ends with the next apply and one that starts then are no cycle
+    let mut in_cycles = Vec::new();
+    for is_active in [Timing::is_recorded, Timing::is_planned] {
+        let reads = snapshot
+            .dependencies()
+            .filter(|read| is_active(read.timing) && !read.reads_unfetched_workspace);
+        let reads: Vec<_> = reads.map(stacks_of).collect();
+        let cycles = checks::find_cycles(&reads);
+        in_cycles.extend(reads.into_iter().filter(|(reader, owner)| {
+            let mut cycles = cycles.iter();
+            cycles.any(|cycle| cycle.contains(reader) && cycle.contains(owner))
+        }));
+    }
+    checks::find_cycles(&in_cycles)
+}
+
+/// The stacks that claim a duplicate, sorted.
+fn member_stacks(group: &DuplicateGroup) -> Vec<StackId> {
+    let rows = group.claimants().rows.iter();
+    let mut stacks: Vec<_> = rows.map(|row| row.stack).collect();
+    stacks.sort_unstable();
+    stacks.dedup();
+    stacks
+}
+
+/// The pairs of a group's stacks that a line connects.
+fn joined_pairs(stacks: &[usize]) -> Vec<[usize; 2]> {
+    let first_count = if stacks.len() > MAX_FULLY_JOINED {
+        1
+    } else {
+        stacks.len()
+    };
+    let mut pairs = Vec::new();
+    for (at, first) in stacks[..first_count].iter().enumerate() {
+        pairs.extend(stacks[at + 1..].iter().map(|second| [*first, *second]));
+    }
+    pairs
+}
+
+fn node(snapshot: &Snapshot, at: StackId) -> GraphNode {
+    let stack = snapshot.stacks.get(at).into_iter();
+    let recorded = stack.flat_map(|stack| &stack.rows[..stack.records().len()]);
+    GraphNode {
+        stack: at,
+        claims: recorded
+            .filter(|row| row.recorded_claim().is_some())
+            .count(),
+        cycle: None,
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,104 @@
+//! The overlaps in a graph. They share the lines of duplicates, because both are conflicts.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{ClaimIndex, Overlap, RowRef};
+use crate::inputs::project::StackId;
+use crate::views::report::count_noun;
+
+use super::json::stack_and_row_json;
+use super::{DuplicateLine, Graph, Selection};
+
+/// The overlaps that a selection may show, sorted by their cause.
+pub(super) fn find_overlaps<'a>(
+    snapshot: &Snapshot,
+    claims: &'a ClaimIndex,
+    selection: &Selection,
+) -> Vec<&'a Overlap> {
+    let is_in_realm = |overlap: &&Overlap| {
+        let stack = overlap
+            .rows()
+            .find_map(|row| snapshot.stacks.get(row.stack));
+        stack.is_some_and(|stack| {
+            let mut realms = stack.realms.iter();
+            selection.includes_realm(None) || realms.any(|it| selection.includes_realm(Some(it)))
+        })
+    };
+    let mut overlaps: Vec<_> = claims.all_overlaps().filter(is_in_realm).collect();
+    overlaps.sort_by_key(|overlap| (overlap.cause, overlap.relation().as_str(), &overlap.others));
+    overlaps
+}
+
+/// The stacks of an overlap, sorted.
+pub(super) fn overlap_stacks(overlap: &Overlap) -> Vec<StackId> {
+    let mut stacks: Vec<_> = overlap.rows().map(|row| row.stack).collect();
+    stacks.sort_unstable();
+    stacks.dedup();
+    stacks
+}
+
+impl<'a> Graph<'a> {
+    /// Joins the cause of each overlap with the other stacks. New lines follow those with duplicates.
+    pub(super) fn add_overlaps(&mut self, overlaps: Vec<&'a Overlap>) {
+        let mut lines: BTreeMap<[usize; 2], Vec<usize>> = BTreeMap::new();
+        for overlap in overlaps {
+            let Some(cause) = self.position(overlap.cause.stack) else {
+                continue;
+            };
+            let stacks = overlap_stacks(overlap).into_iter();
+            let others = stacks.filter_map(|stack| self.position(stack));
+            let others: Vec<_> = others.filter(|other| *other != cause).collect();
+            for &other in &others {
+                let pair = [cause.min(other), cause.max(other)];
+                lines.entry(pair).or_default().push(self.overlaps.len());
+            }
+            self.overlaps
+                .extend((!others.is_empty()).then_some(overlap));
+        }
+        for line in &mut self.duplicate_lines {
+            line.overlaps = lines.remove(&line.stacks).unwrap_or_default();
+        }
+        self.duplicate_lines
+            .extend(lines.into_iter().map(|(stacks, overlaps)| DuplicateLine {
+                stacks,
+                duplicates: Vec::new(),
+                overlaps,
+            }));
+    }
+
+    /// `slot of aws_s3_bucket_policy.logs in live/web`
+    pub(super) fn describe_overlap(&self, index: usize) -> String {
+        let overlap = self.overlaps[index];
+        let (relation, address) = (
+            overlap.relation().as_str(),
+            self.snapshot.address_text(overlap.cause),
+        );
+        let address = address.as_deref().unwrap_or("a resource");
+        format!("{relation} of {address} in {}", overlap.cause.stack)
+    }
+}
+
+impl DuplicateLine {
+    /// `2 duplicates, 1 overlap`
+    pub(super) fn label(&self) -> String {
+        let counts = [
+            (self.duplicates.len(), "duplicate"),
+            (self.overlaps.len(), "overlap"),
+        ];
+        let counts = counts.into_iter().filter(|(count, _)| *count > 0);
+        Vec::from_iter(counts.map(|(count, noun)| count_noun(count, noun))).join(", ")
+    }
+}
+
+pub(super) fn overlap_json(graph: &Graph, overlap: &Overlap) -> Value {
+    let row = |row: RowRef| stack_and_row_json(graph, row);
+    json!({
+        "relation": overlap.relation().as_str(),
+        "harm": overlap.harm,
+        "cause": row(overlap.cause),
+        "others": overlap.others.iter().copied().map(row).collect::<Vec<_>>(),
+    })
+}

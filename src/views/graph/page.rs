@@ -1,0 +1,73 @@
+//! Renders the graph as one HTML page with a drawing, data and a script.
+//!
+//! The page loads nothing: its content security policy only allows its own script and style sheet,
+//! by their hashes. In a webview of VS Code, where the function `acquireVsCodeApi` exists, a click
+//! on a source sends `{type: 'open', path, line, character}` to the extension.
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+
+use crate::views::report::{OutputSyntax, escape_output};
+
+use super::Graph;
+use super::json::graph_json;
+use super::layout::Layout;
+use super::svg::{drawing, summary};
+
+/// The script is in a block, so that its variables are not global.
+const SCRIPT: &str = concat!(
+    "\"use strict\";\n{\n",
+    include_str!("page/stacks.js"),
+    include_str!("page/moving.js"),
+    include_str!("page/panel.js"),
+    include_str!("page/choosing.js"),
+    include_str!("page/finding.js"),
+    include_str!("page/keys.js"),
+    "}\n"
+);
+const STYLE: &str = concat!(
+    include_str!("page/graph.css"),
+    include_str!("page/drawing.css")
+);
+
+/// The default template for links to sources. `{path}` is absolute, `{relative}` is relative to the
+/// workspace root, `{line}` and `{column}` count from 1.
+pub const DEFAULT_LINKS: &str = "file://{path}";
+
+/// Renders the page. `links` is the template for links to sources.
+pub(super) fn render(graph: &Graph, links: &str) -> String {
+    let layout = Layout::new(graph);
+    let needs_root = links.contains("{path}");
+    let root = needs_root.then(|| graph.snapshot.root.to_string_lossy().into_owned());
+    let data = json!({
+        "graph": graph_json(graph),
+        "root": root.unwrap_or_default(),
+        "links": links,
+    });
+    let policy = format!(
+        "default-src 'none'; script-src '{}'; style-src '{}'; base-uri 'none'; form-action 'none'",
+        csp_hash(SCRIPT),
+        csp_hash(STYLE)
+    );
+    format!(
+        include_str!("page/graph.html"),
+        policy = policy,
+        style = STYLE,
+        summary = summary(graph),
+        width = layout.size.x,
+        height = layout.size.y,
+        drawing = drawing(graph, &layout, false),
+        // a name could otherwise close the script element
+        data = escape_output(&data.to_string(), OutputSyntax::Json).replace('<', "\\u003c"),
+        script = SCRIPT,
+    )
+}
+
+/// A hash source of a content security policy:
+/// <https://www.w3.org/TR/CSP3/#grammardef-hash-source>.
+fn csp_hash(text: &str) -> String {
+    let digest = Sha256::digest(text.as_bytes());
+    format!("sha256-{}", BASE64_STANDARD.encode(digest))
+}

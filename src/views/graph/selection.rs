@@ -1,0 +1,135 @@
+//! Selects a part of a workspace's graph.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use globset::GlobMatcher;
+
+use crate::engine::analysis::Snapshot;
+use crate::identity::Realm;
+use crate::inputs::project::StackId;
+use crate::inputs::settings::compile_glob;
+
+/// The default of `depth`.
+pub const DEFAULT_DEPTH: usize = 1;
+
+/// Selects a part of a workspace's graph. The default selects everything.
+#[derive(Clone, Default, Debug)]
+pub struct Selection {
+    /// Globs for the names of stacks. Without any, all stacks are selected.
+    stacks: Vec<GlobMatcher>,
+    /// The longest distance of other stacks from a selected one, in lines.
+    depth: usize,
+    /// Only lines about objects of this realm. An empty text stands for objects without a realm.
+    realm: Option<Box<str>>,
+    /// Whether the direct neighbours in other repositories are selected too.
+    pub(crate) has_neighbours: bool,
+}
+
+/// Why nothing can be selected.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum SelectionError {
+    /// With a message for the user.
+    InvalidGlob(String),
+    /// No stack matches this glob.
+    NoStack(String),
+    /// No object is in this realm, recorded or planned.
+    NoRealm(String),
+}
+
+impl fmt::Display for SelectionError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SelectionError::InvalidGlob(message) => f.write_str(message),
+            SelectionError::NoStack(glob) => write!(f, "no stack is called {glob}"),
+            SelectionError::NoRealm(realm) => write!(f, "nothing is in a realm {realm:?}"),
+        }
+    }
+}
+
+impl Selection {
+    /// Selects stacks by globs, their neighbours up to a distance, and lines by realm.
+    ///
+    /// # Errors
+    /// If a glob is invalid.
+    pub fn new(
+        stacks: &[String],
+        depth: usize,
+        realm: Option<&str>,
+    ) -> Result<Self, SelectionError> {
+        let stacks = stacks.iter().map(|text| compile_glob(text));
+        Ok(Self {
+            stacks: stacks
+                .collect::<Result<_, _>>()
+                .map_err(SelectionError::InvalidGlob)?,
+            depth,
+            realm: realm.map(Into::into),
+            has_neighbours: false,
+        })
+    }
+
+    /// Whether lines about objects of a realm are selected.
+    pub(super) fn includes_realm(&self, realm: Option<&Realm>) -> bool {
+        let selected = self.realm.as_deref();
+        selected.is_none_or(|selected| selected == realm.map_or("", Realm::as_str))
+    }
+
+    /// The selected stacks. `lines` has the stacks that each line connects.
+    pub(super) fn select_stacks(
+        &self,
+        snapshot: &Snapshot,
+        lines: &[Vec<StackId>],
+    ) -> Result<BTreeSet<StackId>, SelectionError> {
+        if let Some(realm) = self.realm.as_deref()
+            && !has_realm(snapshot, realm)
+        {
+            return Err(SelectionError::NoRealm(realm.to_owned()));
+        }
+        if self.stacks.is_empty() {
+            return Ok(match self.realm {
+                Some(_) => lines.iter().flatten().copied().collect(),
+                None => snapshot.stacks.ids().collect(),
+            });
+        }
+        let mut selected = self.matching_stacks(snapshot)?;
+        for _ in 0..self.depth {
+            let touching = lines
+                .iter()
+                .filter(|line| line.iter().any(|it| selected.contains(it)));
+            let extended: BTreeSet<_> = touching
+                .flatten()
+                .copied()
+                .chain(selected.clone())
+                .collect();
+            if extended.len() == selected.len() {
+                break;
+            }
+            selected = extended;
+        }
+        Ok(selected)
+    }
+
+    fn matching_stacks(&self, snapshot: &Snapshot) -> Result<BTreeSet<StackId>, SelectionError> {
+        let mut selected = BTreeSet::new();
+        for glob in &self.stacks {
+            let stacks = snapshot.stacks.ids();
+            let matching = stacks.filter(|stack| glob.is_match(stack.name()));
+            let matching: Vec<_> = matching.collect();
+            if matching.is_empty() {
+                return Err(SelectionError::NoStack(glob.glob().glob().to_owned()));
+            }
+            selected.extend(matching);
+        }
+        Ok(selected)
+    }
+}
+
+/// Whether any object is in a realm, recorded or planned. Always true for an empty text, which
+/// stands for objects without a realm.
+fn has_realm(snapshot: &Snapshot, realm: &str) -> bool {
+    let rows = snapshot.stacks.iter().flat_map(|stack| &stack.rows);
+    let mut identities = rows.flat_map(|row| row.objects().into_iter().flatten());
+    let is_in_realm = |found: &Realm| found.as_str() == realm;
+    realm.is_empty()
+        || identities.any(|dependency| dependency.realm.as_ref().is_some_and(is_in_realm))
+}

@@ -1,0 +1,252 @@
+//! Renders the graph as an SVG picture, or as the drawing in an HTML page.
+//!
+//! Groups have colours as attributes, for programs that do not support CSS variables.
+
+use std::fmt::Write;
+
+use crate::base::text::escape_control_characters;
+use crate::engine::claims::Timing;
+use crate::views::report::{OutputSyntax, count_noun, escape_output};
+
+use super::layout::{BOX_HEIGHT, Layout, Point, Route, split_name};
+use super::{DuplicateLine, Graph, GraphDependency};
+
+const STYLE: &str = concat!(
+    include_str!("page/palette.css"),
+    include_str!("page/drawing.css")
+);
+
+const MARKERS: &str = "\
+<defs>
+<marker id=\"arrow\" viewBox=\"0 0 8 8\" refX=\"7\" refY=\"4\" markerWidth=\"8\" markerHeight=\"8\" \
+markerUnits=\"userSpaceOnUse\" orient=\"auto\"><path d=\"M0 0L8 4L0 8z\" fill=\"#818b98\"/></marker>
+<marker id=\"arrow-cycle\" viewBox=\"0 0 8 8\" refX=\"7\" refY=\"4\" markerWidth=\"10\" \
+markerHeight=\"10\" markerUnits=\"userSpaceOnUse\" orient=\"auto\"><path d=\"M0 0L8 4L0 8z\" \
+fill=\"#c2410c\"/></marker>
+</defs>
+";
+
+/// The width of a letter in a name, and in the directory above it.
+const LETTER_WIDTHS: (f64, f64) = (7.0, 5.9);
+
+pub(super) fn render(graph: &Graph) -> String {
+    let layout = Layout::new(graph);
+    let Point { x, y } = layout.size;
+    format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"drawing\" role=\"img\" \
+         aria-label=\"{}\" viewBox=\"0 0 {x:.0} {y:.0}\" width=\"{x:.0}\" height=\"{y:.0}\">\n\
+         <style>\n{STYLE}</style>\n{}</svg>\n",
+        summary(graph),
+        drawing(graph, &layout, true)
+    )
+}
+
+/// Describes the graph for screen readers.
+pub(super) fn summary(graph: &Graph) -> String {
+    let dependencies = match graph.dependencies.len() {
+        1 => "1 dependency".to_owned(),
+        count => format!("{count} dependencies"),
+    };
+    let stacks = count_noun(graph.stacks.len(), "stack");
+    let with_duplicates = graph
+        .duplicate_lines
+        .iter()
+        .filter(|it| !it.duplicates.is_empty());
+    let pairs = count_noun(with_duplicates.count(), "pair");
+    let mut text = format!("{stacks}, {dependencies}, {pairs} with the same objects");
+    if !graph.overlaps.is_empty() {
+        _ = write!(text, ", {}", count_noun(graph.overlaps.len(), "overlap"));
+    }
+    if !graph.cycles.is_empty() {
+        _ = write!(text, ", {}", count_noun(graph.cycles.len(), "cycle"));
+    }
+    if graph.left_out > 0 {
+        _ = write!(text, "; {} not shown", count_noun(graph.left_out, "stack"));
+    }
+    text
+}
+
+/// The content of the picture. Each element of a stack or line has its index in the graph as
+/// `data-at`. With `has_links`, a stack of another repository is a link.
+pub(super) fn drawing(graph: &Graph, layout: &Layout, has_links: bool) -> String {
+    let mut out = String::from(MARKERS);
+    out.push_str("<g id=\"lines\" fill=\"none\" stroke=\"#818b98\" stroke-width=\"1.4\">\n");
+    for (at, it) in graph.dependencies.iter().enumerate() {
+        draw_dependency(&mut out, graph, at, it, &layout.dependencies[at]);
+    }
+    out.push_str("</g>\n<g id=\"duplicates\" fill=\"none\" stroke=\"#be123c\">\n");
+    for (at, line) in graph.duplicate_lines.iter().enumerate() {
+        draw_duplicate(&mut out, graph, at, line, &layout.lines[at]);
+    }
+    out.push_str("</g>\n");
+    if let Some((Point { x, y }, count)) = layout.unconnected {
+        let (y, stacks) = (y + 12.0, count_noun(count, "stack"));
+        _ = writeln!(
+            out,
+            "<text class=\"title\" x=\"{x:.1}\" y=\"{y:.1}\">{stacks} without a line to another</text>"
+        );
+    }
+    out.push_str("<g id=\"stacks\" fill=\"#f6f8fa\" stroke=\"#8c959f\">\n");
+    for at in 0..graph.stacks.len() {
+        let link = graph.url(at).filter(|_| has_links);
+        out.extend(
+            link.iter()
+                .map(|url| format!("<a href=\"{}\">", escape(url))),
+        );
+        draw_stack(&mut out, graph, at, layout);
+        out.extend(link.map(|_| "</a>\n"));
+    }
+    out.push_str("</g>\n");
+    out
+}
+
+fn draw_dependency(
+    out: &mut String,
+    graph: &Graph,
+    at: usize,
+    dependency: &GraphDependency,
+    route: &Route,
+) {
+    let reads = &dependency.reads;
+    let cycle = dependency.cycle.map_or("", |_| " cycle");
+    let is_recorded = reads.iter().any(|read| read.timing.is_recorded());
+    let planned = if is_recorded { "" } else { " after-apply" };
+    let parts = match reads.iter().filter_map(|read| read.owner.row()).count() {
+        0 => "the state".to_owned(),
+        objects if objects == reads.len() => count_noun(objects, "object"),
+        objects => format!("the state and {}", count_noun(objects, "object")),
+    };
+    let is_declared = reads.iter().any(|read| read.is_declared());
+    let kind = if is_declared { " (declared)" } else { "" };
+    let title = format!(
+        "{} reads {parts} of {}{kind}",
+        graph.name(dependency.reader),
+        graph.name(dependency.owner)
+    );
+    let (path, title) = (path_data(route), escape(&title));
+    _ = writeln!(
+        out,
+        "<path class=\"reads{cycle}{planned}\" data-at=\"{at}\" marker-end=\"url(#arrow)\" \
+         d=\"{path}\"><title>{title}</title></path>"
+    );
+}
+
+fn draw_duplicate(out: &mut String, graph: &Graph, at: usize, line: &DuplicateLine, route: &Route) {
+    let mut groups = line.duplicates.iter().map(|index| graph.duplicates[*index]);
+    let is_ending =
+        line.overlaps.is_empty() && groups.all(|group| group.timing() == Timing::UntilApply);
+    let class = if is_ending {
+        "duplicate until-applied"
+    } else {
+        "duplicate"
+    };
+    let [a, b] = line.stacks.map(|stack| graph.name(stack));
+    let title = escape(&match (line.duplicates.len(), line.overlaps.len()) {
+        (1, 0) => format!("{a} and {b} manage the same object"),
+        (count, 0) => format!("{a} and {b} manage {count} of the same objects"),
+        _ => format!("{a} and {b} have {}", line.label()),
+    });
+    let path = path_data(route);
+    _ = writeln!(
+        out,
+        "<path class=\"{class}\" data-at=\"{at}\" stroke-dasharray=\"6 4\" d=\"{path}\">\
+         <title>{title}</title></path>"
+    );
+}
+
+fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
+    let (stack, name) = (graph.stack(at), graph.name(at));
+    let cycle = graph.stacks[at].cycle.map_or("", |_| " cycle");
+    let kind = match stack {
+        None => " elsewhere",
+        Some(stack) if stack.unreadable.is_empty() => "",
+        Some(_) => " unread",
+    };
+    let (width, Point { x, y }) = (layout.box_width, layout.stacks[at]);
+    _ = write!(
+        out,
+        "<g class=\"stack{cycle}{kind}\" data-at=\"{at}\" transform=\"translate({x:.1} {y:.1})\">\
+         <title>{}</title><rect width=\"{width:.1}\" height=\"{BOX_HEIGHT}\" rx=\"5\"/>",
+        escape(name)
+    );
+    let mut draw_text = |class: &str, y: f64, text: &str, letter_width: f64| {
+        let max_letters = ((width - 12.0) / letter_width) as usize;
+        let (text, middle) = (escape(&truncate_start(text, max_letters)), width / 2.0);
+        _ = write!(
+            out,
+            "<text class=\"{class}\" x=\"{middle:.1}\" y=\"{y}\" text-anchor=\"middle\">{text}</text>"
+        );
+    };
+    // The repository stands above the name of its stack.
+    let parts = name.rsplit_once(" in ").filter(|_| stack.is_none());
+    match parts.map_or_else(|| split_name(name), |(name, repository)| (repository, name)) {
+        ("", name) => draw_text("name", 24.5, name, LETTER_WIDTHS.0),
+        (directory, name) => {
+            draw_text("above", 15.0, directory, LETTER_WIDTHS.1);
+            draw_text("name", 30.0, name, LETTER_WIDTHS.0);
+        }
+    }
+    if graph
+        .duplicate_lines
+        .iter()
+        .any(|line| line.stacks.contains(&at))
+    {
+        _ = write!(
+            out,
+            "<circle cx=\"{width:.1}\" cy=\"0\" r=\"5\" fill=\"#be123c\"/>"
+        );
+    }
+    out.push_str("</g>\n");
+}
+
+/// Removes letters from the start, because the ends of names differ more.
+fn truncate_start(text: &str, max_letters: usize) -> String {
+    let letters = text.chars().count();
+    if letters <= max_letters {
+        return text.to_owned();
+    }
+    let rest = text.chars().skip(letters + 1 - max_letters);
+    format!("…{}", rest.collect::<String>())
+}
+
+/// A line as the data of an SVG path. It leaves and reaches each point horizontally.
+fn path_data(route: &Route) -> String {
+    let mut out = format!("M{:.1} {:.1}", route[0].x, route[0].y);
+    for hop in route.windows(2) {
+        let (from, to) = (hop[0], hop[1]);
+        if from.y == to.y {
+            _ = write!(out, "H{:.1}", to.x);
+            continue;
+        }
+        let (a, b) = if from.x == to.x {
+            // within one column, the line is an arc beside the stacks
+            let width = 24.0 + (to.y - from.y).abs().min(400.0) * 0.12;
+            (from.x + width, to.x + width)
+        } else {
+            let middle = from.x.midpoint(to.x);
+            (middle, middle)
+        };
+        _ = write!(
+            out,
+            "C{a:.1} {:.1} {b:.1} {:.1} {:.1} {:.1}",
+            from.y, to.y, to.x, to.y
+        );
+    }
+    out
+}
+
+/// Escapes text in elements and attributes, and replaces characters that XML does not allow.
+fn escape(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for c in escape_control_characters(text).chars() {
+        match c {
+            '&' => out.push_str("&amp;"),
+            '<' => out.push_str("&lt;"),
+            '>' => out.push_str("&gt;"),
+            '"' => out.push_str("&quot;"),
+            '\u{fffe}' | '\u{ffff}' => out.push(char::REPLACEMENT_CHARACTER),
+            _ => out.push(c),
+        }
+    }
+    escape_output(&out, OutputSyntax::Xml)
+}

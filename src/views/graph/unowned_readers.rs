@@ -1,0 +1,58 @@
+//! The blocks that read a state, but have no line in the graph.
+
+use rayon::prelude::*;
+
+use crate::engine::plan::Stack;
+use crate::inputs::project::{ResourceId, StackId};
+use crate::language::eval::Location;
+use crate::views::report::MissingOwner;
+
+use super::Graph;
+
+/// A block of one stack with an instance that reads no known stack.
+pub(crate) struct UnownedReader {
+    pub(super) stack: StackId,
+    pub(super) location: Location,
+    /// Never empty.
+    pub(super) reasons: Vec<MissingOwner>,
+}
+
+impl Graph<'_> {
+    /// Sorted by stack. This evaluates each block again.
+    pub(crate) fn unowned_readers(&self) -> Vec<UnownedReader> {
+        let stacks = (0..self.stacks.len())
+            .into_par_iter()
+            .filter_map(|at| self.stack(at));
+        let readers = stacks.flat_map_iter(|stack| {
+            let blocks = stack.state_readers().filter_map(|block| {
+                let reasons = MissingOwner::find(self.snapshot, stack, block, None);
+                let is_owned = reasons.is_empty() || self.has_owner_elsewhere(stack, block);
+                (!is_owned).then(|| UnownedReader {
+                    stack: stack.id,
+                    location: stack.resource(block).base().header_location(),
+                    reasons: Vec::from_iter(reasons),
+                })
+            });
+            let units = stack.unit.iter();
+            let declared = units.flat_map(|unit| MissingOwner::find_in_unit(self.snapshot, unit));
+            blocks.chain(declared.map(|(location, reason)| UnownedReader {
+                stack: stack.id,
+                location: location.clone(),
+                reasons: vec![reason],
+            }))
+        });
+        readers.collect()
+    }
+
+    fn has_owner_elsewhere(&self, stack: &Stack, block: ResourceId) -> bool {
+        let mut reads = self
+            .dependencies
+            .iter()
+            .filter(|it| self.is_elsewhere(it.owner))
+            .flat_map(|it| &it.reads);
+        reads.any(|read| {
+            let row = read.reader.row().filter(|row| row.stack == stack.id);
+            row.is_some_and(|row| stack.rows[row.row].resource_id == Some(block))
+        })
+    }
+}

@@ -1,0 +1,101 @@
+//! Completes the comment `gantrycd-ls: allow`, and the codes after it.
+
+use crate::base::text::Span;
+use crate::engine::checks;
+use crate::inputs::config::{ALLOW, ConfigFile};
+
+use super::{Completion, CompletionKind};
+
+pub(super) fn complete(file: &ConfigFile, offset: u32) -> Vec<Completion> {
+    complete_code(file, offset).unwrap_or_else(|| Vec::from_iter(complete_keyword(file, offset)))
+}
+
+/// The codes that the comment does not have yet.
+fn complete_code(file: &ConfigFile, offset: u32) -> Option<Vec<Completion>> {
+    let mut comments = file.allow_comments().iter();
+    let comment = comments
+        .find(|comment| comment.code_list.touches(offset) && offset > comment.keyword.end)?;
+    let codes = comment.codes.iter().copied();
+    let span = codes
+        .clone()
+        .find(|code| code.touches(offset))
+        .unwrap_or(Span::empty_at(offset as usize));
+    let others: Vec<_> = codes
+        .filter(|code| *code != span)
+        .map(|code| file.source().slice(code))
+        .collect();
+    let checks = checks::ALL
+        .iter()
+        .filter(|check| !others.contains(&check.code));
+    Some(
+        checks
+            .map(|check| item(check.code, CompletionKind::Value, check.summary(), span))
+            .collect(),
+    )
+}
+
+/// The keyword, if a comment so far has only its first letters.
+fn complete_keyword(file: &ConfigFile, offset: u32) -> Option<Completion> {
+    let source = file.source();
+    let line = source.slice(source.line_start(offset)..offset);
+    let typed = line.rsplit_once(['#', '/'])?.1.trim_start();
+    if typed.is_empty() || !ALLOW.starts_with(typed) {
+        return None;
+    }
+    let mut comments = file.syntax()?.comments().into_iter();
+    let comment = comments.find(|comment| comment.span.touches(offset))?;
+    let span = Span::new(offset as usize - typed.len(), offset as usize);
+    let documentation =
+        "Hides the findings with the given codes on this line, or in the block below.";
+    let rest = source.slice(offset..comment.span.end);
+    rest.trim()
+        .is_empty()
+        .then(|| item(ALLOW, CompletionKind::Comment, documentation, span))
+}
+
+fn item(text: &str, kind: CompletionKind, documentation: &str, span: Span) -> Completion {
+    Completion {
+        name: text.to_owned(),
+        kind,
+        detail: None,
+        documentation: documentation.to_owned(),
+        span,
+        new_text: text.to_owned(),
+        snippet: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::Fixture;
+
+    /// The line after each completion.
+    fn completed(line: &str) -> Vec<String> {
+        let fixture = Fixture::new(&format!("#- main.tf\n{line}\nlocals {{}}\n"));
+        let (path, offset) = fixture.cursor();
+        let items = crate::views::ide::completion(&fixture.snapshot(), &path, offset).into_iter();
+        items
+            .map(|item| {
+                let mut line = line.replace("$0", "");
+                line.replace_range(item.span.range(), &item.new_text);
+                line
+            })
+            .collect()
+    }
+
+    #[test]
+    fn the_keyword_is_completed_only_at_the_start_of_a_comment() {
+        assert_eq!(completed("# gan$0"), ["# gantrycd-ls: allow"]);
+        for line in ["# $0", "# see gan$0", "locals { a = \"# gan$0\" }"] {
+            assert!(completed(line).is_empty(), "{line}");
+        }
+    }
+
+    #[test]
+    fn new_codes_are_completed_before_the_reason() {
+        let lines = completed("# gantrycd-ls: allow syntax, ba$0r -- why");
+        assert!(lines.contains(&"# gantrycd-ls: allow syntax, bare-null -- why".to_owned()));
+        assert_eq!(lines.len() + 1, completed("# gantrycd-ls: allow $0").len());
+        assert!(completed("# gantrycd-ls: allow syntax -- $0").is_empty());
+    }
+}

@@ -1,0 +1,33 @@
+//! Treats a heredoc of a `generate` block as the code that it generates.
+
+use crate::base::text::{Source, Span};
+use crate::inputs::config::ConfigFile;
+use crate::language::syntax::{Expression, ExpressionKind};
+
+/// The file with only the text of the heredoc at byte `offset`. All offsets stay valid.
+pub(super) fn isolate_heredoc(file: &ConfigFile, offset: u32) -> Option<ConfigFile> {
+    let body = match file.block_at(offset) {
+        Some(block) => file.parse_body_uncached(block.id),
+        None => file.top_level(),
+    };
+    let mut attributes = body.attributes.iter();
+    let inner = attributes.find_map(|it| find_heredoc(&it.value, offset))?;
+    let text = file.source().text();
+    let [before, after] =
+        [inner.range().start, text.len() - inner.range().end].map(|it| "\n".repeat(it));
+    let isolated = [&before, file.source().slice(inner), &after].concat();
+    Some(ConfigFile::parse(file.path.clone(), Source::new(&isolated)))
+}
+
+fn find_heredoc(expression: &Expression, offset: u32) -> Option<Span> {
+    match &expression.kind {
+        _ if !expression.span.touches(offset) => None,
+        ExpressionKind::Template(template) if template.is_heredoc => {
+            Some(template.inner).filter(|inner| inner.touches(offset))
+        }
+        _ => {
+            let mut children = expression.children().into_iter();
+            children.find_map(|child| find_heredoc(child, offset))
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! Completes the ignore comment where it would opt out a block.
+
+use std::sync::Arc;
+
+use crate::base::text::{Source, Span};
+use crate::engine::analysis::Snapshot;
+use crate::identity::comment::{IGNORE_TRUE, IgnoreDirective};
+use crate::inputs::config::ConfigFile;
+use crate::language::syntax::{CursorContext, WordKind};
+
+use super::{Completion, CompletionKind};
+
+/// The comment at byte `offset` of a configuration file, unless the file is JSON.
+pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<Completion> {
+    let syntax = file.syntax()?;
+    let (span, new_text) = match syntax.cursor_context(offset) {
+        Some(cursor) => (
+            span_on_own_line(file.source(), &cursor, offset)?,
+            format!("# {IGNORE_TRUE}"),
+        ),
+        None => (span_in_comment(file, offset)?, IGNORE_TRUE.to_owned()),
+    };
+    would_opt_out(snapshot, file, span, &new_text).then(|| Completion {
+        name: new_text.clone(),
+        kind: CompletionKind::Comment,
+        detail: Some("gantrycd: opt out".to_owned()),
+        documentation:
+            "gantrycd gives the resources of this block no identity, for duplicates and for \
+                dependencies. This works without tags, too."
+                .to_owned(),
+        span,
+        new_text,
+        snippet: None,
+    })
+}
+
+/// The typed part of the comment, alone on its line, where a block or an argument may start.
+fn span_on_own_line(source: &Source, cursor: &CursorContext, offset: u32) -> Option<Span> {
+    let is_item = cursor.words_before.is_empty() && cursor.open_brackets.len() <= 1;
+    let span = cursor.word.span;
+    let typed = source.slice(Span {
+        end: offset,
+        ..span
+    });
+    let line: Span = (source.line_start(offset)..span.start).into();
+    let text = source.text();
+    let rest = text
+        .get(span.range().end..)?
+        .lines()
+        .next()
+        .unwrap_or_default();
+    let is_alone = source.slice(line).trim().is_empty() && rest.trim().is_empty();
+    (is_item && is_alone && cursor.word.kind == WordKind::Name && IGNORE_TRUE.starts_with(typed))
+        .then_some(span)
+}
+
+/// The typed part inside of a comment, up to the next space.
+fn span_in_comment(file: &ConfigFile, offset: u32) -> Option<Span> {
+    let source = file.source();
+    let comments = file.syntax()?.comments();
+    let spans = comments.iter().map(|it| it.span);
+    let comment = spans.rev().find(|it| it.touches(offset))?;
+    let text = source.slice(comment);
+    let mark = if text.starts_with('#') { 1 } else { 2 };
+    let start = comment.start.max(source.line_start(offset));
+    let mark = if start == comment.start { mark } else { 0 };
+    let start = start + mark;
+    let typed = source.text().get(start as usize..offset as usize)?;
+    let starts = typed.char_indices().map(|(at, _)| at);
+    let is_prefix_start = |at: &usize| {
+        let before = typed[..*at].chars().next_back();
+        before.is_none_or(char::is_whitespace) && IGNORE_TRUE.starts_with(&typed[*at..])
+    };
+    let begin = starts.into_iter().find(is_prefix_start)?;
+    let rest = source.slice(offset..comment.end);
+    let length = rest.find(char::is_whitespace).unwrap_or(rest.len());
+    Some(Span::new(start as usize + begin, offset as usize + length))
+}
+
+/// Whether the comment would opt out a block that gantrycd has identity rules for, and that has no
+/// other ignore comment. The block at the cursor may still lack its closing brace.
+fn would_opt_out(snapshot: &Snapshot, file: &ConfigFile, span: Span, new_text: &str) -> bool {
+    let mut closers = ["", "\n}"].iter();
+    closers.any(|closer| opts_out_block(snapshot, file, (span, new_text, closer)) == Some(true))
+}
+
+fn opts_out_block(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    (span, new_text, closer): (Span, &str, &str),
+) -> Option<bool> {
+    let text = file.source().text();
+    let (before, behind) = (&text[..span.range().start], &text[span.range().end..]);
+    let changed = [before, new_text, closer, behind].concat();
+    let edited_file = Arc::new(ConfigFile::parse(file.path.clone(), Source::new(&changed)));
+    let at = Span::new(span.range().start, span.range().start + new_text.len());
+    let comments = edited_file
+        .comments
+        .iter()
+        .filter(|it| matches!(it.directive, IgnoreDirective::Ignore { ignore: true, .. }));
+    let mut at_cursor = comments.clone().filter(|it| at.contains(it.span));
+    let block = at_cursor.next()?.target_block()?;
+    let mut others = comments.filter(|it| !at.contains(it.span));
+    let is_alone = !others.any(|comment| comment.target_block() == Some(block));
+    Some(is_alone && snapshot.supports_block(&edited_file, &edited_file.find_block(block)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::completions;
+
+    const COMMENT: &str = "# gantrycd:resource-identity: ignore=true";
+
+    fn lines(text: &str) -> Vec<String> {
+        let offered = completions(&format!("#- a/main.tf\n{text}"));
+        offered
+            .into_iter()
+            .map(|(_, line)| line)
+            .filter(|line| !line.contains(crate::inputs::config::ALLOW))
+            .collect()
+    }
+
+    #[test]
+    fn above_a_block_and_directly_in_it() {
+        for text in [
+            "$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+            "g$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+            "locals {}\n\n$0\n# tfsec:ignore:x\ndata \"aws_vpc\" \"v\" {}\n",
+            "resource \"aws_kms_alias\" \"k\" {\n  gan$0\n}\n",
+            "resource \"aws_kms_alias\" \"k\" {\n  name = \"k\"\n  gan$0\n  target = 1\n}\n",
+            "resource \"aws_kms_alias\" \"k\" {\n  name = \"k\"\n  g$0",
+        ] {
+            let lines = lines(text);
+            assert_eq!(lines.len(), 1, "{text}: {lines:?}");
+            assert_eq!(lines[0].trim(), COMMENT, "{text}");
+        }
+    }
+
+    #[test]
+    fn in_a_comment_that_is_being_typed() {
+        let directive = &COMMENT[2..];
+        for length in 1..=directive.len() {
+            let typed = &directive[..length];
+            for (text, line) in [
+                (
+                    format!("# {typed}$0\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
+                    COMMENT.to_owned(),
+                ),
+                (
+                    format!("#{typed}$0\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
+                    format!("#{directive}"),
+                ),
+                (
+                    format!("// é {typed}$0\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
+                    format!("// é {directive}"),
+                ),
+                (
+                    format!("/* {typed}$0 */\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
+                    format!("/* {directive} */"),
+                ),
+                (
+                    format!("resource \"aws_kms_alias\" \"k\" {{ # {typed}$0\n}}\n"),
+                    format!("resource \"aws_kms_alias\" \"k\" {{ {COMMENT}"),
+                ),
+                (
+                    format!("resource \"aws_kms_alias\" \"k\" {{\n  # {typed}$0\n}}\n"),
+                    format!("  {COMMENT}"),
+                ),
+            ] {
+                // `igno` behind a whole key is a near miss until it is written
+                assert_eq!(lines(&text), [line], "{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn no_comment_where_it_has_no_effect() {
+        for text in [
+            "# $0\nresource \"aws_kms_alias\" \"k\" {}\n",
+            "# x$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+            "# ngan$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+            "# gan$0\n\nresource \"aws_kms_alias\" \"k\" {}\n",
+            "# gan$0\nmodule \"m\" {\n  source = \"./m\"\n}\n",
+            "# gan$0\nresource \"oracle_storage_bucket\" \"k\" {}\n",
+            "# gan$0\nlocals {}\n",
+            "locals {\n  gan$0\n}\n",
+            "res$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+            "resource \"aws_kms_alias\" \"k\" {\n  lifecycle {\n    # gan$0\n  }\n}\n",
+            "resource \"aws_kms_alias\" \"k\" {\n  lifecycle {\n    gan$0\n  }\n}\n",
+            "resource \"aws_kms_alias\" \"k\" {\n  name = gan$0\n}\n",
+            "resource \"aws_kms_alias\" \"k\" {\n  name$0\n}\n",
+            "resource \"aws_kms_alias\" \"k\" {\n  name = \"# gan$0\"\n}\n",
+            "resource \"aws_kms_alias\" \"k\" {\n  name = <<E\n# gan$0\nE\n}\n",
+            "# gan$0\n# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"k\" {}\n",
+            "# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"k\" {\n  gan$0\n}\n",
+            "gan$0 = 1\nresource \"aws_kms_alias\" \"k\" {}\n",
+        ] {
+            assert_eq!(lines(text), [""; 0], "{text}");
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Completes the names of another stack's outputs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::once;
+use std::sync::Arc;
+
+use crate::base::text::{Source, Span};
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::find_output_reads_in_block;
+use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock};
+use crate::inputs::project::{StackId, StateAddress};
+use crate::views::report::markdown::prose;
+
+use super::{Completion, CompletionKind};
+
+/// Completion traces a shared module in at most this many module nodes.
+const MAX_MODULE_NODES: usize = 20;
+
+pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
+    let Some(span) = name_at(file.source().text(), offset as usize) else {
+        return Vec::new();
+    };
+    let mut completions = BTreeMap::new();
+    for owner in find_owners(snapshot, file, span).unwrap_or_default() {
+        let owner = &snapshot.stacks[owner];
+        for name in owner.outputs.planned() {
+            let block = owner.module().and_then(|root| root.outputs.get(name));
+            completions.entry(name).or_insert_with(|| Completion {
+                name: name.to_owned(),
+                kind: CompletionKind::Key,
+                detail: Some(format!("output of {}", owner.name)),
+                documentation: block.and_then(description).unwrap_or_default(),
+                span,
+                new_text: name.to_owned(),
+                snippet: None,
+            });
+        }
+    }
+    completions.into_values().collect()
+}
+
+/// The name at an offset, if it follows a dot or a quote. It can be empty.
+fn name_at(text: &str, offset: usize) -> Option<Span> {
+    let (before, after) = text.split_at_checked(offset)?;
+    let before = before.trim_end_matches(is_name_character);
+    let end = text.len() - after.trim_start_matches(is_name_character).len();
+    before
+        .ends_with(['.', '"'])
+        .then(|| Span::new(before.len(), end))
+}
+
+fn is_name_character(character: char) -> bool {
+    character.is_alphanumeric() || matches!(character, '_' | '-')
+}
+
+/// The stacks whose output a name at `span` would read.
+fn find_owners(snapshot: &Snapshot, file: &ConfigFile, span: Span) -> Option<BTreeSet<StackId>> {
+    if snapshot.is_terragrunt_file(&file.path) {
+        return find_dependency_owners(snapshot, file, span);
+    }
+    let nodes = snapshot.nodes_of_file(file).iter();
+    let mut nodes = nodes
+        .filter(|node| !snapshot.stacks[node.stack].remote_states.is_empty())
+        .peekable();
+    nodes.peek()?;
+    let block = repair_block(file, span)?;
+    let owners = nodes
+        .take(MAX_MODULE_NODES)
+        .flat_map(|node| {
+            find_output_reads_in_block(&snapshot.stacks[node.stack], node.node, &block)
+        })
+        .filter(|read| read.location.span.start == span.start)
+        .flat_map(|read| snapshot.claims.states.owners(&read.state));
+    Some(owners.copied().collect())
+}
+
+/// The same for `dependency.NAME.outputs.` in a Terragrunt file.
+fn find_dependency_owners(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    span: Span,
+) -> Option<BTreeSet<StackId>> {
+    let before = file.source().slice(0..span.start);
+    let block = before
+        .strip_suffix(".outputs.")
+        .or(before.strip_suffix(".outputs[\""))?;
+    let (_, name) = block.rsplit_once("dependency.")?;
+    let declared = snapshot
+        .units_reading(&file.path)
+        .flat_map(|(_, unit)| &unit.dependencies);
+    let named = declared.filter(|it| it.name.as_deref() == Some(name));
+    let states = named.map(|it| StateAddress::Unit(it.directory.to_path_buf()));
+    Some(
+        states
+            .flat_map(|it| snapshot.state_owners(&it))
+            .copied()
+            .collect(),
+    )
+}
+
+/// The block with a name at `span`, because a reference without one is a syntax error. If that is not
+/// enough, the block ends after the name, with its open string and brackets closed.
+fn repair_block(file: &ConfigFile, span: Span) -> Option<BlockRef> {
+    let text = file.source().text();
+    let (before, after) = (&text[..span.range().start], &text[span.range().end..]);
+    let context = file
+        .syntax()
+        .and_then(|syntax| syntax.cursor_context(span.start));
+    let brackets = context.iter().flat_map(|context| &context.open_brackets);
+    let closing: String = brackets
+        .rev()
+        .map(|open| match open.bracket {
+            b'(' => ")",
+            b'[' => "]",
+            _ => "\n}",
+        })
+        .collect();
+    let endings = [
+        after,
+        &closing,
+        &format!("\"{closing}"),
+        &format!("}}\"{closing}"),
+    ];
+    let mut blocks = endings.into_iter().filter_map(|ending| {
+        let source = Source::new(&format!("{before}name{ending}"));
+        let repaired = Arc::new(ConfigFile::parse(file.path.clone(), source));
+        Some(BlockRef::new(&repaired, repaired.block_at(span.start)?.id))
+    });
+    let unclosed = blocks.next()?;
+    let valid = once(unclosed.clone()).chain(blocks).find(is_valid);
+    Some(valid.unwrap_or(unclosed))
+}
+
+fn is_valid(block: &BlockRef) -> bool {
+    let mut errors = Vec::new();
+    block.body().collect_errors(&mut errors);
+    errors.is_empty()
+}
+
+fn description(output: &MergedBlock) -> Option<String> {
+    let description = output.attribute("description")?;
+    let lines = description.value.literal()?.0.lines();
+    Some(Vec::from_iter(lines.map(prose)).join("\n"))
+}

@@ -1,0 +1,69 @@
+//! The texts of lenses and hovers for stacks of other repositories.
+
+use std::collections::BTreeSet;
+
+use crate::base::text::capitalize;
+use crate::engine::checks::{format_age, published_age};
+use crate::views::report::markdown::{code, link};
+use crate::views::report::{MAX_NAMES, RelationElsewhere, RowRelation, count_noun};
+
+/// `read by 4 stacks, 3 of them elsewhere`. `related` is not empty and has one relation, which `here`
+/// stacks of the workspace have too.
+pub(super) fn lens_title(related: &[RelationElsewhere], here: usize) -> String {
+    let stacks: BTreeSet<_> = related.iter().map(|it| it.row.stack.state_key).collect();
+    let who = match (here, stacks.len()) {
+        (0, 1) => related[0].row.stack.describe(),
+        (0, count) => format!("{count} stacks elsewhere"),
+        (_, count) => format!(
+            "{}, {count} of them elsewhere",
+            count_noun(here + count, "stack")
+        ),
+    };
+    format!("{} {who}", related[0].relation.phrase())
+}
+
+/// One line of Markdown for each related resource. `None` if there is none.
+pub(super) fn hover_text(
+    related: &[RelationElsewhere],
+    outdated_by: Option<&str>,
+) -> Option<String> {
+    let mut lines = Vec::new();
+    for group in related.chunk_by(|a, b| a.relation == b.relation) {
+        lines.extend(group.iter().take(MAX_NAMES).map(hover_line));
+        let more = group.len().saturating_sub(MAX_NAMES);
+        lines.extend((more > 0).then(|| format!("and {more} more")));
+    }
+    let outdated = outdated_by.filter(|_| !related.is_empty());
+    lines.extend(
+        outdated.map(|age| format!("The index does not answer. Its last answer is {age} old")),
+    );
+    (!lines.is_empty()).then(|| lines.join("  \n"))
+}
+
+fn hover_line(related: &RelationElsewhere) -> String {
+    let (row, phrase) = (&related.row, capitalize(related.relation.phrase()));
+    let stack = if row.stack.is_hidden() {
+        row.stack.describe()
+    } else {
+        code(row.stack.describe())
+    };
+    let target = match (row.position(), row.url()) {
+        (Some(position), Some(url)) => link(&format!("{stack} · {}", code(position)), &url),
+        (Some(position), None) => format!("{stack} · {}", code(position)),
+        (None, _) => stack,
+    };
+    let ask = row
+        .stack
+        .person_to_ask()
+        .map(|it| format!(", ask {}", code(it)));
+    let age = format_age(published_age(row));
+    format!(
+        "{phrase} {target} (published {age} ago{})",
+        ask.unwrap_or_default()
+    )
+}
+
+/// Whether a stack of another repository owns what the block reads.
+pub(super) fn has_owner(related: &[RelationElsewhere]) -> bool {
+    related.iter().any(|it| it.relation == RowRelation::Owner)
+}

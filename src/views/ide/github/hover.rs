@@ -1,0 +1,114 @@
+//! The hover text for a variable, an environment, or a key of the settings file.
+
+use crate::base::text::Encoding;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::format_age;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::github::repository::GithubRepository;
+use crate::inputs::github::workflows::{StackApply, TextPart};
+use crate::views::ide::{Hover, LinkBuilder};
+use crate::views::report::{count_noun, join_names, markdown};
+
+use super::completion::KeyCursor;
+use super::{GithubSymbol, find_mentions, intersect, resolve, symbols_at, uses};
+
+/// Longer values are cut.
+const MAX_CHARACTERS: usize = 200;
+
+pub(in crate::views::ide) fn hover(
+    snapshot: &Snapshot,
+    repository: &GithubRepository,
+    file: &ConfigFile,
+    offset: u32,
+    link: LinkBuilder,
+) -> Option<Hover> {
+    let Some((span, symbols)) = symbols_at(repository, &file.path, offset) else {
+        return describe_key(file, offset);
+    };
+    let mut paragraphs: Vec<_> = symbols.iter().map(|it| describe(repository, it)).collect();
+    let workflows = find_mentions(uses(repository), &symbols)
+        .into_iter()
+        .map(|target| {
+            let location = &target.location;
+            let source = repository.workflows[&location.path].file.source();
+            let line = source.position(location.span.start, Encoding::Utf8).line + 1;
+            let name = location.path.file_name().unwrap_or_default().display();
+            markdown::link(&markdown::prose(&format!("{name}:{line}")), &link(location))
+        });
+    if workflows.len() > 0 {
+        paragraphs.push(format!("Workflows: {}", join_names(workflows, ", ")));
+    }
+    let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
+        let mut steps = repository
+            .applies
+            .get(&*stack.directory)
+            .into_iter()
+            .flatten();
+        steps.any(|(_, step)| {
+            step.applies_to(&stack.as_applied()) == Some(true)
+                && intersect(&step_symbols(repository, step), &symbols)
+        })
+    });
+    let stacks: Vec<_> = stacks.map(|stack| code(&stack.name)).collect();
+    if !stacks.is_empty() {
+        paragraphs.push(format!("Stacks: {}", join_names(stacks.into_iter(), ", ")));
+    }
+    let markdown = paragraphs.join("\n\n");
+    Some(Hover { markdown, span })
+}
+
+fn describe_key(file: &ConfigFile, offset: u32) -> Option<Hover> {
+    let cursor = KeyCursor::find(file, offset).filter(|cursor| !cursor.path.is_value)?;
+    let (_, keys) = cursor.find_in_table(file)?;
+    let span = cursor.word.span;
+    let markdown = keys.find(file.source().slice(span))?.about.to_owned();
+    Some(Hover { markdown, span })
+}
+
+/// The name of a setting, its declared value, and its value on GitHub.
+fn describe(
+    repository: &GithubRepository,
+    GithubSymbol { scope, variable }: &GithubSymbol,
+) -> String {
+    let mut lines = vec![match (variable.map(code), scope.environment().map(code)) {
+        (Some(name), Some(environment)) => format!("Variable {name} of environment {environment}"),
+        (Some(name), None) => format!("Variable {name} of the repository"),
+        (None, environment) => format!("Environment {}", environment.unwrap_or_default()),
+    }];
+    let declared = variable.and_then(|name| repository.find_variable(scope, name));
+    lines.extend(declared.map(|declared| format!("Declared: {}", code(&declared.value))));
+    lines.push(match repository.cached(scope) {
+        Some(cached) => {
+            let value = match variable {
+                Some(name) => cached.value(name).map_or("not set".to_owned(), code),
+                None => count_noun(cached.names().count(), "variable"),
+            };
+            let age = format_age(cached.read_at().elapsed().unwrap_or_default());
+            format!("On GitHub: {value}, read {age} ago")
+        }
+        None => "On GitHub: unknown. `gantrycd-ls github export` reads it.".to_owned(),
+    });
+    lines.join("  \n")
+}
+
+/// The environment of a step, and the variables that it passes to its stack.
+fn step_symbols<'a>(repository: &GithubRepository, step: &'a StackApply) -> Vec<GithubSymbol<'a>> {
+    let parts = step.inputs.values().flat_map(|input| &input.text.parts);
+    let variables = parts.flat_map(|part| match part {
+        TextPart::Variable(name) => resolve(repository, &name.text, [&step.environment]),
+        TextPart::Literal(_) | TextPart::Unknown => Vec::new(),
+    });
+    let environment = step.environment.scope().map(|scope| GithubSymbol {
+        scope,
+        variable: None,
+    });
+    variables.chain(environment).collect()
+}
+
+/// The start of a text as inline code.
+fn code(text: &str) -> String {
+    match text.char_indices().nth(MAX_CHARACTERS) {
+        Some((end, _)) => markdown::code(format!("{}…", &text[..end])),
+        None => markdown::code(text),
+    }
+}

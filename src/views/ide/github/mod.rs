@@ -1,0 +1,195 @@
+//! Hover, navigation and completion in the GitHub settings file and in workflows.
+
+mod completion;
+mod hover;
+#[cfg(test)]
+mod tests;
+
+use std::path::Path;
+
+use crate::base::text::Span;
+use crate::inputs::github::repository::GithubRepository;
+use crate::inputs::github::scope::SettingScope;
+use crate::inputs::github::workflows::JobEnvironment;
+use crate::language::eval::Location;
+
+use super::{Definition, NavigationTarget};
+
+pub(super) use completion::complete;
+pub(super) use hover::hover;
+
+/// An environment, or a variable in one scope.
+#[derive(Clone)]
+struct GithubSymbol<'a> {
+    scope: SettingScope,
+    /// `None` for the environment itself.
+    variable: Option<&'a str>,
+}
+
+/// A text that names settings. In a job with a matrix, it can name several.
+struct Mention<'a> {
+    location: Location,
+    symbols: Vec<GithubSymbol<'a>>,
+}
+
+impl GithubSymbol<'_> {
+    fn is_same(&self, other: &Self) -> bool {
+        let [own_name, other_name] =
+            [self, other].map(|symbol| symbol.variable.unwrap_or_default());
+        own_name.eq_ignore_ascii_case(other_name) && self.scope.is_same(&other.scope)
+    }
+}
+
+/// The names in the settings file.
+fn declarations(repository: &GithubRepository) -> impl Iterator<Item = Mention<'_>> {
+    let mention = |location, scope, variable| Mention {
+        location,
+        symbols: vec![GithubSymbol { scope, variable }],
+    };
+    let environments = repository.environments().map(move |(name, location)| {
+        mention(location, SettingScope::Environment(name.to_owned()), None)
+    });
+    environments.chain(repository.variables.iter().map(move |variable| {
+        mention(
+            variable.name_location.clone(),
+            variable.scope.clone(),
+            Some(&*variable.name),
+        )
+    }))
+}
+
+/// The names in all workflows.
+fn uses(repository: &GithubRepository) -> Vec<Mention<'_>> {
+    let mut mentions = Vec::new();
+    for (path, workflow) in &repository.workflows {
+        let mut add = |span, symbols| {
+            mentions.push(Mention {
+                location: Location::new(path, span),
+                symbols,
+            })
+        };
+        for job in &workflow.jobs {
+            for name in &job.variables {
+                add(
+                    name.span,
+                    resolve(repository, &name.text, &job.environments),
+                );
+            }
+            if let Some(span) = job.environment_span {
+                let scopes = job.environments.iter().filter_map(JobEnvironment::scope);
+                add(
+                    span,
+                    scopes
+                        .map(|scope| GithubSymbol {
+                            scope,
+                            variable: None,
+                        })
+                        .collect(),
+                );
+            }
+        }
+    }
+    mentions
+}
+
+/// The variables that `vars.NAME` may read in jobs with these environments.
+fn resolve<'a, 'e>(
+    repository: &GithubRepository,
+    name: &'a str,
+    environments: impl IntoIterator<Item = &'e JobEnvironment>,
+) -> Vec<GithubSymbol<'a>> {
+    let has_name = |scope: &SettingScope| {
+        repository.find_variable(scope, name).is_some()
+            || repository
+                .cached(scope)
+                .is_some_and(|cached| cached.value(name).is_some())
+    };
+    let mut scopes = Vec::new();
+    for environment in environments {
+        if *environment == JobEnvironment::Unknown {
+            scopes.extend(repository.variables_named(name).map(|it| it.scope.clone()));
+        }
+        let mut visible = environment
+            .scope()
+            .into_iter()
+            .chain([SettingScope::Repository]);
+        scopes.extend(visible.find(has_name));
+    }
+    scopes.sort_by_cached_key(SettingScope::key);
+    scopes.dedup_by(|a, b| a.is_same(b));
+    let variable = Some(name);
+    scopes
+        .into_iter()
+        .map(|scope| GithubSymbol { scope, variable })
+        .collect()
+}
+
+/// The name at a cursor, and its settings. The value of a variable counts as its name.
+fn symbols_at<'a>(
+    repository: &'a GithubRepository,
+    path: &Path,
+    offset: u32,
+) -> Option<(Span, Vec<GithubSymbol<'a>>)> {
+    let is_at_cursor =
+        |location: &Location| location.span.touches(offset) && *location.path == *path;
+    if let Some(declared) = repository
+        .variables
+        .iter()
+        .find(|it| is_at_cursor(&it.value_location))
+    {
+        let (scope, variable) = (declared.scope.clone(), Some(&*declared.name));
+        return Some((
+            declared.value_location.span,
+            vec![GithubSymbol { scope, variable }],
+        ));
+    }
+    let mut mentions = declarations(repository).chain(uses(repository));
+    let mention = mentions.find(|mention| is_at_cursor(&mention.location))?;
+    (!mention.symbols.is_empty()).then_some((mention.location.span, mention.symbols))
+}
+
+/// The mentions of any of the symbols, sorted.
+fn find_mentions<'a>(
+    mentions: impl IntoIterator<Item = Mention<'a>>,
+    symbols: &[GithubSymbol],
+) -> Vec<NavigationTarget> {
+    let matching = mentions
+        .into_iter()
+        .filter(|mention| intersect(&mention.symbols, symbols));
+    let targets = matching.map(|Mention { location, .. }| NavigationTarget {
+        block_span: location.span,
+        location,
+    });
+    let mut targets: Vec<_> = targets.collect();
+    targets.sort();
+    targets.dedup();
+    targets
+}
+
+fn intersect(a: &[GithubSymbol], b: &[GithubSymbol]) -> bool {
+    a.iter()
+        .any(|symbol| b.iter().any(|other| other.is_same(symbol)))
+}
+
+pub(super) fn definition(
+    repository: &GithubRepository,
+    path: &Path,
+    offset: u32,
+) -> Option<Definition> {
+    let (span, symbols) = symbols_at(repository, path, offset)?;
+    let targets = find_mentions(declarations(repository), &symbols);
+    (!targets.is_empty()).then_some(Definition { span, targets })
+}
+
+pub(super) fn references(
+    repository: &GithubRepository,
+    path: &Path,
+    offset: u32,
+    with_declarations: bool,
+) -> Vec<NavigationTarget> {
+    let Some((_, symbols)) = symbols_at(repository, path, offset) else {
+        return Vec::new();
+    };
+    let declarations = declarations(repository).filter(|_| with_declarations);
+    find_mentions(declarations.chain(uses(repository)), &symbols)
+}

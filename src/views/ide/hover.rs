@@ -1,0 +1,610 @@
+//! The hover text for a resource, a provider block, a gantrycd tag or an ignore comment.
+
+mod rows;
+mod state_reader;
+mod units;
+mod untaggable;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::text::{Span, capitalize};
+use crate::engine::analysis::{ModuleNodeRef, Snapshot};
+use crate::engine::claims::{RowOrStack, RowRef};
+use crate::engine::plan::{OutputSource, ProviderConfig, Tag};
+use crate::identity::comment::IgnoreDirective;
+use crate::identity::{DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
+use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::inputs::project::StackId;
+use crate::inputs::settings::{Settings, StateSettings};
+use crate::language::eval::Location;
+use crate::language::syntax::BlockId;
+use crate::views::report::markdown::{self, code, prose};
+use crate::views::report::{block_relations_elsewhere, count_noun, join_names};
+
+use super::{elsewhere, settings};
+
+/// A hover text.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Hover {
+    /// Markdown.
+    pub markdown: String,
+    /// The text that it explains, in bytes of the file.
+    pub span: Span,
+}
+
+/// Makes the URI that opens a location in the editor.
+pub type LinkBuilder<'a> = &'a dyn Fn(&Location) -> String;
+
+/// The hover at byte `offset` of a file. `editor` are the settings of the editor.
+pub fn hover(
+    snapshot: &Snapshot,
+    editor: &Settings,
+    path: &Path,
+    offset: u32,
+    link: LinkBuilder,
+) -> Option<Hover> {
+    let mut hover = find_hover(snapshot, editor, snapshot.used_path(path), offset, link)?;
+    if let Some(generator) = snapshot.generator(path) {
+        hover.markdown += &format!("\n\n{}.", capitalize(&generator.describe()));
+    }
+    Some(hover)
+}
+
+fn find_hover(
+    snapshot: &Snapshot,
+    editor: &Settings,
+    path: &Path,
+    offset: u32,
+    link: LinkBuilder,
+) -> Option<Hover> {
+    let file = snapshot.file(path)?;
+    if let Some(repository) = snapshot.github().of_file(path)
+        && let Some(hover) = super::github::hover(snapshot, repository, file, offset, link)
+    {
+        return Some(hover);
+    }
+    let printer = HoverPrinter {
+        snapshot,
+        link,
+        states: Settings::merged(snapshot, editor).states,
+    };
+    if let Some(comment) = file.comments.iter().find(|it| it.span.touches(offset)) {
+        let markdown = match &comment.directive {
+            IgnoreDirective::NearMiss { error, .. } => {
+                prose(&format!("This comment has no effect: {error}."))
+            }
+            IgnoreDirective::Ignore { ignore, .. } => {
+                printer.ignore_comment(file, *ignore, comment.target_block())
+            }
+        };
+        let span = comment.span;
+        return Some(Hover { markdown, span });
+    }
+    if snapshot
+        .workspace_file()
+        .is_some_and(|file| *file.path == *path)
+        && let Some(hover) = settings::hover(snapshot, editor, file, offset, link)
+    {
+        return Some(hover);
+    }
+    let is_terragrunt_file = snapshot.is_terragrunt_file(path);
+    if is_terragrunt_file && let Some(hover) = printer.units(file, offset) {
+        return Some(hover);
+    }
+    // compares the span first: it differs more often than the path
+    let touches = |location: &Location| location.span.touches(offset) && *location.path == *path;
+    let is_at_cursor = |location: &Location| {
+        touches(location)
+            || is_terragrunt_file && touches(&snapshot.written_location(location.clone()))
+    };
+    let stacks: Vec<_> = snapshot.stacks_affected_by(path).into_iter().collect();
+    if let Some(hover) = untaggable::hover(snapshot, &stacks, &is_at_cursor) {
+        return Some(hover);
+    }
+    let tag = tag_locations(snapshot, &stacks)
+        .find(|it| is_at_cursor(it))
+        .map(|it| snapshot.written_location(it.clone()).span);
+    let block = file.block_at(offset);
+    if let Some(block) = block.as_ref().filter(|block| block.resource().is_some()) {
+        let header = Some(block.header).filter(|it| it.touches(offset));
+        let span = header.or(tag)?;
+        let here = printer.resource(file, block).into_iter();
+        let paragraphs: Vec<_> = here.chain(printer.elsewhere(file, block)).collect();
+        let markdown = (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))?;
+        return Some(Hover { markdown, span });
+    }
+    if let Some(block) = block.as_ref().filter(|block| block.header.touches(offset))
+        && let Some(markdown) = printer.elsewhere(file, block)
+    {
+        let span = block.header;
+        return Some(Hover { markdown, span });
+    }
+    let is_at_cursor_block = |provider: &&ProviderConfig| {
+        let id = provider.block.block().id;
+        provider.block.file.path == file.path
+            && block.as_ref().is_some_and(|candidate| candidate.id == id)
+    };
+    let mut providers = stacks
+        .iter()
+        .flat_map(|index| &snapshot.stacks[*index].provider_configs);
+    if let Some(provider) = providers.find(is_at_cursor_block) {
+        let base = provider.block.block();
+        let body = provider.block.body();
+        let name = provider.scheme.defaults_name();
+        let arguments = body
+            .attributes
+            .iter()
+            .filter(|argument| *argument.name.text == *name);
+        let defaults = body
+            .blocks(name)
+            .map(|it| it.header)
+            .chain(arguments.map(|it| it.name.span));
+        let mut spans = [base.header].into_iter().chain(defaults).chain(tag);
+        let span = spans.find(|it| it.touches(offset))?;
+        if !snapshot.supports(provider.source.as_deref()) {
+            return None;
+        }
+        let markdown = printer.provider(provider, snapshot.nodes_of_file(file));
+        return Some(Hover { markdown, span });
+    }
+    let span = tag?;
+    let markdown = printer.shared_tag(&stacks, &is_at_cursor)?;
+    Some(Hover { markdown, span })
+}
+
+/// The keys and values of the gantrycd tags of some stacks.
+fn tag_locations<'a>(
+    snapshot: &'a Snapshot,
+    stacks: &[StackId],
+) -> impl Iterator<Item = &'a Location> {
+    let sections = stacks.iter().flat_map(|index| {
+        let stack = &snapshot.stacks[*index];
+        let resources = stack
+            .resource_configs
+            .iter()
+            .flat_map(|resource| [&resource.own_tags, &resource.provider.default_tags]);
+        resources.chain(stack.provider_configs.iter().map(|it| &it.default_tags))
+    });
+    sections
+        .flat_map(|section| [&section.identity, &section.realm])
+        .flat_map(|tag| tag.key.as_ref().into_iter().chain(tag.location()))
+}
+
+struct HoverPrinter<'a> {
+    snapshot: &'a Snapshot,
+    link: LinkBuilder<'a>,
+    states: StateSettings,
+}
+
+impl HoverPrinter<'_> {
+    fn ignore_comment(&self, file: &ConfigFile, ignore: bool, block: Option<BlockId>) -> String {
+        let block = block.and_then(|it| file.find_block(it));
+        let resource = block.and_then(|block| Some((block.resource()?, block)));
+        let Some(((_, resource_type, name), block)) = resource else {
+            return "This comment has no effect here: no resource follows.".to_owned();
+        };
+        if !ignore {
+            return "`ignore=false` has no effect.".to_owned();
+        }
+        let rows = self.snapshot.rows_of(file, block.id).len();
+        let instances = match rows {
+            0 => "No cached state has an instance of it.".to_owned(),
+            n => format!(
+                "It covers {} in the cached states.",
+                count_noun(n, "instance")
+            ),
+        };
+        format!(
+            "gantrycd gives {} no identity, for duplicates and for dependencies. {instances}",
+            code(format!("{resource_type}.{name}"))
+        )
+    }
+
+    /// The stacks of other repositories that are related to a block.
+    fn elsewhere(&self, file: &ConfigFile, block: &BlockHeader) -> Option<String> {
+        let related = block_relations_elsewhere(self.snapshot, file, block);
+        elsewhere::hover_text(&related, self.snapshot.index_outdated_by())
+    }
+
+    fn resource(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
+        let rows = self.snapshot.rows_of(file, block.id);
+        if block.label().and_then(OutputSource::from_type).is_some() {
+            return self.state_reader(file, block, &rows);
+        }
+        match &rows[..] {
+            [] => self.resource_without_row(file, block),
+            [row] => Some(self.row(*row)),
+            rows => Some(self.table(rows)),
+        }
+    }
+
+    /// A block without a row. `None` if gantrycd has no rules for its provider.
+    fn resource_without_row(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
+        let at = self.snapshot.nodes_of_file(file).first()?;
+        if !self.snapshot.supports_block(file, block) {
+            return None;
+        }
+        if block.is_opted_out {
+            return Some(format!("No identity: {}.", NoIdentity::OptedOutByComment));
+        }
+        let stack = &self.snapshot.stacks[at.stack];
+        let name = code(&stack.name);
+        Some(if stack.state.is_some() {
+            format!("No identity yet: the cached state of stack {name} does not have it.")
+        } else {
+            format!("No identity yet: stack {name} has no cached state.")
+        })
+    }
+
+    fn row_links(&self, rows: &[RowRef]) -> String {
+        join_names(rows.iter().map(|it| self.row_link(*it)), ", ")
+    }
+
+    fn row_link(&self, row: RowRef) -> String {
+        let stack = code(&self.snapshot.stack(row).name);
+        let name = format!("{} of {stack}", code(self.snapshot.address(row)));
+        match self.snapshot.location(row) {
+            Some(location) => self.markdown_link(&name, &location),
+            None => name,
+        }
+    }
+
+    fn stack_link(&self, owner: RowOrStack) -> String {
+        let name = code(owner.stack.name());
+        match self.snapshot.target_location(owner) {
+            Some(location) => self.markdown_link(&name, &location),
+            None => name,
+        }
+    }
+
+    fn markdown_link(&self, text: &str, location: &Location) -> String {
+        let location = self.snapshot.written_location(location.clone());
+        markdown::link(text, &(self.link)(&location))
+    }
+
+    /// A gantrycd tag outside of resource and provider blocks, for example in `locals`.
+    fn shared_tag(
+        &self,
+        stacks: &[StackId],
+        is_at_cursor: &dyn Fn(&Location) -> bool,
+    ) -> Option<String> {
+        let is_tag_at_cursor = |tag: &Tag| {
+            tag.key.as_ref().is_some_and(is_at_cursor) || tag.location().is_some_and(is_at_cursor)
+        };
+        let mut lines: Vec<String> = Vec::new();
+        let mut affected = BTreeSet::new();
+        for stack in stacks {
+            for config in &self.snapshot.stacks[*stack].resource_configs {
+                for section in [&config.own_tags, &config.provider.default_tags] {
+                    let realm = Some(&section.realm).filter(|it| is_tag_at_cursor(it));
+                    let identity = Some(&section.identity).filter(|it| is_tag_at_cursor(it));
+                    if realm.is_none() && identity.is_none() {
+                        continue;
+                    }
+                    affected.insert((stack, config.resource_id, config.row));
+                    let new =
+                        describe_tags(config.scheme, identity, realm, "the resources that use it");
+                    lines.extend(new);
+                }
+            }
+        }
+        lines.sort_unstable();
+        lines.dedup();
+        lines.push(format!(
+            "Used by {}",
+            count_noun(affected.len(), "resource")
+        ));
+        (!affected.is_empty()).then(|| lines.join("  \n"))
+    }
+
+    fn provider(&self, provider: &ProviderConfig, nodes: &[ModuleNodeRef]) -> String {
+        let tags = &provider.default_tags;
+        let scheme = provider.scheme;
+        let subject = format!("every resource of this provider that has {}s", scheme.noun);
+        let mut lines = describe_tags(scheme, Some(&tags.identity), Some(&tags.realm), &subject);
+        if tags.realm.unknown_references().is_some() {
+            lines.push(format!(
+                "The value of its {} is unknown",
+                scheme.defaults_name()
+            ));
+        } else if scheme.defaults == DefaultTagsSyntax::None {
+            lines.push(format!(
+                "Has no default {}s: each resource declares its own realm",
+                scheme.noun
+            ));
+        } else if lines.is_empty() {
+            lines.push("Declares no realm".to_owned());
+        }
+        let mut stacks: Vec<_> = nodes.iter().map(|it| it.stack).collect();
+        stacks.dedup();
+        if !stacks.is_empty() {
+            let names = stacks.iter().map(|stack| code(stack.name()));
+            lines.push(format!("Part of {}", join_names(names, ", ")));
+        }
+        lines.join("  \n")
+    }
+}
+
+/// The effect of an identity tag and a realm tag on `subject`.
+fn describe_tags(
+    scheme: &'static TagScheme,
+    identity: Option<&Tag>,
+    realm: Option<&Tag>,
+    subject: &str,
+) -> Vec<String> {
+    let mut lines = Vec::new();
+    match identity.and_then(Tag::text) {
+        Some(value) if opts_out(value) => lines.push(format!("Opts out {subject}")),
+        Some(value) if subject.starts_with("every") => lines.push(format!(
+            "The id {} is not allowed here: {}",
+            code(value),
+            NoIdentity::IdentityInDefaultTags(scheme)
+        )),
+        Some(value) => lines.push(format!("Id {}", code(value))),
+        None => {}
+    }
+    if let Some(value) = realm.and_then(Tag::text) {
+        lines.push(match scheme.parse_realm(value) {
+            Ok(_) => format!("Realm {} of {subject}", code(value)),
+            Err(reason) => format!(
+                "The realm {} is malformed: {}",
+                code(value),
+                prose(&reason.to_string())
+            ),
+        });
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::hover;
+
+    const STATES: &str = r#"
+#- account/terraform.tfstate
+aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 all-realm=live
+aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
+aws_s3_bucket.b["y"] arn=arn:aws:s3:::y
+aws_kms_alias.k arn=arn:aws:kms:eu-west-1:111122223333:alias/k untaggable
+#- account/main.tf
+provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity-realm" = "live" }
+  }
+}
+resource "aws_acm_certificate" "c" {}
+resource "aws_s3_bucket" "b" {
+  for_each = toset(["x", "y"])
+}
+resource "aws_kms_alias" "k" {}
+#- web/terraform.tfstate
+data.aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 realm=live
+data.aws_iam_role.nobodys arn=arn:aws:iam::111122223333:role/r
+aws_s3_bucket.b arn=arn:aws:s3:::x
+aws_iam_policy.p arn=arn:aws:iam::aws:policy/ReadOnlyAccess
+#- web/main.tf
+data "aws_acm_certificate" "c" {}
+data "aws_iam_role" "nobodys" {}
+resource "aws_s3_bucket" "b" {
+  tags = { "gantrycd:resource-identity-realm" = null }
+}
+resource "aws_iam_policy" "p" {}
+# gantrycd:resource-identity: ignore=true
+resource "aws_sqs_queue" "new" {}
+resource "aws_sqs_queue" "newer" {}
+resource "oracle_storage_bucket" "g" {}
+locals {}
+"#;
+
+    /// The hover at the first occurrence of `at`.
+    fn hover_at(at: &str) -> String {
+        let text = STATES.replacen(at, &format!("$0{at}"), 1);
+        assert_ne!(text, STATES, "{at} is not there");
+        hover(&text).unwrap_or_default()
+    }
+
+    #[test]
+    fn what_a_resource_is_and_who_reads_it() {
+        assert_eq!(
+            hover_at("resource \"aws_acm"),
+            "Identity `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
+             discovered from its `arn`, realm `live` from [default_tags](account/main.tf:3)  \n\
+             Read by [`data.aws_acm_certificate.c` of `web`](web/main.tf:1)  \n\
+             Recorded in the state of stack `account`, serial 1"
+        );
+    }
+
+    #[test]
+    fn why_a_realm_does_not_reach_it() {
+        assert_eq!(
+            hover_at("resource \"aws_kms_alias"),
+            "Identity `arn:aws:kms:eu-west-1:111122223333:alias/k`  \n\
+             discovered from its `arn`, no realm  \n\
+             The [realm live of default_tags](account/main.tf:3) does not reach it: \
+             `aws_kms_alias` takes no tags (as aws_kms_alias.k in this stack's state shows)  \n\
+             Recorded in the state of stack `account`, serial 1"
+        );
+    }
+
+    #[test]
+    fn who_owns_what_a_data_source_reads() {
+        assert_eq!(
+            hover_at("data \"aws_acm"),
+            "Reads `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
+             discovered from its `arn`, realm `live` from its own tags  \n\
+             Owned by [`aws_acm_certificate.c` of `account`](account/main.tf:6)  \n\
+             Recorded in the state of stack `web`, serial 1"
+        );
+        assert!(hover_at("data \"aws_iam_role").contains("No stack of this workspace owns it"));
+    }
+
+    #[test]
+    fn a_table_for_many_instances() {
+        assert_eq!(
+            hover_at("resource \"aws_s3_bucket\" \"b\" {\n  for_each"),
+            "| stack | address | identity | after the next apply |\n|---|---|---|---|\n\
+             | `account` | `aws_s3_bucket.b[\"x\"]` | `arn:aws:s3:::x` | `arn:aws:s3:::x` in realm `live` |\n\
+             | `account` | `aws_s3_bucket.b[\"y\"]` | `arn:aws:s3:::y` | `arn:aws:s3:::y` in realm `live` |\n\n\
+             `aws_s3_bucket.b[\"x\"]`: Until the next apply: also claimed by [`aws_s3_bucket.b` of \
+             `web`](web/main.tf:3)  "
+        );
+    }
+
+    #[test]
+    fn the_reason_for_no_identity() {
+        let published = hover_at("resource \"aws_iam_policy");
+        assert!(
+            published.starts_with("No identity: the arn "),
+            "{published}"
+        );
+        assert!(published.ends_with("  \nRecorded in the state of stack `web`, serial 1"));
+        assert_eq!(
+            hover_at("resource \"aws_sqs_queue\" \"new\""),
+            "No identity: an ignore comment opts this resource out."
+        );
+        assert_eq!(
+            hover_at("resource \"aws_sqs_queue\" \"newer\""),
+            "No identity yet: the cached state of stack `web` does not have it."
+        );
+    }
+
+    #[test]
+    fn tags_comments_and_providers() {
+        assert!(
+            hover_at("\"gantrycd:resource-identity-realm\" = null")
+                .starts_with("Identity `arn:aws:s3:::x`")
+        );
+        assert_eq!(
+            hover_at("gantrycd:resource-identity: ignore=true"),
+            "gantrycd gives `aws_sqs_queue.new` no identity, for duplicates and for dependencies. \
+             No cached state has an instance of it."
+        );
+        let realm = "Realm `live` of every resource of this provider that has tags  \n\
+                     Part of `account`";
+        assert_eq!(hover_at("provider \"aws\""), realm);
+        assert_eq!(hover_at("default_tags {"), realm);
+        assert_eq!(hover_at("live\" }\n  }"), realm);
+    }
+
+    #[test]
+    fn no_hover_without_an_identity_rule() {
+        assert_eq!(hover_at("resource \"oracle"), "");
+        assert_eq!(hover_at("locals {}"), "");
+        assert_eq!(hover_at("for_each"), "");
+    }
+
+    /// The hover in a workspace where `net` owns a load balancer and `web` may read it. `owner` can
+    /// give it a realm. An empty text leaves out its file.
+    fn hover_of_reader(owner: &str, [net, web, row]: [&str; 3]) -> String {
+        let arn = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
+        let file = |name: &str, text: &str| match text {
+            "" => String::new(),
+            text => format!("#- {name}\n{text}\n"),
+        };
+        let rows = format!("aws_lb.web arn=LB {owner}\naws_lb.other arn=LB-other");
+        let files = [
+            file("net/main.tf", net),
+            file("net/terraform.tfstate", &rows),
+            file("web/main.tf", web),
+            file("web/terraform.tfstate", row),
+            file("web/backend.tf", "terraform {\n  backend \"s3\" {}\n}"),
+        ];
+        let text = files.concat().replace("LB", arn);
+        hover(&text).unwrap_or_default().replace(arn, "LB")
+    }
+
+    const OWNERS: &str = "resource \"aws_lb\" \"web\" {}\nresource \"aws_lb\" \"other\" {}";
+
+    #[test]
+    fn what_a_data_source_will_read() {
+        let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
+        assert_eq!(
+            hover_of_reader("", [OWNERS, data, ""]),
+            "Stack `web` has no cached state  \n\
+             After the next apply: reads `LB`  \n\
+             After the next apply: owned by [`aws_lb.web` of `net`](net/main.tf:1)"
+        );
+        assert_eq!(
+            hover_of_reader("realm=live", ["", data, ""]),
+            "Stack `web` has no cached state  \n\
+             After the next apply: reads `LB`  \n\
+             No stack of this workspace owns it  \n\
+             Another realm: `aws_lb.web` of `net` claims it in realm live"
+        );
+        let edited = data.replace("LB", "LB-other");
+        assert_eq!(
+            hover_of_reader("", ["", &edited, "data.aws_lb.web arn=LB"]),
+            "Reads `LB`  \n\
+             discovered from its `arn`, no realm  \n\
+             After the next apply: reads `LB-other`  \n\
+             Until the next apply: owned by `aws_lb.web` of `net`  \n\
+             After the next apply: owned by `aws_lb.other` of `net`  \n\
+             Recorded in the state of stack `web`, serial 1"
+        );
+    }
+
+    #[test]
+    fn an_owner_in_another_realm_is_named() {
+        let owner_lines = |owner: &str, row: &str| {
+            let data = "$0data \"aws_lb\" \"web\" {}";
+            let row = format!("data.aws_lb.web arn=LB {row}");
+            let found = hover_of_reader(owner, ["", data, &row]);
+            let lines: Vec<_> = found.split("  \n").skip(2).collect();
+            lines[..lines.len() - 1].join("; ")
+        };
+        assert_eq!(owner_lines("", ""), "Owned by `aws_lb.web` of `net`");
+        let in_other_realm = |realm: &str| {
+            format!(
+                "No stack of this workspace owns it; Another realm: `aws_lb.web` of `net` claims it \
+                 {realm}"
+            )
+        };
+        assert_eq!(
+            owner_lines("realm=a", "realm=b"),
+            in_other_realm("in realm a")
+        );
+        assert_eq!(
+            owner_lines("", "realm=b"),
+            in_other_realm("without a realm")
+        );
+        assert_eq!(owner_lines("realm=a", ""), in_other_realm("in realm a"));
+        assert_eq!(
+            owner_lines("id=null", ""),
+            "No stack of this workspace owns it"
+        );
+    }
+
+    #[test]
+    fn who_will_read_a_resource() {
+        let data = "data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
+        assert_eq!(
+            hover_of_reader("", [&format!("$0{OWNERS}"), data, ""]),
+            "Identity `LB`  \ndiscovered from its `arn`, no realm  \n\
+             After the next apply: read by [`data.aws_lb.web` of `web`](web/main.tf:1)  \n\
+             Recorded in the state of stack `net`, serial 1"
+        );
+    }
+
+    #[test]
+    fn the_table_has_a_column_for_the_next_apply_only_if_a_row_changes() {
+        let table = |count: usize| {
+            crate::fixture::hover(&format!(
+                "#- main.tf\nresource \"aws_s3_bucket\" $0\"b\" {{\n  count = {count}\n}}\n#- terraform.tfstate\naws_s3_bucket.b[0] arn=arn:aws:s3:::x\naws_s3_bucket.b[1] arn=arn:aws:s3:::y\n"
+            ))
+        };
+        assert_eq!(
+            table(1).unwrap(),
+            "| stack | address | identity | after the next apply |\n|---|---|---|---|\n\
+             | `.` | `aws_s3_bucket.b[0]` | `arn:aws:s3:::x` | the same |\n\
+             | `.` | `aws_s3_bucket.b[1]` | `arn:aws:s3:::y` | not in the state |\n"
+        );
+        assert_eq!(
+            table(2).unwrap(),
+            "| stack | address | identity |\n|---|---|---|\n\
+             | `.` | `aws_s3_bucket.b[0]` | `arn:aws:s3:::x` |\n\
+             | `.` | `aws_s3_bucket.b[1]` | `arn:aws:s3:::y` |\n"
+        );
+    }
+}

@@ -1,0 +1,63 @@
+//! The hover for a data source that reads the state of another stack.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::text::capitalize;
+use crate::engine::claims::RowRef;
+use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::inputs::project::ResourceId;
+use crate::views::ide::elsewhere::has_owner;
+use crate::views::report::markdown::{code, prose};
+use crate::views::report::{MAX_NAMES, MissingOwner, ReadStates, join_names, relations_elsewhere};
+
+use super::HoverPrinter;
+
+/// The block is evaluated again for at most this many of the module nodes that have it.
+const MAX_NODES: usize = 16;
+
+impl HoverPrinter<'_> {
+    /// Names the owners, and says for each stack why an instance has none.
+    pub(super) fn state_reader(
+        &self,
+        file: &ConfigFile,
+        block: &BlockHeader,
+        rows: &[RowRef],
+    ) -> Option<String> {
+        let owners = ReadStates::new(self.snapshot, rows);
+        let owners = owners.map(|it| capitalize(&it.describe(|owner| self.stack_link(owner))));
+        let is_owned_elsewhere = has_owner(&relations_elsewhere(self.snapshot, rows));
+        let reasons = self.missing_owners(file, block).into_iter();
+        let reasons = reasons.filter(|_| !is_owned_elsewhere).take(MAX_NAMES);
+        let reasons = reasons.map(|(reason, stacks)| {
+            let stacks = join_names(stacks.into_iter().map(code), ", ");
+            format!("No owner in {stacks}: {}.", prose(&reason.message))
+        });
+        let paragraphs: Vec<_> = owners.into_iter().chain(reasons).collect();
+        (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))
+    }
+
+    /// The names of the stacks for each reason.
+    fn missing_owners(
+        &self,
+        file: &ConfigFile,
+        block: &BlockHeader,
+    ) -> BTreeMap<MissingOwner, BTreeSet<&str>> {
+        let snapshot = self.snapshot;
+        let mut stacks: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        for at in snapshot.nodes_of_file(file).iter().take(MAX_NODES) {
+            let module = &snapshot.module_node(*at).module;
+            let Some(resource) = module.declared_resource_index(file, block) else {
+                continue;
+            };
+            let id = ResourceId {
+                module_node: at.node,
+                resource,
+            };
+            let stack = &snapshot.stacks[at.stack];
+            for reason in MissingOwner::explain(snapshot, stack, id, None) {
+                stacks.entry(reason).or_default().insert(&*stack.name);
+            }
+        }
+        stacks
+    }
+}

@@ -1,0 +1,56 @@
+//! The hover text for the `terraform` block of a Terragrunt file: the objects of its units.
+
+use crate::engine::claims::RowRef;
+use crate::engine::plan::Stack;
+use crate::inputs::config::ConfigFile;
+use crate::views::report::markdown::{code, prose};
+use crate::views::report::{MAX_NAMES, count_noun};
+
+use super::{Hover, HoverPrinter};
+
+impl HoverPrinter<'_> {
+    pub(super) fn units(&self, file: &ConfigFile, offset: u32) -> Option<Hover> {
+        let block = file.block_at(offset)?;
+        if block.keyword != "terraform" || !block.header.touches(offset) {
+            return None;
+        }
+        let units = self.snapshot.units_reading(&file.path);
+        let stacks = Vec::from_iter(units.map(|(stack, _)| &*self.snapshot.stacks[stack]));
+        let rows = Vec::from_iter(stacks.iter().flat_map(|stack| claiming_rows(stack)));
+        let mut lines = Vec::from_iter(stacks.iter().take(MAX_NAMES).map(|it| describe_unit(it)));
+        if stacks.len() > MAX_NAMES {
+            lines.push(format!("and {} more", stacks.len() - MAX_NAMES));
+        }
+        let mut markdown = lines.join("  \n");
+        if !rows.is_empty() {
+            markdown += &format!("\n\n{}", self.table(&rows));
+        }
+        let span = block.header;
+        (!stacks.is_empty()).then_some(Hover { markdown, span })
+    }
+}
+
+/// The rows that manage an object now, or after the next apply.
+fn claiming_rows(stack: &Stack) -> impl Iterator<Item = RowRef> {
+    let rows = stack.rows.iter().enumerate();
+    let claiming = rows.filter(|(_, row)| row.recorded_claim().or(row.planned_claim()).is_some());
+    claiming.map(|(row, _)| RowRef {
+        stack: stack.id,
+        row,
+    })
+}
+
+fn describe_unit(stack: &Stack) -> String {
+    let objects = count_noun(claiming_rows(stack).count(), "known object");
+    let mut text = format!("The unit {} has {objects}.", code(&stack.name));
+    if stack.state.is_none() {
+        text += " It has no cached state.";
+    }
+    if let Some(gap) = stack.unit.as_ref().and_then(|unit| unit.gap) {
+        text += &format!(
+            " Its next apply is unknown, because {}.",
+            prose(&gap.to_string())
+        );
+    }
+    text
+}

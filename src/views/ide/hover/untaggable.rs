@@ -1,0 +1,90 @@
+//! The hover text of a gantrycd tag on a type that takes no tags.
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::{Tag, missing_support};
+use crate::inputs::project::StackId;
+use crate::language::eval::Location;
+use crate::views::report::markdown::prose;
+
+use super::Hover;
+
+/// `None` if no tag is at the cursor, or if it may have an effect in one of the stacks.
+pub(super) fn hover(
+    snapshot: &Snapshot,
+    stacks: &[StackId],
+    is_at_cursor: &dyn Fn(&Location) -> bool,
+) -> Option<Hover> {
+    let span_at_cursor = |(_, tag): (&str, &Tag)| {
+        let mut locations = tag.key.iter().chain(tag.location());
+        Some(locations.find(|it| is_at_cursor(it))?.span)
+    };
+    let mut hover = None;
+    for stack in stacks.iter().map(|index| &snapshot.stacks[*index]) {
+        let mut defaults = stack
+            .provider_configs
+            .iter()
+            .flat_map(|provider| provider.default_tags.with_keys(provider.scheme));
+        if defaults.any(|tag| span_at_cursor(tag).is_some()) {
+            return None;
+        }
+        for configured in &stack.resource_configs {
+            let Some(span) = configured.written_tags().find_map(span_at_cursor) else {
+                continue;
+            };
+            let block = stack.resource(configured.resource_id).base().block();
+            let (_, resource_type, _) = block.resource().filter(|_| !block.is_opted_out)?;
+            let source = configured.provider.source.as_deref()?;
+            let (tagging, evidence) = missing_support(stack, resource_type, source)?;
+            let (noun, tagging) = (configured.scheme.noun, tagging.describe(resource_type));
+            hover.get_or_insert_with(|| Hover {
+                markdown: prose(&format!(
+                    "This {noun} has no effect: {resource_type} {tagging} ({}). Use an ignore comment to opt out.",
+                    evidence.summary()
+                )),
+                span,
+            });
+        }
+    }
+    hover
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::hover;
+
+    #[test]
+    fn says_why_the_tag_has_no_effect() {
+        let in_map = "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
+        assert_eq!(
+            hover(in_map).unwrap(),
+            "This tag has no effect: aws_kms_alias takes no tags (hashicorp/aws 6.61.0). Use an \
+             ignore comment to opt out."
+        );
+        let in_block = "#- main.tf\nresource \"aws_autoscaling_group\" \"g\" {\n  tag {\n    key = \"gantrycd:resource-identity\"\n    value = \"nu$0ll\"\n  }\n}\n";
+        assert!(
+            hover(in_block)
+                .unwrap()
+                .contains("aws_autoscaling_group takes tags as blocks")
+        );
+    }
+
+    #[test]
+    fn not_if_the_tag_also_reaches_another_type() {
+        let text = r#"
+#- main.tf
+locals {
+  tags = { "gantrycd$0:resource-identity" = "null" }
+}
+resource "aws_kms_alias" "a" {
+  tags = local.tags
+}
+resource "aws_sqs_queue" "q" {
+  tags = local.tags
+}
+"#;
+        assert_eq!(
+            hover(text).unwrap(),
+            "Opts out the resources that use it  \nUsed by 2 resources"
+        );
+    }
+}

@@ -1,0 +1,111 @@
+//! The readers of an `output` block in other stacks: its lens and its references.
+
+use std::collections::BTreeSet;
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::inputs::project::{StackId, StateAddress};
+use crate::language::eval::Location;
+use crate::views::report::count_noun;
+
+use super::remote_output::output_definition;
+use super::target::NavigationTarget;
+
+/// The headers of the `output` blocks of a file that other stacks read.
+pub(super) fn lens_spans(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Span> {
+    let outputs: Vec<_> = file
+        .blocks()
+        .filter(|block| block.keyword == "output")
+        .collect();
+    if outputs.is_empty() {
+        return Vec::new();
+    }
+    let read: BTreeSet<_> = written_states(snapshot, file)
+        .flat_map(|state| snapshot.claims.output_readers(state).into_keys())
+        .collect();
+    let outputs = outputs
+        .iter()
+        .filter(|block| block.label().is_some_and(|name| read.contains(name)));
+    outputs.map(|block| block.header).collect()
+}
+
+/// The number of stacks that read an `output` block.
+pub(super) fn count_stacks(snapshot: &Snapshot, file: &ConfigFile, name: &str) -> usize {
+    let reads = find_reads(snapshot, file, name).into_iter();
+    BTreeSet::from_iter(reads.map(|(stack, _)| stack)).len()
+}
+
+/// The title and the targets of the lens of an `output` block.
+pub(super) fn lens(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    block: &BlockHeader,
+) -> Option<(String, Vec<NavigationTarget>)> {
+    let reads = find_reads(snapshot, file, block.label()?).into_iter();
+    let (stacks, targets): (BTreeSet<_>, BTreeSet<_>) = reads.unzip();
+    let title = format!("read by {}", count_noun(stacks.len(), "stack"));
+    (!stacks.is_empty()).then(|| (title, Vec::from_iter(targets)))
+}
+
+/// The references to the output whose header or reference is at byte `offset`, sorted.
+pub(super) fn references(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    offset: u32,
+    with_declaration: bool,
+) -> Option<Vec<NavigationTarget>> {
+    let block = file.block_at(offset);
+    let output = block.filter(|block| block.keyword == "output" && block.header.touches(offset));
+    let declarations = if let Some(block) = output {
+        vec![NavigationTarget::new(
+            snapshot,
+            Location::new(&file.path, block.header),
+        )]
+    } else {
+        output_definition(snapshot, file, offset)?.targets
+    };
+    let mut targets = BTreeSet::new();
+    for declaration in &declarations {
+        let output = snapshot.block_at(&declaration.location)?;
+        let reads = find_reads(snapshot, &output.file, output.block().label()?);
+        targets.extend(reads.into_iter().map(|(_, target)| target));
+    }
+    if with_declaration && !targets.is_empty() {
+        targets.extend(declarations);
+    }
+    Some(Vec::from_iter(targets))
+}
+
+/// The reads of an output of a file, each with its stack.
+fn find_reads(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    name: &str,
+) -> Vec<(StackId, NavigationTarget)> {
+    let mut found = Vec::new();
+    for state in written_states(snapshot, file) {
+        for &reader in snapshot.claims.states.readers(state) {
+            let reads = snapshot.stacks[reader].reads_of_output(state, name);
+            found.extend(reads.map(|read| {
+                (
+                    reader,
+                    NavigationTarget::new(snapshot, read.location.clone()),
+                )
+            }));
+        }
+    }
+    found
+}
+
+/// The states of the stacks whose root module has a file.
+fn written_states<'a>(
+    snapshot: &'a Snapshot,
+    file: &'a ConfigFile,
+) -> impl Iterator<Item = &'a StateAddress> {
+    let roots = snapshot
+        .nodes_of_file(file)
+        .iter()
+        .filter(|node| node.node == 0);
+    roots.flat_map(|root| snapshot.claims.facts(root.stack).state.addresses())
+}

@@ -1,0 +1,497 @@
+//! Completion and hover in `gantrycd.hcl`, from the table of settings.
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{CHECK_CODES, Check};
+use crate::inputs::config::ConfigFile;
+use crate::inputs::settings::Settings;
+use crate::inputs::settings::keys::{
+    CHECK_CODE, SettingsKey, SettingsKeys, SettingsLabel, SettingsSource, SettingsValue,
+};
+use crate::language::syntax::{CursorWord, ExpressionKind, WordKind};
+use crate::views::report::markdown;
+
+use super::completion::{Completion, CompletionKind};
+use super::hover::{Hover, LinkBuilder};
+
+/// What can be written at a cursor in the settings file.
+enum SettingsPosition {
+    /// A key of this section, which is inside this number of brackets.
+    Key(SettingsKeys, usize),
+    /// The value of this key.
+    Value(&'static SettingsKey),
+    /// The label of a block.
+    Label(SettingsLabel),
+}
+
+impl SettingsPosition {
+    /// Finds the position of a cursor, and the word that the cursor touches.
+    fn find(file: &ConfigFile, offset: u32) -> Option<(Self, CursorWord)> {
+        let cursor = file.syntax()?.cursor_context(offset)?;
+        let first_key = |keys: SettingsKeys, words: &[CursorWord]| {
+            keys.find(file.source().slice(words.first()?.span))
+        };
+        let mut keys = SettingsKeys::new(SettingsSource::File, CHECK_CODES);
+        for opened in &cursor.open_brackets {
+            let key = first_key(keys, &opened.words_before)?;
+            let has_equals = opened
+                .words_before
+                .iter()
+                .any(|word| word.kind == WordKind::Equals);
+            let takes_object = matches!(key.value, SettingsValue::Word(..));
+            if opened.bracket != b'{' || has_equals != takes_object {
+                return None;
+            }
+            keys = keys.within(key);
+        }
+        let position = match &cursor.words_before[..] {
+            _ if cursor.word.kind == WordKind::Other => return None,
+            [] => Self::Key(keys, cursor.open_brackets.len()),
+            words => {
+                let key = first_key(keys, words)?;
+                match (&words[1..], &key.value) {
+                    ([], SettingsValue::Block(Some(label), _)) => Self::Label(*label),
+                    ([equals], _) if equals.kind == WordKind::Equals => Self::Value(key),
+                    _ => return None,
+                }
+            }
+        };
+        Some((position, cursor.word))
+    }
+}
+
+/// Explains the key or the value at a cursor.
+pub(super) fn hover(
+    snapshot: &Snapshot,
+    editor: &Settings,
+    file: &ConfigFile,
+    offset: u32,
+    link: LinkBuilder,
+) -> Option<Hover> {
+    let (position, word) = SettingsPosition::find(file, offset)?;
+    let text = file.source().slice(word.span);
+    let markdown = match position {
+        SettingsPosition::Key(keys, _) => match keys.find(text)? {
+            key if key.name == CHECK_CODE => {
+                describe_check(snapshot, editor, Check::by_code(text)?, link)
+            }
+            key => key.about.to_owned(),
+        },
+        SettingsPosition::Value(key) => {
+            let word = key.value.words().iter().find(|word| word.name == text)?;
+            word.about.to_owned()
+        }
+        SettingsPosition::Label(_) => return None,
+    };
+    let span = word.span;
+    Some(Hover { markdown, span })
+}
+
+/// The settings of a check, where they are set, and what the check finds.
+fn describe_check(
+    snapshot: &Snapshot,
+    editor: &Settings,
+    check: &Check,
+    link: LinkBuilder,
+) -> String {
+    let settings = Settings::merged(snapshot, editor);
+    let source = |name: &str| match settings.location(&format!("checks.{}.{name}", check.code)) {
+        Some(location) => format!("set {}", markdown::link("here", &link(location))),
+        None => "set by the editor".to_owned(),
+    };
+    let (default, in_editor) = (check.severity.as_str(), check.severity_in_editor().as_str());
+    let check_settings = settings.check(check.code);
+    let mut text = match check_settings.and_then(|it| it.severity) {
+        Some(severity) => {
+            let severity = severity.severity().map_or("off", |it| it.as_str());
+            format!("Severity `{severity}`, {}", source("severity"))
+        }
+        None if default == in_editor => format!("Default severity `{default}`"),
+        None => format!("Default severity `{default}`, in editors `{in_editor}`"),
+    };
+    if let Some(exclude) = check_settings.and_then(|it| it.exclude.as_ref()) {
+        let globs = Vec::from_iter(exclude.texts.iter().map(markdown::code)).join(", ");
+        text += &format!("  \nHidden in {globs}, {}", source("exclude"));
+    }
+    format!("{text}\n\n{}", check.description())
+}
+
+/// Completes keys, values and names of stacks.
+pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
+    let Some((position, word)) = SettingsPosition::find(file, offset) else {
+        return Vec::new();
+    };
+    let CursorWord { kind, mut span } = word;
+    let rest = file.source().text().get(offset as usize..);
+    if span.is_empty() && kind == WordKind::Name && rest.is_some_and(|it| it.starts_with('"')) {
+        return Vec::new();
+    }
+    // without a closing quote, the string goes on to the end of the line
+    if kind == WordKind::Text(false) {
+        span.end = offset;
+    }
+    let choices: Vec<(CompletionKind, &str, &str)> = match position {
+        SettingsPosition::Key(keys, depth) => {
+            let used = sibling_keys(file, offset, depth);
+            let free = keys
+                .iter()
+                .filter(|(name, _)| !used.iter().any(|other| other == name));
+            let choices = free.map(|(name, key)| match (&key.value, Check::by_code(name)) {
+                (SettingsValue::Block(..), _) => (CompletionKind::Block, name, key.about),
+                (_, Some(check)) => (CompletionKind::Key, name, check.description()),
+                _ => (CompletionKind::Key, name, key.about),
+            });
+            choices.collect()
+        }
+        SettingsPosition::Value(key) => {
+            let words = key.value.words().iter();
+            words
+                .map(|word| (CompletionKind::Value, word.name, word.about))
+                .collect()
+        }
+        SettingsPosition::Label(SettingsLabel::Stack) => {
+            let labels = file
+                .blocks()
+                .filter_map(|block| block.labels.first().copied());
+            let others = labels.filter(|label| label.span != word.span);
+            let used: Vec<_> = others.map(|label| label.text).collect();
+            let names = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
+            let free = names.filter(|name| !used.contains(name));
+            free.map(|name| (CompletionKind::Stack, name, "")).collect()
+        }
+        SettingsPosition::Label(SettingsLabel::Name) => Vec::new(),
+    };
+    let completions = choices.into_iter().map(|(choice, name, about)| Completion {
+        name: name.to_owned(),
+        kind: choice,
+        detail: None,
+        documentation: about.to_owned(),
+        span,
+        new_text: match choice {
+            CompletionKind::Block | CompletionKind::Key => name.to_owned(),
+            _ => kind.complete_string(name),
+        },
+        snippet: None,
+    });
+    completions.collect()
+}
+
+/// The names that are set in the section around a cursor, except the one at the cursor. `depth` is
+/// the number of brackets around it.
+fn sibling_keys(file: &ConfigFile, offset: u32, depth: usize) -> Vec<String> {
+    let block = file.block_at(offset).map(|block| file.body(block.id));
+    let body = block
+        .filter(|_| depth > 0)
+        .unwrap_or_else(|| file.top_level());
+    let mut names: Vec<(&str, Span)> = Vec::new();
+    if depth < 2 {
+        let attributes = body.attributes.iter();
+        names.extend(attributes.map(|attribute| (&*attribute.name.text, attribute.name.span)));
+    }
+    if depth == 0 {
+        let blocks = file.blocks().filter(|block| block.labels.is_empty());
+        names.extend(blocks.map(|block| (block.keyword, block.header)));
+    }
+    let value = body
+        .attributes
+        .iter()
+        .find(|attribute| attribute.value.span.touches(offset));
+    if let (2.., Some(ExpressionKind::Object(entries))) =
+        (depth, value.map(|attribute| &attribute.value.kind))
+    {
+        names.extend(entries.iter().filter_map(|entry| entry.key.literal()));
+    }
+    let others = names.into_iter().filter(|(_, span)| !span.touches(offset));
+    others.map(|(name, _)| name.to_owned()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use crate::engine::checks::ALL;
+    use crate::fixture::{completions, hover, hover_with};
+
+    const STACKS: &str = "#- live/a/main.tf\nresource \"a\" \"b\" {}\n#- live/b/main.tf\nresource \"a\" \"b\" {}\n#- gantrycd.hcl\n";
+
+    /// The names that are offered at the cursor.
+    #[track_caller]
+    fn names(text: &str) -> Vec<String> {
+        let completions = completions(&format!("{STACKS}{text}"));
+        completions.into_iter().map(|(name, _)| name).collect()
+    }
+
+    /// The line at the cursor after the user accepts the completion `name`.
+    #[track_caller]
+    fn chosen(text: &str, name: &str) -> String {
+        let completions = completions(&format!("{STACKS}{text}"));
+        let mut chosen = completions.iter().filter(|entry| entry.0 == name);
+        let (_, line) = chosen.next().unwrap_or_else(|| panic!("{completions:#?}"));
+        assert!(chosen.next().is_none(), "twice");
+        line.clone()
+    }
+
+    const SECTIONS: [&str; 8] = [
+        "checks",
+        "exclude",
+        "states",
+        "identity",
+        "variables",
+        "environment",
+        "stack",
+        "index",
+    ];
+    const SEVERITIES: [&str; 5] = ["off", "hint", "information", "warning", "error"];
+
+    #[test]
+    fn sections_at_the_top() {
+        for text in [
+            "$0",
+            "\n$0\n",
+            "che$0",
+            "# a comment\n$0",
+            "stack \"live/a\" {}\n$0",
+            "checks$0 {\n}\n",
+        ] {
+            assert_eq!(names(text), SECTIONS, "{text}");
+        }
+        assert_eq!(
+            names("checks {\n}\n$0"),
+            SECTIONS[1..],
+            "what is set is set"
+        );
+        assert_eq!(
+            names("variables = {}\n$0")[4..],
+            ["environment", "stack", "index"]
+        );
+        assert_eq!(chosen("che$0", "checks"), "checks");
+        assert_eq!(chosen("  st$0at {", "states"), "  states {");
+    }
+
+    #[test]
+    fn keys_within_a_section() {
+        let codes: Vec<_> = ALL.iter().map(|it| it.code).collect();
+        for text in [
+            "checks {\n  $0\n}\n",
+            "checks {\n  lon$0\n}\n",
+            "checks { $0 }\n",
+            "checks {\n  $0",
+            "checks {\n  $0\n\nstates {\n  max_age_days = 7\n}\n",
+        ] {
+            assert_eq!(names(text), codes, "{text}");
+        }
+        let others = names("checks {\n  syntax = \"off\"\n  $0\n}\n");
+        assert_eq!(others.len(), codes.len() - 1);
+        assert!(!others.contains(&"syntax".to_owned()));
+        let of_states = [
+            "tool",
+            "parallelism",
+            "timeout_seconds",
+            "all_workspaces",
+            "max_age_days",
+            "external",
+        ];
+        assert_eq!(names("states {\n  $0\n}\n"), of_states);
+        assert_eq!(
+            names("states {\n  external \"x\" {\n    $0\n  }\n}\n"),
+            ["path"]
+        );
+        assert_eq!(
+            names("stack \"live/a\" {\n  $0\n}\n"),
+            [
+                "tool",
+                "backend_files",
+                "var_files",
+                "variables",
+                "environment"
+            ]
+        );
+        assert_eq!(
+            names("stack \"live/a\" {\n  tool = \"tofu\"\n  $0\n}\n"),
+            ["backend_files", "var_files", "variables", "environment"]
+        );
+        assert_eq!(
+            chosen("checks {\n  syn$0 = \"off\"\n}\n", "syntax"),
+            "  syntax = \"off\""
+        );
+    }
+
+    #[test]
+    fn keys_of_the_object_form() {
+        assert_eq!(
+            names("checks {\n  syntax = { $0 }\n}\n"),
+            ["severity", "exclude"]
+        );
+        assert_eq!(
+            names("checks {\n  syntax = {\n    sev$0\n  }\n}\n"),
+            ["severity", "exclude"]
+        );
+        assert_eq!(
+            names("checks {\n  syntax = { severity = \"off\", $0 }\n}\n"),
+            ["exclude"]
+        );
+        assert_eq!(
+            chosen(
+                "checks {\n  syntax = { \"s$0\" = \"off\" }\n}\n",
+                "severity"
+            ),
+            "  syntax = { \"severity\" = \"off\" }"
+        );
+    }
+
+    #[test]
+    fn missing_quotes_are_added() {
+        for (text, line) in [
+            ("checks {\n  syntax = $0\n}\n", "  syntax = \"hint\""),
+            ("checks {\n  syntax =$0\n}\n", "  syntax =\"hint\""),
+            ("checks {\n  syntax = h$0i\n}\n", "  syntax = \"hint\""),
+            ("checks {\n  syntax = \"$0\"\n}\n", "  syntax = \"hint\""),
+            ("checks {\n  syntax = \"of$0f\"\n}\n", "  syntax = \"hint\""),
+            ("checks {\n  syntax = \"off$0\"\n}\n", "  syntax = \"hint\""),
+            ("checks {\n  syntax = \"h$0\n}\n", "  syntax = \"hint\""),
+            (
+                "checks {\n  syntax = { severity = \"$0\" }\n}\n",
+                "  syntax = { severity = \"hint\" }",
+            ),
+            (
+                "checks {\n  syntax = { severity: $0 }\n}\n",
+                "  syntax = { severity: \"hint\" }",
+            ),
+            (
+                "checks {\n  syntax = \"$0\" # é😀\n}\n",
+                "  syntax = \"hint\" # é😀",
+            ),
+        ] {
+            assert_eq!(names(text), SEVERITIES, "{text}");
+            assert_eq!(chosen(text, "hint"), line, "{text}");
+        }
+        assert_eq!(
+            names("stack \"live/a\" {\n  tool = \"$0\"\n}\n"),
+            ["tofu", "terraform"]
+        );
+    }
+
+    #[test]
+    fn names_of_stacks() {
+        for (text, line) in [
+            ("stack \"$0\" {\n}\n", "stack \"live/b\" {"),
+            ("stack $0", "stack \"live/b\""),
+            ("stack $0 {\n}\n", "stack \"live/b\" {"),
+            ("stack \"liv$0", "stack \"live/b\""),
+            ("stack \"$0 {\n}\n", "stack \"live/b\" {"),
+            ("stack \"live/a$0\" {}\n", "stack \"live/b\" {}"),
+        ] {
+            assert_eq!(names(text), ["live/a", "live/b"], "{text}");
+            assert_eq!(chosen(text, "live/b"), line, "{text}");
+        }
+        assert_eq!(names("stack \"live/a\" {}\nstack \"$0\" {}\n"), ["live/b"]);
+    }
+
+    #[test]
+    fn no_completion_for_free_values() {
+        for text in [
+            "states {\n  max_age_days = $0\n}\n",
+            "states {\n  max_age_days = 7$0\n}\n",
+            "states {\n  external \"$0\" {}\n}\n",
+            "states {\n  external \"a\" { path = \"$0\" }\n}\n",
+            "checks {\n  syntax = { exclude = [$0] }\n}\n",
+            "checks {\n  syntax = { exclude = [\"$0\"] }\n}\n",
+            "checks {\n  syntax = $0\"off\"\n}\n",
+            "checks {\n  syntax = \"off\" $0\n}\n",
+            "checks {\n  syntax $0\n}\n",
+            "checks {\n  nothing = $0\n}\n",
+            "nothing {\n  $0\n}\n",
+            "variables = { $0 }\n",
+            "variables = { a = $0 }\n",
+            "variables = $0\n",
+            "checks $0\n",
+            "checks \"$0\" {}\n",
+            "checks {\n  # $0\n}\n",
+            "checks {\n  syntax = \"off\" // $0\n}\n",
+            "/* $0 */",
+            "checks {}$0\n",
+        ] {
+            assert_eq!(names(text), [""; 0], "{text}");
+        }
+    }
+
+    #[test]
+    fn nothing_in_other_files() {
+        for text in [
+            "#- gantrycd.hcl\n#- main.tf\n$0\n",
+            "#- gantrycd.hcl\n#- terraform.tfvars\nx = $0\n",
+        ] {
+            assert_eq!(completions(text), [], "{text}");
+        }
+    }
+
+    #[test]
+    fn hover_explains_keys_and_values() {
+        let about = |text: &str| hover(&format!("{STACKS}{text}")).unwrap_or_default();
+        assert_eq!(
+            about("che$0cks {\n}\n"),
+            "Severity of each check, and files to exclude."
+        );
+        assert_eq!(
+            about("checks {\n  syntax = \"$0off\"\n}\n"),
+            "The check does not run."
+        );
+        assert!(
+            about("checks {\n  syntax = { $0exclude = [] }\n}\n").starts_with("Globs of files")
+        );
+        assert!(
+            about("checks {\n  syntax = { severity = \"error$0\" }\n}\n").starts_with("An error")
+        );
+        assert!(about("stack \"live/a\" {\n  tool$0 = \"tofu\"\n}\n").starts_with("The tool"));
+        assert_eq!(
+            about("stack \"live/a\" {\n  tool = \"t$0ofu\"\n}\n"),
+            "OpenTofu."
+        );
+        for text in [
+            "no$0thing {}\n",
+            "checks {\n  nothing$0 = 1\n}\n",
+            "checks {\n  syntax = \"warn$0\"\n}\n",
+            "stack \"live/$0a\" {}\n",
+            "states {\n  max_age_days = $07\n}\n",
+            "# checks$0\n",
+            "$0\n",
+        ] {
+            assert_eq!(about(text), "", "{text}");
+        }
+    }
+
+    #[test]
+    fn hover_of_a_check_code_has_its_severity_and_source() {
+        const OWN: &str = "#- gantrycd.hcl\nchecks {\n  syn$0tax = null\n}\n";
+        let own = hover(OWN).unwrap();
+        assert!(
+            own.starts_with("Default severity `warning`, in editors `hint`\n\n"),
+            "{own}"
+        );
+        const FILE: &str = "#- gantrycd.hcl\nchecks {\n  syn$0tax = {\n    severity = \"error\"\n    exclude = [\"a/**\", \"b\"]\n  }\n}\n";
+        let file = hover(FILE).unwrap();
+        assert!(
+            file.starts_with(
+                "Severity `error`, set [here](gantrycd.hcl:3)  \n\
+                 Hidden in `a/**`, `b`, set [here](gantrycd.hcl:4)\n\n"
+            ),
+            "{file}"
+        );
+        let editor = json!({ "checks": { "syntax": { "severity": "off" } } });
+        let editor = hover_with(&editor, FILE).unwrap();
+        assert!(
+            editor.starts_with(
+                "Severity `off`, set by the editor  \n\
+                 Hidden in `a/**`, `b`, set [here](gantrycd.hcl:4)\n\n"
+            ),
+            "{editor}"
+        );
+    }
+
+    #[test]
+    fn hover_explains_a_realm_in_variables() {
+        let text = "#- main.tf\nvariable \"r\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = var.r }\n  }\n}\nresource \"aws_sqs_queue\" \"q\" {}\n#- gantrycd.hcl\nvariables = { r = \"a$0b\" }\n";
+        let shown = hover(text).unwrap();
+        assert!(shown.starts_with("Realm `ab` of"), "{shown}");
+    }
+}

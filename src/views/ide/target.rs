@@ -1,0 +1,66 @@
+//! The locations that navigation leads to.
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{RowOrStack, StackDependency};
+use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::language::eval::Location;
+
+/// A location that navigation leads to.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct NavigationTarget {
+    /// The header of a block, or the start of a state without configuration.
+    pub location: Location,
+    /// The whole block, in bytes of the same file.
+    pub block_span: Span,
+}
+
+impl NavigationTarget {
+    pub(super) fn new(snapshot: &Snapshot, location: Location) -> Self {
+        let location = snapshot.written_location(location);
+        let block = snapshot.block_at(&location);
+        let block_span = block.map_or(location.span, |block| block.block().span);
+        Self {
+            location,
+            block_span,
+        }
+    }
+}
+
+/// The locations of some rows, sorted, each once. A row without a block leads to its state.
+pub(super) fn targets(
+    snapshot: &Snapshot,
+    rows: impl IntoIterator<Item = impl Into<RowOrStack>>,
+) -> Vec<NavigationTarget> {
+    let rows = rows.into_iter();
+    sorted_targets(snapshot, rows.filter_map(|it| snapshot.target_location(it)))
+}
+
+/// The locations of the readers of some dependencies, sorted, each once.
+pub(super) fn reader_targets<'a>(
+    snapshot: &Snapshot,
+    dependencies: impl IntoIterator<Item = &'a StackDependency>,
+) -> Vec<NavigationTarget> {
+    let dependencies = dependencies.into_iter();
+    sorted_targets(
+        snapshot,
+        dependencies.filter_map(|it| snapshot.reader_location(it)),
+    )
+}
+
+fn sorted_targets(
+    snapshot: &Snapshot,
+    locations: impl Iterator<Item = Location>,
+) -> Vec<NavigationTarget> {
+    let mut targets = Vec::from_iter(locations.map(|it| NavigationTarget::new(snapshot, it)));
+    targets.sort();
+    targets.dedup();
+    targets
+}
+
+/// The `resource` or `data` block whose header touches `offset`.
+pub(super) fn block_at_header(file: &ConfigFile, offset: u32) -> Option<BlockHeader<'_>> {
+    let block = file.block_at(offset)?;
+    let is_header = block.resource().is_some() && block.header.touches(offset);
+    is_header.then_some(block)
+}

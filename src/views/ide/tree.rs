@@ -1,0 +1,280 @@
+//! The workspace as a tree: duplicates, stacks, their resources, and the dependencies between them.
+//!
+//! Nothing is stored: the children of a node are computed from the snapshot when a user opens it.
+//! Long lists come in pages.
+
+mod item;
+mod stacks;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{DuplicateGroup, ObjectKey, RowRef};
+use crate::engine::plan::ResolvedRow;
+use crate::identity::{Mode, Realm};
+use crate::inputs::project::StackId;
+use crate::language::eval::Location;
+
+use item::{
+    line_of_claimant, line_of_dependency, line_of_directory, line_of_duplicate, line_of_duplicates,
+    line_of_list, line_of_neighbour, line_of_page, line_of_row,
+};
+
+/// A longer list is split into pages of this length.
+pub const PAGE_SIZE: usize = 200;
+
+/// A node with children. It stays valid in later snapshots, where it may have no children any more.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, Debug)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum TreeNode {
+    /// All duplicates.
+    Duplicates,
+    /// The resources that claim one object.
+    Duplicate {
+        /// The id of the object.
+        id: String,
+        /// Its realm.
+        realm: Option<String>,
+        /// Its resource type.
+        resource_type: String,
+    },
+    /// The stacks whose names start with this text.
+    Stacks(String),
+    /// The stack with this name.
+    Stack(String),
+    /// The duplicates of a stack.
+    DuplicatesOf(String),
+    /// The resources of a stack with a recorded or planned identity.
+    Claims(String),
+    /// The managed resources of a stack without an identity.
+    Others(String),
+    /// The stacks that a stack reads from.
+    ReadsFrom(String),
+    /// The stacks that read from a stack.
+    ReadBy(String),
+    /// The dependencies between two stacks.
+    Reads {
+        /// The stack with the data sources.
+        reader: String,
+        /// The stack with the resources.
+        owner: String,
+        /// Whether the node is below the reader.
+        from_reader: bool,
+    },
+    /// A page of a long list, starting with this entry.
+    Page(Box<TreeNode>, usize),
+}
+
+/// A line of the tree.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct TreeLine {
+    /// The node that opens its children; `None` if it has none.
+    pub node: Option<TreeNode>,
+    /// Its text.
+    pub label: String,
+    /// The dimmed text behind the label.
+    pub description: String,
+    /// The text under the mouse pointer.
+    pub tooltip: String,
+    /// Its kind, which decides the icon.
+    pub kind: TreeLineKind,
+    /// The location that a click opens.
+    pub location: Option<Location>,
+    /// Whether it is open at first.
+    pub is_open: bool,
+}
+
+/// The kind of a line.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Debug)]
+#[serde(rename_all = "kebab-case")]
+pub enum TreeLineKind {
+    /// A list of duplicates.
+    Duplicates,
+    /// An object that several resources claim.
+    Duplicate,
+    /// A duplicate that the next apply resolves.
+    EndingDuplicate,
+    /// A list of stacks, or a directory of them.
+    Stacks,
+    /// A stack.
+    Stack,
+    /// A stack with an unreadable state.
+    UnreadableStack,
+    /// A list of resources with an identity.
+    Claims,
+    /// A list of resources without one.
+    Others,
+    /// A resource.
+    Resource,
+    /// A resource that is part of a duplicate.
+    DuplicateResource,
+    /// A data source that reads an object of another stack.
+    DataSource,
+    /// The stacks that a stack reads from.
+    ReadsFrom,
+    /// The stacks that read from a stack.
+    ReadBy,
+    /// A page of a long list.
+    Page,
+}
+
+/// The children of a node, or the top of the tree. A node that does not exist any more has none.
+pub fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
+    let Some(node) = node else {
+        let stacks = line_of_directory(snapshot.stacks.len(), "");
+        return vec![line_of_duplicates(snapshot), stacks];
+    };
+    if let TreeNode::Page(list, from) = node {
+        let lines = lines_below(snapshot, list).unwrap_or_default();
+        return lines.into_iter().skip(*from).take(PAGE_SIZE).collect();
+    }
+    let lines = lines_below(snapshot, node).unwrap_or_default();
+    if lines.len() <= PAGE_SIZE {
+        return lines;
+    }
+    let pages = lines.chunks(PAGE_SIZE).enumerate();
+    pages
+        .map(|(at, lines)| line_of_page(node, at * PAGE_SIZE, lines))
+        .collect()
+}
+
+/// All lines below a node. `None` if the node does not exist any more.
+fn lines_below(snapshot: &Snapshot, node: &TreeNode) -> Option<Vec<TreeLine>> {
+    let rows = |name, is_included| -> Option<Vec<TreeLine>> {
+        let rows = managed_rows(snapshot, snapshot.stack_id(name)?, is_included);
+        Some(rows.map(|row| line_of_row(snapshot, row)).collect())
+    };
+    Some(match node {
+        TreeNode::Duplicates => {
+            let groups = snapshot.duplicates();
+            groups.map(|it| line_of_duplicate(snapshot, it)).collect()
+        }
+        TreeNode::Duplicate {
+            id,
+            realm,
+            resource_type,
+        } => {
+            let realm = realm.as_ref().map(|it| Realm::parse(it));
+            let group = snapshot.duplicate_group(&ObjectKey {
+                id: id.as_str().into(),
+                realm: realm.transpose().ok()?,
+                resource_type: resource_type.as_str().into(),
+            })?;
+            let rows = group.claimants().rows.iter();
+            rows.map(|it| line_of_claimant(snapshot, *it)).collect()
+        }
+        TreeNode::Stacks(prefix) => stacks::lines_with_prefix(snapshot, prefix),
+        TreeNode::Stack(name) => stack_lists(snapshot, name, snapshot.stack_id(name)?),
+        TreeNode::DuplicatesOf(name) => {
+            let groups = duplicates_of_stack(snapshot, snapshot.stack_id(name)?);
+            let groups = groups.into_values();
+            groups.map(|it| line_of_duplicate(snapshot, it)).collect()
+        }
+        TreeNode::Claims(name) => rows(name, has_claim)?,
+        TreeNode::Others(name) => rows(name, has_no_claim)?,
+        TreeNode::ReadsFrom(name) => {
+            let owners = count_by_owner(snapshot, snapshot.stack_id(name)?).into_iter();
+            let owners = owners.map(|(owner, count)| (owner.name(), count));
+            owners
+                .map(|(owner, count)| line_of_neighbour(name, owner, true, count))
+                .collect()
+        }
+        TreeNode::ReadBy(name) => {
+            let readers = count_by_reader(snapshot, snapshot.stack_id(name)?).into_iter();
+            let readers = readers.map(|(reader, count)| (reader.name(), count));
+            readers
+                .map(|(reader, count)| line_of_neighbour(reader, name, false, count))
+                .collect()
+        }
+        TreeNode::Reads {
+            reader,
+            owner,
+            from_reader,
+        } => {
+            let owner = snapshot.stack_id(owner)?;
+            let dependencies = snapshot.dependencies_of(snapshot.stack_id(reader)?);
+            let dependencies = dependencies.iter().filter(|it| it.owner.stack == owner);
+            dependencies
+                .map(|dependency| line_of_dependency(snapshot, dependency, *from_reader))
+                .collect()
+        }
+        // pages have no pages
+        TreeNode::Page(..) => return None,
+    })
+}
+
+/// The lists of a stack that are not empty.
+fn stack_lists(snapshot: &Snapshot, name: &str, stack: StackId) -> Vec<TreeLine> {
+    use TreeLineKind as Kind;
+    let duplicates = duplicates_of_stack(snapshot, stack).len();
+    let claims = managed_rows(snapshot, stack, has_claim).count();
+    let others = managed_rows(snapshot, stack, has_no_claim).count();
+    let owners = count_by_owner(snapshot, stack).len();
+    let readers = count_by_reader(snapshot, stack).len();
+    let name = || name.to_owned();
+    let lists = [
+        (TreeNode::DuplicatesOf(name()), Kind::Duplicates, duplicates),
+        (TreeNode::Claims(name()), Kind::Claims, claims),
+        (TreeNode::Others(name()), Kind::Others, others),
+        (TreeNode::ReadsFrom(name()), Kind::ReadsFrom, owners),
+        (TreeNode::ReadBy(name()), Kind::ReadBy, readers),
+    ];
+    let lists = lists.into_iter().filter(|(.., count)| *count > 0);
+    lists
+        .map(|(node, kind, count)| line_of_list(node, kind, count))
+        .collect()
+}
+
+/// The managed rows of a stack that `is_included` selects.
+fn managed_rows(
+    snapshot: &Snapshot,
+    stack: StackId,
+    is_included: fn(&ResolvedRow) -> bool,
+) -> impl Iterator<Item = RowRef> {
+    let stack_data = &snapshot.stacks[stack];
+    let rows = stack_data.rows.iter().enumerate();
+    let rows = rows.filter(move |(row, resolved)| {
+        stack_data.address(*row).mode == Mode::Managed && is_included(resolved)
+    });
+    rows.map(move |(row, _)| RowRef { stack, row })
+}
+
+fn has_claim(row: &ResolvedRow) -> bool {
+    row.recorded_claim().is_some() || row.planned_claim().is_some()
+}
+
+fn has_no_claim(row: &ResolvedRow) -> bool {
+    !has_claim(row)
+}
+
+/// The duplicates of a stack, sorted.
+fn duplicates_of_stack(
+    snapshot: &Snapshot,
+    stack: StackId,
+) -> BTreeMap<ObjectKey, &DuplicateGroup> {
+    let groups =
+        managed_rows(snapshot, stack, has_claim).filter_map(|it| snapshot.duplicate_of(it));
+    groups.map(|group| (group.key(), group)).collect()
+}
+
+/// The stacks that a stack reads from, with the number of dependencies.
+fn count_by_owner(snapshot: &Snapshot, stack: StackId) -> BTreeMap<StackId, usize> {
+    let dependencies = snapshot.dependencies_of(stack).iter();
+    count_by_stack(dependencies.map(|it| it.owner.stack))
+}
+
+/// The stacks that read from a stack, with the number of dependencies.
+fn count_by_reader(snapshot: &Snapshot, stack: StackId) -> BTreeMap<StackId, usize> {
+    let dependencies = snapshot.dependencies_on_stack(stack);
+    count_by_stack(dependencies.map(|it| it.reader.stack))
+}
+
+fn count_by_stack(stacks: impl Iterator<Item = StackId>) -> BTreeMap<StackId, usize> {
+    let mut counts = BTreeMap::new();
+    stacks.for_each(|stack| *counts.entry(stack).or_default() += 1);
+    counts
+}

@@ -1,0 +1,234 @@
+//! The text of each line of the tree.
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{DuplicateGroup, RowRef, StackDependency, Timing};
+use crate::inputs::project::StackInput;
+use crate::views::report::{
+    Markup, ResourceReport, count_noun, describe_dependency, describe_state, join_names,
+    name_in_stack, row_name, timing_prefix,
+};
+
+use super::{TreeLine, TreeLineKind, TreeNode};
+
+/// A longer list of duplicates is closed at first.
+const MAX_OPEN: usize = 10;
+
+/// The list of all duplicates.
+pub(super) fn line_of_duplicates(snapshot: &Snapshot) -> TreeLine {
+    let count = snapshot.duplicate_count();
+    let node = (count > 0).then_some(TreeNode::Duplicates);
+    TreeLine {
+        description: count.to_string(),
+        is_open: count <= MAX_OPEN,
+        ..TreeLine::new(TreeLineKind::Duplicates, "Duplicates", node)
+    }
+}
+
+/// The directory `prefix` with `count` stacks. The empty one has all stacks.
+pub(super) fn line_of_directory(count: usize, prefix: &str) -> TreeLine {
+    let label = match prefix.trim_end_matches('/') {
+        "" => "Stacks",
+        name => name.rsplit('/').next().unwrap_or(name),
+    };
+    let node = (count > 0).then(|| TreeNode::Stacks(prefix.to_owned()));
+    TreeLine {
+        description: count.to_string(),
+        is_open: prefix.is_empty(),
+        ..TreeLine::new(TreeLineKind::Stacks, label, node)
+    }
+}
+
+/// A list that belongs to one stack.
+pub(super) fn line_of_list(node: TreeNode, kind: TreeLineKind, count: usize) -> TreeLine {
+    let (label, description) = match kind {
+        TreeLineKind::ReadsFrom => ("Reads from", count_noun(count, "stack")),
+        TreeLineKind::ReadBy => ("Read by", count_noun(count, "stack")),
+        TreeLineKind::Claims => ("Claims", count.to_string()),
+        TreeLineKind::Others => ("Without identity", count.to_string()),
+        _ => ("Duplicates", count.to_string()),
+    };
+    TreeLine {
+        description,
+        ..TreeLine::new(kind, label, Some(node))
+    }
+}
+
+/// A resource in a list of duplicates.
+pub(super) fn line_of_claimant(snapshot: &Snapshot, row: RowRef) -> TreeLine {
+    TreeLine {
+        description: snapshot.stack(row).name.to_string(),
+        kind: TreeLineKind::DuplicateResource,
+        ..line_of_row(snapshot, row)
+    }
+}
+
+/// The stack at the other end of `count` dependencies.
+pub(super) fn line_of_neighbour(
+    reader: &str,
+    owner: &str,
+    from_reader: bool,
+    count: usize,
+) -> TreeLine {
+    let (kind, label) = if from_reader {
+        (TreeLineKind::ReadsFrom, owner)
+    } else {
+        (TreeLineKind::ReadBy, reader)
+    };
+    let node = TreeNode::Reads {
+        reader: reader.to_owned(),
+        owner: owner.to_owned(),
+        from_reader,
+    };
+    TreeLine {
+        description: count_noun(count, "data source"),
+        ..TreeLine::new(kind, label, Some(node))
+    }
+}
+
+/// A part of a long list, starting with entry `from`.
+pub(super) fn line_of_page(list: &TreeNode, from: usize, lines: &[TreeLine]) -> TreeLine {
+    let (first, last) = (&lines[0].label, &lines[lines.len() - 1].label);
+    let label = format!("{} to {}", from + 1, from + lines.len());
+    let node = TreeNode::Page(Box::new(list.clone()), from);
+    TreeLine {
+        description: format!("{first} … {last}"),
+        ..TreeLine::new(TreeLineKind::Page, &label, Some(node))
+    }
+}
+
+pub(super) fn line_of_duplicate(snapshot: &Snapshot, group: &DuplicateGroup) -> TreeLine {
+    let rows = group.claimants().rows.iter();
+    let timing = match group.timing() {
+        // An apply that destroys the object does not resolve the duplicate.
+        Timing::UntilApply if group.harm.is_some() => Timing::Always,
+        timing => timing,
+    };
+    let kind = if timing == Timing::UntilApply {
+        TreeLineKind::EndingDuplicate
+    } else {
+        TreeLineKind::Duplicate
+    };
+    let realm = group.realm.as_ref();
+    let in_realm = realm
+        .map(|it| format!(" in realm {it}"))
+        .unwrap_or_default();
+    let identity = format!("{}{in_realm}", group.id);
+    let resource_type = group.resource_type.to_string();
+    let names = join_names(rows.map(|it| row_name(snapshot, *it)), "\n");
+    TreeLine {
+        description: format!("{}{identity}", timing_prefix(timing)),
+        tooltip: [&*identity, &resource_type, &names].join("\n"),
+        ..TreeLine::new(
+            kind,
+            &group.resource_type,
+            Some(TreeNode::Duplicate {
+                id: group.id.to_string(),
+                realm: realm.map(|realm| realm.as_str().to_owned()),
+                resource_type,
+            }),
+        )
+    }
+}
+
+pub(super) fn line_of_stack(snapshot: &Snapshot, stack: &StackInput, label: &str) -> TreeLine {
+    let mut lines = vec![stack.name.to_string()];
+    let description = match &stack.state {
+        None => "no state".to_owned(),
+        Some(state) => {
+            let count = count_noun(stack.record_count(), "resource");
+            let path = snapshot.relative(&state.path);
+            lines.push(format!("{path}: {count}{}", describe_state(stack, None)));
+            count
+        }
+    };
+    for file in &stack.unreadable {
+        lines.push(format!(
+            "{}: {}",
+            snapshot.relative(&file.path),
+            file.problem
+        ));
+    }
+    let kind = if stack.unreadable.is_empty() {
+        TreeLineKind::Stack
+    } else {
+        TreeLineKind::UnreadableStack
+    };
+    TreeLine {
+        description,
+        tooltip: lines.join("\n"),
+        location: stack.backend_location(),
+        ..TreeLine::new(kind, label, Some(TreeNode::Stack(stack.name.to_string())))
+    }
+}
+
+pub(super) fn line_of_row(snapshot: &Snapshot, row: RowRef) -> TreeLine {
+    let report = ResourceReport::new(snapshot, row);
+    let summary = report.summary(Markup::Plain);
+    let planned = report.describe_planned(Markup::Plain);
+    let mut lines = vec![row_name(snapshot, row), summary.clone()];
+    lines.extend(planned.filter(|text| *text != summary));
+    let kind = if snapshot.duplicate_of(row).is_some() {
+        TreeLineKind::DuplicateResource
+    } else {
+        TreeLineKind::Resource
+    };
+    TreeLine {
+        description: summary,
+        tooltip: lines.join("\n"),
+        location: snapshot.location(row),
+        ..TreeLine::new(kind, &snapshot.address(row).to_string(), None)
+    }
+}
+
+pub(super) fn line_of_dependency(
+    snapshot: &Snapshot,
+    dependency: &StackDependency,
+    from_reader: bool,
+) -> TreeLine {
+    let owner = dependency.owner;
+    let [reader_name, owner_name] = [
+        snapshot.reader_name(dependency),
+        name_in_stack(snapshot, owner),
+    ];
+    let (kind, label, location, description) = if from_reader {
+        let location = snapshot.reader_location(dependency);
+        (
+            TreeLineKind::DataSource,
+            &reader_name,
+            location,
+            format!("reads {owner_name}"),
+        )
+    } else {
+        let location = snapshot.target_location(owner);
+        (
+            TreeLineKind::Resource,
+            &owner_name,
+            location,
+            format!("is read by {reader_name}"),
+        )
+    };
+    let mut tooltip = describe_dependency(snapshot, dependency);
+    if let Some(identity) = snapshot.object_of(dependency) {
+        tooltip += &format!("\n{identity}");
+    }
+    TreeLine {
+        description,
+        tooltip,
+        location,
+        ..TreeLine::new(kind, label, None)
+    }
+}
+
+impl TreeLine {
+    fn new(kind: TreeLineKind, label: &str, node: Option<TreeNode>) -> Self {
+        Self {
+            node,
+            label: label.to_owned(),
+            description: String::new(),
+            tooltip: String::new(),
+            kind,
+            location: None,
+            is_open: false,
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The resources of other repositories that claim, read or own the same as some rows.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{ClaimIndex, IndexSubject, RowRef};
+use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::inputs::published::IndexRow;
+
+use super::RowRelation;
+
+/// A resource of another repository, and its relation to a resource of the workspace.
+pub(crate) struct RelationElsewhere {
+    pub relation: RowRelation,
+    pub row: Arc<IndexRow>,
+}
+
+/// The relations of some rows, sorted by relation and stack.
+pub(crate) fn relations_elsewhere(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelationElsewhere> {
+    let Some(claims) = snapshot.claims_elsewhere() else {
+        return Vec::new();
+    };
+    let related = own
+        .iter()
+        .flat_map(|row| related_rows(snapshot, claims, *row));
+    published_rows(snapshot, related.collect())
+}
+
+/// The relations of a `resource`, `data` or `output` block.
+pub(crate) fn block_relations_elsewhere(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    block: &BlockHeader,
+) -> Vec<RelationElsewhere> {
+    let Some(claims) = snapshot.claims_elsewhere() else {
+        return Vec::new();
+    };
+    let Some(name) = block.label().filter(|_| block.keyword == "output") else {
+        return relations_elsewhere(snapshot, &snapshot.rows_of(file, block.id));
+    };
+    let roots = snapshot
+        .nodes_of_file(file)
+        .iter()
+        .filter(|it| it.node == 0);
+    let states = roots.filter_map(|root| snapshot.stacks[root.stack].state_address.as_ref());
+    let readers = states.flat_map(|state| {
+        let output = IndexSubject::output(state, name);
+        let readers = claims.states.readers(state).iter();
+        readers.filter_map(move |reader| snapshot.use_elsewhere(*reader, output.as_ref()?))
+    });
+    published_rows(
+        snapshot,
+        readers.map(|row| (RowRelation::Reader, row)).collect(),
+    )
+}
+
+/// Includes the rows of the workspace.
+fn related_rows(
+    snapshot: &Snapshot,
+    claims: &ClaimIndex,
+    row: RowRef,
+) -> Vec<(RowRelation, RowRef)> {
+    let groups = claims
+        .object_keys(row)
+        .filter_map(|key| claims.duplicates.get(&key));
+    let claimants = groups.map(|group| &group.claimants().rows);
+    let claimants = claimants.filter(|rows| rows.contains(&row)).flatten();
+    let claimants = claimants.map(|claimant| (RowRelation::Claimant, *claimant));
+    let overlapping = claims.overlapping_rows(row).into_iter();
+    let readers = claims.dependencies_on(row).into_iter();
+    let dependencies = claims.dependencies_of(row.stack).iter();
+    let owners = dependencies.filter(|it| it.reader.row() == Some(row));
+    let owners = owners.filter_map(|it| snapshot.published_target(it.owner));
+    claimants
+        .chain(overlapping.map(|other| (RowRelation::Overlapping, other)))
+        .chain(readers.filter_map(|it| Some((RowRelation::Reader, it.reader.row()?))))
+        .chain(owners.map(|owner| (RowRelation::Owner, owner)))
+        .collect()
+}
+
+fn published_rows(
+    snapshot: &Snapshot,
+    related: BTreeSet<(RowRelation, RowRef)>,
+) -> Vec<RelationElsewhere> {
+    let published = related.into_iter().filter_map(|(relation, row)| {
+        let row = snapshot.row_elsewhere(row)?.clone();
+        Some(RelationElsewhere { relation, row })
+    });
+    published.collect()
+}

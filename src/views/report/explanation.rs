@@ -1,0 +1,325 @@
+//! Everything known about one resource. For this, its configuration is evaluated again.
+
+use std::collections::BTreeSet;
+
+use arcstr::ArcStr;
+
+use super::{
+    IdentityStatus, MissingOwner, OtherRealmRow, ReadStates, RelatedRow, Relation, ResourceMatch,
+    ResourceReport, RowRelation, related_rows,
+};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, UnreachedTag, unreached_tag};
+use crate::engine::claims::RowRef;
+use crate::engine::plan::{
+    Evidence, IdentityAfter, PlanReason, PlannedOutcome, ResourceConfig, Tag, find_support,
+    may_ignore_tag_changes,
+};
+use crate::identity::comment::IgnoreDirective;
+use crate::identity::{Address, Mode, NoIdentity, Section, TagScheme, Trace};
+use crate::inputs::config::BlockRef;
+use crate::inputs::project::{StackId, TagSupport};
+use crate::inputs::state::RecordedRow;
+use crate::language::eval::Location;
+
+/// Everything known about a resource, for `explain`.
+pub struct Explanation<'a> {
+    pub stack: StackId,
+    /// Its address; without keys if no state has an instance of its block.
+    pub address: Address,
+    /// How it is related to the query.
+    pub relation: Relation,
+    /// Its identity; `None` if it is declared, but neither recorded nor planned.
+    pub report: Option<ResourceReport<'a>>,
+    /// Its full provider source, if it is known.
+    pub provider_source: Option<ArcStr>,
+    /// The block that declares it; without one, the `removed` or `import` block about it.
+    pub block: Option<BlockRef>,
+    /// For a block under `.terraform`: the call of its module that a user can edit.
+    pub module_call: Option<Location>,
+    /// The ignore comment that opts its block out.
+    pub ignore_comment: Option<Location>,
+    /// The identity rules, applied to the state.
+    pub recorded_trace: Option<Trace>,
+    /// The identity rules, applied to the configured tags.
+    pub planned_trace: Option<Trace>,
+    /// Why the next apply changes its identity or not.
+    pub plan_reason: Option<PlanReason>,
+    /// The configured tags of a managed resource. A data source uses tags as a filter.
+    pub tags: Option<ConfiguredTags>,
+    /// Whether its type has tags, and how that is known.
+    pub tag_support: Option<(TagSupport, Evidence)>,
+    /// The realm or opt-out in default tags that does not reach it.
+    pub unreached_tag: Option<UnreachedTag>,
+    /// Rows that claim, read or own the same object.
+    pub related: Vec<RelatedRow>,
+    /// For `terraform_remote_state`: the stacks whose state it reads.
+    pub read_states: Option<ReadStates>,
+    /// For `terraform_remote_state`: why it, or one of its instances, reads no known stack.
+    pub(crate) missing_owners: BTreeSet<MissingOwner>,
+    /// Rows with the same id in another realm.
+    pub other_realms: Vec<OtherRealmRow<'a>>,
+    /// The findings about it.
+    pub findings: Vec<&'a Finding>,
+}
+
+/// The gantrycd tags that the configuration gives a resource.
+pub struct ConfiguredTags {
+    /// Both tags in both sections: own before default, identity before realm.
+    pub tags: [ConfiguredTag; 4],
+    /// The provider block of the resource.
+    pub provider: Option<BlockRef>,
+    /// The `ignore_changes` that covers its tags, or may do so.
+    pub ignore_changes: Option<Location>,
+    /// The `ignore_tags` of its provider that covers its tags, or may do so.
+    pub ignore_tags: Option<Location>,
+}
+
+/// One tag in one section of the configuration.
+pub struct ConfiguredTag {
+    /// The section.
+    pub section: Section,
+    /// The key of the tag.
+    pub key: &'static str,
+    /// Its value and location.
+    pub tag: Tag,
+    /// Whether it decides the identity.
+    pub is_effective: bool,
+}
+
+impl<'a> Explanation<'a> {
+    /// Explains a resource. `findings` are those of the snapshot.
+    pub fn new(snapshot: &'a Snapshot, findings: &'a [Finding], target: &ResourceMatch) -> Self {
+        let stack = &snapshot.stacks[target.stack];
+        let address = &target.address;
+        let row = target.row.map(|at| snapshot.row(at));
+        let outcome = target.row.map(|it| snapshot.planned_outcome(it));
+        let (plan_reason, planned_row, config) = match outcome {
+            Some(PlannedOutcome {
+                change,
+                planned_row,
+                config,
+                ..
+            }) => (change.reason(), planned_row, config),
+            None => (None, None, snapshot.declared_config(target.stack, address)),
+        };
+        let resource_id = match row {
+            Some(row) => row.resource_id,
+            None => config.as_ref().map(|it| it.resource_id),
+        };
+        let block = match resource_id {
+            Some(id) => Some(stack.resource(id).base().clone()),
+            None => row.and_then(|row| row.refactoring_block.as_deref().cloned()),
+        };
+        let is_opted_out = block.as_ref().is_some_and(|block| block.is_opted_out());
+        let record = target.row.and_then(|it| stack.record(it.row));
+        let configured_source = || config.as_ref()?.provider.source.as_deref().map(Into::into);
+        let provider_source = record.map_or_else(configured_source, |record| {
+            Some(record.row.provider.clone())
+        });
+        let is_managed = address.mode == Mode::Managed;
+        let source = provider_source.as_ref().filter(|_| is_managed);
+        let tag_support = source.and_then(|it| find_support(stack, &address.resource_type, it));
+        let has_tags = tag_support
+            .as_ref()
+            .is_none_or(|(support, _)| *support == TagSupport::Map);
+        let is_gone = row.is_some_and(|it| matches!(it.change.identity_after, IdentityAfter::Gone));
+        let tags = config
+            .filter(|_| is_managed && !is_gone)
+            .map(|config| ConfiguredTags::new(snapshot, target.stack, &config, has_tags));
+        let shown_at = resource_id.and_then(|it| snapshot.resource_location(stack, it));
+        let header = block.as_ref().map(BlockRef::header_location);
+        let report = target.row.map(|it| ResourceReport::new(snapshot, it));
+        let read_states = ReadStates::new(snapshot, target.row.as_slice());
+        let missing_owners = resource_id.filter(|_| read_states.is_none());
+        let missing_owners =
+            missing_owners.map(|it| MissingOwner::explain(snapshot, stack, it, Some(address)));
+        let mut explanation = Self {
+            stack: target.stack,
+            address: address.clone(),
+            relation: target.relation,
+            module_call: shown_at
+                .filter(|location| header.as_ref().is_some_and(|header| header != location)),
+            ignore_comment: block.as_ref().and_then(find_ignore_comment),
+            block,
+            recorded_trace: target.row.and_then(|it| snapshot.trace(it)),
+            planned_trace: planned_row
+                .map(|row| snapshot.registry.rule_input(&row, is_opted_out).trace()),
+            plan_reason,
+            tags,
+            tag_support,
+            provider_source,
+            unreached_tag: target.row.and_then(|it| unreached_tag(snapshot, it)),
+            read_states,
+            missing_owners: missing_owners.unwrap_or_default(),
+            related: related_rows(snapshot, &rows_at_same_address(snapshot, target.row)),
+            other_realms: report
+                .as_ref()
+                .map_or_else(Vec::new, |it| it.other_realms()),
+            report,
+            findings: Vec::new(),
+        };
+        explanation.findings = findings
+            .iter()
+            .filter(|it| explanation.is_affected_by(snapshot, it))
+            .collect();
+        explanation
+    }
+
+    /// The spelling of its tags.
+    pub(super) fn scheme(&self) -> &'static TagScheme {
+        TagScheme::for_type(&self.address.resource_type)
+    }
+
+    /// The recorded identity.
+    pub(super) fn recorded(&self) -> IdentityStatus<'a> {
+        let report = self.report.as_ref();
+        report.map_or(IdentityStatus::NotInState, |it| it.recorded)
+    }
+
+    /// Its row in the state; `None` before the first apply.
+    pub fn record(&self) -> Option<&'a RecordedRow> {
+        let report = self.report.as_ref()?;
+        report.snapshot.stack(report.row).record(report.row.row)
+    }
+
+    /// The related rows that `relation` and `has_timing` select.
+    pub(super) fn related(
+        &self,
+        relation: RowRelation,
+        has_timing: fn(crate::engine::claims::Timing) -> bool,
+    ) -> impl Iterator<Item = RowRef> {
+        let related = self.related.iter();
+        related
+            .filter(move |related| related.relation == relation && has_timing(related.timing))
+            .map(|it| it.row)
+    }
+
+    /// Whether a finding names this resource, or is in its block or at one of its tags. A duplicate
+    /// concerns only the rows that take part in it.
+    fn is_affected_by(&self, snapshot: &Snapshot, finding: &Finding) -> bool {
+        let named_stack = finding
+            .stack
+            .as_deref()
+            .and_then(|it| snapshot.stack_id(it));
+        let is_named = |stack: StackId, address: &Address| {
+            named_stack.is_some_and(|it| snapshot.is_same_state(it, stack))
+                && finding.address.as_ref() == Some(&address.to_string())
+        };
+        if is_named(self.stack, &self.address) {
+            return true;
+        }
+        let is_in_block = self.block.as_ref().is_some_and(|block| {
+            block.file.path == finding.location.path
+                && block.block().span.contains(finding.location.span)
+        });
+        if finding.code.starts_with("duplicate-") && named_stack.is_some() {
+            let mut claimants = self.related(RowRelation::Claimant, |_| true);
+            return (is_in_block || self.module_call.as_ref() == Some(&finding.location))
+                && claimants.any(|row| is_named(row.stack, snapshot.address(row)));
+        }
+        let tags = self.tags.iter().flat_map(|it| &it.tags);
+        let mut locations = tags
+            .filter(|it| it.is_effective)
+            .flat_map(|configured| configured.tag.key.iter().chain(configured.tag.location()));
+        is_in_block
+            || locations.any(|location| *location == finding.location)
+                && self.is_decided_by(snapshot, finding)
+    }
+
+    /// Whether a finding at one of its tags affects its identity. A finding about an invalid tag has
+    /// no effect if an earlier rule decides.
+    fn is_decided_by(&self, snapshot: &Snapshot, finding: &Finding) -> bool {
+        let Some(row) = self.report.as_ref().map(|it| snapshot.row(it.row)) else {
+            return true;
+        };
+        let planned = match &row.change.identity_after {
+            IdentityAfter::Changed(Err(reason)) => Some(reason.name()),
+            _ => None,
+        };
+        let recorded = row
+            .claim
+            .as_ref()
+            .and_then(|claim| claim.as_ref().err())
+            .map(NoIdentity::name);
+        NoIdentity::from_name(finding.code, None, self.scheme()).is_none()
+            || [recorded, planned].contains(&Some(finding.code))
+    }
+}
+
+/// A row, and deposed objects at its address. A dependency names only one of them.
+fn rows_at_same_address(snapshot: &Snapshot, row: Option<RowRef>) -> Vec<RowRef> {
+    let Some(own) = row else {
+        return Vec::new();
+    };
+    (0..snapshot.stack(own).rows.len())
+        .map(|row| RowRef { row, ..own })
+        .filter(|row| snapshot.address(*row) == snapshot.address(own))
+        .collect()
+}
+
+/// The comment that opts a block out.
+fn find_ignore_comment(block: &BlockRef) -> Option<Location> {
+    let id = block.block().id;
+    let comment = block.file.comments.iter().find(|comment| {
+        matches!(
+            comment.directive,
+            IgnoreDirective::Ignore { ignore: true, .. }
+        ) && comment.target_block() == Some(id)
+    })?;
+    Some(Location::new(&block.file.path, comment.span))
+}
+
+impl ConfiguredTags {
+    /// Reads the tags of a resource. No tag is effective if its type has no tags.
+    fn new(snapshot: &Snapshot, stack: StackId, config: &ResourceConfig, has_tags: bool) -> Self {
+        let [identity_key, realm_key] = config.scheme.keys();
+        let (own, default) = (&config.own_tags, &config.provider.default_tags);
+        let tag = |section, key, tag: &Tag, overriding: Option<&Tag>| ConfiguredTag {
+            section,
+            key,
+            tag: tag.clone(),
+            is_effective: has_tags
+                && !tag.is_absent()
+                && tag.unknown_references().is_none()
+                && overriding.is_none_or(Tag::is_absent),
+        };
+        let resource = snapshot.stacks[stack].resource(config.resource_id);
+        let ignore_changes = resource
+            .lifecycle("ignore_changes")
+            .filter(|_| may_ignore_tag_changes(resource));
+        let provider = config.provider.block.clone();
+        let ignoring_provider = provider
+            .as_ref()
+            .filter(|_| config.provider.ignored_tags.may_ignore_gantrycd_tags());
+        ConfiguredTags {
+            tags: [
+                tag(Section::Own, identity_key, &own.identity, None),
+                tag(Section::Own, realm_key, &own.realm, None),
+                tag(
+                    Section::Default,
+                    identity_key,
+                    &default.identity,
+                    Some(&own.identity),
+                ),
+                tag(
+                    Section::Default,
+                    realm_key,
+                    &default.realm,
+                    Some(&own.realm),
+                ),
+            ],
+            ignore_changes: ignore_changes
+                .map(|argument| Location::new(&argument.file.path, argument.value.span)),
+            ignore_tags: ignoring_provider.map(|provider| {
+                let body = provider.body();
+                let block = body.blocks("ignore_tags").next();
+                Location {
+                    span: block.map_or(provider.block().header, |it| it.header),
+                    ..provider.header_location()
+                }
+            }),
+            provider,
+        }
+    }
+}

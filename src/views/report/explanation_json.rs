@@ -1,0 +1,202 @@
+//! An [`Explanation`] as JSON. Its keys and values are stable.
+
+use serde_json::{Value, json};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::Timing;
+use crate::engine::plan::{IdentityAfter, ResolvedTagValue};
+use crate::identity::{IdOrigin, IdentityResult, Section, SectionValue, Trace};
+use crate::inputs::project::TagSupport;
+use crate::inputs::state::{identity_json, merge_objects, no_identity_json};
+use crate::language::eval::Location;
+
+use super::json::{location_json, row_name_json, timed_state_json};
+use super::{ConfiguredTag, Explanation, MissingOwner, RowRelation};
+
+/// Everything known about a resource.
+pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value {
+    let location = |it: &Location| location_json(snapshot, it);
+    let related = |relation, has_timing: fn(Timing) -> bool| -> Vec<Value> {
+        let rows = explanation.related(relation, has_timing);
+        let states = explanation.read_states.iter().flat_map(|states| &states.0);
+        let states =
+            states.filter(|(_, timing)| relation == RowRelation::Owner && has_timing(**timing));
+        let all = rows.map(Into::into).chain(states.map(|(owner, _)| *owner));
+        all.map(|it| row_name_json(snapshot, it)).collect()
+    };
+    let record = explanation.record();
+    let report = explanation.report.as_ref();
+    let row = report.map(|it| snapshot.row(it.row));
+    let recorded = row.filter(|_| record.is_some());
+    let claim = recorded.and_then(|row| row.claim.as_ref());
+    let origin = claim
+        .and_then(|claim| claim.as_ref().ok())
+        .map(|claim| claim.origin);
+    let looks_up = recorded.and_then(|it| it.lookup.as_deref());
+    let state = snapshot.stacks[explanation.stack].state.as_ref();
+    let block = explanation.block.as_ref().map(|it| it.header_location());
+    let other_realms = explanation.other_realms.iter().map(|related| {
+        let realm = related.identity.realm.as_ref().map(|it| it.as_str());
+        let fields = json!({ "relation": related.relation.name(), "cloud_identity_realm": realm });
+        merge_objects([row_name_json(snapshot, related.row), fields])
+    });
+    let findings = explanation.findings.iter().map(|finding| {
+        let fields = json!({
+            "code": finding.code,
+            "severity": finding.severity.as_str(),
+            "message": finding.message(),
+        });
+        merge_objects([fields, location(&finding.location)])
+    });
+    let limits = snapshot.stacks[explanation.stack].exceeded_limits();
+    let limits = limits.iter().map(|(limit, source)| {
+        merge_objects([json!({ "limit": limit.to_string() }), location(source)])
+    });
+    let fields = json!({
+        "stack": explanation.stack.name(),
+        "address": explanation.address.to_string(),
+        "relation": explanation.relation.name(),
+        "mode": explanation.address.mode.as_str(),
+        "type": *explanation.address.resource_type,
+        "provider": explanation.provider_source.as_deref(),
+        "deposed": record.and_then(|it| it.row.deposed.as_deref()),
+        "state": state.map(|it| timed_state_json(snapshot, it, "modified")),
+        "is_recorded": record.is_some(),
+        "source": block.as_ref().map(location),
+        "call": explanation.module_call.as_ref().map(location),
+        "origin": origin.map(|origin| match origin {
+            IdOrigin::Declared => "declared",
+            IdOrigin::Discovered => "discovered",
+            IdOrigin::Inventory => "unstated",
+        }),
+        "looks_up": looks_up.map(|identity| identity_json(Some(identity))),
+        "recorded": explanation.recorded_trace.as_ref().map(|trace| json!({
+            "steps": steps_json(snapshot, explanation, trace),
+            "not_reached": trace.unreached_rules.iter().map(|it| it.name).collect::<Vec<_>>(),
+        })),
+        "planned": planned_json(snapshot, explanation),
+        "configured": explanation.tags.as_ref().map(|tags| json!({
+            "provider": tags.provider.as_ref().map(|block| location(&block.header_location())),
+            "tags": tags.tags.iter().map(|it| tag_json(snapshot, it)).collect::<Vec<_>>(),
+            "ignore_changes": tags.ignore_changes.as_ref().map(location),
+            "ignore_tags": tags.ignore_tags.as_ref().map(location),
+        })),
+        "takes_tags": explanation.tag_support.as_ref().map(|(support, evidence)| json!({
+            "takes": *support == TagSupport::Map,
+            "how": support.describe(&explanation.address.resource_type),
+            "evidence": evidence.to_string(),
+        })),
+        "unreached": explanation.unreached_tag.as_ref().map(|tag| json!({
+            "declaration": tag.declaration,
+            "source": location(&tag.location),
+        })),
+        "claimed_by": related(RowRelation::Claimant, Timing::is_recorded),
+        "claimed_after_apply_by": related(RowRelation::Claimant, Timing::is_planned),
+        "overlaps_with": related(RowRelation::Overlapping, |_| true),
+        "read_by": related(RowRelation::Reader, Timing::is_recorded),
+        "read_after_apply_by": related(RowRelation::Reader, Timing::is_planned),
+        "owned_by": related(RowRelation::Owner, Timing::is_recorded),
+        "owned_after_apply_by": related(RowRelation::Owner, Timing::is_planned),
+        "no_owner": Vec::from_iter(explanation.missing_owners.iter().map(MissingOwner::to_json)),
+        "near": other_realms.collect::<Vec<_>>(),
+        "findings": findings.collect::<Vec<_>>(),
+        "limits": limits.collect::<Vec<_>>(),
+    });
+    merge_objects([fields, result_json(claim)])
+}
+
+/// The identity and the reason why there is none; one of them is null.
+fn result_json(result: Option<&IdentityResult>) -> Value {
+    let identity = result.and_then(|result| result.as_ref().ok());
+    let reason = result.and_then(|result| result.as_ref().err());
+    merge_objects([
+        identity_json(identity),
+        json!({ "no_identity": reason.map(no_identity_json) }),
+    ])
+}
+
+fn steps_json(snapshot: &Snapshot, explanation: &Explanation, trace: &Trace) -> Vec<Value> {
+    let comment = explanation.ignore_comment.as_ref();
+    let steps = trace.steps.iter().map(|step| {
+        let consulted = step.consulted.iter().map(|section| {
+            let (value, absent) = match &section.value {
+                SectionValue::Text(text) => (Some(&**text), None),
+                SectionValue::Absent(how) => (None, Some(how)),
+            };
+            let comment = comment.filter(|_| section.section == "comment");
+            json!({
+                "section": section.section,
+                "key": section.key,
+                "value": value,
+                "absent": absent,
+                "counts": section.is_decisive,
+                "source": comment.map(|it| location_json(snapshot, it)),
+            })
+        });
+        let fields = json!({
+            "rule": step.rule.name,
+            "question": (step.rule.question)(explanation.scheme()),
+            "consulted": consulted.collect::<Vec<_>>(),
+            "outcome": if step.result.is_some() { "decided" } else { "passed" },
+        });
+        merge_objects([fields, result_json(step.result.as_ref())])
+    });
+    steps.collect()
+}
+
+fn planned_json(snapshot: &Snapshot, explanation: &Explanation) -> Option<Value> {
+    let row = snapshot.row(explanation.report.as_ref()?.row);
+    let (outcome, result, looks_up) = match &row.change.identity_after {
+        IdentityAfter::Unchanged => ("same", None, None),
+        IdentityAfter::Changed(result) => ("changed", Some(result), None),
+        IdentityAfter::Reads(identity) => ("changed", None, identity.as_ref()),
+        IdentityAfter::UnknownId => ("changed", None, None),
+        IdentityAfter::Gone => ("gone", None, None),
+    };
+    let trace = explanation.planned_trace.as_ref();
+    let steps = trace.map(|it| steps_json(snapshot, explanation, it));
+    let fields = json!({
+        "outcome": outcome,
+        "why": explanation.plan_reason.map_or("plan", |reason| reason.name()),
+        "action": row.change.action.as_str(),
+        "cause": row.change.evidence.describe_cause(),
+        "moved_to": row.moved_to.as_ref().map(|it| it.to_string()),
+        "looks_up": looks_up.map(|identity| identity_json(Some(identity))),
+        "steps": steps.unwrap_or_default(),
+    });
+    Some(merge_objects([fields, result_json(result)]))
+}
+
+fn tag_json(snapshot: &Snapshot, configured: &ConfiguredTag) -> Value {
+    let location = |it: &Location| location_json(snapshot, it);
+    let with_location = |fields, source| merge_objects([fields, location(source)]);
+    let (kind, value, origin) = match &configured.tag.value {
+        ResolvedTagValue::Absent => ("absent", None, None),
+        ResolvedTagValue::Text(text, origin) => ("text", Some(&**text), origin.as_ref()),
+        ResolvedTagValue::Sensitive => ("sensitive", None, None),
+        ResolvedTagValue::Unknown(_) => ("unknown", None, None),
+    };
+    let references = origin.into_iter().flat_map(|it| it.references());
+    let references = references
+        .map(|step| with_location(json!({ "reference": *step.reference }), &step.location));
+    let unknowns = configured.tag.unknown_references().unwrap_or_default();
+    let unknowns = unknowns.iter().map(|unknown| {
+        let fields = json!({ "reference": *unknown.reference, "why": unknown.reason.to_string() });
+        with_location(fields, &unknown.location)
+    });
+    json!({
+        "section": match configured.section {
+            Section::Own => "tags",
+            Section::Default => "default_tags",
+        },
+        "key": configured.key,
+        "says": kind,
+        "value": value,
+        "counts": configured.is_effective,
+        "key_source": configured.tag.key.as_ref().map(location),
+        "source": origin.map(|it| location(&it.location)),
+        "computed": origin.is_some_and(|it| it.is_computed),
+        "through": references.collect::<Vec<_>>(),
+        "unknown": unknowns.collect::<Vec<_>>(),
+    })
+}

@@ -1,0 +1,137 @@
+//! Writes users' text into Markdown, where it must not become a link, an image or a new paragraph.
+//!
+//! Only inline code protects a text. Escapes would work too, but Neovim shows their backslashes.
+
+use std::fmt::Display;
+use std::sync::LazyLock;
+
+use regex::{Captures, Regex};
+
+use crate::base::text::escape_control_characters;
+
+/// A name as inline code.
+pub fn code(name: impl Display) -> String {
+    let name = escape_control_characters(&name.to_string());
+    let backtick_runs = name.split(|letter| letter != '`');
+    let fence = "`".repeat(backtick_runs.map(str::len).max().unwrap_or(0) + 1);
+    if name.is_empty() {
+        "`\"\"`".to_owned()
+    } else if fence.len() > 1 || name.starts_with(' ') {
+        // Markdown removes one space on each side.
+        format!("{fence} {name} {fence}")
+    } else {
+        format!("`{name}`")
+    }
+}
+
+/// A sentence that may contain names, such as the title of a finding. Its inline code stays, and
+/// each word that could be markup becomes inline code.
+pub fn prose(sentence: &str) -> String {
+    static WORD: LazyLock<Regex> = LazyLock::new(|| {
+        let word = r"(?:(?<open>\(?)`(?<code>[^`]+)`(?<close>\)?)|(?<word>[^ ]+?))";
+        Regex::new(&format!("{word}(?<end>[,.:;]?(?: |$))")).unwrap()
+    });
+    let sentence = escape_control_characters(sentence.trim_start_matches(' '));
+    let protect = |found: &Captures| {
+        let is_first = found.get(0).is_some_and(|it| it.start() == 0);
+        let word = match found.name("word").map(|it| it.as_str()) {
+            // a number could start a list
+            Some(word) if is_first && word.starts_with(|it: char| it.is_ascii_digit()) => {
+                code(word)
+            }
+            Some(word) if is_plain(word) => word.to_owned(),
+            Some(word) => code(word),
+            None => [&found["open"], &code(&found["code"]), &found["close"]].concat(),
+        };
+        word + &found["end"]
+    };
+    WORD.replace_all(&sentence, protect).into_owned()
+}
+
+/// Whether a word has no markup, and no address that editors turn into a link.
+fn is_plain(word: &str) -> bool {
+    static PLAIN: LazyLock<Regex> = LazyLock::new(|| {
+        let letters = r"[\p{L}\p{N}]+(?:_[\p{L}\p{N}]+)*";
+        Regex::new(&format!(
+            r#"^[("'./]*(?:{letters}|[)"'./])(?:[-=,.:;?!()"'/]+(?:{letters})?)*$"#
+        ))
+        .unwrap()
+    });
+    PLAIN.is_match(word) && !word.contains("://") && !word.to_lowercase().contains("www.")
+}
+
+/// A link. `label` is Markdown from this module.
+pub fn link(label: &str, uri: &str) -> String {
+    let uri = uri.replace('(', "%28").replace(')', "%29");
+    // VS Code can end a label within code that has several backticks.
+    if label.contains("``") {
+        format!("{label} ([open]({uri}))")
+    } else {
+        format!("[{label}]({uri})")
+    }
+}
+
+/// Markdown from this module as a cell of a table. A `|` ends a cell even within code.
+pub fn table_cell(markdown: &str) -> String {
+    // Parsers disagree about an escaped `|` behind a backslash.
+    markdown.replace(r"\|", r"\\u{7c}").replace('|', r"\|")
+}
+
+#[cfg(test)]
+mod tests {
+    use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+
+    use super::*;
+
+    /// The visible text of one paragraph that has only text and code.
+    #[track_caller]
+    fn visible_text(markdown: &str) -> String {
+        let options = Options::all() - Options::ENABLE_SMART_PUNCTUATION;
+        let events = Parser::new_ext(markdown, options);
+        let texts = events.map(|event| match event {
+            Event::Text(text) | Event::Code(text) => text.into_string(),
+            Event::Start(Tag::Paragraph) | Event::End(TagEnd::Paragraph) => String::new(),
+            other => panic!("{other:?} in {markdown}"),
+        });
+        texts.collect()
+    }
+
+    #[test]
+    fn no_combination_of_markup_has_an_effect() {
+        let parts = [
+            "`", "``", "a", "1.", " ", "_", "*", "-", "(", ")", "[a](b)", "<b>", "&lt;", "\\",
+            "\n", "#", "=", "$", ":",
+        ];
+        let pairs = parts.map(|a| parts.map(|b| [a, b].concat())).concat();
+        let triples = pairs.iter().flat_map(|a| parts.map(|b| [a, b].concat()));
+        for name in triples.filter(|name| !name.trim().is_empty()) {
+            let escaped = escape_control_characters(&name);
+            assert_eq!(visible_text(&code(&name)), escaped);
+            let letters = |text: &str| text.replace(['`', ' '], "");
+            assert_eq!(letters(&visible_text(&prose(&name))), letters(&escaped));
+        }
+    }
+
+    #[test]
+    fn ordinary_prose_is_unchanged() {
+        let sentence = "Apply destroys aws_vpc.a of live/a (\"prod\"): set `a = 1`, or (`b`) é-2.";
+        assert_eq!(prose(sentence), sentence);
+    }
+
+    #[test]
+    fn addresses_and_brackets_in_prose_become_code() {
+        assert_eq!(
+            prose("see https://a.example, WWW.a.example, a@b.example and a[0]."),
+            "see `https://a.example`, `WWW.a.example`, `a@b.example` and `a[0]`."
+        );
+    }
+
+    #[test]
+    fn a_name_with_backticks_is_no_label_of_a_link() {
+        assert_eq!(link(&code("a"), "file:///b(c)"), "[`a`](file:///b%28c%29)");
+        assert_eq!(
+            link(&code("`a`](b)"), "file:///c"),
+            "`` `a`](b) `` ([open](file:///c))"
+        );
+    }
+}

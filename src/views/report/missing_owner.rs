@@ -1,0 +1,259 @@
+//! The reason why a reader of a state depends on no stack.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::{OutputSource, ReadTarget, Stack, UnknownReference, rows};
+use crate::identity::Address;
+use crate::inputs::project::{AddressGap, ResourceId, StateAddress};
+use crate::inputs::terragrunt::Unit;
+use crate::language::eval::Location;
+
+use super::{count_noun, describe_gap};
+
+/// Why an instance of a `terraform_remote_state` or `tfe_outputs` block, or a dependency of a
+/// Terragrunt unit, has no owner.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct MissingOwner {
+    /// The kind of the reason, for JSON.
+    code: &'static str,
+    /// One or more clauses without a full stop.
+    pub(crate) message: String,
+}
+
+impl MissingOwner {
+    /// The different reasons among the instances of a block. Empty if each instance has an owner, or
+    /// if there is none. An `address` with keys selects one instance.
+    pub(crate) fn find(
+        snapshot: &Snapshot,
+        stack: &Stack,
+        block: ResourceId,
+        address: Option<&Address>,
+    ) -> BTreeSet<Self> {
+        let mut targets = rows::read_targets(stack, &snapshot.registry, block);
+        if address.is_some() && targets.iter().any(|(own, _)| own.as_ref() == address) {
+            targets.retain(|(own, _)| own.as_ref() == address);
+        }
+        let reasons = targets
+            .iter()
+            .map(|(_, target)| Self::new(snapshot, stack, target));
+        reasons.flatten().collect()
+    }
+
+    /// Like [`Self::find`], but a block without any dependency always has a reason.
+    pub(crate) fn explain(
+        snapshot: &Snapshot,
+        stack: &Stack,
+        block: ResourceId,
+        address: Option<&Address>,
+    ) -> BTreeSet<Self> {
+        let header = stack.resource(block).base().block();
+        if header.keyword != "data" || header.label().and_then(OutputSource::from_type).is_none() {
+            return BTreeSet::new();
+        }
+        let mut reasons = Self::find(snapshot, stack, block, address);
+        let dependencies = snapshot.dependencies_of(stack.id).iter();
+        let mut readers = dependencies.filter_map(|it| it.reader.row());
+        let has_owner = readers.any(|row| snapshot.row(row).resource_id == Some(block));
+        if reasons.is_empty() && !has_owner {
+            let (code, message) = if header.is_opted_out {
+                ("ignored", "an ignore comment ends the dependency")
+            } else {
+                ("no-instance", "the block has no instance")
+            };
+            let message = message.to_owned();
+            reasons.insert(Self { code, message });
+        }
+        reasons
+    }
+
+    /// The dependencies of a unit that lead to no stack.
+    pub(crate) fn find_in_unit<'a>(
+        snapshot: &'a Snapshot,
+        unit: &'a Unit,
+    ) -> impl Iterator<Item = (&'a Location, Self)> {
+        let absent = unit.dependencies.iter().filter_map(|dependency| {
+            let state = StateAddress::Unit(dependency.directory.to_path_buf());
+            snapshot.state_owners(&state).is_empty().then(|| {
+                let directory = state.describe(&snapshot.root);
+                let message = format!("{directory} is no unit of this workspace");
+                (&dependency.location, "no-stack", message)
+            })
+        });
+        let unknown = unit.unknown_dependencies.iter().map(|location| {
+            let message = "the path of the dependency, or its `enabled`, is unknown";
+            (location, "unknown-address", message.to_owned())
+        });
+        let reasons = absent.chain(unknown);
+        reasons.map(|(location, code, message)| (location, Self { code, message }))
+    }
+
+    pub(crate) fn to_json(&self) -> Value {
+        json!({ "code": self.code, "message": self.message })
+    }
+
+    fn new(snapshot: &Snapshot, stack: &Stack, target: &ReadTarget) -> Option<Self> {
+        let (code, message) = match target {
+            ReadTarget::Known {
+                state,
+                is_sensitive,
+            } => {
+                let workspace_owner = snapshot.claims.states.workspace_owner(state);
+                let owners = snapshot.state_owners(state).iter().chain(&workspace_owner);
+                let owners: Vec<_> = owners.collect();
+                let name = if *is_sensitive {
+                    "at this sensitive address".to_owned()
+                } else {
+                    state.describe(&snapshot.root)
+                };
+                match owners[..] {
+                    [] => ("no-stack", describe_search(snapshot, &name)),
+                    _ if owners.contains(&&stack.id) => (
+                        "own-state",
+                        format!("the state {name} belongs to this stack's own backend"),
+                    ),
+                    _ => return None,
+                }
+            }
+            ReadTarget::Gap(gap, references) => {
+                let code = match gap {
+                    AddressGap::Unsupported => "unsupported-backend",
+                    AddressGap::Arguments { .. } => "unknown-address",
+                };
+                (
+                    code,
+                    with_causes(describe_gap("the block", gap), references),
+                )
+            }
+            ReadTarget::UnknownInstances(references) => {
+                let message = "the instances of the block are unknown".to_owned();
+                ("unknown-instances", with_causes(message, references))
+            }
+            ReadTarget::Unreadable => {
+                let message =
+                    "the block has a syntax error, or the `config` block of Terraform 0.11";
+                ("unreadable", message.to_owned())
+            }
+            ReadTarget::OutdatedModule => (
+                "outdated-module",
+                "the next `init` may install another module".to_owned(),
+            ),
+        };
+        Some(Self { code, message })
+    }
+}
+
+fn describe_search(snapshot: &Snapshot, state: &str) -> String {
+    let message = format!("no stack of this workspace has the state {state}");
+    let stacks = snapshot.stacks.iter_lazy();
+    match stacks
+        .filter(|it| it.backend.is_some() && snapshot.claims.facts(it.id).state.address.is_none())
+        .count()
+    {
+        0 => message,
+        count => format!(
+            "{message}; the address is unknown for {}, see `gantrycd-ls status`",
+            count_noun(count, "stack")
+        ),
+    }
+}
+
+fn with_causes(message: String, references: &[UnknownReference]) -> String {
+    let causes = references
+        .iter()
+        .map(|it| format!("{} {}", it.reference, it.reason));
+    let causes = Vec::from_iter(BTreeSet::from_iter(causes));
+    if causes.is_empty() {
+        message
+    } else {
+        format!("{message}: {}", causes.join("; "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::hover;
+
+    #[test]
+    fn the_hover_says_why_a_state_has_no_owner() {
+        let unset = "var.unset has no default, and no .tfvars file or gantrycd.hcl gives a value";
+        for (arguments, key, expected) in [
+            (
+                "",
+                "\"net-${var.unset}\"",
+                format!("the block has an unknown `key`: {unset}"),
+            ),
+            ("", "null", "the block lacks `key`".to_owned()),
+            (
+                "",
+                "\"other\"",
+                "no stack of this workspace has the state s3:b/other".to_owned(),
+            ),
+            (
+                "",
+                "var.secret",
+                "no stack of this workspace has the state at this sensitive address".to_owned(),
+            ),
+            (
+                "",
+                "\"app\"",
+                "the state s3:b/app belongs to this stack's own backend".to_owned(),
+            ),
+            (
+                "count = var.unset",
+                "\"net\"",
+                format!("the instances of the block are unknown: {unset}"),
+            ),
+            (
+                "count = 0",
+                "\"net\"",
+                "the block has no instance".to_owned(),
+            ),
+            (
+                "# gantrycd:resource-identity: ignore=true",
+                "\"net\"",
+                "an ignore comment ends the dependency".to_owned(),
+            ),
+            (
+                "count = 2",
+                "[\"net\", \"x\"][count.index]",
+                "no stack of this workspace has the state s3:b/x".to_owned(),
+            ),
+        ] {
+            let backend = |key| {
+                format!("terraform {{\nbackend \"s3\" {{\nbucket = \"b\"\nkey = \"{key}\"\n}}\n}}")
+            };
+            let text = format!(
+                r#"
+#- net/main.tf
+{}
+#- app/main.tf
+{}
+variable "unset" {{}}
+variable "secret" {{
+  default   = "hunter2"
+  sensitive = true
+}}
+data $0"terraform_remote_state" "net" {{
+  {arguments}
+  backend = "s3"
+  config  = {{ bucket = "b", key = {key} }}
+}}
+"#,
+                backend("net"),
+                backend("app")
+            );
+            let found = hover(&text).unwrap().replace('\\', "");
+            assert!(
+                found.ends_with(&format!("No owner in `app`: {expected}.")),
+                "{found}"
+            );
+            assert_eq!(
+                found.starts_with("Reads the state of"),
+                arguments == "count = 2"
+            );
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Everything known about one resource.
+//!
+//! Hover, code lens, hints, the tree and `explain` print parts of it, so each sentence is written
+//! once. A [`ResourceReport`] only looks things up and is cheap enough for long lists; an
+//! [`Explanation`] evaluates the configuration again, for one resource that a user asks about.
+
+mod elsewhere;
+mod explanation;
+mod explanation_json;
+pub mod json;
+mod lasting;
+pub mod markdown;
+mod missing_owner;
+mod phrases;
+mod pipeline_log;
+mod query;
+mod related;
+mod stack_report;
+mod suggestions;
+mod text;
+
+pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
+pub use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
+pub use explanation_json::explanation_json;
+pub(crate) use lasting::lasting_relations;
+pub(crate) use missing_owner::MissingOwner;
+pub use phrases::{
+    MAX_NAMES, Markup, count_noun, describe_dependency, describe_state, join_names, name_in_stack,
+    row_name, timing_prefix,
+};
+pub(crate) use phrases::{describe_gap, suggest_stacks_in};
+pub use pipeline_log::{OutputSyntax, escape_output};
+pub use query::{QueryKind, Relation, ResourceMatch, ResourceMatches, find_resources};
+pub use related::{
+    OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_rows,
+};
+pub(crate) use stack_report::StackReport;
+pub(crate) use text::render_stacks;
+pub use text::render_text;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::RowRef;
+use crate::engine::plan::IdentityAfter;
+use crate::identity::{Identity, NoIdentity};
+
+/// The identity of a resource, recorded and planned.
+pub struct ResourceReport<'a> {
+    snapshot: &'a Snapshot,
+    /// Its row.
+    pub row: RowRef,
+    /// The identity in the state.
+    pub recorded: IdentityStatus<'a>,
+    /// The identity after the next apply; `None` if the apply does not change it.
+    pub planned: Option<IdentityStatus<'a>>,
+}
+
+/// The identity of a resource at one time.
+#[derive(Clone, Copy)]
+pub enum IdentityStatus<'a> {
+    /// It claims this identity.
+    Claims(&'a Identity),
+    /// A data source that reads the object with this identity.
+    Reads(&'a Identity),
+    /// A data source that will read another object, whose realm is unknown.
+    ReadsUnknown,
+    /// It will get another id, which is unknown before the apply.
+    UnknownId,
+    /// It has no identity, for this reason.
+    NoIdentity(&'a NoIdentity),
+    /// Not applied yet, or removed by the next apply.
+    NotInState,
+}
+
+impl<'a> ResourceReport<'a> {
+    /// Looks up what is known about a row.
+    pub fn new(snapshot: &'a Snapshot, row: RowRef) -> Self {
+        let resolved = snapshot.row(row);
+        let recorded = match (&resolved.claim, resolved.lookup.as_deref()) {
+            (None, _) => IdentityStatus::NotInState,
+            (Some(Ok(identity)), _) => IdentityStatus::Claims(identity),
+            (Some(Err(_)), Some(identity)) => IdentityStatus::Reads(identity),
+            (Some(Err(reason)), None) => IdentityStatus::NoIdentity(reason),
+        };
+        let planned = match &resolved.change.identity_after {
+            IdentityAfter::Unchanged => None,
+            IdentityAfter::Changed(Ok(identity)) => Some(IdentityStatus::Claims(identity)),
+            IdentityAfter::Changed(Err(reason)) => Some(IdentityStatus::NoIdentity(reason)),
+            IdentityAfter::Reads(Some(identity)) => Some(IdentityStatus::Reads(identity)),
+            IdentityAfter::Reads(None) => Some(IdentityStatus::ReadsUnknown),
+            IdentityAfter::UnknownId => Some(IdentityStatus::UnknownId),
+            IdentityAfter::Gone => Some(IdentityStatus::NotInState),
+        };
+        Self {
+            snapshot,
+            row,
+            recorded,
+            planned,
+        }
+    }
+
+    /// The recorded identity; without one, the planned identity.
+    pub fn identity(&self) -> Option<&'a Identity> {
+        let planned = || self.planned.and_then(IdentityStatus::identity);
+        self.recorded.identity().or_else(planned)
+    }
+}
+
+impl<'a> IdentityStatus<'a> {
+    /// The identity that it claims or reads.
+    pub fn identity(self) -> Option<&'a Identity> {
+        match self {
+            IdentityStatus::Claims(identity) | IdentityStatus::Reads(identity) => Some(identity),
+            _ => None,
+        }
+    }
+}

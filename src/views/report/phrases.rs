@@ -1,0 +1,174 @@
+//! The sentences that several printers share.
+
+use std::time::SystemTime;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::format_age;
+use crate::engine::claims::{RowOrStack, StackDependency, Timing};
+use crate::identity::{Identity, NoIdentity};
+use crate::inputs::project::{AddressGap, StackDefinition};
+use crate::inputs::settings::StateSettings;
+
+use super::markdown::{code, prose};
+use super::{IdentityStatus, ResourceReport};
+
+/// The maximum number of names in a list. Further names are only counted.
+pub const MAX_NAMES: usize = 10;
+
+/// How identities and reasons are written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Markup {
+    /// Without markup.
+    Plain,
+    /// As Markdown, with identities as inline code.
+    Markdown,
+}
+
+impl Markup {
+    fn identity(self, identity: &Identity) -> String {
+        match (self, &identity.realm) {
+            (Markup::Plain, _) => identity.to_string(),
+            (Markup::Markdown, Some(realm)) => {
+                format!("{} in realm {}", code(&identity.id), code(realm))
+            }
+            (Markup::Markdown, None) => code(&identity.id),
+        }
+    }
+
+    fn reason(self, reason: &NoIdentity) -> String {
+        match self {
+            Markup::Plain => reason.to_string(),
+            Markup::Markdown => prose(&reason.to_string()),
+        }
+    }
+}
+
+impl IdentityStatus<'_> {
+    /// `ARN in realm R`, `reads ARN`, `no identity: REASON` or `not in the state`.
+    pub fn describe(self, markup: Markup) -> String {
+        match self {
+            IdentityStatus::Claims(identity) => markup.identity(identity),
+            IdentityStatus::Reads(identity) => format!("reads {}", markup.identity(identity)),
+            IdentityStatus::ReadsUnknown => "reads another object in an unknown realm".to_owned(),
+            IdentityStatus::UnknownId => "an id that is not known yet".to_owned(),
+            IdentityStatus::NoIdentity(reason) => format!("no identity: {}", markup.reason(reason)),
+            IdentityStatus::NotInState => "not in the state".to_owned(),
+        }
+    }
+}
+
+impl ResourceReport<'_> {
+    /// The recorded identity; without one, the planned identity or the reason why there is none.
+    pub fn summary(&self, markup: Markup) -> String {
+        let has_planned = self.planned.and_then(IdentityStatus::identity).is_some();
+        match self.describe_planned(markup) {
+            Some(planned) if has_planned && self.recorded.identity().is_none() => planned,
+            _ => self.recorded.describe(markup),
+        }
+    }
+
+    /// `after the next apply: STATUS`; `None` if the next apply does not change the identity.
+    pub fn describe_planned(&self, markup: Markup) -> Option<String> {
+        let planned = self.planned?.describe(markup);
+        Some(timing_prefix(Timing::AfterApply).to_owned() + &planned)
+    }
+}
+
+/// The words before a fact that holds only until the next apply, or only after it.
+pub fn timing_prefix(timing: Timing) -> &'static str {
+    match timing {
+        Timing::Always => "",
+        Timing::UntilApply => "until the next apply: ",
+        Timing::AfterApply => "after the next apply: ",
+    }
+}
+
+/// `ADDRESS of STACK`, or `the state of STACK` for a whole stack.
+pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
+    let row = row.into();
+    format!("{} of {}", name_in_stack(snapshot, row), row.stack)
+}
+
+/// `READER of STACK reads OWNER of STACK`.
+pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) -> String {
+    let (reader, stack) = (snapshot.reader_name(dependency), dependency.reader.stack);
+    format!(
+        "{reader} of {stack} reads {}",
+        row_name(snapshot, dependency.owner)
+    )
+}
+
+/// `ADDRESS`, or `the state` for a whole stack.
+pub fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
+    match row.row() {
+        Some(row) => (snapshot.address_text(row)).unwrap_or_else(|| "a resource".to_owned()),
+        None => "the state".to_owned(),
+    }
+}
+
+/// The serial and the age of a stack's state, each after a comma. `settings` decide whether the
+/// state is too old.
+pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>) -> String {
+    let Some(state) = &stack.state else {
+        return String::new();
+    };
+    let now = SystemTime::now();
+    let age = state
+        .modified
+        .and_then(|time| now.duration_since(time).ok());
+    let serial = state.file.serial.map(|it| format!(", serial {it}"));
+    let verb = stack.published.as_ref().map_or("cached", |_| "published");
+    let cached = age.map(|age| format!(", {verb} {} ago", format_age(age)));
+    let max_days = settings.and_then(|it| it.is_old(stack, now));
+    let old = max_days.map(|days| format!(", older than {}", count_noun(days as usize, "day")));
+    [serial, cached, old].into_iter().flatten().collect()
+}
+
+/// Says which arguments keep a backend or a block from locating a state.
+pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
+    let AddressGap::Arguments { missing, unknown } = gap else {
+        return format!("{subject} has a backend type whose addresses gantrycd-ls does not know");
+    };
+    let parts = [("lacks", missing), ("has an unknown", unknown)].into_iter();
+    let parts = parts
+        .filter(|(_, names)| !names.is_empty())
+        .map(|(verb, names)| {
+            format!(
+                "{verb} {}",
+                join_with_and(names.iter().map(|it| format!("`{it}`")))
+            )
+        });
+    format!("{subject} {}", Vec::from_iter(parts).join(", and "))
+}
+
+/// The help for a name that is a directory with several stacks, and no stack itself.
+pub(crate) fn suggest_stacks_in(snapshot: &Snapshot, directory: &str) -> Option<String> {
+    let stacks = snapshot.stacks.iter_lazy();
+    let stacks = stacks.filter(|stack| stack.origin.directory() == Some(directory));
+    let names: Vec<_> = stacks.map(|stack| stack.name.to_string()).collect();
+    (!names.is_empty()).then(|| format!("choose one of {}", join_names(names.into_iter(), ", ")))
+}
+
+/// `a, b and c`.
+fn join_with_and(names: impl IntoIterator<Item = String>) -> String {
+    match &Vec::from_iter(names)[..] {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        names => names.concat(),
+    }
+}
+
+/// The first ten names, and how many more there are.
+pub fn join_names(names: impl ExactSizeIterator<Item = String>, separator: &str) -> String {
+    let omitted = names.len().saturating_sub(MAX_NAMES);
+    let mut listed: Vec<_> = names.take(MAX_NAMES).collect();
+    if omitted > 0 {
+        listed.push(format!("and {omitted} more"));
+    }
+    listed.join(separator)
+}
+
+/// `1 stack`, `2 stacks`.
+pub fn count_noun(count: usize, noun: &str) -> String {
+    let plural = if count == 1 { "" } else { "s" };
+    format!("{count} {noun}{plural}")
+}

@@ -1,0 +1,114 @@
+//! Keeps output from controlling the terminal or the pipeline that shows it.
+//!
+//! GitHub Actions runs a line that starts with `::`, also after spaces, and `##[…]` anywhere in a
+//! line. Azure Pipelines does the same with `##vso[…]`. So even quoted source code and JSON can
+//! contain a command. One escaped character disarms it.
+
+use std::fmt::Write as _;
+
+use memchr::{memchr, memmem, memrchr};
+
+use crate::base::text::is_control_character;
+
+/// The format of an output. It decides how a character is escaped.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum OutputSyntax {
+    /// Text for people. It may have colours, so names in it must have no control characters.
+    Text,
+    /// Our own commands for GitHub Actions, one on each line.
+    Annotations,
+    /// JSON, and the strings of HCL and YAML. Their readers get the original text.
+    Json,
+    /// XML, HTML and the strings of Graphviz. Their readers get the original text.
+    Xml,
+}
+
+/// Escapes pipeline commands, and control characters that are not part of the layout.
+pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
+    let bytes = output.as_bytes();
+    let (mut escaped, mut copied) = (String::with_capacity(output.len()), 0);
+    for position in find_suspects(output) {
+        if position >= copied {
+            let start = memrchr(b'\n', &bytes[..position]).map_or(0, |at| at + 1);
+            let end = memchr(b'\n', &bytes[position..]).map_or(bytes.len(), |at| position + at);
+            escaped.push_str(&output[copied..start]);
+            escape_line(&output[start..end], syntax, &mut escaped);
+            copied = end;
+        }
+    }
+    escaped + &output[copied..]
+}
+
+/// Sorted positions in the few lines that may need an escape.
+fn find_suspects(text: &str) -> Vec<usize> {
+    const RUN: usize = 64;
+    let bytes = text.as_bytes();
+    let starts_line = |at: &usize| {
+        let before = text[..*at].trim_end_matches(' ');
+        before.is_empty() || before.ends_with('\n')
+    };
+    let colons = memmem::find_iter(bytes, "::").filter(starts_line);
+    let mut suspects = Vec::from_iter(colons.chain(memmem::find_iter(bytes, "##")));
+    let is_plain = |byte: u8| matches!(byte, b'\n' | b' '..=b'~');
+    for (run, start) in bytes.chunks(RUN).zip((0..).step_by(RUN)) {
+        // Without an early exit, it compares many bytes at once.
+        if !run.iter().fold(true, |all, byte| all & is_plain(*byte)) {
+            suspects.extend((start..start + run.len()).filter(|at| !is_plain(bytes[*at])));
+        }
+    }
+    suspects.sort_unstable();
+    suspects
+}
+
+fn escape_line(line: &str, syntax: OutputSyntax, escaped: &mut String) {
+    let mut is_line_start = true;
+    for (at, letter) in line.char_indices() {
+        let needs_escape = match letter {
+            ':' if syntax == OutputSyntax::Annotations => false,
+            ':' => is_line_start && line[at..].starts_with("::"),
+            '[' => line[..at]
+                .trim_end_matches(|it: char| it.is_ascii_alphabetic())
+                .ends_with("##"),
+            '\n' | '\t' | '\u{1b}' => false,
+            _ => is_control_character(letter),
+        };
+        is_line_start &= letter.is_whitespace();
+        let number = u32::from(letter);
+        match syntax {
+            _ if !needs_escape => escaped.push(letter),
+            OutputSyntax::Json => _ = write!(escaped, "\\u{number:04x}"),
+            OutputSyntax::Xml => _ = write!(escaped, "&#{number};"),
+            OutputSyntax::Text | OutputSyntax::Annotations => {
+                escaped.extend(letter.escape_unicode());
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::OutputSyntax::*;
+    use super::*;
+
+    #[test]
+    fn commands_are_escaped_in_the_syntax_of_the_output() {
+        let output = "::a::\n \u{a0}::b ##[c] ###vso[d]\u{9b}";
+        for (syntax, escapes) in [
+            (Text, [r"\u{3a}", r"\u{5b}", r"\u{9b}"]),
+            (Annotations, [":", r"\u{5b}", r"\u{9b}"]),
+            (Json, [r"\u003a", r"\u005b", r"\u009b"]),
+            (Xml, ["&#58;", "&#91;", "&#155;"]),
+        ] {
+            let [colon, bracket, control] = escapes;
+            let expected =
+                format!("{colon}:a::\n \u{a0}{colon}:b ##{bracket}c] ###vso{bracket}d]{control}");
+            assert_eq!(escape_output(output, syntax), expected);
+        }
+    }
+
+    #[test]
+    fn similar_text_is_unchanged() {
+        let output = "arn:aws:s3:::a ::b\n: c #[d] ## e[0]\t\u{1b}[1m\n";
+        assert_eq!(escape_output(output, Text), output);
+    }
+}

@@ -1,0 +1,488 @@
+//! Finds the resources that a user asks about: by address, identity, or line of a file.
+
+use std::path::{Path, PathBuf};
+
+use super::suggestions::{find_nearest, not_found_message};
+use crate::base::text::{Encoding, Position, Span};
+use crate::engine::analysis::{ModuleNodeRef, Snapshot};
+use crate::engine::claims::RowRef;
+use crate::engine::plan::Stack;
+use crate::identity::{Address, Identity, ModulePath, Realm, normalize_azure_id};
+use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, MoveEndpoint};
+use crate::inputs::project::{StackId, normalize};
+
+/// How a query was understood.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum QueryKind {
+    /// An address, of one stack or of any.
+    Address,
+    /// An ARN, or the id of an identity tag.
+    Identity,
+    /// A line of a file.
+    Location,
+}
+
+/// How a resource is related to a query.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Relation {
+    /// It claims the identity.
+    Claims,
+    /// It will claim it after the next apply.
+    WillClaim,
+    /// It reads the object with this identity.
+    Reads,
+    /// It will read it after the next apply.
+    WillRead,
+    /// Its state has the ARN, but it claims another identity or none.
+    RecordsArn,
+    /// The query names it.
+    Requested,
+}
+
+impl Relation {
+    /// Its name in JSON.
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Relation::Claims => "claims",
+            Relation::WillClaim => "will-claim",
+            Relation::Reads => "reads",
+            Relation::WillRead => "will-read",
+            Relation::RecordsArn => "records",
+            Relation::Requested => "is",
+        }
+    }
+
+    /// The relation in words, to follow the name of the resource.
+    pub(super) fn phrase(self) -> &'static str {
+        match self {
+            Relation::Claims => "claims it",
+            Relation::WillClaim => "will claim it after the next apply",
+            Relation::Reads => "reads it",
+            Relation::WillRead => "will read it after the next apply",
+            Relation::RecordsArn => "has this arn in its state",
+            Relation::Requested => "matches",
+        }
+    }
+}
+
+/// The result of a query.
+#[derive(Debug)]
+pub struct ResourceMatches {
+    /// How the query was understood.
+    pub query_kind: QueryKind,
+    /// The resources, sorted by relation, stack and row.
+    pub matches: Vec<ResourceMatch>,
+    /// The number of further matches.
+    pub omitted: usize,
+}
+
+/// A resource that matches a query.
+#[derive(Clone, Debug)]
+pub struct ResourceMatch {
+    pub stack: StackId,
+    /// Its address; without keys if its block has no row.
+    pub address: Address,
+    /// Its row; `None` if it is neither recorded nor planned.
+    pub row: Option<RowRef>,
+    /// How it is related to the query.
+    pub relation: Relation,
+}
+
+/// The maximum number of resources to explain. Further matches are only counted.
+const MAX_MATCHES: usize = 10;
+
+/// Finds resources by `ADDRESS`, `STACK/ADDRESS`, `FILE:LINE`, `FILE:LINE:COLUMN` (both from 1), an
+/// ARN, the id of an identity tag, or `ID in realm REALM`. An address without a key matches all
+/// instances. A file is relative to `directory` or to the workspace root. With `stack`, only the
+/// stack with this name is searched.
+///
+/// # Errors
+/// Nothing was found. The message names the most similar address or identity.
+pub fn find_resources(
+    snapshot: &Snapshot,
+    text: &str,
+    directory: &Path,
+    stack: Option<&str>,
+) -> Result<ResourceMatches, String> {
+    if let Some(wanted) = stack
+        && snapshot.stack_id(wanted).is_none()
+    {
+        let names = snapshot.stacks.iter_lazy().map(|it| it.name.to_string());
+        return Err(match find_nearest(wanted, None, names) {
+            Some((name, _)) => format!("there is no stack {wanted}; did you mean {name}?"),
+            None => format!("there is no stack {wanted}"),
+        });
+    }
+    let query = ResourceQuery {
+        snapshot,
+        text,
+        directory,
+        stack,
+    };
+    let (query_kind, mut matches) = query.run()?;
+    let omitted = matches.len().saturating_sub(MAX_MATCHES);
+    matches.truncate(MAX_MATCHES);
+    Ok(ResourceMatches {
+        query_kind,
+        matches,
+        omitted,
+    })
+}
+
+struct ResourceQuery<'a> {
+    snapshot: &'a Snapshot,
+    text: &'a str,
+    directory: &'a Path,
+    stack: Option<&'a str>,
+}
+
+impl<'a> ResourceQuery<'a> {
+    fn run(&self) -> Result<(QueryKind, Vec<ResourceMatch>), String> {
+        if let Some((file, line, column)) = parse_file_line(self.text) {
+            if let Some(file) = self.find_file(file) {
+                return Ok((QueryKind::Location, self.find_at_line(file, line, column)?));
+            }
+            if crate::inputs::config::is_configuration(file_name(file)) {
+                return Err(format!("{file} is not in this workspace"));
+            }
+        }
+        let by_address = self.find_by_address();
+        if !by_address.is_empty() {
+            return Ok((QueryKind::Address, by_address));
+        }
+        let by_identity = self.find_by_identity();
+        if !by_identity.is_empty() {
+            return Ok((QueryKind::Identity, by_identity));
+        }
+        let stacks = self.stacks().map(|(_, it)| it);
+        Err(not_found_message(self.text, stacks))
+    }
+
+    /// The stacks to search.
+    fn stacks(&self) -> impl Iterator<Item = (StackId, &'a Stack)> + Clone {
+        let wanted = self.stack;
+        let stacks = self
+            .snapshot
+            .stacks
+            .iter()
+            .map(|stack| (stack.id, &**stack));
+        stacks.filter(move |(_, stack)| wanted.is_none_or(|name| *stack.name == *name))
+    }
+
+    fn find_by_address(&self) -> Vec<ResourceMatch> {
+        let in_any_stack = Address::parse(self.text);
+        let mut found = Vec::new();
+        for (stack, stack_data) in self.stacks() {
+            let rest = self.text.strip_prefix(&*stack_data.name);
+            let in_this_stack = rest
+                .and_then(|it| it.strip_prefix('/'))
+                .and_then(Address::parse);
+            for wanted in in_this_stack.iter().chain(&in_any_stack) {
+                let rows =
+                    self.rows_with_address(stack, |address| address_matches(wanted, address));
+                if rows.is_empty() {
+                    found.extend(self.declared_match(stack, wanted));
+                } else {
+                    found.extend(rows);
+                }
+            }
+        }
+        found
+    }
+
+    /// The rows of a stack whose recorded or planned address is wanted.
+    fn rows_with_address(
+        &self,
+        stack: StackId,
+        is_wanted: impl Fn(&Address) -> bool,
+    ) -> Vec<ResourceMatch> {
+        let stack_data = &self.snapshot.stacks[stack];
+        let rows = stack_data.rows.iter().enumerate().filter(|(at, row)| {
+            is_wanted(stack_data.address(*at)) || row.moved_to.as_deref().is_some_and(&is_wanted)
+        });
+        rows.map(|(row, _)| self.row_match(RowRef { stack, row }, Relation::Requested))
+            .collect()
+    }
+
+    fn row_match(&self, row: RowRef, relation: Relation) -> ResourceMatch {
+        ResourceMatch {
+            stack: row.stack,
+            address: self.snapshot.address(row).clone(),
+            row: Some(row),
+            relation,
+        }
+    }
+
+    /// A resource that a stack declares, but its state does not have.
+    fn declared_match(&self, stack: StackId, address: &Address) -> Option<ResourceMatch> {
+        self.snapshot.declared_config(stack, address)?;
+        Some(ResourceMatch {
+            stack,
+            address: address.clone(),
+            row: None,
+            relation: Relation::Requested,
+        })
+    }
+
+    fn find_by_identity(&self) -> Vec<ResourceMatch> {
+        let parts = self.text.rsplit_once(" in realm ");
+        let with_realm = parts.and_then(|(id, realm)| Some((id, Realm::parse(realm).ok()?)));
+        let azure_id = normalize_azure_id(self.text).ok();
+        let is_wanted = |identity: &Identity| {
+            *identity.id == *self.text
+                || azure_id.as_ref() == Some(&identity.id)
+                || with_realm.as_ref().is_some_and(|(id, realm)| {
+                    *identity.id == **id && identity.realm.as_ref() == Some(realm)
+                })
+        };
+        let mut found = Vec::new();
+        for (stack, stack_data) in self.stacks() {
+            for (row, resolved) in stack_data.rows.iter().enumerate() {
+                let arn = stack_data
+                    .record(row)
+                    .and_then(|it| it.row.attributes.arn.as_ref());
+                let relation = if resolved.recorded_claim().is_some_and(is_wanted) {
+                    Relation::Claims
+                } else if resolved.planned_claim().is_some_and(is_wanted) {
+                    Relation::WillClaim
+                } else if resolved.lookup.as_deref().is_some_and(is_wanted) {
+                    Relation::Reads
+                } else if resolved.planned_lookup().is_some_and(is_wanted) {
+                    Relation::WillRead
+                } else if arn.is_some_and(|arn| **arn == *self.text) {
+                    Relation::RecordsArn
+                } else {
+                    continue;
+                };
+                found.push(self.row_match(RowRef { stack, row }, relation));
+            }
+        }
+        found.sort_by_key(|found| (found.relation, found.stack, found.row));
+        found
+    }
+
+    fn find_file(&self, name: &str) -> Option<&'a ConfigFile> {
+        let here = self.directory.join(name);
+        let real = here.canonicalize().unwrap_or_else(|_| PathBuf::from(name));
+        let below = self.snapshot.root.join(name);
+        let mut paths = [real, here, below].into_iter();
+        let found = paths.find_map(|path| self.snapshot.file(&normalize(&path)));
+        found.map(|it| &**it)
+    }
+
+    fn find_at_line(
+        &self,
+        file: &'a ConfigFile,
+        line: u32,
+        column: Option<u32>,
+    ) -> Result<Vec<ResourceMatch>, String> {
+        let source = file.source();
+        let at = |line, character| source.offset(Position { line, character }, Encoding::Utf32);
+        let name = self.snapshot.relative(&file.path);
+        if line == 0 || column == Some(0) {
+            return Err("lines and columns count from 1".to_owned());
+        }
+        if line > source.line_count() {
+            return Err(format!("{name} has {} lines", source.line_count()));
+        }
+        let line_span: Span = (at(line - 1, 0)..at(line - 1, u32::MAX)).into();
+        let touches = |span: Span| span.start <= line_span.end && line_span.start <= span.end;
+        let cursor = column.map(|it| at(line - 1, it - 1));
+        let in_block = |block: &BlockHeader| match cursor {
+            Some(cursor) => block.span.touches(cursor),
+            None => touches(block.span),
+        };
+        let block = file.blocks().find(in_block).or_else(|| {
+            let mut comments = file.comments.iter().filter(|it| touches(it.span));
+            comments.find_map(|comment| file.find_block(comment.target_block()?))
+        });
+        let location = format!("{name}:{line}");
+        let Some(block) = block else {
+            return Err(format!("there is no block at {location}"));
+        };
+        let found = match block.keyword {
+            "resource" | "data" => self.find_by_block(file, &block),
+            "module" => self.find_by_module_call(file, &block),
+            "moved" | "removed" | "import" => self.find_by_refactoring(file, &block),
+            keyword => {
+                return Err(format!(
+                    "{location} is in a `{keyword}` block; only resources can be explained"
+                ));
+            }
+        };
+        if found.is_empty() {
+            return Err(format!("no stack uses the block at {location}"));
+        }
+        Ok(found)
+    }
+
+    /// The modules of the searched stacks that a file is part of.
+    fn module_nodes_of(&self, file: &ConfigFile) -> impl Iterator<Item = ModuleNodeRef> {
+        let nodes = self.snapshot.nodes_of_file(file).iter().copied();
+        nodes.filter(|node| self.stacks().any(|(stack, _)| stack == node.stack))
+    }
+
+    fn find_by_block(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<ResourceMatch> {
+        let rows = self.snapshot.rows_of(file, block.id);
+        let mut found = Vec::new();
+        for at in self.module_nodes_of(file) {
+            let node = self.snapshot.module_node(at);
+            let declares = node.module.declared_resource(file, block).is_some();
+            let in_module = rows.iter().filter(|row| {
+                let resource_id = self.snapshot.row(**row).resource_id;
+                row.stack == at.stack && resource_id.is_some_and(|id| id.module_node == at.node)
+            });
+            let in_module: Vec<_> = in_module
+                .map(|it| self.row_match(*it, Relation::Requested))
+                .collect();
+            if !in_module.is_empty() {
+                found.extend(in_module);
+            } else if declares {
+                let address = self.block_address(at, block);
+                found.extend(address.and_then(|it| self.declared_match(at.stack, &it)));
+            }
+        }
+        found
+    }
+
+    /// The address of a block in a stack, without keys.
+    fn block_address(&self, at: ModuleNodeRef, block: &BlockHeader) -> Option<Address> {
+        let nodes = self.snapshot.stacks[at.stack].tree.as_ref()?.nodes();
+        let mut steps = Vec::new();
+        let mut node = &nodes[at.node];
+        while let Some((caller, call)) = &node.caller {
+            let name = call.base().block().label()?;
+            steps.push((name.into(), None));
+            node = &nodes[*caller];
+        }
+        let (mode, resource_type, name) = block.resource()?;
+        Some(Address {
+            module: steps.into_iter().rev().collect(),
+            mode,
+            resource_type: resource_type.into(),
+            name: name.into(),
+            key: None,
+        })
+    }
+
+    /// The rows of the called module and of the modules below it.
+    fn find_by_module_call(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<ResourceMatch> {
+        let is_wanted_call = |call: &BlockRef| call.file.path == file.path && call.id() == block.id;
+        let mut found = Vec::new();
+        for (stack, stack_data) in self.stacks() {
+            let Some(tree) = &stack_data.tree else {
+                continue;
+            };
+            let is_below_call = |mut node: usize| {
+                while let Some((caller, call)) = &tree.nodes()[node].caller {
+                    if is_wanted_call(call.base()) {
+                        return true;
+                    }
+                    node = *caller;
+                }
+                false
+            };
+            for (row, resolved) in stack_data.rows.iter().enumerate() {
+                let resource_id = resolved.resource_id;
+                if resource_id.is_some_and(|it| is_below_call(it.module_node)) {
+                    found.push(self.row_match(RowRef { stack, row }, Relation::Requested));
+                }
+            }
+        }
+        found
+    }
+
+    /// The rows that a `moved`, `removed` or `import` block of a root module names.
+    fn find_by_refactoring(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<ResourceMatch> {
+        let body = file.body(block.id);
+        let endpoints = ["from", "to"].into_iter();
+        let endpoints: Vec<MoveEndpoint> = endpoints
+            .filter_map(|name| MoveEndpoint::from_expression_any_key(body.attribute(name)?))
+            .collect();
+        let root = ModulePath::default();
+        let is_covered = |address: &Address| endpoints.iter().any(|it| it.covers(&root, address));
+        let roots = self.module_nodes_of(file).filter(|node| node.node == 0);
+        roots
+            .flat_map(|it| self.rows_with_address(it.stack, is_covered))
+            .collect()
+    }
+}
+
+/// Whether an address is the wanted one. A missing key matches all keys.
+fn address_matches(wanted: &Address, address: &Address) -> bool {
+    let (ours, theirs) = (wanted.module.steps(), address.module.steps());
+    let mut steps = ours.iter().zip(theirs);
+    wanted.mode == address.mode
+        && wanted.resource_type == address.resource_type
+        && wanted.name == address.name
+        && (wanted.key.is_none() || wanted.key == address.key)
+        && ours.len() == theirs.len()
+        && steps
+            .all(|(ours, theirs)| ours.0 == theirs.0 && (ours.1.is_none() || ours.1 == theirs.1))
+}
+
+/// Splits `FILE:LINE` or `FILE:LINE:COLUMN`. The file name may contain colons.
+fn parse_file_line(text: &str) -> Option<(&str, u32, Option<u32>)> {
+    let number = |text: &str| text.parse().ok();
+    let (rest, last) = text.rsplit_once(':')?;
+    let last = number(last)?;
+    match rest.rsplit_once(':') {
+        Some((file, line)) if !file.is_empty() && number(line).is_some() => {
+            Some((file, number(line)?, Some(last)))
+        }
+        _ => (!rest.is_empty()).then_some((rest, last, None)),
+    }
+}
+
+/// The last part of a path with `/` or `\`.
+fn file_name(path: &str) -> &str {
+    path.rsplit(['/', '\\']).next().unwrap_or(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn file_and_line_are_split_from_the_right() {
+        for (text, expected) in [
+            ("a/main.tf:3", Some(("a/main.tf", 3, None))),
+            ("a/main.tf:3:14", Some(("a/main.tf", 3, Some(14)))),
+            (r"C:\x.tf:3", Some((r"C:\x.tf", 3, None))),
+            (r"C:\x.tf:3:1", Some((r"C:\x.tf", 3, Some(1)))),
+            ("odd:name.tf:3", Some(("odd:name.tf", 3, None))),
+            (r"C:\x.tf", None),
+            ("main.tf:0", Some(("main.tf", 0, None))),
+            ("main.tf:", None),
+            ("main.tf:-3", None),
+            (":3", None),
+            ("aws_s3_bucket.b", None),
+            ("arn:aws:iam::111122223333:role/r", None),
+        ] {
+            assert_eq!(parse_file_line(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_missing_key_stands_for_any_and_nothing_else_does() {
+        let parse = |text| Address::parse(text).unwrap();
+        for (wanted, address, expected) in [
+            ("a_b.c", "a_b.c", true),
+            ("a_b.c", "a_b.c[0]", true),
+            ("a_b.c[0]", "a_b.c[1]", false),
+            ("a_b.c[0]", r#"a_b.c["0"]"#, false),
+            ("a_b.c[0]", "a_b.c", false),
+            ("a_b.c", "data.a_b.c", false),
+            ("a_b.c", "module.m.a_b.c", false),
+            ("module.m.a_b.c", r#"module.m["k"].a_b.c[3]"#, true),
+            (r#"module.m["k"].a_b.c"#, r#"module.m["l"].a_b.c"#, false),
+            ("module.m.a_b.c", "module.m.module.n.a_b.c", false),
+        ] {
+            assert_eq!(
+                address_matches(&parse(wanted), &parse(address)),
+                expected,
+                "{wanted} {address}"
+            );
+        }
+    }
+}

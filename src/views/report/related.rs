@@ -1,0 +1,244 @@
+//! The other rows that claim, read or own the same object.
+
+use std::collections::{BTreeMap, HashMap};
+
+use serde::{Deserialize, Serialize};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{DuplicateGroup, ObjectKey, RowOrStack, RowRef, Timing};
+use crate::engine::plan::OutputSource;
+use crate::identity::{Identity, Mode};
+
+use super::{IdentityStatus, Relation, ResourceReport, join_names, timing_prefix};
+
+/// A row that claims, reads or owns the object of another row.
+#[derive(Clone, Copy)]
+pub struct RelatedRow {
+    /// The related row.
+    pub row: RowRef,
+    /// How it uses the object.
+    pub relation: RowRelation,
+    /// When the relation holds.
+    pub timing: Timing,
+}
+
+/// How a related row uses the object of another row.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Debug)]
+pub enum RowRelation {
+    /// Claims it, too.
+    Claimant,
+    /// A data source that reads it.
+    Reader,
+    /// Claims what a data source reads.
+    Owner,
+    /// One of the two harms the other through a slot, a list or a parent.
+    Overlapping,
+}
+
+impl RowRelation {
+    /// All relations, in the order of lenses.
+    pub const ALL: [Self; 4] = [Self::Reader, Self::Claimant, Self::Overlapping, Self::Owner];
+
+    /// `also claimed by`, `read by`, `owned by` or `overlaps with`.
+    pub fn phrase(self) -> &'static str {
+        match self {
+            RowRelation::Claimant => "also claimed by",
+            RowRelation::Reader => "read by",
+            RowRelation::Owner => "owned by",
+            RowRelation::Overlapping => "overlaps with",
+        }
+    }
+}
+
+/// The rows that claim, read or own the objects of `own`. A row occurs once for each relation.
+pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
+    let mut related: Vec<RelatedRow> = Vec::new();
+    let mut known = HashMap::new();
+    let mut add = |row, relation, timing: Timing| {
+        let index = *known.entry((row, relation)).or_insert(related.len());
+        match related.get_mut(index) {
+            Some(found) => found.timing = found.timing.or(timing),
+            None => related.push(RelatedRow {
+                row,
+                relation,
+                timing,
+            }),
+        }
+    };
+    for at in own {
+        let row = snapshot.row(*at);
+        let group = |identity: &Identity| {
+            snapshot.duplicate_group(&ObjectKey {
+                id: identity.id.clone(),
+                realm: identity.realm.clone(),
+                resource_type: snapshot.address(*at).resource_type.clone(),
+            })
+        };
+        let recorded = row.recorded_claim().and_then(group);
+        let planned = row.planned_claim().and_then(group);
+        // If one row destroys what another imports, they claim it at different times.
+        let is_handover =
+            |group: &&DuplicateGroup| group.is_loss() && !group.recorded.are_several();
+        let before = recorded.into_iter().chain(planned.filter(is_handover));
+        let after = recorded.filter(is_handover).into_iter().chain(planned);
+        let before = before.flat_map(|it| &it.recorded.rows);
+        let after = after.flat_map(|it| &it.planned.rows);
+        let claimants = before.map(|row| (row, Timing::UntilApply));
+        for (claimant, timing) in claimants.chain(after.map(|row| (row, Timing::AfterApply))) {
+            if !snapshot.is_same_address(*claimant, *at) {
+                add(*claimant, RowRelation::Claimant, timing);
+            }
+        }
+        for other in snapshot.claims.overlapping_rows(*at) {
+            add(other, RowRelation::Overlapping, Timing::Always);
+        }
+        for dependency in snapshot.dependencies_on(*at) {
+            if let Some(reader) = dependency.reader.row() {
+                add(reader, RowRelation::Reader, dependency.timing);
+            }
+        }
+        if snapshot.address(*at).mode == Mode::Data {
+            for dependency in snapshot.dependencies_of_rows(&[*at]) {
+                if let Some(owner) = dependency.owner.row() {
+                    add(owner, RowRelation::Owner, dependency.timing);
+                }
+            }
+        }
+    }
+    related
+}
+
+/// Groups related rows by their phrase, such as `after the next apply: read by`.
+pub fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<RowRef>)> {
+    let mut groups: BTreeMap<_, Vec<RowRef>> = BTreeMap::new();
+    for resource in related {
+        let group = groups
+            .entry((resource.relation, resource.timing))
+            .or_default();
+        group.push(resource.row);
+    }
+    let phrase =
+        |(relation, timing): (RowRelation, _)| timing_prefix(timing).to_owned() + relation.phrase();
+    groups
+        .into_iter()
+        .map(|(key, rows)| (phrase(key), rows))
+        .collect()
+}
+
+/// The stacks whose states some data sources read, and when they do.
+pub struct ReadStates(pub BTreeMap<RowOrStack, Timing>);
+
+impl ReadStates {
+    /// `None` if the rows read no state of this workspace.
+    pub fn new(snapshot: &Snapshot, readers: &[RowRef]) -> Option<Self> {
+        OutputSource::from_type(&snapshot.address(*readers.first()?).resource_type)?;
+        let mut owners = BTreeMap::new();
+        for dependency in snapshot.dependencies_of_rows(readers) {
+            let timing = owners.entry(dependency.owner).or_insert(dependency.timing);
+            *timing = timing.or(dependency.timing);
+        }
+        (!owners.is_empty()).then_some(Self(owners))
+    }
+
+    /// `reads the state of a, b; after the next apply: reads the state of c`. `name` writes a stack.
+    pub fn describe(&self, name: impl Fn(RowOrStack) -> String) -> String {
+        let mut by_timing: BTreeMap<Timing, Vec<RowOrStack>> = BTreeMap::new();
+        for (owner, timing) in &self.0 {
+            by_timing.entry(*timing).or_default().push(*owner);
+        }
+        let phrases = by_timing.into_iter().map(|(timing, owners)| {
+            let names = join_names(owners.into_iter().map(&name), ", ");
+            format!("{}reads the state of {names}", timing_prefix(timing))
+        });
+        phrases.collect::<Vec<_>>().join("; ")
+    }
+}
+
+/// A row with the same id and type in another realm: not a duplicate, owner or reader.
+pub struct OtherRealmRow<'a> {
+    /// The row.
+    pub row: RowRef,
+    /// How it uses the id.
+    pub relation: Relation,
+    /// Its identity.
+    pub identity: &'a Identity,
+}
+
+impl OtherRealmRow<'_> {
+    /// `claims it in realm R`.
+    pub fn describe(&self) -> String {
+        let realm = match &self.identity.realm {
+            Some(realm) => format!("in realm {realm}"),
+            None => "without a realm".to_owned(),
+        };
+        format!("{} {realm}", self.relation.phrase())
+    }
+}
+
+impl<'a> ResourceReport<'a> {
+    /// The rows with the same id in another realm. Two data sources are not related.
+    pub fn other_realms(&self) -> Vec<OtherRealmRow<'a>> {
+        let Some(own) = self.identity() else {
+            return Vec::new();
+        };
+        let snapshot = self.snapshot;
+        let address = snapshot.address(self.row);
+        let matches = snapshot.identity_matches(&own.id);
+        let mut rows = [matches.recorded, matches.planned, matches.readers].concat();
+        rows.sort_unstable();
+        rows.dedup();
+        let other_realm = |row: RowRef| {
+            let other = ResourceReport::new(snapshot, row);
+            let is_recorded = other.recorded.identity().is_some();
+            let status = if is_recorded {
+                other.recorded
+            } else {
+                other.planned?
+            };
+            let relation = match (status, is_recorded) {
+                (IdentityStatus::Claims(_), true) => Relation::Claims,
+                (IdentityStatus::Claims(_), false) => Relation::WillClaim,
+                _ if address.mode == Mode::Data => return None,
+                (_, true) => Relation::Reads,
+                (_, false) => Relation::WillRead,
+            };
+            let identity = status.identity()?;
+            let differs_in_realm = identity.id == own.id
+                && identity.realm != own.realm
+                && snapshot.address(row).resource_type == address.resource_type
+                && !snapshot.is_same_address(row, self.row);
+            differs_in_realm.then_some(OtherRealmRow {
+                row,
+                relation,
+                identity,
+            })
+        };
+        rows.into_iter().filter_map(other_realm).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::Fixture;
+
+    #[test]
+    fn a_deleted_resource_and_its_import_are_related() {
+        let arn = "arn:aws:iam::111122223333:policy/p";
+        let snapshot = Fixture::new(&format!(
+            "#- a/main.tf\n#- a/terraform.tfstate\naws_iam_policy.p arn={arn}\n\
+             #- b/main.tf\nimport {{\n  to = aws_iam_policy.p\n  id = {arn:?}\n}}\n"
+        ))
+        .snapshot();
+        let related = |stack| {
+            let rows = related_rows(&snapshot, &[RowRef { stack, row: 0 }]);
+            Vec::from_iter(
+                rows.iter()
+                    .map(|related| (related.row.stack, related.timing)),
+            )
+        };
+        let [a, b] = [0, 1].map(|at| snapshot.stacks[at].id);
+        assert_eq!(related(a), [(b, Timing::AfterApply)]);
+        assert_eq!(related(b), [(a, Timing::UntilApply)]);
+    }
+}

@@ -1,0 +1,90 @@
+//! Everything known about one stack: its dependencies in both directions, and its findings.
+
+use std::collections::HashSet;
+
+use serde_json::{Value, json};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
+use crate::engine::claims::{RowOrStack, StackDependency};
+use crate::engine::plan::Stack;
+use crate::inputs::state::merge_objects;
+
+use super::json::{location_json, row_name_json};
+
+pub(crate) struct StackReport<'a> {
+    pub(super) stack: &'a Stack,
+    /// The dependencies of the stack, sorted by owner.
+    pub(super) reads: Vec<&'a StackDependency>,
+    /// The dependencies on the stack, sorted by reader.
+    pub(super) read_by: Vec<&'a StackDependency>,
+    /// The findings in the stack and those that harm it, one for each duplicate.
+    pub(super) findings: Vec<&'a Finding>,
+}
+
+impl<'a> StackReport<'a> {
+    pub(crate) fn new(snapshot: &'a Snapshot, stack: &'a Stack, findings: &'a [Finding]) -> Self {
+        let select = |ends: fn(&StackDependency) -> (RowOrStack, RowOrStack)| {
+            let all = snapshot.dependencies();
+            let mut own: Vec<_> = all.filter(|read| ends(read).0.stack == stack.id).collect();
+            own.sort_by_key(|read| (ends(read).1, ends(read).0));
+            own
+        };
+        let (own, others): (Vec<_>, Vec<_>) = findings
+            .iter()
+            .partition(|finding| finding.stack.as_ref() == Some(&stack.name));
+        let is_related = |finding: &&Finding| {
+            // Stacks that share a block also share the finding of a duplicate or of an overlap.
+            let is_shared = finding.object.is_some() || finding.lists_victims;
+            finding.harmed_stacks.contains(&stack.id)
+                || is_shared && finding.source_stacks.contains(&stack.id)
+        };
+        let mut findings = own;
+        findings.extend(others.into_iter().filter(is_related));
+        let mut objects = HashSet::new();
+        findings.retain(|finding| {
+            finding
+                .object
+                .as_ref()
+                .is_none_or(|key| objects.insert(key))
+        });
+        Self {
+            stack,
+            reads: select(|read| (read.reader, read.owner)),
+            read_by: select(|read| (read.owner, read.reader)),
+            findings,
+        }
+    }
+
+    /// The number of rows in the state that claim an object.
+    pub(super) fn claim_count(&self) -> usize {
+        let rows = self.stack.rows.iter();
+        rows.filter(|row| row.recorded_claim().is_some()).count()
+    }
+
+    pub(crate) fn to_json(&self, snapshot: &Snapshot) -> Value {
+        let dependency_json = |read: &&StackDependency| {
+            json!({
+                "kind": read.kind(),
+                "reader": row_name_json(snapshot, read.reader),
+                "owner": row_name_json(snapshot, read.owner),
+            })
+        };
+        let findings = self.findings.iter().map(|finding| {
+            let fields = json!({
+                "code": finding.code,
+                "severity": finding.severity.as_str(),
+                "harm": finding.harm,
+                "message": finding.message(),
+            });
+            merge_objects([fields, location_json(snapshot, &finding.location)])
+        });
+        json!({
+            "rows": self.stack.records().len(),
+            "claims": self.claim_count(),
+            "reads": Vec::from_iter(self.reads.iter().map(dependency_json)),
+            "read_by": Vec::from_iter(self.read_by.iter().map(dependency_json)),
+            "findings": Vec::from_iter(findings),
+        })
+    }
+}

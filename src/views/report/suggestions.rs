@@ -1,0 +1,76 @@
+//! Suggestions for a query without a match.
+
+use crate::engine::plan::Stack;
+use crate::identity::{Address, Identity, Mode};
+
+/// The message for a query without a match. It names the most similar address or identity.
+pub(super) fn not_found_message<'a>(
+    text: &str,
+    stacks: impl Iterator<Item = &'a Stack> + Clone,
+) -> String {
+    let address = Address::parse(text);
+    let with_stack = text.contains('/');
+    let addresses = stacks.clone().flat_map(|stack| {
+        let rows = (0..stack.rows.len()).map(|row| stack.address(row).to_string());
+        let name = move |address| {
+            if with_stack {
+                format!("{}/{address}", stack.name)
+            } else {
+                address
+            }
+        };
+        rows.chain(declared_addresses(stack)).map(name)
+    });
+    let resource_type = address.as_ref().map(|it| &*it.resource_type);
+    let mut found = find_nearest(text, resource_type, addresses);
+    if address.is_none() {
+        let ids = stacks.flat_map(|it| &it.rows).filter_map(|row| {
+            let recorded = row.recorded_claim().or(row.lookup.as_deref());
+            recorded.or(row.planned_claim()).map(Identity::to_string)
+        });
+        let found_id = find_nearest(text, None, ids);
+        found = found.into_iter().chain(found_id).min_by_key(|it| it.1);
+    }
+    match found {
+        Some((nearest, _)) => format!("{text} was not found; did you mean {nearest}?"),
+        None => format!("{text} was not found"),
+    }
+}
+
+/// The addresses of the blocks of a stack's root module, without keys.
+fn declared_addresses(stack: &Stack) -> impl Iterator<Item = String> {
+    let modules = stack.module().into_iter();
+    let resources = modules.flat_map(|it| it.resources());
+    resources.filter_map(|resource| {
+        let (mode, resource_type, name) = resource.base().resource()?;
+        let data = match mode {
+            Mode::Data => "data.",
+            Mode::Managed => "",
+        };
+        Some(format!("{data}{resource_type}.{name}"))
+    })
+}
+
+/// The candidate that is most similar to a text, and the distance. `None` if more than half of the
+/// text differs. Candidates with the resource type count as nearer.
+pub(super) fn find_nearest(
+    text: &str,
+    resource_type: Option<&str>,
+    candidates: impl Iterator<Item = String>,
+) -> Option<(String, usize)> {
+    let limit = text.len() / 2 + 1;
+    let with_distance = |candidate: String| {
+        let has_type = resource_type.is_some_and(|it| candidate.contains(it));
+        let weight = if has_type { 2 } else { 1 };
+        let prefix = candidate.strip_suffix(text);
+        let distance = if prefix.is_some_and(|it| it.ends_with('.')) {
+            0 // the same resource in a module
+        } else if candidate.len().abs_diff(text.len()) / weight >= limit {
+            return None; // saves most of the slow comparisons
+        } else {
+            strsim::osa_distance(text, &candidate) / weight
+        };
+        (distance < limit).then_some((candidate, distance))
+    };
+    candidates.filter_map(with_distance).min_by_key(|it| it.1)
+}

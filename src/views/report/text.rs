@@ -1,0 +1,358 @@
+//! An [`Explanation`] as text, at most 96 columns wide unless an id is longer.
+
+mod planned;
+mod recorded;
+mod stack;
+
+pub(crate) use stack::render_stacks;
+
+use crate::base::text::{Encoding, escape_control_characters};
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::RowRef;
+use crate::identity::{Mode, NoIdentity, Realm};
+use crate::language::eval::Location;
+
+use super::lasting::extend_harmful_ends;
+use super::{
+    Explanation, IdentityStatus, MAX_NAMES, Markup, QueryKind, Relation, ResourceMatches,
+    RowRelation, group_by_phrase, row_name,
+};
+
+/// The width of wrapped text, in characters.
+const WIDTH: usize = 96;
+
+/// Prints explanations: first a list if there are several, then each one. `coloured` adds escape
+/// codes for a terminal.
+pub fn render_text(
+    snapshot: &Snapshot,
+    subject: &str,
+    matches: &ResourceMatches,
+    explanations: &[Explanation],
+    coloured: bool,
+) -> String {
+    let mut printer = ReportPrinter {
+        snapshot,
+        coloured,
+        out: String::new(),
+    };
+    if explanations.len() > 1 || matches.omitted > 0 || matches.query_kind == QueryKind::Identity {
+        printer.write_list(subject, matches, explanations);
+    }
+    for explanation in explanations {
+        printer.write_resource(explanation);
+    }
+    printer.out
+}
+
+struct ReportPrinter<'a> {
+    snapshot: &'a Snapshot,
+    coloured: bool,
+    out: String,
+}
+
+impl ReportPrinter<'_> {
+    fn write_line(&mut self, text: &str) {
+        self.out += text.trim_end();
+        self.out.push('\n');
+    }
+
+    /// Writes a bold line, with an empty line before it.
+    fn write_heading(&mut self, text: &str) {
+        if !self.out.is_empty() {
+            self.out.push('\n');
+        }
+        self.write_line(&self.style("1", text));
+    }
+
+    fn write_title(&mut self, text: &str) {
+        self.write_heading(text);
+        self.write_line(&"─".repeat(text.chars().count()));
+    }
+
+    /// Writes `label  text`, wrapped.
+    fn write_field(&mut self, label: &str, text: &str) {
+        self.write_wrapped(&format!("  {label:<10} "), text);
+    }
+
+    /// Writes `label  text` inside a section, wrapped.
+    fn write_inner_field(&mut self, label: &str, text: &str) {
+        self.write_wrapped(&format!("    {label:<14} "), text);
+    }
+
+    /// Writes a text behind `lead`, with escaped control characters. Its other lines start in the
+    /// same column.
+    fn write_wrapped(&mut self, lead: &str, text: &str) {
+        let (indent, text) = (lead.chars().count(), escape_control_characters(text));
+        for (index, line) in wrap_words(&text, WIDTH - indent).iter().enumerate() {
+            let lead = if index == 0 { lead } else { "" };
+            self.write_line(&format!("{lead:<indent$}{line}"));
+        }
+    }
+
+    fn dim(&self, text: &str) -> String {
+        self.style("2", text)
+    }
+
+    fn style(&self, code: &str, text: &str) -> String {
+        if self.coloured {
+            format!("\u{1b}[{code}m{text}\u{1b}[0m")
+        } else {
+            text.to_owned()
+        }
+    }
+
+    fn write_list(
+        &mut self,
+        subject: &str,
+        matches: &ResourceMatches,
+        explanations: &[Explanation],
+    ) {
+        self.write_title(&escape_control_characters(subject));
+        let rows: Vec<_> = explanations
+            .iter()
+            .map(|explanation| {
+                (
+                    self.resource_name(explanation),
+                    describe_relation(explanation, self.has_state(explanation)),
+                )
+            })
+            .collect();
+        let length = |text: &str| text.chars().count();
+        let names = rows.iter().map(|row| length(&row.0)).max().unwrap_or(0);
+        let fits = rows.iter().all(|row| names + length(&row.1) <= WIDTH - 4);
+        for (name, relation) in &rows {
+            if fits {
+                self.write_line(&format!("  {name:<names$}  {relation}"));
+            } else {
+                self.write_line(&format!("  {name}"));
+                self.write_wrapped("      ", relation);
+            }
+        }
+        if matches.omitted > 0 {
+            let more = matches.omitted;
+            self.write_line(&format!(
+                "  and {more} more: add a key or --stack to see them"
+            ));
+        }
+    }
+
+    fn resource_name(&self, explanation: &Explanation) -> String {
+        let record = explanation.record();
+        let deposed = record
+            .and_then(|it| it.row.deposed.as_ref())
+            .map(|key| format!(" (deposed {key})"));
+        escape_control_characters(&format!(
+            "{}{} of {}",
+            explanation.address,
+            deposed.unwrap_or_default(),
+            explanation.stack
+        ))
+    }
+
+    fn write_resource(&mut self, explanation: &Explanation) {
+        self.write_title(&self.resource_name(explanation));
+        self.write_identity(explanation);
+        let mode = match explanation.address.mode {
+            Mode::Managed => "managed by the stack",
+            Mode::Data => "a data source: it only reads",
+        };
+        let resource_type = &explanation.address.resource_type;
+        self.write_field("type", &format!("{resource_type}, {mode}"));
+        let provider = explanation.provider_source.as_deref();
+        self.write_field("provider", provider.unwrap_or("unknown"));
+        self.write_declaration(explanation);
+        self.write_state(explanation);
+        if let Some(trace) = &explanation.recorded_trace {
+            self.write_recorded(explanation, trace);
+        }
+        self.write_planned(explanation);
+        self.write_related_rows(explanation);
+        if !explanation.findings.is_empty() {
+            self.write_heading("  Findings");
+            for finding in &explanation.findings {
+                let location = self.describe_location(&finding.location);
+                let severity = finding.severity.as_str();
+                self.write_line(&format!("    {severity}[{}] {location}", finding.code));
+                self.write_wrapped("      ", &finding.message());
+            }
+        }
+    }
+
+    fn write_identity(&mut self, explanation: &Explanation) {
+        if explanation.read_states.is_some() || !explanation.missing_owners.is_empty() {
+            return self.write_field("identity", "none: it reads a state, not an object");
+        }
+        let (label, identity) = match explanation.recorded() {
+            IdentityStatus::Claims(identity) => ("identity", identity),
+            IdentityStatus::Reads(identity) => ("reads", identity),
+            IdentityStatus::NoIdentity(reason) => {
+                return self.write_field("identity", &format!("none: {reason}"));
+            }
+            _ => {
+                let text = match self.planned_refusal(explanation) {
+                    Some(reason) => format!("none: {reason}"),
+                    None if self.has_state(explanation) => {
+                        "none yet: it is not in the state".to_owned()
+                    }
+                    None => NO_STATE.to_owned(),
+                };
+                return self.write_field("identity", &text);
+            }
+        };
+        let id = escape_control_characters(&identity.id);
+        self.write_line(&format!("  {label:<10} {id}"));
+        let realm = identity.realm.as_ref().map_or("none", |it| it.as_str());
+        self.write_field("realm", realm);
+    }
+
+    /// Only a state shows that a resource is new.
+    fn has_state(&self, explanation: &Explanation) -> bool {
+        self.snapshot.stacks.lazy(explanation.stack).state.is_some()
+    }
+
+    /// Why a resource that is not in the state will have no identity.
+    fn planned_refusal(&self, explanation: &Explanation) -> Option<NoIdentity> {
+        let source = explanation.provider_source.as_ref();
+        if let Some(Err(reason)) = source.map(|it| self.snapshot.registry.provider(it)) {
+            return Some(reason);
+        }
+        let comment = explanation.ignore_comment.as_ref();
+        comment.map(|_| NoIdentity::OptedOutByComment)
+    }
+
+    fn write_declaration(&mut self, explanation: &Explanation) {
+        let text = match (&explanation.block, &explanation.module_call) {
+            (Some(block), call) => {
+                let location = self.describe_location(&block.header_location());
+                match (block.block().keyword, call) {
+                    ("resource" | "data", None) => location,
+                    ("resource" | "data", Some(call)) => {
+                        let call = self.describe_location(call);
+                        format!("{location}, by the module call at {call}")
+                    }
+                    (keyword, _) => format!("only in the `{keyword}` block at {location}"),
+                }
+            }
+            (None, _) if self.snapshot.stacks.lazy(explanation.stack).tree.is_some() => {
+                "no block found".to_owned()
+            }
+            (None, _) => "unknown: the workspace has no configuration of this stack".to_owned(),
+        };
+        self.write_field("declared", &text);
+    }
+
+    fn write_related_rows(&mut self, explanation: &Explanation) {
+        if let Some(states) = &explanation.read_states {
+            let text = states.describe(|owner| owner.stack.to_string());
+            self.write_heading("  Others");
+            return self.write_wrapped("    ", &text);
+        }
+        if !explanation.missing_owners.is_empty() {
+            self.write_heading("  Others");
+            for reason in explanation.missing_owners.iter().take(MAX_NAMES) {
+                self.write_wrapped("    no owner: ", &reason.message);
+            }
+            return;
+        }
+        let reads = matches!(explanation.recorded(), IdentityStatus::Reads(_));
+        let mut owners = explanation.related(RowRelation::Owner, |it| it.is_recorded());
+        let has_no_owner = reads && owners.next().is_none();
+        let other_realms = &explanation.other_realms;
+        if explanation.related.is_empty() && other_realms.is_empty() && !has_no_owner {
+            return;
+        }
+        self.write_heading("  Others");
+        let own = explanation.report.as_ref().map(|report| report.row);
+        let related =
+            extend_harmful_ends(self.snapshot, own.as_slice(), explanation.related.clone());
+        for (phrase, rows) in group_by_phrase(&related) {
+            self.write_rows(&phrase, &rows, |printer, row| printer.describe_row(*row));
+        }
+        if has_no_owner {
+            self.write_line("    no stack of this workspace owns it");
+        }
+        self.write_rows(
+            "the same id in another realm",
+            other_realms,
+            |printer, other| format!("{} {}", printer.describe_row(other.row), other.describe()),
+        );
+    }
+
+    fn write_rows<T>(&mut self, label: &str, rows: &[T], describe: fn(&Self, &T) -> String) {
+        if rows.is_empty() {
+            return;
+        }
+        self.write_line(&format!("    {label}"));
+        for row in rows.iter().take(MAX_NAMES) {
+            self.write_wrapped("      ", &describe(self, row));
+        }
+        if rows.len() > MAX_NAMES {
+            self.write_line(&format!("      and {} more", rows.len() - MAX_NAMES));
+        }
+    }
+
+    fn describe_row(&self, row: RowRef) -> String {
+        let name = row_name(self.snapshot, row);
+        match self.snapshot.location(row) {
+            Some(location) => format!("{name} ({})", self.describe_location(&location)),
+            None => name,
+        }
+    }
+
+    /// `path:line:column`, both from 1. Only the path if the file is not configuration.
+    fn describe_location(&self, location: &Location) -> String {
+        let location = &self.snapshot.written_location(location.clone());
+        let path = escape_control_characters(&self.snapshot.relative(&location.path));
+        match self.snapshot.source(&location.path) {
+            Some(source) => {
+                let at = source.position(location.span.start, Encoding::Utf32);
+                format!("{path}:{}:{}", at.line + 1, at.character + 1)
+            }
+            None => path,
+        }
+    }
+}
+
+/// The identity of a resource that may exist or not.
+const NO_STATE: &str = "unknown without the state of the stack";
+
+/// Marks the section that decides, if there are several.
+const EFFECTIVE_MARK: &str = "   <- counts";
+
+fn describe_relation(explanation: &Explanation, has_state: bool) -> String {
+    let summary = match &explanation.report {
+        Some(report) => report.summary(Markup::Plain),
+        None if has_state => IdentityStatus::NotInState.describe(Markup::Plain),
+        None => NO_STATE.to_owned(),
+    };
+    let text = match explanation.relation {
+        Relation::Requested => summary,
+        Relation::RecordsArn => format!("{}: {summary}", Relation::RecordsArn.phrase()),
+        relation => relation.phrase().to_owned(),
+    };
+    escape_control_characters(&text)
+}
+
+fn describe_realm(realm: Option<&Realm>) -> String {
+    match realm {
+        Some(realm) => format!("realm {realm}"),
+        None => "no realm".to_owned(),
+    }
+}
+
+/// Splits a text into lines of at most `width` characters. A longer word has its own line.
+fn wrap_words(text: &str, width: usize) -> Vec<String> {
+    let mut lines = vec![String::new()];
+    for word in text.split(' ') {
+        let line = lines.last_mut().expect("there is always a line");
+        if line.is_empty() {
+            line.push_str(word);
+        } else if line.chars().count() + 1 + word.chars().count() <= width {
+            line.push(' ');
+            line.push_str(word);
+        } else {
+            lines.push(word.to_owned());
+        }
+    }
+    lines
+}

@@ -1,0 +1,101 @@
+//! A [`StackReport`] as text.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::text::escape_control_characters;
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{RowOrStack, StackDependency};
+use crate::engine::plan::Stack;
+use crate::views::report::{StackReport, describe_gap, name_in_stack, timing_prefix};
+
+use super::ReportPrinter;
+
+/// Prints the reports. `describe_status` gives the text about the state of a stack.
+pub(crate) fn render_stacks(
+    snapshot: &Snapshot,
+    reports: &[StackReport],
+    describe_status: impl Fn(&Stack) -> String,
+    coloured: bool,
+) -> String {
+    let mut printer = ReportPrinter {
+        snapshot,
+        coloured,
+        out: String::new(),
+    };
+    for report in reports {
+        printer.write_stack(report, &describe_status(report.stack));
+    }
+    printer.out
+}
+
+impl ReportPrinter<'_> {
+    fn write_stack(&mut self, report: &StackReport, status: &str) {
+        let stack = report.stack;
+        self.write_title(&escape_control_characters(&stack.name));
+        self.write_field("directory", &self.snapshot.relative(&stack.directory));
+        self.write_field("workspace", &stack.workspace);
+        self.write_field("backend", &describe_backend(stack));
+        self.write_options("-backend-config", &stack.backend_files);
+        if let Some(files) = &stack.var_files {
+            self.write_options("-var-file", files);
+        }
+        self.write_field("state", status);
+        if stack.state.is_some() {
+            let (rows, claims) = (stack.records().len(), report.claim_count());
+            self.write_field("resources", &format!("{rows}, {claims} with an identity"));
+        }
+        self.write_dependencies("Reads from", &report.reads, |read| read.owner);
+        self.write_dependencies("Is read by", &report.read_by, |read| read.reader);
+        if !report.findings.is_empty() {
+            self.write_heading("  Findings");
+        }
+        for finding in &report.findings {
+            let (severity, code) = (finding.severity.as_str(), finding.code);
+            self.write_wrapped("    ", &format!("{severity}[{code}]: {}", finding.title));
+            self.write_line(&format!(
+                "      {}",
+                self.describe_location(&finding.location)
+            ));
+        }
+    }
+
+    fn write_options(&mut self, option: &str, files: &[Arc<Path>]) {
+        for file in files {
+            self.write_field(
+                "option",
+                &format!("{option}={}", self.snapshot.relative(file)),
+            );
+        }
+    }
+
+    /// Lists the dependencies below the name of the other stack.
+    fn write_dependencies(
+        &mut self,
+        heading: &str,
+        reads: &[&StackDependency],
+        other: fn(&StackDependency) -> RowOrStack,
+    ) {
+        self.write_heading(&format!("  {heading}"));
+        if reads.is_empty() {
+            self.write_line("    no known stack");
+        }
+        for reads in reads.chunk_by(|first, second| other(first).stack == other(second).stack) {
+            let name = escape_control_characters(other(reads[0]).stack.name());
+            self.write_rows(&name, reads, |printer, read| {
+                let reader = printer.snapshot.reader_name(read);
+                let owner = name_in_stack(printer.snapshot, read.owner);
+                format!("{}{reader} reads {owner}", timing_prefix(read.timing))
+            });
+        }
+    }
+}
+
+fn describe_backend(stack: &Stack) -> String {
+    match (&stack.state_address, &stack.backend, stack.address_gap()) {
+        (Some(address), Some(backend), _) if !backend.is_local() => address.describe(&stack.root),
+        (None, Some(backend), Some(gap)) => describe_gap(&backend.kind, &gap),
+        (_, Some(backend), _) => backend.kind.to_string(),
+        (_, None, _) => "none".to_owned(),
+    }
+}

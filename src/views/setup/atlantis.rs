@@ -1,0 +1,123 @@
+//! Reads the projects of `atlantis.yaml`:
+//! <https://www.runatlantis.io/docs/repo-level-atlantis-yaml.html>.
+
+use std::path::Path;
+
+use crate::base::text::Source;
+use crate::inputs::github::workflows::{passed_files, split_commands};
+use crate::inputs::project::{DEFAULT_WORKSPACE, normalize};
+use crate::inputs::settings::Tool;
+use crate::language::syntax::{Expression, parse_yaml};
+
+use super::Proposal;
+use super::pipelines::PipelineRun;
+
+const FILE_NAME: &str = "atlantis.yaml";
+
+/// One run for each project. A file that cannot be read becomes a question.
+pub(super) fn read_runs(root: &Path, proposal: &mut Proposal) -> Vec<PipelineRun> {
+    let path = root.join(FILE_NAME);
+    if !path.exists() {
+        return Vec::new();
+    }
+    match read_settings(&path) {
+        Ok(settings) => {
+            let projects = settings
+                .get("projects")
+                .map(Expression::elements)
+                .unwrap_or_default();
+            projects
+                .iter()
+                .filter_map(|it| read_project(root, &settings, it))
+                .collect()
+        }
+        Err(reason) => {
+            proposal.ask(
+                format!("The projects of Atlantis were not read: {reason}"),
+                FILE_NAME,
+            );
+            Vec::new()
+        }
+    }
+}
+
+fn read_settings(path: &Path) -> Result<Expression, String> {
+    let text = crate::base::files::read_text(path).map_err(|it| it.to_string())?;
+    match parse_yaml(&Source::new(&text)) {
+        (settings, None) => Ok(settings),
+        (_, Some(error)) => Err(error.to_string()),
+    }
+}
+
+fn text<'a>(object: &'a Expression, key: &str) -> Option<&'a str> {
+    Some(object.get(key)?.literal()?.0)
+}
+
+fn read_project(root: &Path, settings: &Expression, project: &Expression) -> Option<PipelineRun> {
+    let directory = normalize(&root.join(text(project, "dir")?));
+    let workspace = text(project, "workspace").unwrap_or(DEFAULT_WORKSPACE);
+    let workflow = text(project, "workflow").unwrap_or("default");
+    let steps = settings
+        .get("workflows")
+        .and_then(|it| it.get(workflow)?.get("plan")?.get("steps"));
+    let variables = [
+        ("WORKSPACE", workspace),
+        ("PROJECT_NAME", text(project, "name").unwrap_or_default()),
+    ];
+    let scripts = steps
+        .into_iter()
+        .flat_map(Expression::elements)
+        .filter_map(to_script);
+    let words: Vec<_> = scripts
+        .flat_map(|it| split_commands(&substitute(it, variables)))
+        .flatten()
+        .collect();
+    let files = |option| passed_files(&words, option).map(|it| normalize(&directory.join(it)));
+
+    let mut var_files: Vec<_> = files("var-file").collect();
+    // The built-in step passes this file last.
+    let is_plan = |step: &Expression| {
+        step.get("plan").is_some() || step.literal().is_some_and(|it| it.0 == "plan")
+    };
+    let of_workspace = directory.join(format!("env/{workspace}.tfvars"));
+    if steps.is_none_or(|it| it.elements().iter().any(is_plan))
+        && of_workspace.is_file()
+        && !var_files.contains(&of_workspace)
+    {
+        var_files.push(of_workspace);
+    }
+    Some(PipelineRun {
+        source: root.join(FILE_NAME),
+        workspace: workspace.to_owned(),
+        backend_files: files("backend-config").collect(),
+        var_files,
+        tool: match text(project, "terraform_distribution") {
+            Some("opentofu") => Some(Tool::Tofu),
+            Some("terraform") => Some(Tool::Terraform),
+            _ => None,
+        },
+        directory,
+    })
+}
+
+/// The command of a `run` step, or the extra arguments of `init` and `plan`, which a shell reads too.
+fn to_script(step: &Expression) -> Option<String> {
+    if let Some(command) = text(step, "run").or_else(|| text(step.get("run")?, "command")) {
+        return Some(command.to_owned());
+    }
+    let arguments = step
+        .get("init")
+        .or(step.get("plan"))?
+        .get("extra_args")?
+        .elements();
+    let arguments = arguments.iter().filter_map(|it| Some(it.literal()?.0));
+    Some(Vec::from_iter(arguments).join(" "))
+}
+
+fn substitute(script: String, variables: [(&str, &str); 2]) -> String {
+    variables.into_iter().fold(script, |script, (name, value)| {
+        script
+            .replace(&format!("${{{name}}}"), value)
+            .replace(&format!("${name}"), value)
+    })
+}

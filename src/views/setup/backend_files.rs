@@ -1,0 +1,379 @@
+//! Chooses the backend files of each directory.
+//!
+//! The files that a pipeline names come first. Otherwise, the nearest files that have the missing
+//! arguments count. A file with the most specific argument, such as `key`, belongs to one directory.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::path::{Path, PathBuf};
+
+use crate::inputs::project::{
+    DEFAULT_WORKSPACE, find_pattern_matches, locating_arguments, normalize,
+};
+use crate::views::report::{describe_gap, join_names};
+
+use super::file_pattern::{is_literal, path_from, steps, wildcard_patterns, words};
+use super::repository::{Repository, StackDirectory, ValueFile};
+
+/// A variable file can have only arguments of a backend. These words in its path tell them apart.
+const BACKEND_WORDS: &[&str] = &["backend", "backends", "remote", "state", "tfstate"];
+
+const WITH_WORKSPACES: &str = "A pipeline combines backend files with Terraform workspaces, which no \
+                               setting describes. Use `import-state`";
+
+/// The backend files of one directory.
+#[derive(Default)]
+pub(super) struct BackendChoice {
+    /// The value for `backend_files`. Empty if the settings need no change.
+    pub(super) new_patterns: Vec<String>,
+    /// The files of each environment. The only stack of a directory has an empty name.
+    pub(super) environments: BTreeMap<String, Vec<PathBuf>>,
+}
+
+/// Files of which each stack of a directory gets one.
+struct FileSet {
+    /// The path of one file, from the directory.
+    first: String,
+    /// The patterns that match the files.
+    patterns: BTreeMap<String, FilesByName>,
+}
+
+/// By the text that `*` matches.
+type FilesByName = BTreeMap<String, PathBuf>;
+
+/// The choice for each of the directories, or the question that remains.
+pub(super) fn choose(repository: &Repository) -> Vec<Result<BackendChoice, String>> {
+    let directories = &repository.directories;
+    let found: Vec<_> = directories
+        .iter()
+        .map(|it| find_file_sets(repository, it))
+        .collect();
+    // Directories that share a pattern can share a block.
+    let mut popularity: HashMap<&str, PatternUse> = HashMap::new();
+    let sets = found.iter().flatten().flatten();
+    for (pattern, files) in sets.flat_map(|set| &set.patterns) {
+        let uses = popularity.entry(pattern).or_default();
+        uses.directories += 1;
+        uses.names.extend(files.keys().map(String::as_str));
+    }
+    let choices = directories
+        .iter()
+        .zip(&found)
+        .map(|(directory, sets)| match sets {
+            Ok(sets) if sets.is_empty() => Ok(BackendChoice::from_settings(directory)),
+            Ok(sets) => Ok(BackendChoice::new(directory, sets, &popularity)),
+            Err(question) => Err(question.clone()),
+        });
+    choices.collect()
+}
+
+#[derive(Default)]
+struct PatternUse<'a> {
+    directories: usize,
+    /// The texts that `*` matches in all directories. One name alone shows no pattern.
+    names: HashSet<&'a str>,
+}
+
+impl FileSet {
+    fn has_several_files(&self) -> bool {
+        self.patterns.values().any(|files| files.len() > 1)
+    }
+
+    /// The pattern that most directories can use, with its files. Of equal ones, the longest gives
+    /// the shortest names.
+    fn best_pattern(
+        &self,
+        popularity: &HashMap<&str, PatternUse>,
+    ) -> Option<(&String, &FilesByName)> {
+        let uses = |pattern: &str| &popularity[pattern];
+        let patterns = self
+            .patterns
+            .iter()
+            .filter(|(it, _)| uses(it).names.len() > 1);
+        patterns.max_by_key(|(it, files)| (files.len(), uses(it).directories, it.len()))
+    }
+}
+
+impl BackendChoice {
+    fn from_settings(directory: &StackDirectory) -> Self {
+        let stacks = directory
+            .stacks
+            .iter()
+            .filter(|it| !it.backend_files.is_empty());
+        let environments = stacks.map(|stack| {
+            let name = stack
+                .origin
+                .suffix()
+                .filter(|_| stack.origin.is_backend_file());
+            let files = stack.backend_files.iter().map(|it| it.to_path_buf());
+            (name.unwrap_or_default().to_owned(), files.collect())
+        });
+        Self {
+            new_patterns: Vec::new(),
+            environments: environments.collect(),
+        }
+    }
+
+    fn new(
+        directory: &StackDirectory,
+        sets: &[FileSet],
+        popularity: &HashMap<&str, PatternUse>,
+    ) -> Self {
+        let mut choice = Self::default();
+        let mut common = Vec::new();
+        let has_environments = sets.iter().any(FileSet::has_several_files);
+        for (at, set) in sets.iter().enumerate() {
+            // Of several single files, only the most specific one can name an environment.
+            let may_vary = set.has_several_files() || !has_environments && at + 1 == sets.len();
+            let best = set.best_pattern(popularity).filter(|_| may_vary);
+            let Some((pattern, files)) = best else {
+                choice.new_patterns.push(set.first.clone());
+                common.push(normalize(&directory.path.join(&set.first)));
+                continue;
+            };
+            choice.new_patterns.push(pattern.clone());
+            for (name, file) in files {
+                choice
+                    .environments
+                    .entry(name.clone())
+                    .or_default()
+                    .push(file.clone());
+            }
+        }
+        if choice.environments.is_empty() {
+            choice.environments.insert(String::new(), Vec::new());
+        }
+        choice
+            .environments
+            .values_mut()
+            .for_each(|files| files.extend(common.clone()));
+        choice
+    }
+}
+
+/// The sets in the order in which `init` gets them. None if the directory needs no setting.
+fn find_file_sets(
+    repository: &Repository,
+    directory: &StackDirectory,
+) -> Result<Vec<FileSet>, String> {
+    let block = directory.block(repository.snapshot);
+    let has_files = directory
+        .stacks
+        .iter()
+        .any(|it| !it.backend_files.is_empty());
+    let backend = directory.stack.backend.as_deref();
+    let Some(backend) = backend.filter(|it| it.takes_files() && !has_files) else {
+        return Ok(Vec::new());
+    };
+    let search = BackendSearch {
+        repository,
+        directory,
+        kind: &backend.kind,
+    };
+    let is_missing =
+        |name: &&str| !backend.arguments.contains_key(*name) || backend.text(name) == Some("");
+    let missing: Vec<_> = locating_arguments(&backend.kind)
+        .iter()
+        .copied()
+        .filter(is_missing)
+        .collect();
+    let sets = if block.is_some_and(|it| it.backend_files.is_some()) {
+        Vec::new()
+    } else if let Some(sets) = search.follow_pipelines()? {
+        sets
+    } else if missing.is_empty() {
+        search.find_overrides()?
+    } else {
+        search.find_arguments(missing)?
+    };
+    match directory.stack.address_gap() {
+        Some(gap) if sets.is_empty() && !backend.is_cloud() => Err(format!(
+            "{}, and no backend file fits. Set `backend_files`, initialise the directory yourself, or \
+             use `import-state`",
+            describe_gap("The backend", &gap)
+        )),
+        _ => Ok(sets),
+    }
+}
+
+struct BackendSearch<'a> {
+    repository: &'a Repository<'a>,
+    directory: &'a StackDirectory<'a>,
+    kind: &'a str,
+}
+
+impl<'a> BackendSearch<'a> {
+    /// `None` if no pipeline passes a backend file.
+    fn follow_pipelines(&self) -> Result<Option<Vec<FileSet>>, String> {
+        let runs = self
+            .directory
+            .runs
+            .iter()
+            .filter(|run| !run.backend_files.is_empty());
+        let lists: BTreeSet<_> = runs.clone().map(|run| &run.backend_files).collect();
+        let Some(count) = lists.first().map(|files| files.len()) else {
+            return Ok(None);
+        };
+        if lists.len() > 1 && runs.clone().any(|run| run.workspace != DEFAULT_WORKSPACE) {
+            return Err(WITH_WORKSPACES.to_owned());
+        }
+        if lists.iter().any(|files| files.len() != count) {
+            return Err(self.ask_about(lists.into_iter().flatten().map(|it| &**it).collect()));
+        }
+        // Users may apply further environments themselves.
+        let own: BTreeSet<_> = self
+            .files_at(self.directory.path)
+            .map(|it| &*it.path)
+            .collect();
+        let sets = (0..count).map(|at| {
+            let files: BTreeSet<_> = lists.iter().map(|files| &*files[at]).collect();
+            let names = |path: &Path| self.repository.file(path).map(|it| &it.names);
+            let alike = own
+                .iter()
+                .filter(|it| files.iter().any(|file| names(file) == names(it)));
+            self.file_set(&files, &alike.copied().collect())
+        });
+        sets.collect::<Result<_, _>>().map(Some)
+    }
+
+    /// Files can also replace the arguments of a complete block.
+    fn find_overrides(&self) -> Result<Vec<FileSet>, String> {
+        let files = self
+            .files_at(self.directory.path)
+            .filter(|it| self.has_backend_name(it));
+        let files: BTreeSet<_> = files.map(|it| &*it.path).collect();
+        if files.is_empty() {
+            return Ok(Vec::new());
+        }
+        Ok(vec![self.file_set(&files, &BTreeSet::new())?])
+    }
+
+    fn find_arguments(&self, mut missing: Vec<&str>) -> Result<Vec<FileSet>, String> {
+        let mut sets = Vec::new();
+        while let Some(argument) = missing.pop() {
+            let files = self.find_nearest(argument)?;
+            if !files.is_empty() {
+                missing.retain(|name| !files.iter().all(|file| file.names.contains(*name)));
+                let paths = files.iter().map(|it| &*it.path).collect();
+                sets.push(self.file_set(&paths, &BTreeSet::new())?);
+            }
+        }
+        sets.reverse();
+        Ok(sets)
+    }
+
+    /// The nearest files that may give this directory an argument.
+    fn find_nearest(&self, argument: &str) -> Result<Vec<&'a ValueFile>, String> {
+        let with_argument = |home: &Path| {
+            let files = self
+                .files_at(home)
+                .filter(|file| file.names.contains(argument));
+            Vec::from_iter(files.filter(|file| self.may_share(file, home)))
+        };
+        let own = with_argument(self.directory.path);
+        if !own.is_empty() {
+            return Ok(own);
+        }
+        for (distance, home) in self.directory.ancestors().enumerate().skip(1) {
+            let mut files = with_argument(home);
+            if files.is_empty() && distance == 1 {
+                // One stack can keep the environments of its neighbours. A single file is its own.
+                let neighbours = self
+                    .repository
+                    .with_environments
+                    .get(home)
+                    .into_iter()
+                    .flatten();
+                let sets = neighbours.map(|it| with_argument(it));
+                files = sets.filter(|files| files.len() > 1).flatten().collect();
+            }
+            if !files.is_empty() {
+                return self.select_by_path(files);
+            }
+        }
+        Ok(Vec::new())
+    }
+
+    /// Whether a file can belong to this directory, although it is at another home.
+    fn may_share(&self, file: &ValueFile, home: &Path) -> bool {
+        let names_one_state = locating_arguments(self.kind)
+            .last()
+            .is_some_and(|it| file.names.contains(*it));
+        if home == self.directory.path || !names_one_state {
+            return true;
+        }
+        let is_named =
+            steps(&path_from(home, &file.path)).any(|it| it == self.directory.own_name());
+        !self.repository.has_stack(home)
+            && (is_named || self.repository.directories_in(home).len() == 1)
+    }
+
+    /// Keeps one shared file if the names of the files are those of directories: `live/prod/net`
+    /// gets `prod.hcl`, but not `dev.hcl`.
+    fn select_by_path(&self, mut files: Vec<&'a ValueFile>) -> Result<Vec<&'a ValueFile>, String> {
+        let paths: BTreeSet<_> = files.iter().map(|it| &*it.path).collect();
+        let set = self.file_set(&paths, &BTreeSet::new())?;
+        let by_name = set.patterns.iter().max_by_key(|(pattern, _)| pattern.len());
+        let Some((_, by_name)) = by_name.filter(|_| files.len() > 1) else {
+            return Ok(files);
+        };
+        let own: Vec<_> = by_name
+            .iter()
+            .filter(|(name, _)| self.directory.is_in(name))
+            .collect();
+        let is_directory = |name| self.repository.directory_names.contains(name);
+        match own[..] {
+            [(_, path)] => files.retain(|file| file.path == *path),
+            [] if !by_name.keys().any(is_directory) => {}
+            _ => return Err(self.ask_about(paths)),
+        }
+        Ok(files)
+    }
+
+    /// The backend files at a home that fit the type of the backend.
+    fn files_at(&self, home: &Path) -> impl Iterator<Item = &'a ValueFile> {
+        self.repository.files_at(home).iter().filter(|file| {
+            let may_set_variables =
+                file.is_variables_file() && self.directory.count_declared(file) == file.names.len();
+            file.backends.contains(&self.kind)
+                && (!may_set_variables || self.has_backend_name(file))
+        })
+    }
+
+    fn has_backend_name(&self, file: &ValueFile) -> bool {
+        let path = path_from(self.directory.path, &file.path).to_lowercase();
+        words(&path).any(|word| BACKEND_WORDS.contains(&word))
+    }
+
+    /// Finds the patterns that match all `files`, and otherwise only `optional` ones.
+    fn file_set(
+        &self,
+        files: &BTreeSet<&Path>,
+        optional: &BTreeSet<&Path>,
+    ) -> Result<FileSet, String> {
+        let (root, directory) = (&self.repository.snapshot.root, self.directory.path);
+        let first = files
+            .first()
+            .map(|it| path_from(directory, it))
+            .unwrap_or_default();
+        let patterns = wildcard_patterns(&first).into_iter().filter_map(|pattern| {
+            let matches = find_pattern_matches(root, directory, &pattern);
+            let paths: BTreeSet<_> = matches.values().map(|it| &**it).collect();
+            let fits =
+                paths.is_superset(files) && paths.difference(files).all(|it| optional.contains(it));
+            fits.then_some((pattern, matches))
+        });
+        let patterns: BTreeMap<_, _> = patterns.collect();
+        if !is_literal(&first) || patterns.is_empty() && files.len() > 1 {
+            return Err(self.ask_about(files.clone()));
+        }
+        Ok(FileSet { first, patterns })
+    }
+
+    fn ask_about(&self, files: BTreeSet<&Path>) -> String {
+        let names = files.iter().map(|it| path_from(self.directory.path, it));
+        format!(
+            "It is not clear which of these backend files belong together: {}. Set `backend_files`",
+            join_names(names, ", ")
+        )
+    }
+}

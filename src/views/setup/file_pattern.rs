@@ -1,0 +1,60 @@
+//! Paths for `backend_files` and `var_files`, in which `*` stands for the name of an environment.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::path::Path;
+
+use crate::inputs::project::relative;
+
+const SEPARATORS: [char; 4] = ['/', '.', '-', '_'];
+
+/// The path from a directory to a file, with `/`.
+pub(super) fn path_from(directory: &Path, file: &Path) -> String {
+    let mut ancestors = directory.ancestors().enumerate();
+    match ancestors.find(|(_, it)| file.starts_with(it)) {
+        Some((steps, common)) => "../".repeat(steps) + &relative(common, file),
+        None => file.to_string_lossy().into_owned(),
+    }
+}
+
+/// Whether the settings would read a path literally.
+pub(super) fn is_literal(path: &str) -> bool {
+    !path.contains(['*', '?', '[', '{'])
+}
+
+/// The names of the directories in a path, and the parts of the file name between its dots.
+pub(super) fn steps(path: &str) -> impl Iterator<Item = &str> {
+    path.split(['/', '.'])
+}
+
+pub(super) fn words(path: &str) -> impl Iterator<Item = &str> {
+    path.split(SEPARATORS)
+}
+
+/// Each way to replace some words of one step by `*`. If the words occur again, they are replaced
+/// there too.
+pub(super) fn wildcard_patterns(path: &str) -> BTreeSet<String> {
+    let mut patterns = BTreeSet::new();
+    for step in path.split('/').filter(|step| *step != "..") {
+        let separators = || step.match_indices(SEPARATORS).map(|(at, _)| at);
+        for start in [0].into_iter().chain(separators().map(|at| at + 1)) {
+            let ends = separators().chain([step.len()]).filter(|end| *end > start);
+            patterns.extend(ends.filter_map(|end| with_wildcard(path, &step[start..end])));
+        }
+    }
+    patterns
+}
+
+/// The path with `*` in place of a name. `None` unless the name consists of whole words of the path.
+pub(super) fn with_wildcard(path: &str, name: &str) -> Option<String> {
+    let is_whole = |range: &Range<usize>| {
+        (range.start == 0 || path[..range.start].ends_with(SEPARATORS))
+            && (range.end == path.len() || path[range.end..].starts_with(SEPARATORS))
+    };
+    let ranges = path.rmatch_indices(name).map(|(at, _)| at..at + name.len());
+    let mut pattern = path.to_owned();
+    for range in ranges.filter(is_whole) {
+        pattern.replace_range(range, "*");
+    }
+    (pattern != path && !name.is_empty()).then_some(pattern)
+}

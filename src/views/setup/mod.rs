@@ -1,0 +1,206 @@
+//! Finds the settings that a repository needs, and the next step for each stack without a state.
+//!
+//! Users pass backend files and variable files on the command line, so the analysis cannot see them.
+//! A [`Proposal`] guesses them from pipelines and from the files themselves. The analysis never uses
+//! a guess: `init` writes it into `gantrycd.hcl`, where the user can review it.
+
+mod atlantis;
+mod backend_arguments;
+mod backend_files;
+mod file_pattern;
+mod generators;
+mod labels;
+mod next_step;
+mod outside_files;
+mod pipelines;
+mod repository;
+mod settings_edit;
+#[cfg(test)]
+mod tests;
+mod var_files;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::engine::analysis::Snapshot;
+use crate::inputs::settings::Tool;
+use crate::views::report::join_names;
+
+pub(crate) use next_step::{Advisor, environment_advice};
+pub(crate) use outside_files::OutsideFile;
+pub(crate) use settings_edit::SettingsEdit;
+
+use backend_files::BackendChoice;
+use repository::{Repository, StackDirectory};
+
+/// The settings that `init` adds, and the questions that it leaves to the user.
+#[derive(Default)]
+pub(crate) struct Proposal {
+    settings: BTreeMap<StackSelector, NewSettings>,
+    /// The directories or files that each question concerns.
+    pub(crate) questions: BTreeMap<String, BTreeSet<String>>,
+    /// The files of pipelines that name a stack, relative to the root.
+    pub(crate) pipeline_files: BTreeSet<String>,
+}
+
+/// The stacks of one directory, or some of them.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct StackSelector {
+    directory: String,
+    /// Empty, `@NAME` or `@*`.
+    suffix: String,
+}
+
+/// The keys that a `stack` block gets. An empty list stays unset.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
+struct NewSettings {
+    tool: Option<&'static str>,
+    backend_files: Vec<String>,
+    var_files: Vec<String>,
+}
+
+impl Proposal {
+    /// Reads all small files of the workspace.
+    pub(crate) fn new(snapshot: &Snapshot) -> Self {
+        let mut proposal = Self::default();
+        let repository = Repository::read(snapshot, &mut proposal);
+        let choices = backend_files::choose(&repository);
+        for (directory, choice) in repository.directories.iter().zip(choices) {
+            proposal.add_tool(directory);
+            match choice {
+                Ok(backend) => proposal.add_files(&repository, directory, backend),
+                Err(question) => proposal.ask(question, &directory.name),
+            }
+        }
+        proposal.keep_environment_blocks(snapshot);
+        proposal
+    }
+
+    /// The proposal, if it completes a backend. Reads no file if all backends are complete.
+    pub(crate) fn if_helpful(snapshot: &Snapshot) -> Option<Self> {
+        let mut stacks = snapshot.stacks.iter_lazy();
+        let has_gap = stacks.any(|stack| {
+            let backend = stack.backend.as_ref().filter(|it| it.takes_files());
+            backend.is_some()
+                && stack.unit.is_none()
+                && stack.backend_files.is_empty()
+                && (stack.find_state_address().is_none() || stack.may_have_partial_backend())
+        });
+        let proposal = has_gap.then(|| Self::new(snapshot))?;
+        (proposal.completed_count() > 0).then_some(proposal)
+    }
+
+    /// The number of directories that get backend files.
+    fn completed_count(&self) -> usize {
+        self.settings
+            .values()
+            .filter(|it| !it.backend_files.is_empty())
+            .count()
+    }
+
+    /// One sentence that recommends `init`.
+    pub(crate) fn recommendation(&self) -> String {
+        let directories = count_directories(self.completed_count());
+        format!(
+            "The backend files of {directories} are not in `backend_files`, so stacks and their \
+             states are missing. Run `gantrycd-ls init` to add them to gantrycd.hcl."
+        )
+    }
+
+    /// Asks for the variables that the `var_files` of the new settings leave without a value.
+    pub(crate) fn ask_for_values(&mut self, with_settings: &Snapshot) {
+        let (mut names, mut directories) = (BTreeSet::new(), BTreeSet::new());
+        for stack in with_settings
+            .stacks
+            .iter()
+            .filter(|it| it.var_files.is_some())
+        {
+            for name in stack
+                .module()
+                .into_iter()
+                .flat_map(|it| stack.input_variables.unset_names(it))
+            {
+                names.insert(name.to_owned());
+                directories.insert(stack.base_name().to_owned());
+            }
+        }
+        if !names.is_empty() {
+            let question = format!(
+                "No file gives these variables a value: {}. They stay unknown, unless you set \
+                 `variables` or extend `var_files`",
+                join_names(names.into_iter(), ", ")
+            );
+            self.questions.insert(question, directories);
+        }
+    }
+
+    fn completes(&self, directory: &str) -> bool {
+        let settings = self.settings.get(&StackSelector::new(directory, ""));
+        settings.is_some_and(|it| !it.backend_files.is_empty())
+    }
+
+    fn add_tool(&mut self, directory: &StackDirectory) {
+        let tools: Vec<_> = directory.runs.iter().map(|run| run.tool).collect();
+        if let [Some(tool), others @ ..] = &tools[..]
+            && others.iter().all(|it| *it == Some(*tool))
+            && directory.stack.read_tool().is_none()
+        {
+            self.entry(directory, "").tool = Some(Tool::as_str(*tool));
+        }
+    }
+
+    fn add_files(
+        &mut self,
+        repository: &Repository,
+        directory: &StackDirectory,
+        backend: BackendChoice,
+    ) {
+        match var_files::choose(repository, directory, &backend) {
+            Ok(lists) => {
+                for (suffix, files) in lists {
+                    let name = format!("{}{suffix}", directory.name);
+                    let block = repository.snapshot.settings().stack.find(&[&name]);
+                    if !files.is_empty() && block.is_none_or(|it| it.var_files.is_none()) {
+                        self.entry(directory, &suffix).var_files = files;
+                    }
+                }
+            }
+            Err(question) => self.ask(question, &directory.name),
+        }
+        if !backend.new_patterns.is_empty() {
+            self.entry(directory, "").backend_files = backend.new_patterns;
+        }
+    }
+
+    fn entry(&mut self, directory: &StackDirectory, suffix: &str) -> &mut NewSettings {
+        self.settings
+            .entry(StackSelector::new(&directory.name, suffix))
+            .or_default()
+    }
+
+    fn ask(&mut self, question: String, subject: &str) {
+        self.questions
+            .entry(question)
+            .or_default()
+            .insert(subject.to_owned());
+    }
+}
+
+impl StackSelector {
+    fn new(directory: &str, suffix: &str) -> Self {
+        Self {
+            directory: directory.to_owned(),
+            suffix: suffix.to_owned(),
+        }
+    }
+
+    fn label(&self) -> String {
+        format!("{}{}", self.directory, self.suffix)
+    }
+}
+
+fn count_directories(count: usize) -> String {
+    match count {
+        1 => "1 directory".to_owned(),
+        _ => format!("{count} directories"),
+    }
+}

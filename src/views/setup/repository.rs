@@ -1,0 +1,250 @@
+//! The directories with stacks, and the files that users may pass to them.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::path::{Path, PathBuf};
+
+use rayon::prelude::*;
+
+use crate::base::text::Source;
+use crate::engine::analysis::Snapshot;
+use crate::inputs::config::{ConfigFile, Module};
+use crate::inputs::project::{
+    StackInput, is_module_file, is_variables_file, list_all_files, locating_arguments,
+};
+use crate::inputs::settings::StackSettings;
+use crate::language::eval::constant;
+
+use super::Proposal;
+use super::backend_arguments::accepting_backends;
+use super::file_pattern::words;
+use super::pipelines::{PipelineRun, find_runs};
+
+/// A backend file has a few arguments, and at most a certificate. Larger files are not read.
+const MAX_BACKEND_FILE_SIZE: u64 = 16 * 1024;
+
+/// A file with one of these words in its name is only a model for the real file.
+const TEMPLATE_WORDS: &[&str] = &[
+    "bak", "dist", "example", "j2", "orig", "sample", "template", "tftpl", "tmpl", "tpl",
+];
+
+/// The facts from which a proposal is made.
+pub(super) struct Repository<'a> {
+    pub(super) snapshot: &'a Snapshot,
+    /// Sorted by path.
+    pub(super) directories: Vec<StackDirectory<'a>>,
+    /// The files by their home: the nearest directory above that has a stack in it or below it.
+    files: BTreeMap<PathBuf, Vec<ValueFile>>,
+    /// The directories with stacks and several backend files, by their parent.
+    pub(super) with_environments: BTreeMap<&'a Path, Vec<&'a Path>>,
+    /// The names of the directories on the way to any stack.
+    pub(super) directory_names: HashSet<String>,
+    /// The names of the directories with stacks.
+    pub(super) own_names: HashSet<String>,
+}
+
+/// A directory with the configuration of one or more stacks.
+pub(super) struct StackDirectory<'a> {
+    pub(super) path: &'a Path,
+    /// Relative to the root.
+    pub(super) name: String,
+    pub(super) module: &'a Module,
+    /// The first of `stacks`.
+    pub(super) stack: &'a StackInput,
+    pub(super) stacks: Vec<&'a StackInput>,
+    pub(super) runs: Vec<PipelineRun>,
+}
+
+/// A file that only assigns values: a variable file, a backend file, or both.
+pub(super) struct ValueFile {
+    pub(super) path: PathBuf,
+    pub(super) names: BTreeSet<Box<str>>,
+    /// The types of backends for which it is a backend file.
+    pub(super) backends: Vec<&'static str>,
+}
+
+impl<'a> Repository<'a> {
+    pub(super) fn read(snapshot: &'a Snapshot, proposal: &mut Proposal) -> Self {
+        let mut runs = find_runs(snapshot, proposal);
+        let mut stacks: BTreeMap<&Path, Vec<&StackInput>> = BTreeMap::new();
+        let with_configuration = || {
+            snapshot
+                .stacks
+                .iter_lazy()
+                .filter(|it| it.tree.is_some() || it.unit.is_some())
+        };
+        // Terragrunt gives its units their backends and variables by itself.
+        for stack in with_configuration().filter(|it| it.unit.is_none()) {
+            stacks.entry(&stack.directory).or_default().push(stack);
+        }
+        let homes: HashSet<&Path> = with_configuration()
+            .flat_map(|it| it.directory.ancestors())
+            .collect();
+        let mut files: BTreeMap<_, Vec<ValueFile>> = BTreeMap::new();
+        for file in read_value_files(snapshot) {
+            if let Some(home) = file.path.ancestors().find(|it| homes.contains(it)) {
+                files.entry(home.to_owned()).or_default().push(file);
+            }
+        }
+        let mut with_environments: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for directory in stacks.keys() {
+            let own = files.get(*directory).into_iter().flatten();
+            if let Some(parent) = directory.parent()
+                && own.filter(|it| !it.backends.is_empty()).count() > 1
+            {
+                with_environments
+                    .entry(parent)
+                    .or_default()
+                    .push(*directory);
+            }
+        }
+        let directories = stacks.into_iter().filter_map(|(path, stacks)| {
+            Some(StackDirectory {
+                path,
+                name: snapshot.relative(path).into(),
+                module: stacks[0].module()?,
+                stack: stacks[0],
+                stacks,
+                runs: runs.remove(path).unwrap_or_default(),
+            })
+        });
+        let directories: Vec<_> = directories.collect();
+        let names = directories.iter().flat_map(|it| it.name.split('/'));
+        Self {
+            snapshot,
+            own_names: directories
+                .iter()
+                .map(|it| it.own_name().to_owned())
+                .collect(),
+            directory_names: names.map(str::to_owned).collect(),
+            directories,
+            files,
+            with_environments,
+        }
+    }
+
+    /// The files whose home is this directory.
+    pub(super) fn files_at(&self, home: &Path) -> &[ValueFile] {
+        self.files.get(home).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn file(&self, path: &Path) -> Option<&ValueFile> {
+        let mut files = path.ancestors().flat_map(|home| self.files_at(home));
+        files.find(|file| file.path == path)
+    }
+
+    /// The directories with stacks at or below a path.
+    pub(super) fn directories_in(&self, parent: &Path) -> &[StackDirectory<'a>] {
+        let rest = &self.directories[self.directories.partition_point(|it| it.path < parent)..];
+        &rest[..rest.partition_point(|it| it.path.starts_with(parent))]
+    }
+
+    pub(super) fn has_stack(&self, directory: &Path) -> bool {
+        self.directories_in(directory)
+            .first()
+            .is_some_and(|it| it.path == directory)
+    }
+}
+
+impl StackDirectory<'_> {
+    /// The `stack` block that the settings have for the directory.
+    pub(super) fn block<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a StackSettings> {
+        snapshot.settings().stack.find(&[&self.name])
+    }
+
+    /// The last step of its path.
+    pub(super) fn own_name(&self) -> &str {
+        self.name.rsplit('/').next().unwrap_or_default()
+    }
+
+    /// The directory and those above it in the workspace.
+    pub(super) fn ancestors(&self) -> impl Iterator<Item = &Path> {
+        self.path
+            .ancestors()
+            .take_while(|it| it.starts_with(&self.stack.root))
+    }
+
+    /// Whether a directory on its path has this name, such as that of an environment.
+    pub(super) fn is_in(&self, name: &str) -> bool {
+        self.name.split('/').any(|step| step == name)
+    }
+
+    /// The number of names in a file that are variables of the root module.
+    pub(super) fn count_declared(&self, file: &ValueFile) -> usize {
+        file.names
+            .iter()
+            .filter(|it| self.module.variables.contains(it))
+            .count()
+    }
+}
+
+fn read_value_files(snapshot: &Snapshot) -> Vec<ValueFile> {
+    let paths = list_all_files(&snapshot.root, snapshot.settings());
+    let files = paths.par_iter().filter(|path| !is_template(path));
+    files
+        .filter_map(|path| ValueFile::read(snapshot, path))
+        .collect()
+}
+
+fn is_template(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name.ends_with('~') || words(&name).any(|word| TEMPLATE_WORDS.contains(&word))
+}
+
+impl ValueFile {
+    /// `None` for a file of any other kind.
+    pub(super) fn read(snapshot: &Snapshot, path: &Path) -> Option<Self> {
+        if is_module_file(path) {
+            return None;
+        }
+        let file = match snapshot.file(path) {
+            Some(file) => Self::new(file),
+            None => Self::new(&read_small_file(path)?),
+        };
+        (file.is_variables_file() || !file.backends.is_empty()).then_some(file)
+    }
+
+    fn new(file: &ConfigFile) -> Self {
+        let body = file.top_level();
+        let attributes = body
+            .attributes
+            .iter()
+            .map(|it| it.name.text.as_str().into());
+        let names: BTreeSet<Box<str>> = attributes
+            .chain(file.blocks().map(|it| it.keyword.into()))
+            .collect();
+        let locates = |kind: &&str| {
+            locating_arguments(kind)
+                .iter()
+                .any(|it| names.contains(*it))
+        };
+        let is_constant = |_: &&str| {
+            let mut values = body
+                .attributes
+                .iter()
+                .map(|it| constant(&it.value, &file.path));
+            file.is_complete() && values.all(|it| it.is_wholly_known())
+        };
+        let backends = accepting_backends(names.iter().map(|it| &**it));
+        let backends = backends.filter(locates).filter(is_constant).collect();
+        Self {
+            path: file.path.to_path_buf(),
+            names,
+            backends,
+        }
+    }
+
+    pub(super) fn is_variables_file(&self) -> bool {
+        is_variables_file(&self.path.file_name().unwrap_or_default().to_string_lossy())
+    }
+}
+
+fn read_small_file(path: &Path) -> Option<ConfigFile> {
+    let is_yaml = path
+        .extension()
+        .is_some_and(|it| it == "yaml" || it == "yml");
+    if is_yaml || path.metadata().ok()?.len() > MAX_BACKEND_FILE_SIZE {
+        return None;
+    }
+    let source = Source::from_bytes(&crate::base::files::read(path).ok()?).ok()?;
+    Some(ConfigFile::parse(path.into(), source))
+}

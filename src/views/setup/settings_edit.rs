@@ -1,0 +1,311 @@
+//! Adds a proposal to the text of `gantrycd.hcl`. Nothing that the file has is lost.
+//!
+//! A stack uses only one block. So new keys go into the block that it has, or into a copy of it.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use crate::base::text::{Span, with_unix_line_ends};
+use crate::engine::analysis::Snapshot;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::{find_pattern_matches, is_module_file};
+use crate::language::syntax::string_literal;
+
+use super::file_pattern::is_literal;
+use super::labels::LabelIndex;
+use super::{NewSettings, Proposal, StackSelector, count_directories};
+
+const FIRST_LINE: &str = "# Settings of gantrycd-ls. Paths start at the directory of the stack, and `*` is its environment.\n";
+
+/// The new text of `gantrycd.hcl`.
+pub(crate) struct SettingsEdit {
+    pub(crate) text: String,
+    /// The new and the changed blocks, each after a comment with the number of its directories.
+    pub(crate) blocks: Vec<String>,
+}
+
+/// Directories with equal values of this can share a block.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct BlockContent<'a> {
+    suffix: &'a str,
+    /// The label of the block that the stacks use now.
+    old_label: Option<&'a str>,
+    settings: &'a NewSettings,
+}
+
+type BlockGroup<'a> = (BlockContent<'a>, BTreeSet<&'a str>);
+
+impl Proposal {
+    /// Leaves directories to the user if a new block would hide one of the user's blocks.
+    pub(super) fn keep_environment_blocks(&mut self, snapshot: &Snapshot) {
+        let blocks = &snapshot.settings().stack;
+        let hides_block = |selector: &&StackSelector| {
+            let mut labels = blocks
+                .for_directory(&selector.directory)
+                .map(|it| &it.label);
+            selector.suffix.is_empty() && labels.any(|it| it.contains('@') && !is_literal(it))
+        };
+        for selector in Vec::from_iter(self.settings.keys().filter(hides_block).cloned()) {
+            let lines = self
+                .settings
+                .remove(&selector)
+                .unwrap_or_default()
+                .lines(&BTreeSet::new());
+            let question = format!(
+                "A new block would hide one whose label is a glob with `@`. Add these keys yourself: {}",
+                lines.join(", ")
+            );
+            self.ask(question, &selector.directory);
+        }
+    }
+
+    /// The edit that adds the settings. It has no blocks if there is nothing to add.
+    pub(crate) fn edit(&self, snapshot: &Snapshot) -> SettingsEdit {
+        let editor = BlockEditor {
+            snapshot,
+            file: snapshot.workspace_file().map(|it| &**it),
+            changed: self
+                .settings
+                .keys()
+                .map(|it| it.directory.as_str())
+                .collect(),
+        };
+        let (extended, mut added): (Vec<_>, Vec<_>) = self
+            .group(snapshot)
+            .into_iter()
+            .partition(|it| editor.fits_old_block(it));
+        // The last matching glob counts, so the exceptions follow the large groups.
+        added.sort_by_key(|(content, directories)| {
+            (!content.suffix.is_empty(), Reverse(directories.len()))
+        });
+
+        let source = editor.file.map(ConfigFile::source);
+        let mut edit = SettingsEdit {
+            text: source.map_or(FIRST_LINE, |it| it.text()).to_owned(),
+            blocks: Vec::new(),
+        };
+        let line_ending = source.map_or("\n", |it| it.line_ending());
+        let mut replacements = Vec::new();
+        for (content, directories) in &extended {
+            if let Some((old, label)) = editor.old_block(content).zip(content.old_label) {
+                let body = editor.body(content);
+                edit.note_block(label, &body, directories.len());
+                replacements.push((old.body, body.replace('\n', line_ending)));
+            }
+        }
+        replacements.sort_by_key(|(span, _)| Reverse(span.start));
+        for (span, body) in replacements {
+            edit.text.replace_range(span.range(), &body);
+        }
+        for (label, body, count) in editor.new_blocks(&added) {
+            let block = edit.note_block(&label, &body, count);
+            let gap = if edit.text.ends_with('\n') {
+                "\n"
+            } else {
+                "\n\n"
+            };
+            edit.text += &format!("{gap}{block}").replace('\n', line_ending);
+        }
+        edit
+    }
+
+    fn group<'a>(
+        &'a self,
+        snapshot: &'a Snapshot,
+    ) -> BTreeMap<BlockContent<'a>, BTreeSet<&'a str>> {
+        let mut groups: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        for (selector, settings) in &self.settings {
+            let old = snapshot.settings().stack.find(&[&selector.label()]);
+            let content = BlockContent {
+                suffix: &selector.suffix,
+                old_label: old.map(|it| it.label.as_str()),
+                settings,
+            };
+            groups
+                .entry(content)
+                .or_default()
+                .insert(selector.directory.as_str());
+        }
+        groups
+    }
+}
+
+impl SettingsEdit {
+    /// Returns the text of the block.
+    fn note_block(&mut self, label: &str, body: &str, directories: usize) -> String {
+        let block = format!("stack {} {body}\n", string_literal(label));
+        self.blocks
+            .push(format!("# {}\n{block}", count_directories(directories)));
+        block
+    }
+}
+
+struct BlockEditor<'a> {
+    snapshot: &'a Snapshot,
+    file: Option<&'a ConfigFile>,
+    /// The directories that get new settings.
+    changed: HashSet<&'a str>,
+}
+
+/// A `stack` block in the file.
+struct OldBlock<'a> {
+    /// With its braces.
+    body: Span,
+    /// The text between the braces.
+    text: &'a str,
+    keys: BTreeSet<Box<str>>,
+}
+
+impl BlockEditor<'_> {
+    /// Whether all stacks that use the old block need the same keys.
+    fn fits_old_block(&self, (content, directories): &BlockGroup) -> bool {
+        let Some(label) = content.old_label else {
+            return false;
+        };
+        let blocks = &self.snapshot.settings().stack;
+        let is_user = |name: &&str| blocks.find(&[name]).is_some_and(|it| it.label == label);
+        let mut users = self
+            .snapshot
+            .stacks
+            .iter()
+            .map(|it| it.base_name())
+            .filter(is_user);
+        directories
+            .iter()
+            .any(|it| label.strip_prefix(it) == Some(content.suffix))
+            || content.suffix.is_empty() && users.all(|it| directories.contains(it))
+    }
+
+    fn old_block(&self, content: &BlockContent) -> Option<OldBlock<'_>> {
+        let (file, label) = self.file.zip(content.old_label)?;
+        let block = file
+            .blocks()
+            .filter(|it| it.keyword == "stack" && it.label() == Some(label))
+            .last()?;
+        let (after_label, end) = (block.header.range().end, block.span.range().end);
+        let text = file.source().text();
+        let start = after_label + text[after_label..end].find('{')?;
+        Some(OldBlock {
+            body: Span::new(start, end),
+            text: text[start + 1..end].strip_suffix('}')?,
+            keys: file
+                .body(block.id)
+                .attributes
+                .iter()
+                .map(|it| it.name.text.as_str().into())
+                .collect(),
+        })
+    }
+
+    /// The braces with the old content and the new keys.
+    fn body(&self, content: &BlockContent) -> String {
+        let old = self.old_block(content);
+        let (text, keys) = old
+            .map(|it| (with_unix_line_ends(it.text), it.keys))
+            .unwrap_or_default();
+        let mut body = match text.trim() {
+            "" => String::new(),
+            _ if text.contains('\n') => text.trim_end().to_owned(),
+            line => format!("\n  {line}"),
+        };
+        for line in content.settings.lines(&keys) {
+            body += &format!("\n  {line}");
+        }
+        format!("{{{body}\n}}")
+    }
+
+    /// The label, the body and the number of directories of each block.
+    fn new_blocks(&self, groups: &[BlockGroup]) -> Vec<(String, String, usize)> {
+        let unused = self.unused_modules();
+        let with_stacks = BTreeSet::from_iter(self.snapshot.stacks.iter().map(|it| it.base_name()));
+        let index = LabelIndex::new(with_stacks.into_iter().chain(unused.iter().map(|it| &**it)));
+        let incomplete = self.incomplete_directories();
+        let old_blocks = self.snapshot.settings().stack.iter();
+        let mut taken: HashSet<_> = old_blocks.map(|it| it.label.clone()).collect();
+        let without_suffix = groups
+            .iter()
+            .filter(|(content, _)| content.suffix.is_empty());
+        let mut later: HashSet<_> = without_suffix
+            .flat_map(|(_, it)| it.iter().copied())
+            .collect();
+        let mut blocks = Vec::new();
+        for (content, wanted) in groups {
+            later.retain(|it| !wanted.contains(it));
+            let is_harmless = |directory: &str| {
+                later.contains(directory)
+                    || incomplete.contains(directory) && self.has_no_effect(content, directory)
+                    || !content.settings.backend_files.is_empty() && unused.contains(directory)
+            };
+            let label = |directories: &str| format!("{directories}{}", content.suffix);
+            for (glob, count) in index.cover(wanted, is_harmless, |it| taken.contains(&label(it))) {
+                taken.insert(label(&glob));
+                blocks.push((label(&glob), self.body(content), count));
+            }
+        }
+        blocks
+    }
+
+    /// The directories that lack both a part of their backend and a block.
+    fn incomplete_directories(&self) -> HashSet<&str> {
+        let stacks = self.snapshot.stacks.iter();
+        let incomplete =
+            stacks.filter(|it| it.backend_files.is_empty() && it.address_gap().is_some());
+        let blocks = &self.snapshot.settings().stack;
+        let names = incomplete.map(|it| it.base_name());
+        names
+            .filter(|it| !self.changed.contains(it) && blocks.for_directory(it).next().is_none())
+            .collect()
+    }
+
+    /// Whether a block has only patterns of backend files, and they match nothing in a directory.
+    fn has_no_effect(&self, content: &BlockContent, directory: &str) -> bool {
+        let (root, settings) = (&self.snapshot.root, content.settings);
+        let is_unused = |pattern: &String| {
+            !is_literal(pattern)
+                && find_pattern_matches(root, &root.join(directory), pattern).is_empty()
+        };
+        content.old_label.is_none()
+            && settings.tool.is_none()
+            && settings.var_files.is_empty()
+            && settings.backend_files.iter().all(is_unused)
+    }
+
+    /// The modules that no stack uses. A block without `backend_files` would turn them into stacks.
+    fn unused_modules(&self) -> BTreeSet<Box<str>> {
+        let snapshot = self.snapshot;
+        let paths = snapshot
+            .editable_files()
+            .map(|it| &it.path)
+            .filter(|it| is_module_file(it));
+        let unused = paths
+            .filter_map(|it| it.parent())
+            .filter(|it| snapshot.nodes_of_directory(it).is_empty());
+        unused.map(|it| snapshot.relative(it)).collect()
+    }
+}
+
+impl NewSettings {
+    /// A line for each key that the block does not have yet, aligned as by `fmt`.
+    fn lines(&self, old_keys: &BTreeSet<Box<str>>) -> Vec<String> {
+        let list = |paths: &[String]| {
+            let paths: Vec<_> = paths.iter().map(|it| string_literal(it)).collect();
+            (!paths.is_empty()).then(|| format!("[{}]", paths.join(", ")))
+        };
+        let values = [
+            ("tool", self.tool.map(string_literal)),
+            ("backend_files", list(&self.backend_files)),
+            ("var_files", list(&self.var_files)),
+        ];
+        let values = values
+            .into_iter()
+            .filter(|(key, _)| !old_keys.contains(*key));
+        let values: Vec<_> = values
+            .filter_map(|(key, value)| Some((key, value?)))
+            .collect();
+        let width = values.iter().map(|(key, _)| key.len()).max().unwrap_or(0);
+        values
+            .iter()
+            .map(|(key, value)| format!("{key:width$} = {value}"))
+            .collect()
+    }
+}

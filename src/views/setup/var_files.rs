@@ -1,0 +1,259 @@
+//! Pairs the backend files of a directory with the variable files of the same environment.
+//!
+//! With `var_files`, the analysis trusts the values. So a directory gets the setting only if each
+//! variable file that may reach it has a clear role.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use crate::inputs::project::{DEFAULT_WORKSPACE, find_pattern_matches, is_loaded_automatically};
+use crate::views::report::join_names;
+
+use super::backend_files::BackendChoice;
+use super::file_pattern::{is_literal, path_from, steps, with_wildcard};
+use super::pipelines::PipelineRun;
+use super::repository::{Repository, StackDirectory, ValueFile};
+
+/// A variable file with one of these names is for all environments.
+const COMMON_NAMES: &[&str] = &[
+    "all", "base", "common", "defaults", "global", "globals", "shared",
+];
+
+const DIFFERENT_FILES: &str =
+    "It is not clear which stacks get the variable files of each pipeline. Set `var_files`";
+
+/// The value for `var_files`, by the end of the label: empty, `@NAME` or `@*`.
+type VarFileLists = BTreeMap<String, Vec<String>>;
+
+/// The lists of a directory, or the question that remains.
+pub(super) fn choose(
+    repository: &Repository,
+    directory: &StackDirectory,
+    backend: &BackendChoice,
+) -> Result<VarFileLists, String> {
+    let block = directory.block(repository.snapshot);
+    let search = VariableSearch {
+        repository,
+        directory,
+        backend,
+    };
+    if block.is_some_and(|it| it.var_files.is_some()) || directory.module.variables.is_empty() {
+        Ok(VarFileLists::new())
+    } else if directory.runs.iter().any(|run| !run.var_files.is_empty()) {
+        search.follow_pipelines()
+    } else if backend.environments.is_empty() {
+        Ok(VarFileLists::new())
+    } else {
+        Ok([(String::new(), search.find_by_name()?)].into())
+    }
+}
+
+/// The role of a variable file. Later roles win over earlier ones at the same home.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum FileRole {
+    Common,
+    Environment,
+}
+
+struct VariableSearch<'a> {
+    repository: &'a Repository<'a>,
+    directory: &'a StackDirectory<'a>,
+    backend: &'a BackendChoice,
+}
+
+impl VariableSearch<'_> {
+    fn follow_pipelines(&self) -> Result<VarFileLists, String> {
+        let mut by_name: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for run in &self.directory.runs {
+            let files: Vec<_> = run.var_files.iter().map(|it| self.path_to(it)).collect();
+            let known = self
+                .stack_name(run)
+                .map(|it| by_name.entry(it).or_insert_with(|| files.clone()));
+            if known.is_none_or(|known| *known != files) || !files.iter().all(|it| is_literal(it)) {
+                return Err(DIFFERENT_FILES.to_owned());
+            }
+        }
+        let mut lists = VarFileLists::from_iter(by_name.remove("").map(|it| (String::new(), it)));
+        let generalise = |(name, files): (&&str, &Vec<String>)| {
+            Vec::from_iter(
+                files
+                    .iter()
+                    .map(|it| with_wildcard(it, name).unwrap_or(it.clone())),
+            )
+        };
+        let patterns: BTreeSet<_> = by_name.iter().map(generalise).collect();
+        let has_backend_files = self.backend.environments.keys().any(|it| !it.is_empty());
+        match patterns.first() {
+            Some(files) if patterns.len() == 1 && (has_backend_files || by_name.len() > 1) => {
+                lists.insert(
+                    if has_backend_files { "" } else { "@*" }.to_owned(),
+                    files.clone(),
+                );
+            }
+            _ => lists.extend(
+                by_name
+                    .into_iter()
+                    .map(|(name, files)| (format!("@{name}"), files)),
+            ),
+        }
+        Ok(lists)
+    }
+
+    /// The `NAME` of the stack that a run applies. Empty for the directory's own stack.
+    fn stack_name<'a>(&'a self, run: &'a PipelineRun) -> Option<&'a str> {
+        let environments = &self.backend.environments;
+        if environments.keys().all(String::is_empty) {
+            return Some(if run.workspace == DEFAULT_WORKSPACE {
+                ""
+            } else {
+                &run.workspace
+            });
+        }
+        let mut fitting = environments.iter().filter(|(_, files)| {
+            files.iter().all(|it| run.backend_files.contains(it))
+                && run.workspace == DEFAULT_WORKSPACE
+        });
+        fitting.next().map(|(name, _)| name.as_str())
+    }
+
+    fn find_by_name(&self) -> Result<Vec<String>, String> {
+        let mut chosen = BTreeSet::new();
+        let mut unclear = BTreeSet::new();
+        let mut of_other_environments = BTreeSet::new();
+        for home in self.directory.ancestors() {
+            let depth = home.components().count();
+            for file in self
+                .repository
+                .files_at(home)
+                .iter()
+                .filter(|it| self.may_reach(it, home))
+            {
+                let path = self.path_to(&file.path);
+                if !is_literal(&path) {
+                    unclear.insert(&file.path);
+                } else if let Some((pattern, used)) = self.find_environment(&path, home) {
+                    let root = &self.repository.snapshot.root;
+                    let alike = find_pattern_matches(root, self.directory.path, &pattern);
+                    of_other_environments.extend(alike.into_values());
+                    chosen.insert((depth, FileRole::Environment, used));
+                } else if self.is_common(&file.path) {
+                    chosen.insert((depth, FileRole::Common, path));
+                } else {
+                    unclear.insert(&file.path);
+                }
+            }
+        }
+        unclear.retain(|it| !of_other_environments.contains(*it));
+        if !unclear.is_empty() {
+            return Err(format!(
+                "It is not clear which stacks get these variable files: {}. Set `var_files`",
+                join_names(unclear.iter().map(|it| self.path_to(it)), ", ")
+            ));
+        }
+        let backend_files = BTreeSet::from_iter(self.backend_patterns());
+        Ok(chosen
+            .into_iter()
+            .map(|(.., path)| path)
+            .chain(backend_files)
+            .collect())
+    }
+
+    /// Whether a file seems to be made for this directory, and needs `-var-file` to reach it.
+    fn may_reach(&self, file: &ValueFile, home: &Path) -> bool {
+        let is_automatic = is_loaded_automatically(&file.path)
+            && file
+                .path
+                .parent()
+                .is_some_and(|it| self.repository.has_stack(it));
+        let declared = self.directory.count_declared(file);
+        let may_be_shared = || {
+            2 * declared >= file.names.len() && !self.names_neighbour(&path_from(home, &file.path))
+        };
+        let fits = declared > 0 && (home == self.directory.path || may_be_shared());
+        let is_backend_file = !file.backends.is_empty()
+            && (declared < file.names.len() || self.backend_files().any(|(_, it)| it == file.path));
+        file.is_variables_file() && fits && !is_automatic && !is_backend_file
+    }
+
+    /// Whether a path has the name of another stack's directory, and not that of this one.
+    fn names_neighbour(&self, path: &str) -> bool {
+        let is_own =
+            |step: &str| self.directory.is_in(step) || self.backend.environments.contains_key(step);
+        steps(path).any(|step| {
+            self.repository.own_names.contains(step)
+                && !is_own(step)
+                && !COMMON_NAMES.contains(&step)
+        })
+    }
+
+    /// The pattern of a file that names an environment, and the path for the setting. The path of
+    /// the directory can name the environment of a shared file.
+    fn find_environment(&self, path: &str, home: &Path) -> Option<(String, String)> {
+        let names = self.backend.environments.keys();
+        let patterns = names.filter_map(|name| with_wildcard(path, name));
+        // The longest name counts: `pre-prod`, not `prod`.
+        if let Some(pattern) = patterns.min_by_key(String::len) {
+            return Some((pattern.clone(), pattern));
+        }
+        let mut own_steps = self
+            .directory
+            .name
+            .split('/')
+            .filter(|_| home != self.directory.path);
+        let pattern = own_steps.find_map(|step| with_wildcard(path, step))?;
+        Some((pattern, path.to_owned()))
+    }
+
+    /// Whether all environments get a file: by its name, or because it belongs to the only backend
+    /// file.
+    fn is_common(&self, path: &Path) -> bool {
+        let files = path
+            .ancestors()
+            .flat_map(|home| self.repository.files_at(home));
+        let mut alternatives = files.filter(|other| {
+            other.path.parent() == path.parent()
+                && other.path != path
+                && other.backends.is_empty()
+                && !has_common_name(&other.path)
+        });
+        let is_alone = alternatives.next().is_none();
+        let belongs_to =
+            |file: &Path| stem(file) == stem(path) || is_alone && file.parent() == path.parent();
+        has_common_name(path)
+            || self
+                .backend_files()
+                .any(|(name, file)| name.is_empty() && belongs_to(file))
+    }
+
+    fn backend_files(&self) -> impl Iterator<Item = (&str, &Path)> {
+        let environments = self.backend.environments.iter();
+        environments.flat_map(|(name, files)| files.iter().map(move |it| (name.as_str(), &**it)))
+    }
+
+    /// The backend files that are variable files too: the module declares all their names.
+    fn backend_patterns(&self) -> impl Iterator<Item = String> {
+        self.backend_files().filter_map(|(name, path)| {
+            let file = self
+                .repository
+                .file(path)
+                .filter(|it| it.is_variables_file())?;
+            let path = self.path_to(path);
+            let pattern = with_wildcard(&path, name);
+            (self.directory.count_declared(file) == file.names.len())
+                .then(|| pattern.unwrap_or(path))
+        })
+    }
+
+    fn path_to(&self, file: &Path) -> String {
+        path_from(self.directory.path, file)
+    }
+}
+
+/// The name of a file up to its first dot.
+fn stem(path: &Path) -> Option<&str> {
+    path.file_name()?.to_str()?.split('.').next()
+}
+
+fn has_common_name(path: &Path) -> bool {
+    stem(path).is_some_and(|it| COMMON_NAMES.contains(&it))
+}
