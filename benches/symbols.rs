@@ -59,7 +59,7 @@ fn main() -> std::io::Result<()> {
         std::fs::write(directory.join("terraform.tfstate"), state(stack, team))?;
     }
     let snapshot = open(root.path());
-    let rows: usize = snapshot.stacks.iter().map(|it| it.rows.len()).sum();
+    let rows: usize = snapshot.stacks.plan_all().map(|it| it.rows.len()).sum();
     let before = MEMORY.current_usage();
     println!("{rows} rows, {:.0} bytes each", per_row(before, 0, rows));
     let begin = Instant::now();

@@ -45,7 +45,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let files: BTreeSet<_> = files.collect();
     let uses = snapshot
         .stacks
-        .par_iter()
+        .par_plan_all()
         .map(|it| (it, used_files(&snapshot, it, &files)));
     let uses: Vec<_> = uses.filter(|(_, used)| !used.is_empty()).collect();
     let used: BTreeSet<_> = uses.iter().flat_map(|(_, used)| used).copied().collect();

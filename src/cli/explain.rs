@@ -112,7 +112,7 @@ fn find_stacks<'a>(snapshot: &'a Snapshot, subject: &str, current: &Path) -> Vec
     if let Some(id) = names.iter().find_map(|name| snapshot.stack_id(name)) {
         return vec![&snapshot.stacks[id]];
     }
-    let stacks = snapshot.stacks.iter().map(|stack| &**stack);
+    let stacks = snapshot.stacks.plan_all().map(|stack| &**stack);
     stacks
         .filter(|stack| names.contains(&snapshot.relative(&stack.directory)))
         .collect()
@@ -120,7 +120,7 @@ fn find_stacks<'a>(snapshot: &'a Snapshot, subject: &str, current: &Path) -> Vec
 
 /// The message for a misspelt stack or code.
 fn suggest_name(snapshot: &Snapshot, subject: &str) -> Option<String> {
-    let stacks = snapshot.stacks.iter().map(|stack| &*stack.name);
+    let stacks = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
     let codes = checks::ALL.iter().map(|check| check.code);
     let similar = nearest(subject, stacks.chain(codes))?.word;
     Some(format!("{subject} was not found; did you mean {similar}?"))
@@ -229,7 +229,7 @@ impl ExplainArgs {
             return render_stacks(snapshot, &reports, status, super::is_stdout_coloured());
         }
         let states = stack_states_json(snapshot, &settings, SystemTime::now());
-        let states = states.into_iter().zip(&snapshot.stacks);
+        let states = states.into_iter().zip(snapshot.stacks.plan_all());
         let selected = states.filter(|(_, stack)| stacks.iter().any(|it| it.id == stack.id));
         let stacks = selected.map(|(state, stack)| {
             merge_objects([

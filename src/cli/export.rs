@@ -29,7 +29,7 @@ pub(super) fn run(args: &WorkspaceArgs) -> Result<ExitCode, String> {
 }
 
 fn export_json(snapshot: &Snapshot) -> Value {
-    let stacks = snapshot.stacks.iter();
+    let stacks = snapshot.stacks.plan_all();
     let stacks = stacks.map(|stack| stack_json(snapshot, stack));
     let duplicates = recorded_duplicates(snapshot).map(|group| {
         let claims = group.recorded.rows.iter();
@@ -91,9 +91,9 @@ fn exported_dependencies(snapshot: &Snapshot) -> impl Iterator<Item = &StackDepe
 fn render_text(snapshot: &Snapshot) -> String {
     let mut out = String::new();
     let mut write_line = |text: String| _ = writeln!(out, "{}", escape_control_characters(&text));
-    for stack in &snapshot.stacks {
+    for stack in snapshot.stacks.plan_all() {
         write_line(stack.name.to_string());
-        for row in 0..stack.records().len() {
+        for (row, _) in stack.records_enumerated() {
             let row = RowRef {
                 stack: stack.id,
                 row,

@@ -114,7 +114,7 @@ fn describe_proposal(proposal: &Proposal, edit: &SettingsEdit) -> String {
 fn describe_stacks(snapshot: &Snapshot) -> String {
     let remote = snapshot
         .stacks
-        .iter()
+        .plan_all()
         .filter(|it| it.backend.as_ref().is_some_and(|it| !it.is_local()));
     let (known, unknown): (Vec<_>, Vec<_>) = remote.partition(|it| it.state_address.is_some());
     let mut out = format!(

@@ -25,13 +25,13 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     let advisor = Advisor::new(&snapshot);
     if arguments.format == OutputFormat::Json {
         let states = stack_states_json(&snapshot, &settings, SystemTime::now());
-        let stacks = states.into_iter().zip(&snapshot.stacks);
+        let stacks = states.into_iter().zip(snapshot.stacks.plan_all());
         let stacks =
             stacks.map(|(state, stack)| merge_objects([state, next_step_json(&advisor, stack)]));
         super::print_json(&json!({ "version": FORMAT_VERSION, "stacks": Vec::from_iter(stacks) }))?;
         return Ok(ExitCode::SUCCESS);
     }
-    let lines = snapshot.stacks.iter().map(|stack| {
+    let lines = snapshot.stacks.plan_all().map(|stack| {
         let status = describe_status(&snapshot, &advisor, stack, &settings);
         escape_control_characters(&format!("{}: {status}", stack.name)) + "\n"
     });

@@ -189,7 +189,7 @@ fn open(root: &Path) -> Snapshot {
 /// The row of each stack, by the stack's name.
 fn rows(snapshot: &Snapshot) -> BTreeMap<&str, &ResolvedRow> {
     let row = |it: &gantrycd_ls::engine::plan::Stack| it.rows.len() == 1;
-    let stacks = snapshot.stacks.iter();
+    let stacks = snapshot.stacks.plan_all();
     stacks
         .filter(|it| row(it))
         .map(|it| (&*it.name, &it.rows[0]))

@@ -81,7 +81,7 @@ impl Run {
     fn compare(&self, now: &Snapshot, change: &SnapshotDiff, context: &str) {
         let names = |of: &Snapshot| {
             of.stacks
-                .iter()
+                .plan_all()
                 .map(|it| it.name.clone())
                 .collect::<Vec<_>>()
         };
@@ -93,7 +93,7 @@ impl Run {
         if change.stack_list_changed {
             return;
         }
-        for (old, new) in self.before.stacks.iter().zip(&now.stacks) {
+        for (old, new) in self.before.stacks.plan_all().zip(now.stacks.plan_all()) {
             let same = Arc::ptr_eq(old, new);
             assert_eq!(
                 same,
@@ -243,7 +243,7 @@ fn is_state(path: &Path) -> bool {
 /// A snapshot as text.
 fn dump(snapshot: &Snapshot) -> String {
     let mut out = String::new();
-    for stack in &snapshot.stacks {
+    for stack in snapshot.stacks.plan_all() {
         dump_stack(&mut out, snapshot, stack);
     }
     for group in snapshot.duplicates() {
@@ -274,7 +274,7 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
         "{} {:?} {:?}",
         stack.name, stack.completeness, stack.unreadable
     );
-    for (row, it) in stack.rows.iter().enumerate() {
+    for (row, it) in stack.rows.iter_enumerated() {
         let row = RowRef {
             stack: stack.id,
             row,

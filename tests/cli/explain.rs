@@ -153,8 +153,8 @@ fn open(root: &Path) -> Snapshot {
 /// after the next apply. Returns the number of rows.
 fn check_explanations(snapshot: &Snapshot) -> usize {
     let mut rows = 0;
-    for it in &snapshot.stacks {
-        for (row, deciding_step) in it.rows.iter().enumerate() {
+    for it in snapshot.stacks.plan_all() {
+        for (row, deciding_step) in it.rows.iter_enumerated() {
             let at = RowRef { stack: it.id, row };
             let outlook = snapshot.planned_outcome(at);
             let planned = |it: &IdentityAfter| format!("{it:?}");

@@ -72,7 +72,7 @@ fn computed_sources_name_the_modules_that_init_installs() {
         let snapshot = analyse(root.path(), "app");
         assert_eq!(snapshot.stacks.len(), 1);
         let tree = snapshot.stacks[0].tree.as_ref().unwrap();
-        let nodes = tree.nodes().iter().enumerate().skip(1);
+        let nodes = tree.nodes().iter_enumerated().skip(1);
         let ours: BTreeMap<_, _> = nodes
             .filter(|(_, node)| !node.is_outdated)
             .map(|(at, node)| {
@@ -120,7 +120,7 @@ resource "terraform_data" "d" {}
     let snapshot = analyse(root.path(), "net");
     let stacks = snapshot
         .stacks
-        .iter()
+        .plan_all()
         .map(|it| (&*it.name, it.records().len()));
     assert_eq!(Vec::from_iter(stacks), [("net", 1)]);
 }

@@ -99,7 +99,7 @@ struct Comparison {
 impl Comparison {
     /// Compares the inputs of a plan with those of a stack.
     fn compare(&mut self, inputs: &[PlannedInput], snapshot: &Snapshot, stack: &str) {
-        let mut names = snapshot.stacks.iter().map(|it| &*it.name);
+        let mut names = snapshot.stacks.plan_all().map(|it| &*it.name);
         let stack = names.position(|it| it == stack).unwrap();
         for input in inputs {
             let PlannedInput {

@@ -9,7 +9,7 @@ use std::fs;
 use std::path::Path;
 
 use gantrycd_ls::engine::plan::Stack;
-use gantrycd_ls::inputs::project::{ModuleTree, ProviderLookup};
+use gantrycd_ls::inputs::project::{ModuleTree, NodeId, ProviderLookup};
 use serde_json::Value as Json;
 
 use crate::analyse;
@@ -174,7 +174,7 @@ fn recorded_providers(root: &Path) -> BTreeMap<String, String> {
 fn providers(stack: &Stack) -> BTreeMap<String, String> {
     let tree = stack.tree.as_ref().unwrap();
     let mut found = BTreeMap::new();
-    for (node, it) in tree.nodes().iter().enumerate() {
+    for (node, it) in tree.nodes().iter_enumerated() {
         for resource in it.module.resources() {
             let wanted = it.module.provider_of(resource).unwrap();
             let (_, _, name) = resource.base().block().resource().unwrap();
@@ -184,7 +184,7 @@ fn providers(stack: &Stack) -> BTreeMap<String, String> {
                     let alias = alias.and_then(|it| Some(format!(".{}", it.value.literal()?.0)));
                     format!("{}{}", default_of(tree, node), alias.unwrap_or_default())
                 }
-                ProviderLookup::Implicit => default_of(tree, 0),
+                ProviderLookup::Implicit => default_of(tree, NodeId::ROOT),
                 ProviderLookup::Unknown => continue,
             };
             found.insert(format!("{}.{name}", path(tree, node)), provider);
@@ -193,15 +193,15 @@ fn providers(stack: &Stack) -> BTreeMap<String, String> {
     found
 }
 
-fn path(tree: &ModuleTree, node: usize) -> String {
+fn path(tree: &ModuleTree, node: NodeId) -> String {
     let names = tree.call_path(node);
     let steps: Vec<_> = names.iter().map(|it| format!("module.{it}")).collect();
     steps.join(".")
 }
 
-fn default_of(tree: &ModuleTree, node: usize) -> String {
+fn default_of(tree: &ModuleTree, node: NodeId) -> String {
     match node {
-        0 => "default".to_owned(),
+        NodeId::ROOT => "default".to_owned(),
         node => format!("{}.default", path(tree, node)),
     }
 }
@@ -248,7 +248,7 @@ fn resources_use_the_provider_that_terraform_records() {
             recorded_providers(&root)
         });
         let snapshot = analyse(directory.path(), "root");
-        let mut stacks = snapshot.stacks.iter();
+        let mut stacks = snapshot.stacks.plan_all();
         let stack = stacks.find(|it| &*it.name == "root").unwrap();
         assert_eq!(providers(stack), theirs);
     }

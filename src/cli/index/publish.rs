@@ -120,7 +120,12 @@ fn select_stacks(
     snapshot: &Snapshot,
     arguments: &PublishArgs,
 ) -> Result<BTreeSet<StackId>, String> {
-    let stacks = || snapshot.stacks.iter().filter(|it| !it.origin.is_external());
+    let stacks = || {
+        snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|it| !it.origin.is_external())
+    };
     if arguments.stacks.is_empty() {
         return Ok(stacks().map(|stack| stack.id).collect());
     }

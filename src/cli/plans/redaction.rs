@@ -26,7 +26,10 @@ impl Redaction {
             return Ok(Self(None));
         }
         let names = AhoCorasick::new(names)?;
-        let ids = snapshot.stacks.iter().flat_map(|stack| ids_of_stack(stack));
+        let ids = snapshot
+            .stacks
+            .plan_all()
+            .flat_map(|stack| ids_of_stack(stack));
         let hidden = ids.filter(|id| {
             let decoded = percent_decode_str(id).decode_utf8_lossy();
             [&**id, &*decoded]

@@ -9,7 +9,7 @@ use imbl::OrdMap;
 use crate::base::text::{Span, TextChange};
 use crate::engine::claims::RowRef;
 use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::TrackedConfigFile;
+use crate::inputs::project::{NodeId, TrackedConfigFile};
 use crate::language::eval::Location;
 
 use super::Snapshot;
@@ -162,10 +162,10 @@ impl Snapshot {
     /// The line at which the user deleted the block of a row, or the call of its module.
     pub(crate) fn deletion_location(&self, row: RowRef) -> Option<Location> {
         let (tree, address) = (self.stack(row).tree.as_ref()?, self.planned_address(row));
-        let find = |node: usize, header: &[&str]| {
+        let find = |node: NodeId, header: &[&str]| {
             self.deleted_block_location(&tree.nodes()[node].module.directory, header)
         };
-        let mut node = 0;
+        let mut node = NodeId::ROOT;
         for (call, _) in address.module.steps() {
             match tree.child(node, call) {
                 Some(child) => node = child,

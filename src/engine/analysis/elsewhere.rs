@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::engine::claims::{ClaimIndex, IndexSubject, OtherStacks, RowOrStack, RowRef};
-use crate::inputs::project::StackId;
+use crate::inputs::project::{RowId, StackId};
 use crate::inputs::published::IndexRow;
 
 use super::{Snapshot, SnapshotDiff};
@@ -64,13 +64,16 @@ impl Snapshot {
     /// `None` for a row of the workspace.
     pub(crate) fn row_elsewhere(&self, row: RowRef) -> Option<&Arc<IndexRow>> {
         let stack = self.elsewhere.as_ref()?.others.stacks.get(&row.stack)?;
-        Some(&stack.uses[row.row].row)
+        Some(&stack.uses[row.row.index()].row)
     }
 
     /// `None` for a stack of the workspace.
     pub(crate) fn first_row_elsewhere(&self, stack: StackId) -> Option<&IndexRow> {
-        self.row_elsewhere(RowRef { stack, row: 0 })
-            .map(|row| &**row)
+        self.row_elsewhere(RowRef {
+            stack,
+            row: RowId::new(0),
+        })
+        .map(|row| &**row)
     }
 
     /// The address of a row, also in another repository. `None` if that repository is hidden.
@@ -91,7 +94,9 @@ impl Snapshot {
             .get(&stack)?
             .uses
             .iter();
-        let row = uses.position(|used| used.subject == *subject)?;
+        let row = uses
+            .position(|used| used.subject == *subject)
+            .map(RowId::new)?;
         Some(RowRef { stack, row })
     }
 

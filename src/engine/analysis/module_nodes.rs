@@ -7,14 +7,16 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use crate::engine::plan::Stacks;
-use crate::inputs::project::{StackId, StackInput};
+use crate::inputs::project::{NodeId, StackId, StackInput};
 
 use super::snapshot::{ModuleNodeRef, PathMap};
 
 /// The directories of a stack's modules, with their node.
-fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, usize)> {
-    let nodes = stack.tree.iter().flat_map(|it| it.nodes());
-    let nodes = nodes.enumerate();
+fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, NodeId)> {
+    let nodes = stack
+        .tree
+        .iter()
+        .flat_map(|it| it.nodes().iter_enumerated());
     let directories = nodes.map(|(node, module_node)| (module_node.module.directory.clone(), node));
     let mut directories: Vec<_> = directories.collect();
     // The root module of a unit also has generated files, and files beside `terragrunt.hcl`.
@@ -22,9 +24,9 @@ fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, usize)> {
         if let Some(directory) = file.path.parent()
             && !directories
                 .iter()
-                .any(|(known, node)| *node == 0 && **known == *directory)
+                .any(|(known, node)| *node == NodeId::ROOT && **known == *directory)
         {
-            directories.insert(0, (directory.into(), 0));
+            directories.insert(0, (directory.into(), NodeId::ROOT));
         }
     }
     directories

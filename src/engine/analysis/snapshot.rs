@@ -18,7 +18,8 @@ use crate::identity::{Address, Identity, IdentityRegistry, Realm, Trace};
 use crate::inputs::config::{BlockRef, ConfigFile, Generator};
 use crate::inputs::github::repository::GithubRepositories;
 use crate::inputs::project::{
-    InputSources, ModuleNode, ResourceId, StackId, StateAddress, UnreadPath, is_editable, relative,
+    InputSources, ModuleNode, NodeId, ResourceId, StackId, StateAddress, UnreadPath, is_editable,
+    relative,
 };
 use crate::inputs::settings::Settings;
 use crate::inputs::terragrunt::DeclaredDependency;
@@ -37,7 +38,7 @@ pub(super) type PathMap<T> = imbl::GenericHashMap<Arc<Path>, T, FxBuildHasher, D
 pub struct ModuleNodeRef {
     pub stack: StackId,
     /// Position in the stack's module tree.
-    pub node: usize,
+    pub node: NodeId,
 }
 
 /// The immutable result of one analysis. Cloning is cheap, because snapshots share everything that
@@ -465,7 +466,7 @@ impl Snapshot {
         match (row.resource_id, &row.refactoring_block) {
             (Some(resource_id), _) => self.resource_location(stack, resource_id),
             (None, Some(block)) if stack.unit.is_some() => {
-                self.shown_location(stack, 0, block.header_location())
+                self.shown_location(stack, NodeId::ROOT, block.header_location())
             }
             (None, Some(block)) => Some(block.header_location()),
             (None, None) => {
@@ -488,7 +489,7 @@ impl Snapshot {
     }
 
     /// The nearest text that the user can edit, for a location in the module of `node`.
-    fn shown_location(&self, stack: &Stack, node: usize, location: Location) -> Option<Location> {
+    fn shown_location(&self, stack: &Stack, node: NodeId, location: Location) -> Option<Location> {
         match stack.tree.as_ref()?.editable_location(node, location) {
             Some(location) => Some(self.written_location(location)),
             None => Some(stack.unit.as_ref()?.location.clone()),

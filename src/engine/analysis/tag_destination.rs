@@ -8,12 +8,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::text::Span;
-use crate::engine::plan::{BlockInstances, Evaluation, Repetition, Stack, takes_tags};
+use crate::engine::plan::{BlockInstances, Evaluation, InstanceId, Repetition, Stack, takes_tags};
 use crate::identity::{DefaultTagsSyntax, Mode, TagScheme};
 use crate::inputs::config::{
     Argument, BlockHeader, ConfigFile, MergedBlock, Module, provider_name,
 };
-use crate::inputs::project::{InputVariables, ModuleTree, StackId, is_module_file};
+use crate::inputs::project::{InputVariables, ModuleTree, NodeId, StackId, is_module_file};
 use crate::inputs::terragrunt::GeneratedFile;
 use crate::language::eval::{Location, Value, ValueEntry};
 use crate::language::syntax::ExpressionKind;
@@ -190,7 +190,7 @@ impl Snapshot {
         is_edited_entry: &dyn Fn(&ValueEntry) -> bool,
         destination: &mut TagDestination,
     ) {
-        let inputs = with_empty_maps(inputs, &tree.nodes()[0].module);
+        let inputs = with_empty_maps(inputs, tree.root_module());
         let evaluation = Evaluation::new(tree, &inputs, stack);
         let has_edited_entry = |node, block: &MergedBlock, tags: Argument| {
             sample_instances(&evaluation, node, block)
@@ -200,7 +200,7 @@ impl Snapshot {
                     tags.entries().iter().any(is_edited_entry)
                 })
         };
-        for (node, it) in tree.nodes().iter().enumerate() {
+        for (node, it) in tree.nodes().iter_enumerated() {
             let module = &it.module;
             for resource in module.resources() {
                 let Some((Mode::Managed, resource_type, _)) = resource.base().resource() else {
@@ -227,7 +227,7 @@ impl Snapshot {
                 }
             }
         }
-        for (node, it) in tree.nodes().iter().enumerate() {
+        for (node, it) in tree.nodes().iter_enumerated() {
             for provider in it.module.providers() {
                 let source = it.module.provider_source(provider_name(provider));
                 let Some(source) = source.filter(|it| self.registry.supports(it)) else {
@@ -261,9 +261,9 @@ fn default_tags<'a>(provider: &'a MergedBlock, scheme: &TagScheme) -> Option<Arg
 /// The instances of a block, or one instance that represents them all.
 fn sample_instances(
     evaluation: &Evaluation,
-    node: usize,
+    node: NodeId,
     block: &MergedBlock,
-) -> Vec<(usize, Repetition)> {
+) -> Vec<(InstanceId, Repetition)> {
     let modules = evaluation.module_instances(node).unwrap_or_default();
     let known = modules.into_iter().flat_map(|(instance, _)| {
         let repetitions = match evaluation.block_instances(instance, block) {

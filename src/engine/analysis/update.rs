@@ -580,7 +580,7 @@ resource "aws_vpc" "v" {}
         workspace.load_first(BTreeSet::from(first));
         assert!(!workspace.is_loaded());
         let snapshot = analyzer.update(&mut workspace).0;
-        let names: Vec<_> = snapshot.stacks.iter().map(|it| &*it.name).collect();
+        let names: Vec<_> = snapshot.stacks.plan_all().map(|it| &*it.name).collect();
         assert_eq!(names, ["b"]);
         assert_eq!(snapshot.duplicates().count(), 0);
         let files = snapshot.editable_files();

@@ -7,7 +7,7 @@ use rayon::prelude::*;
 
 use crate::engine::plan::Action;
 use crate::identity::Address;
-use crate::inputs::project::StackId;
+use crate::inputs::project::{RowId, StackId};
 
 use super::facts::{ObjectReader, UseRole};
 use super::object_uses::Claimant;
@@ -96,10 +96,10 @@ impl ClaimIndex {
             let known = found.entry(key).or_insert(new);
             known.timing = known.timing.or(new.timing);
         };
-        let dependency = |row: u32, owner: RowOrStack, timing| StackDependency {
+        let dependency = |row: RowId, owner: RowOrStack, timing| StackDependency {
             reader: RowOrStack {
                 stack: reader,
-                row: Some(row as usize),
+                row: Some(row),
             },
             owner,
             timing,

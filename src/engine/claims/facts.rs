@@ -9,7 +9,7 @@ use crate::engine::plan::{
     Action, IdentityAfter, OnConflict, OverlapUse, Stack, StackOutputs, Successor,
 };
 use crate::identity::{Address, IdOrigin, Identity, Realm};
-use crate::inputs::project::{StackId, StateAddress, StateIdentity};
+use crate::inputs::project::{RowId, StackId, StateAddress, StateIdentity};
 
 use super::outputs::{OutputUse, output_uses};
 use super::{ObjectKey, Timing};
@@ -36,7 +36,7 @@ pub(crate) struct StackFacts {
 /// One row manages or reads one object.
 #[derive(PartialEq, Eq, Debug)]
 pub(super) struct ObjectUse {
-    pub(super) row: u32,
+    pub(super) row: RowId,
     pub(super) address: Address,
     pub(super) id: ArcStr,
     pub(super) realm: Option<Realm>,
@@ -85,7 +85,7 @@ pub(super) struct ObjectReader {
 /// A data source reads the state of another stack.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct StateRead {
-    pub(super) row: u32,
+    pub(super) row: RowId,
     pub(super) address: Address,
     pub(super) state: StateAddress,
     pub(super) timing: Timing,
@@ -94,7 +94,7 @@ pub(super) struct StateRead {
 impl StackFacts {
     pub(crate) fn new(stack: &Stack) -> Self {
         let mut objects = Vec::with_capacity(stack.rows.len());
-        for row in 0..stack.rows.len() {
+        for row in stack.rows.indices() {
             add_object_uses(stack, row, &mut objects);
         }
         Self {
@@ -110,7 +110,7 @@ impl StackFacts {
         }
     }
 
-    pub(super) fn uses_of_row(&self, row: u32) -> &[ObjectUse] {
+    pub(super) fn uses_of_row(&self, row: RowId) -> &[ObjectUse] {
         let rest = &self.objects[self.objects.partition_point(|object| object.row < row)..];
         &rest[..rest.iter().take_while(|object| object.row == row).count()]
     }
@@ -137,11 +137,11 @@ impl ObjectUse {
     }
 }
 
-fn add_object_uses(stack: &Stack, row: usize, uses: &mut Vec<ObjectUse>) {
+fn add_object_uses(stack: &Stack, row: RowId, uses: &mut Vec<ObjectUse>) {
     let resolved = &stack.rows[row];
     let mut add = |identity: &Identity, timing, role| {
         uses.push(ObjectUse {
-            row: row as u32,
+            row,
             address: stack.address(row).clone(),
             id: identity.id.clone(),
             realm: identity.realm.clone(),
@@ -183,7 +183,7 @@ fn with_timing<'a>(
 }
 
 impl Manager {
-    fn new(stack: &Stack, row: usize, identity: &Identity, timing: Timing) -> Self {
+    fn new(stack: &Stack, row: RowId, identity: &Identity, timing: Timing) -> Self {
         let resolved = &stack.rows[row];
         let has_provider_id = identity.origin == IdOrigin::Discovered;
         let has_id_already = resolved
@@ -215,7 +215,7 @@ impl Manager {
 }
 
 impl ObjectReader {
-    fn new(stack: &Stack, row: usize, timing: Timing) -> Self {
+    fn new(stack: &Stack, row: RowId, timing: Timing) -> Self {
         Self {
             name: stack.rows[row]
                 .lookup_name
@@ -242,7 +242,7 @@ fn state_reads(stack: &Stack) -> impl Iterator<Item = StateRead> {
         let is_recorded = stack.state.is_none() || stack.record(row).is_some();
         let is_planned = stack.rows[row].change.identity_after != IdentityAfter::Gone;
         Some(StateRead {
-            row: row as u32,
+            row,
             address: stack.address(row).clone(),
             state: read.address.clone(),
             timing: Timing::new(is_recorded, is_planned),

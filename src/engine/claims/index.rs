@@ -312,7 +312,7 @@ data.aws_s3_bucket.x arn=arn:aws:s3:::logs
     fn stored_facts_give_the_same_harm_without_their_stacks() {
         let snapshot = Fixture::new(WORKSPACE).snapshot();
         let mut index = ClaimIndex::default();
-        for stack in snapshot.stacks.iter().rev() {
+        for stack in snapshot.stacks.plan_all().rev() {
             let stored = serde_json::to_string(snapshot.claims.facts(stack.id)).unwrap();
             assert!(!stored.contains("hunter2"));
             index.update(vec![(stack.id, serde_json::from_str(&stored).unwrap())]);

@@ -5,21 +5,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::identity::Realm;
 use crate::identity::overlap::OverlapKey;
-use crate::inputs::project::{StackId, StateAddress};
+use crate::inputs::project::{RowId, StackId, StateAddress};
 
 /// A row of a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct RowRef {
     pub stack: StackId,
-    /// Position in [`Stack::rows`](crate::engine::plan::Stack::rows).
-    pub row: usize,
+
+    pub row: RowId,
 }
 
 /// A row, or a whole stack.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct RowOrStack {
     pub stack: StackId,
-    pub(super) row: Option<usize>,
+    pub(super) row: Option<RowId>,
 }
 
 impl RowOrStack {

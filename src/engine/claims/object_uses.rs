@@ -26,7 +26,7 @@ impl<Role> ObjectUser<'_, Role> {
     pub(super) fn row(&self) -> RowRef {
         RowRef {
             stack: self.stack.id,
-            row: self.object.row as usize,
+            row: self.object.row,
         }
     }
 }
@@ -116,7 +116,7 @@ impl ClaimIndex {
         for (stack, object) in self.uses_of_id(id, entries) {
             let row = RowRef {
                 stack: stack.id,
-                row: object.row as usize,
+                row: object.row,
             };
             // A row that only changes its realm has two uses. The recorded one is the first.
             if previous.replace(row) == Some(row) {
@@ -134,7 +134,7 @@ impl ClaimIndex {
     /// The objects that a row uses, recorded and planned.
     pub(crate) fn object_keys(&self, row: RowRef) -> impl Iterator<Item = ObjectKey> {
         self.facts(row.stack)
-            .uses_of_row(row.row as u32)
+            .uses_of_row(row.row)
             .iter()
             .map(ObjectUse::key)
     }

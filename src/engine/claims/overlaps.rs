@@ -98,7 +98,7 @@ impl ClaimIndex {
         let entries = self.key_entries.with_hash(key.into()).iter();
         entries.flat_map(move |entry| {
             let stack = self.facts(entry.stack);
-            let uses = overlap_uses_of_row(&stack.overlap_uses, entry.row as usize).iter();
+            let uses = overlap_uses_of_row(&stack.overlap_uses, entry.row).iter();
             uses.filter(move |used| used.key == key)
                 .map(move |used| KeyUser { stack, used })
         })
@@ -129,7 +129,7 @@ impl<'a> KeyUser<'a> {
     pub(super) fn row(&self) -> RowRef {
         RowRef {
             stack: self.stack.id,
-            row: self.used.row as usize,
+            row: self.used.row,
         }
     }
 

@@ -9,7 +9,7 @@ use arcstr::ArcStr;
 use crate::engine::plan::OverlapUse;
 use crate::identity::naming::{hash_name, id_has_name};
 use crate::identity::overlap::{OverlapKey, OverlapRole};
-use crate::inputs::project::StateAddress;
+use crate::inputs::project::{RowId, StateAddress};
 use crate::inputs::published::{
     IndexKey, IndexUsage, PublishedObject, PublishedOverlap, ReadBy, STATE_TYPE,
 };
@@ -35,7 +35,7 @@ pub(crate) struct RecordedUse {
     pub subject: IndexSubject,
     pub usage: IndexUsage,
     /// `None` for a state that the stack writes, and for outputs.
-    pub row: Option<usize>,
+    pub row: Option<RowId>,
 }
 
 impl IndexSubject {
@@ -141,7 +141,7 @@ impl StackFacts {
             Some(RecordedUse {
                 subject: IndexSubject::state(&read.state)?,
                 usage: IndexUsage::ReadsState,
-                row: Some(read.row as usize),
+                row: Some(read.row),
             })
         });
         objects
@@ -165,7 +165,7 @@ impl StackFacts {
                 entries: used.entries().to_vec(),
                 object: object.map(|object| object_key(&object.key())),
             }),
-            row: Some(used.row as usize),
+            row: Some(used.row),
         }
     }
 
@@ -213,6 +213,6 @@ fn recorded_object(object: &ObjectUse) -> RecordedUse {
     RecordedUse {
         subject: IndexSubject::Object(object.key()),
         usage,
-        row: Some(object.row as usize),
+        row: Some(object.row),
     }
 }

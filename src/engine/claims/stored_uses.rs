@@ -7,6 +7,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::identity::{Address, InstanceKey, Mode, ModulePath, Realm};
+use crate::inputs::project::RowId;
 
 use super::Timing;
 use super::facts::{ObjectUse, UseRole};
@@ -19,7 +20,7 @@ struct StoredUses {
 
 #[derive(Serialize, Deserialize)]
 struct StoredUse {
-    row: u32,
+    row: RowId,
     /// `None` if the previous use has the same.
     module: Option<ModulePath>,
     mode: Mode,

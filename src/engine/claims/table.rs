@@ -10,7 +10,7 @@ use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
 
 use crate::identity::Realm;
-use crate::inputs::project::StackId;
+use crate::inputs::project::{RowId, StackId};
 
 /// The number of leading bits of a hash that choose the shard.
 const SHARD_BITS: u32 = 12;
@@ -24,7 +24,7 @@ pub(super) struct ClaimEntry {
     /// Sorts managers before readers, so that a search for managers skips the readers.
     pub(super) is_reader: bool,
     pub(super) stack: StackId,
-    pub(super) row: u32,
+    pub(super) row: RowId,
 }
 
 /// The upper 32 bits hash the id. The lower 32 bits hash the realm and the type, because emulators
@@ -125,12 +125,12 @@ impl ClaimTable {
 mod tests {
     use super::*;
 
-    fn entry(hash: u64, row: u32) -> ClaimEntry {
+    fn entry(hash: u64, row: u64) -> ClaimEntry {
         ClaimEntry {
             hash: hash << 50,
             is_reader: false,
             stack: StackId::new("a"),
-            row,
+            row: RowId::new(row as usize),
         }
     }
 
@@ -146,11 +146,9 @@ mod tests {
 
     #[test]
     fn replaced_entries_leave_no_trace() {
-        let all: Vec<_> = (0..500).map(|row| entry(row % 40, row as u32)).collect();
+        let all: Vec<_> = (0..500).map(|row| entry(row % 40, row)).collect();
         let (old, kept) = all.split_at(200);
-        let new: Vec<_> = (0..30)
-            .map(|row| entry(row * 3, 1000 + row as u32))
-            .collect();
+        let new: Vec<_> = (0..30).map(|row| entry(row * 3, 1000 + row)).collect();
         let mut shards = table(&all);
         let before = shards.clone();
         shards.replace(&sorted(old), &sorted(&new));

@@ -13,7 +13,7 @@ use crate::identity::{
 use crate::inputs::config::MergedBlock;
 use crate::language::eval::ValueData;
 
-use super::evaluation::{Evaluation, Repetition};
+use super::evaluation::{Evaluation, InstanceId, Repetition};
 use super::resource_config::ResourceConfig;
 use super::tags::ResolvedTagValue;
 
@@ -28,7 +28,7 @@ pub(super) fn lookup_argument(resource: &MergedBlock) -> Option<&'static str> {
 /// The known value of the [`lookup_argument`].
 pub(super) fn configured_id(
     evaluation: &Evaluation,
-    (instance, repetition): (usize, &Repetition),
+    (instance, repetition): (InstanceId, &Repetition),
     resource: &MergedBlock,
 ) -> Option<Arc<str>> {
     let argument = resource.attribute(lookup_argument(resource)?)?;

@@ -25,9 +25,11 @@ use std::rc::Rc;
 use compact_str::CompactString;
 use rustc_hash::FxHashMap;
 
+use index_vec::IndexVec;
+
 use crate::base::text::Span;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
-use crate::inputs::project::{FileStamp, InputVariables, ModuleTree};
+use crate::inputs::project::{FileStamp, InputVariables, ModuleTree, NodeId};
 use crate::language::eval::{Value, ValueEntry, evaluate};
 use crate::language::syntax::{BlockId, Expression};
 
@@ -41,7 +43,7 @@ use stack_limits::StackLimits;
 
 pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use instances::is_repeated;
-pub(crate) use instances::{BlockInstances, Repetition};
+pub(crate) use instances::{BlockInstances, InstanceId, Repetition};
 pub(super) use object_references::LastingObjects;
 pub(super) use placement::PlacedProvider;
 pub(super) use placement::StatePlacement;
@@ -50,9 +52,9 @@ pub(super) use stack_limits::LimitUse;
 pub use unknown_references::{UnknownReason, UnknownReference};
 
 /// A block in a module instance: the instance, the address of the file, and the block.
-type BlockKey = (usize, usize, BlockId);
+type BlockKey = (InstanceId, usize, BlockId);
 
-fn block_key(instance: usize, block: &MergedBlock) -> BlockKey {
+fn block_key(instance: InstanceId, block: &MergedBlock) -> BlockKey {
     let declared = block.base();
     let file = std::ptr::from_ref(&*declared.file) as usize;
     (instance, file, declared.id())
@@ -69,11 +71,11 @@ pub(crate) struct Evaluation<'a> {
     /// `None` unless references to objects are resolved.
     lasting_objects: Option<LastingObjects<'a>>,
     symbol_patterns: patterns::SymbolPatterns,
-    instances: RefCell<Vec<ModuleInstance>>,
-    /// The position in `instances`, by parent instance, node and key.
-    instance_ids: RefCell<FxHashMap<(usize, usize, RepetitionKey), usize>>,
+    instances: RefCell<IndexVec<InstanceId, ModuleInstance>>,
+    /// By parent instance, node and key.
+    instance_ids: RefCell<FxHashMap<(InstanceId, NodeId, RepetitionKey), InstanceId>>,
     /// By module node. `None` if its instances are unknown.
-    instance_paths: RefCell<FxHashMap<usize, Option<InstancePaths>>>,
+    instance_paths: RefCell<FxHashMap<NodeId, Option<InstancePaths>>>,
     /// Shared by all blocks with neither `count` nor `for_each`.
     single_instance: BlockInstances,
     block_instances: RefCell<FxHashMap<BlockKey, BlockInstances>>,
@@ -84,16 +86,16 @@ pub(crate) struct Evaluation<'a> {
     /// The attributes of the other resources.
     attribute_values: RefCell<FxHashMap<(BlockKey, CompactString), Value>>,
     /// `None` while the symbol is evaluated.
-    symbol_values: RefCell<FxHashMap<(usize, ModuleSymbol), Option<Value>>>,
+    symbol_values: RefCell<FxHashMap<(InstanceId, ModuleSymbol), Option<Value>>>,
     /// The modules whose outputs were used.
-    modules_with_used_outputs: RefCell<BTreeSet<u32>>,
+    modules_with_used_outputs: RefCell<BTreeSet<NodeId>>,
     /// The files that expressions read, each with its stamp before the first read.
     file_dependencies: RefCell<BTreeMap<PathBuf, Option<FileStamp>>>,
     pub(super) data_files: RefCell<DataFiles>,
     /// The unknown references so far. `None` if they are not collected.
     unknown_references: RefCell<Option<Vec<UnknownReference>>>,
     /// The expressions whose evaluation has not ended, by module instance and file.
-    active_expressions: RefCell<Vec<(usize, usize, Span)>>,
+    active_expressions: RefCell<Vec<(InstanceId, usize, Span)>>,
     /// The number of evaluations that stopped at a cycle or because they were too deep.
     cut_count: Cell<usize>,
     limits: Rc<StackLimits>,
@@ -110,7 +112,7 @@ enum ModuleSymbol {
 impl<'a> Evaluation<'a> {
     pub(crate) fn new(tree: &'a ModuleTree, inputs: &'a InputVariables, stack: &'a Stack) -> Self {
         let root = ModuleInstance {
-            module_node: 0,
+            module_node: NodeId::ROOT,
             parent: None,
             repetition: Repetition::Single,
         };
@@ -122,7 +124,7 @@ impl<'a> Evaluation<'a> {
             lasting_objects: None,
             symbol_patterns: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),
-            instances: RefCell::new(vec![root]),
+            instances: RefCell::new(index_vec::index_vec![root]),
             instance_ids: RefCell::default(),
             instance_paths: RefCell::default(),
             block_instances: RefCell::default(),
@@ -153,14 +155,14 @@ impl<'a> Evaluation<'a> {
         self.file_dependencies.take().into_iter()
     }
 
-    pub(super) fn modules_with_used_outputs(&self) -> BTreeSet<u32> {
+    pub(super) fn modules_with_used_outputs(&self) -> BTreeSet<NodeId> {
         self.modules_with_used_outputs.take()
     }
 
     /// Evaluates an argument of a block.
     pub(crate) fn evaluate(
         &self,
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
         argument: Argument<'_>,
     ) -> Value {
@@ -170,7 +172,7 @@ impl<'a> Evaluation<'a> {
     /// Evaluates an expression inside of an argument.
     pub(super) fn evaluate_expression(
         &self,
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
         file: &ConfigFile,
         expression: &Expression,
@@ -181,7 +183,7 @@ impl<'a> Evaluation<'a> {
     /// Evaluates an expression for one element of the loops around it.
     pub(super) fn evaluate_in_loop(
         &self,
-        (instance, repetition): (usize, &Repetition),
+        (instance, repetition): (InstanceId, &Repetition),
         file: &ConfigFile,
         loop_variables: &[ValueEntry],
         expression: &Expression,
@@ -233,7 +235,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The value of a symbol. `None` if it is undeclared or depends on itself.
-    fn symbol_value(&self, instance: usize, symbol: ModuleSymbol) -> Option<Value> {
+    fn symbol_value(&self, instance: InstanceId, symbol: ModuleSymbol) -> Option<Value> {
         let key = (instance, symbol);
         if let Some(known) = self.symbol_values.borrow().get(&key) {
             if known.is_none() {
@@ -261,7 +263,7 @@ impl<'a> Evaluation<'a> {
         value
     }
 
-    fn output_value(&self, instance: usize, name: &str) -> Option<Value> {
+    fn output_value(&self, instance: InstanceId, name: &str) -> Option<Value> {
         let module = &self.tree.nodes()[self.module_node(instance)].module;
         let output = module.outputs.get(name)?;
         let value = output.attribute("value")?;
@@ -275,7 +277,7 @@ impl<'a> Evaluation<'a> {
         Some(value.with_marks(output.sensitive_mark()))
     }
 
-    fn variable_value(&self, instance: usize, name: &str) -> Option<Value> {
+    fn variable_value(&self, instance: InstanceId, name: &str) -> Option<Value> {
         let module_instance = self.instance_data(instance);
         let node = &self.tree.nodes()[module_instance.module_node];
         let variable = node.module.variables.get(name)?;

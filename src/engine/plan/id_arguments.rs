@@ -11,7 +11,7 @@ use rustc_hash::{FxHashSet, FxHasher};
 
 use crate::identity::Mode;
 use crate::identity::naming::{ID_PREFIXES, id_segments, is_free_text, is_same_id};
-use crate::inputs::project::StackInput;
+use crate::inputs::project::{RowId, StackInput};
 use crate::language::eval::{Location, Value};
 use crate::language::syntax::Body;
 
@@ -22,7 +22,7 @@ use super::{IdentityAfter, Stack};
 #[derive(Debug)]
 pub(crate) struct IdArgument {
     id: Arc<str>,
-    pub(crate) row: usize,
+    pub(crate) row: RowId,
     pub(crate) name: Box<str>,
     pub(crate) location: Location,
 }
@@ -94,12 +94,10 @@ fn evaluate_arguments(stack: &Stack) -> Vec<IdArgument> {
         return Vec::new();
     };
     // The pipeline may pass another id than the default of a variable.
-    let inputs = stack
-        .input_variables
-        .without_defaults(&tree.nodes()[0].module);
+    let inputs = stack.input_variables.without_defaults(tree.root_module());
     let evaluation = Evaluation::new(tree, &inputs, stack);
     let mut found = Vec::new();
-    for (at, row) in stack.rows.iter().enumerate() {
+    for (at, row) in stack.rows.iter_enumerated() {
         let address = row.moved_to.as_deref().unwrap_or(stack.address(at));
         if address.mode == Mode::Managed
             && row.change.identity_after != IdentityAfter::Gone
@@ -120,7 +118,7 @@ fn evaluate_arguments(stack: &Stack) -> Vec<IdArgument> {
 
 fn add_arguments(
     evaluation: &Evaluation,
-    (row, instance): (usize, &BlockInstance),
+    (row, instance): (RowId, &BlockInstance),
     body: &Body,
     found: &mut Vec<IdArgument>,
 ) {

@@ -34,7 +34,7 @@ pub(crate) use crate::identity::object_noun;
 pub use change::{Action, Change, ChangeEvidence, IdentityAfter};
 pub(crate) use data_files::DataFiles;
 pub(crate) use evaluation::find_read_files;
-pub(crate) use evaluation::{BlockInstances, Evaluation, Repetition};
+pub(crate) use evaluation::{BlockInstances, Evaluation, InstanceId, Repetition};
 pub use evaluation::{UnknownReason, UnknownReference};
 pub(crate) use id_arguments::IdMention;
 pub use ignored_tags::IgnoredTags;

@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 
 use crate::identity::{Address, InstanceKey, Mode, ModulePath};
 use crate::inputs::config::{AddressIndex, MergedBlock, MovedBlock};
-use crate::inputs::project::{ModuleTree, StackTool};
+use crate::inputs::project::{ModuleTree, NodeId, StackTool};
 
 use super::stack::Stack;
 
@@ -31,7 +31,7 @@ struct MoveBlock {
 impl<'a> Moves<'a> {
     pub(crate) fn new(tree: &'a ModuleTree, stack: &'a Stack) -> Self {
         let mut unsorted = Vec::new();
-        for (node, it) in tree.nodes().iter().enumerate() {
+        for (node, it) in tree.nodes().iter_enumerated() {
             let blocks = it.module.refactorings.iter();
             let moved = blocks.filter(|block| block.block().keyword == "moved");
             unsorted.extend(moved.filter_map(|block| {
@@ -65,7 +65,7 @@ impl<'a> Moves<'a> {
         let unmoved = old.iter().zip(&new).enumerate();
         let unmoved = unmoved.filter(|(_, (_, new))| new.is_none());
         // Neighbouring rows usually belong to the same module.
-        let mut last_module: Option<(&ModulePath, Option<usize>)> = None;
+        let mut last_module: Option<(&ModulePath, Option<NodeId>)> = None;
         let unmoved = unmoved.filter_map(|(at, (old, _))| {
             let node = match last_module {
                 Some((path, node)) if *path == old.module => node,
@@ -152,7 +152,7 @@ impl<'a> Moves<'a> {
 
     /// The new address of a resource whose block got or lost its `count`. Terraform moves it
     /// without a `moved` block, unless one mentions the resource.
-    fn implicit_move(&self, address: &Address, node: usize) -> Option<Address> {
+    fn implicit_move(&self, address: &Address, node: NodeId) -> Option<Address> {
         let has_movable_key = matches!(address.key, None | Some(InstanceKey::Index(0)));
         if !has_movable_key || address.mode != Mode::Managed {
             return None;

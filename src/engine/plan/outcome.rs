@@ -268,7 +268,7 @@ mod tests {
         snapshot
             .planned_outcome(RowRef {
                 stack: snapshot.stacks[0].id,
-                row: 0,
+                row: 0.into(),
             })
             .change
             .reason()

@@ -24,7 +24,7 @@ pub(crate) struct StackOutline {
 
 impl StackOutline {
     pub(super) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
-        let not_compared = stack.rows.iter().enumerate().filter(|(index, row)| {
+        let not_compared = stack.rows.iter_enumerated().filter(|(index, row)| {
             lacks_identity(row)
                 && !row.has_only_keys()
                 && !stack.has_slot(*index)

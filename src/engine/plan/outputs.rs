@@ -15,7 +15,7 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::base::text::Span;
-use crate::inputs::project::StateAddress;
+use crate::inputs::project::{NodeId, StateAddress};
 use crate::inputs::terragrunt::{OutputFallback, Unit};
 use crate::language::eval::Location;
 
@@ -54,7 +54,7 @@ pub(crate) struct OutputRead {
     /// Whether a mock of Terragrunt replaces it if the state has no outputs at all.
     pub is_mocked_without_outputs: bool,
     /// `None` for a reference in a Terragrunt file.
-    module_node: Option<usize>,
+    module_node: Option<NodeId>,
 }
 
 impl OutputRead {

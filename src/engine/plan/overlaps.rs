@@ -13,6 +13,7 @@ use crate::identity::IdentityRegistry;
 use crate::identity::overlap::{
     ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule, RuleId,
 };
+use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 
 use super::{Action, Stack};
@@ -23,7 +24,7 @@ pub(super) use row_uses::{OverlapFinder, OverlapRow, PlannedChange};
 /// One row has a role in one slot, list or parent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct OverlapUse {
-    pub row: u32,
+    pub row: RowId,
     pub key: OverlapKey,
     pub rule: RuleId,
     /// The action on this use. A row whose key changes destroys one use and creates another.
@@ -44,7 +45,7 @@ pub(crate) struct UseDetails {
 
 impl OverlapUse {
     /// A use from the organization index, which stays. `None` if this release lacks its rule.
-    pub(crate) fn from_published(row: u32, published: &PublishedOverlap) -> Option<Self> {
+    pub(crate) fn from_published(row: RowId, published: &PublishedOverlap) -> Option<Self> {
         let details = (!published.entries.is_empty()).then(|| UseDetails {
             entries: published.entries[..].into(),
             description: Box::default(),
@@ -87,7 +88,7 @@ impl OverlapUse {
 /// The uses of a stack without configuration.
 pub(super) fn find_recorded_uses(stack: &Stack, registry: &IdentityRegistry) -> Vec<OverlapUse> {
     let (mut finder, mut uses) = (OverlapFinder::new(stack, registry, None), Vec::new());
-    for (position, (record, resolved)) in stack.records().zip(&stack.rows).enumerate() {
+    for ((position, record), resolved) in stack.records_enumerated().zip(&stack.rows) {
         let row = OverlapRow {
             position,
             address: &record.row.address,
@@ -101,15 +102,15 @@ pub(super) fn find_recorded_uses(stack: &Stack, registry: &IdentityRegistry) -> 
 }
 
 /// The uses of one row in a list that is sorted by row.
-pub(crate) fn overlap_uses_of_row(uses: &[OverlapUse], row: usize) -> &[OverlapUse] {
-    let rest = &uses[uses.partition_point(|used| (used.row as usize) < row)..];
-    &rest[..rest.partition_point(|used| used.row as usize == row)]
+pub(crate) fn overlap_uses_of_row(uses: &[OverlapUse], row: RowId) -> &[OverlapUse] {
+    let rest = &uses[uses.partition_point(|used| used.row < row)..];
+    &rest[..rest.partition_point(|used| used.row == row)]
 }
 
 impl Stack {
     /// The attributes that make the key of a use, with their values. It can be empty.
     pub(crate) fn describe_overlap_use(&self, used: &OverlapUse) -> String {
-        let row = used.row as usize;
+        let row = used.row;
         match (self.record(row), &used.details) {
             (Some(record), _) if !used.is_new() => {
                 let claim = self.rows[row].recorded_claim();
@@ -122,7 +123,7 @@ impl Stack {
     }
 
     /// Whether a slot lets other stacks find a second resource for the object of a row.
-    pub(crate) fn has_slot(&self, row: usize) -> bool {
+    pub(crate) fn has_slot(&self, row: RowId) -> bool {
         let mut uses = overlap_uses_of_row(&self.overlap_uses, row).iter();
         uses.any(|used| used.role() == OverlapRole::Slot)
     }

@@ -19,9 +19,11 @@ use std::rc::Rc;
 
 use rustc_hash::FxHashSet;
 
+use index_vec::IndexVec;
+
 use crate::identity::{Address, IdentityRegistry, Mode, ModulePath, ProviderRules};
 use crate::inputs::config::{IgnoredPart, MergedBlock, mentions_gantrycd_tag};
-use crate::inputs::project::{FileStamp, InputVariables, ModuleTree, ResourceId};
+use crate::inputs::project::{FileStamp, InputVariables, ModuleTree, NodeId, ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
@@ -49,7 +51,7 @@ pub use remote_states::RemoteState;
 /// The planned rows of a stack, and the configuration behind them.
 #[derive(Default)]
 pub(super) struct StackPlan {
-    pub(super) rows: Vec<ResolvedRow>,
+    pub(super) rows: IndexVec<RowId, ResolvedRow>,
     pub(super) planned_rows: Vec<PlannedRow>,
     pub(super) successors: Vec<Successor>,
     pub(super) overlap_uses: Vec<OverlapUse>,
@@ -64,9 +66,9 @@ pub(super) struct StackPlan {
 
 impl StackPlan {
     /// Adds a row that does not exist yet, from the last plan.
-    fn push_reused(&mut self, (row, planned): (ResolvedRow, PlannedRow)) {
-        self.rows.push(row);
+    fn push_reused(&mut self, (row, planned): (ResolvedRow, PlannedRow)) -> RowId {
         self.planned_rows.push(planned);
+        self.rows.push(row)
     }
 }
 
@@ -145,15 +147,14 @@ impl<'a> Planner<'a> {
         let reused = |at| reusable?.row(at);
         let mut addresses: FxHashSet<Address> = FxHashSet::default();
         let recomputed = stack
-            .records()
-            .enumerate()
+            .records_enumerated()
             .filter(|(at, _)| reused(*at).is_none());
         let old = recomputed.map(|(_, record)| &record.row.address);
         let mut moved = Moves::new(self.tree, stack)
             .moved_addresses(old, &|it| self.is_declared(it))
             .into_iter();
         addresses.reserve(moved.len());
-        for (at, record) in stack.records().enumerate() {
+        for (at, record) in stack.records_enumerated() {
             if let Some((row, configured)) = reused(at) {
                 plan.resource_configs.extend(configured.cloned());
                 plan.rows.push(row.clone());
@@ -179,7 +180,7 @@ impl<'a> Planner<'a> {
             row.moved_to = moved_to.map(Box::new);
             plan.rows.push(row);
         }
-        plan.successors = self.successors(&plan.rows);
+        plan.successors = self.successors(&plan.rows.raw);
         self.plan_imports(&mut addresses, plan);
         self.plan_new_data_sources(&addresses, reusable, plan);
         if self.mentions_gantrycd || self.stack.completeness.is_deployed() {
@@ -193,7 +194,7 @@ impl<'a> Planner<'a> {
         &mut self,
         reusable: Option<&ReusableResults>,
     ) -> Vec<ProviderConfig> {
-        let nodes = 0..self.tree.nodes().len();
+        let nodes = self.tree.nodes().indices();
         let node_configs = |node| match reusable.filter(|it| it.can_reuse(node)) {
             Some(reusable) => reusable.provider_configs(node).cloned().collect(),
             None => self.reader.provider_configs(node),
@@ -205,7 +206,7 @@ impl<'a> Planner<'a> {
     pub(super) fn modules_with_used_outputs(
         &self,
         reusable: Option<&ReusableResults>,
-    ) -> Box<[u32]> {
+    ) -> Box<[NodeId]> {
         let mut modules = self.evaluation.modules_with_used_outputs();
         modules.extend(self.without_defaults.modules_with_used_outputs());
         modules.extend(
@@ -248,7 +249,7 @@ impl<'a> Planner<'a> {
     /// Plans the recorded row at position `at`. `address` is its address after `moved` blocks.
     pub(crate) fn planned_outcome(
         &mut self,
-        at: usize,
+        at: RowId,
         record: &RecordedRow,
         row: &ResolvedRow,
         address: &Address,
@@ -323,7 +324,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The stored change of any row, always with its configuration.
-    pub(super) fn explain_outcome(&mut self, at: usize) -> PlannedOutcome {
+    pub(super) fn explain_outcome(&mut self, at: RowId) -> PlannedOutcome {
         self.evaluation.collect_unknown_references();
         let (stack, row) = (self.stack, &self.stack.rows[at]);
         let address = row.moved_to.as_deref().unwrap_or(stack.address(at));

@@ -8,10 +8,12 @@ mod overlap_uses;
 mod placement;
 mod successors;
 
+use index_vec::IndexVec;
+
 use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, IdentityRegistry, ProviderRules};
 use crate::inputs::config::BlockRef;
-use crate::inputs::project::ResourceId;
+use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange, SavedPlan};
 use crate::language::eval::{Type, Value, json_to_value};
 
@@ -54,7 +56,7 @@ pub(super) fn resolve_rows(
     plan: &SavedPlan,
     find_blocks: &dyn Fn(&Address) -> DeclaringBlocks,
 ) -> StackPlan {
-    let mut rows = Vec::with_capacity(stack.records().len() + plan.changes.len());
+    let mut rows = IndexVec::<RowId, _>::with_capacity(stack.records().len() + plan.changes.len());
     rows.extend(stack.records().map(|record| {
         let (resource_id, refactoring_block) = find_blocks(&record.row.address);
         ResolvedRow {
@@ -82,12 +84,11 @@ pub(super) fn resolve_rows(
     let mut resolver = ObjectResolver::new(stack, registry, plan, evaluation.as_ref());
     let (mut resolved, mut positions) = (StackPlan::default(), Vec::new());
     for entry in &plan.changes {
-        let position = entry.row.unwrap_or_else(|| {
+        let position = entry.row.map(RowId::new).unwrap_or_else(|| {
             resolved.planned_rows.push(PlannedRow {
                 address: entry.address.clone(),
             });
-            rows.push(new_row(find_blocks(&entry.address)));
-            rows.len() - 1
+            rows.push(new_row(find_blocks(&entry.address)))
         });
         positions.push(position);
         let row = &mut rows[position];

@@ -10,11 +10,13 @@ use crate::identity::{
 use crate::inputs::config::{
     Argument, BlockRef, ConfigFile, MergedBlock, ProviderRef, provider_name,
 };
-use crate::inputs::project::{ModuleTree, ResourceId};
+use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
 use crate::language::eval::{Location, Value, ValueData, ValueEntry};
 use crate::language::syntax::{BlockId, Expression};
 
-use super::evaluation::{BlockInstance, BlockInstances, Evaluation, Repetition, ServingBlock};
+use super::evaluation::{
+    BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, ServingBlock,
+};
 use super::ignored_tags::IgnoredTags;
 use super::tags::{ResolvedTagValue, SectionTags, Tag};
 
@@ -22,8 +24,8 @@ use super::tags::{ResolvedTagValue, SectionTags, Tag};
 #[derive(Clone, Debug)]
 pub struct ResourceConfig {
     pub resource_id: ResourceId,
-    /// The position of its row, if it has one.
-    pub row: Option<usize>,
+    /// Its row, if it has one.
+    pub row: Option<RowId>,
     /// The spelling of its tags.
     pub scheme: &'static TagScheme,
     /// The resource's own tags.
@@ -65,8 +67,7 @@ impl ResourceConfig {
 /// The evaluated tags of one provider block.
 #[derive(Clone, Debug)]
 pub struct ProviderConfig {
-    /// The position of its module in the tree.
-    pub module_node: usize,
+    pub module_node: NodeId,
     pub block: BlockRef,
     /// The spelling of its tags.
     pub scheme: &'static TagScheme,
@@ -84,7 +85,7 @@ pub(super) struct StackConfigReader<'a> {
     evaluation: &'a Evaluation<'a>,
     provider_tags: FxHashMap<ProviderBlockKey, ProviderTags>,
     /// By module node and instance.
-    serving_providers: FxHashMap<(usize, usize, Option<ProviderRef>), Arc<ServingProvider>>,
+    serving_providers: FxHashMap<(NodeId, InstanceId, Option<ProviderRef>), Arc<ServingProvider>>,
     /// The serving providers by block and source, so that module instances share them.
     shared_providers: FxHashMap<(ProviderBlockKey, Option<String>), Arc<ServingProvider>>,
     /// Shared by all resources without tags.
@@ -94,7 +95,7 @@ pub(super) struct StackConfigReader<'a> {
 }
 
 /// The module instance, the pointer to the file, the block, and the key of its instance.
-type ProviderBlockKey = (usize, usize, BlockId, Option<InstanceKey>);
+type ProviderBlockKey = (InstanceId, usize, BlockId, Option<InstanceKey>);
 
 fn provider_block_key(provider: &BlockInstance) -> ProviderBlockKey {
     let block = provider.block.base();
@@ -140,7 +141,7 @@ impl<'a> StackConfigReader<'a> {
         &mut self,
         resource_id: ResourceId,
         address: &Address,
-        row: Option<usize>,
+        row: Option<RowId>,
     ) -> ResourceConfig {
         let instance = self.evaluation.find_instance(&address.module);
         let instance =
@@ -158,9 +159,9 @@ impl<'a> StackConfigReader<'a> {
     pub(super) fn instance_config(
         &mut self,
         resource_id: ResourceId,
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
-        row: Option<usize>,
+        row: Option<RowId>,
     ) -> ResourceConfig {
         let module = &self.tree.nodes()[resource_id.module_node].module;
         let resource = &module.resources()[resource_id.resource];
@@ -186,7 +187,7 @@ impl<'a> StackConfigReader<'a> {
         &self,
         block: &MergedBlock,
         (name, scheme): (&str, &TagScheme),
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
     ) -> Arc<SectionTags> {
         match block.attribute(name) {
@@ -209,8 +210,8 @@ impl<'a> StackConfigReader<'a> {
     /// The provider configuration that serves the resources of a module instance.
     pub(super) fn serving_provider(
         &mut self,
-        node: usize,
-        instance: usize,
+        node: NodeId,
+        instance: InstanceId,
         wanted: Option<ProviderRef>,
     ) -> Arc<ServingProvider> {
         let key = (node, instance, wanted);
@@ -224,8 +225,8 @@ impl<'a> StackConfigReader<'a> {
 
     fn find_provider(
         &mut self,
-        node: usize,
-        instance: usize,
+        node: NodeId,
+        instance: InstanceId,
         wanted: Option<&ProviderRef>,
     ) -> Arc<ServingProvider> {
         let module = &self.tree.nodes()[node].module;
@@ -297,7 +298,7 @@ impl<'a> StackConfigReader<'a> {
     fn endpoints(
         &self,
         provider: &MergedBlock,
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
     ) -> Vec<(Arc<str>, Location)> {
         let blocks = provider.blocks("endpoints");
@@ -322,7 +323,7 @@ impl<'a> StackConfigReader<'a> {
     }
 
     /// Evaluates every provider block of a module.
-    pub(super) fn provider_configs(&mut self, node: usize) -> Vec<ProviderConfig> {
+    pub(super) fn provider_configs(&mut self, node: NodeId) -> Vec<ProviderConfig> {
         let mut configs = Vec::new();
         let module = &self.tree.nodes()[node].module;
         for provider in module.providers() {
@@ -361,7 +362,7 @@ impl<'a> StackConfigReader<'a> {
     /// The gantrycd tags in `tag` and `tags` blocks, also in `dynamic` ones.
     fn block_tags(
         &self,
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
         resource: &MergedBlock,
     ) -> Vec<(&'static str, Tag)> {

@@ -7,8 +7,10 @@
 
 use std::sync::Arc;
 
+use index_vec::{IndexSlice, IndexVec};
+
 use crate::inputs::config::Module;
-use crate::inputs::project::{ModuleTree, ResourceId};
+use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
 
 use super::resource_config::{ProviderConfig, ResourceConfig};
 use super::rows::{PlannedRow, ResolvedRow};
@@ -18,7 +20,7 @@ use super::stack::Stack;
 pub(super) struct ReusableResults<'a> {
     previous: &'a Stack,
     /// By module node, whether it must be planned again.
-    recompute: Vec<bool>,
+    recompute: IndexVec<NodeId, bool>,
 }
 
 impl<'a> ReusableResults<'a> {
@@ -49,7 +51,7 @@ impl<'a> ReusableResults<'a> {
         if nodes().any(|(old, new)| old.module.providers().len() != new.module.providers().len()) {
             return None;
         }
-        let mut recompute: Vec<bool> = Vec::new();
+        let mut recompute: IndexVec<NodeId, bool> = IndexVec::new();
         for (old, new) in nodes() {
             let is_below = new
                 .caller
@@ -64,11 +66,8 @@ impl<'a> ReusableResults<'a> {
             .zip(&recompute)
             .filter(|(_, is_edited)| **is_edited);
         let affects_all =
-            recompute[0] || edited.any(|(node, _)| !node.module.providers().is_empty());
-        let mut used_modules = before
-            .modules_with_used_outputs
-            .iter()
-            .map(|it| *it as usize);
+            recompute[NodeId::ROOT] || edited.any(|(node, _)| !node.module.providers().is_empty());
+        let mut used_modules = before.modules_with_used_outputs.iter().copied();
         let is_output_affected = used_modules
             .any(|node| recompute[node] && !is_caller_recomputed(new, &recompute, node));
         (!affects_all && !is_output_affected).then_some(Self {
@@ -83,12 +82,12 @@ impl<'a> ReusableResults<'a> {
     }
 
     /// Whether the results of a module are still valid.
-    pub(super) fn can_reuse(&self, node: usize) -> bool {
+    pub(super) fn can_reuse(&self, node: NodeId) -> bool {
         !self.recompute[node]
     }
 
     /// The last result for a recorded row, with its configuration. `None` if it must be recomputed.
-    pub(super) fn row(&self, at: usize) -> Option<(&ResolvedRow, Option<&ResourceConfig>)> {
+    pub(super) fn row(&self, at: RowId) -> Option<(&ResolvedRow, Option<&ResourceConfig>)> {
         let row = &self.previous.rows[at];
         let config = row
             .config_index
@@ -98,8 +97,12 @@ impl<'a> ReusableResults<'a> {
     }
 
     /// The data sources of a module that do not exist yet, and will read a known object.
-    pub(super) fn planned_data(&self, node: usize) -> impl Iterator<Item = usize> {
-        let rows = self.previous.records().len()..self.previous.rows.len();
+    pub(super) fn planned_data(&self, node: NodeId) -> impl Iterator<Item = RowId> {
+        let rows = self
+            .previous
+            .rows
+            .indices()
+            .skip(self.previous.records().len());
         rows.filter(move |at| {
             let is_here = |id: ResourceId| id.module_node == node;
             self.previous.rows[*at].resource_id.is_some_and(is_here)
@@ -108,8 +111,12 @@ impl<'a> ReusableResults<'a> {
     }
 
     /// The new resources of a module that have keys for overlaps, but no known identity.
-    pub(super) fn rows_with_only_keys(&self, node: usize) -> impl Iterator<Item = usize> {
-        let rows = self.previous.records().len()..self.previous.rows.len();
+    pub(super) fn rows_with_only_keys(&self, node: NodeId) -> impl Iterator<Item = RowId> {
+        let rows = self
+            .previous
+            .rows
+            .indices()
+            .skip(self.previous.records().len());
         rows.filter(move |at| {
             let row = &self.previous.rows[*at];
             row.has_only_keys() && row.resource_id.is_some_and(|id| id.module_node == node)
@@ -117,7 +124,7 @@ impl<'a> ReusableResults<'a> {
     }
 
     /// A planned row that does not exist yet.
-    pub(super) fn planned_row(&self, at: usize) -> (ResolvedRow, PlannedRow) {
+    pub(super) fn planned_row(&self, at: RowId) -> (ResolvedRow, PlannedRow) {
         let address = self.previous.address(at).clone();
         (self.previous.rows[at].clone(), PlannedRow { address })
     }
@@ -125,7 +132,7 @@ impl<'a> ReusableResults<'a> {
     /// The configuration of resources in a module that have no recorded row.
     pub(super) fn configs_without_record(
         &self,
-        node: usize,
+        node: NodeId,
     ) -> impl Iterator<Item = &ResourceConfig> {
         let records = self.previous.records().len();
         let all = self.previous.resource_configs.iter();
@@ -134,14 +141,14 @@ impl<'a> ReusableResults<'a> {
         })
     }
 
-    pub(super) fn provider_configs(&self, node: usize) -> impl Iterator<Item = &ProviderConfig> {
+    pub(super) fn provider_configs(&self, node: NodeId) -> impl Iterator<Item = &ProviderConfig> {
         let all = self.previous.provider_configs.iter();
         all.filter(move |provider| provider.module_node == node)
     }
 
-    pub(super) fn modules_with_used_outputs(&self) -> impl Iterator<Item = u32> {
+    pub(super) fn modules_with_used_outputs(&self) -> impl Iterator<Item = NodeId> {
         let used_modules = self.previous.modules_with_used_outputs.iter().copied();
-        used_modules.filter(|it| self.can_reuse(*it as usize))
+        used_modules.filter(|it| self.can_reuse(*it))
     }
 }
 
@@ -165,7 +172,11 @@ fn has_moves(module: &Module) -> bool {
 }
 
 /// Whether the calling module must be planned again.
-fn is_caller_recomputed(tree: &ModuleTree, recompute: &[bool], node: usize) -> bool {
+fn is_caller_recomputed(
+    tree: &ModuleTree,
+    recompute: &IndexSlice<NodeId, [bool]>,
+    node: NodeId,
+) -> bool {
     let caller = tree.nodes()[node].caller.as_ref();
     caller.is_some_and(|(caller, _)| recompute[*caller])
 }
@@ -173,12 +184,11 @@ fn is_caller_recomputed(tree: &ModuleTree, recompute: &[bool], node: usize) -> b
 #[cfg(test)]
 mod tests {
     use std::fmt::Write as _;
-    use std::sync::Arc;
 
     use crate::base::text::Source;
     use crate::engine::analysis::{Analyzer, Snapshot, analyze};
-    use crate::engine::plan::stack::Stack;
     use crate::engine::plan::tag_support::takes_tags;
+    use crate::engine::plan::{Stack, Stacks};
     use crate::fixture::Fixture;
     use crate::inputs::project::is_same_arc;
 
@@ -262,7 +272,7 @@ output "name" {
 
     fn dump(stack: &Stack) -> String {
         let mut out = String::new();
-        for (at, row) in stack.rows.iter().enumerate() {
+        for (at, row) in stack.rows.iter_enumerated() {
             let refactoring = row
                 .refactoring_block
                 .as_ref()
@@ -298,7 +308,7 @@ output "name" {
             let block = provider.block.block().header;
             _ = writeln!(
                 out,
-                "{} {block:?} {:?} {:?}",
+                "{:?} {block:?} {:?} {:?}",
                 provider.module_node, provider.default_tags, provider.endpoints
             );
         }
@@ -343,15 +353,19 @@ output "name" {
         };
         assert_eq!(claims(&after), claims(&fresh), "{file}: {to}");
         let (after, fresh) = (&after.stacks, &fresh.stacks);
-        let names =
-            |stacks: &[Arc<Stack>]| stacks.iter().map(|it| it.name.clone()).collect::<Vec<_>>();
+        let names = |stacks: &Stacks| {
+            stacks
+                .plan_all()
+                .map(|it| it.name.clone())
+                .collect::<Vec<_>>()
+        };
         assert_eq!(names(after), names(fresh));
-        for (after, fresh) in after.iter().zip(fresh) {
+        for (after, fresh) in after.plan_all().zip(fresh.plan_all()) {
             assert_eq!(dump(after), dump(fresh), "{file}: {to}");
         }
-        let root_tags = |stacks: &[Arc<Stack>]| {
+        let root_tags = |stacks: &Stacks| {
             let stack = stacks
-                .iter()
+                .plan_all()
                 .find(|stack| *stack.name == *"stack")
                 .expect("it is there");
             stack.resource_configs.first().map(|it| it.own_tags.clone())

@@ -4,7 +4,7 @@ use arcstr::ArcStr;
 
 use crate::identity::{Address, Identity, IdentityRegistry, Mode, NoIdentity, RuleInput};
 use crate::inputs::config::BlockRef;
-use crate::inputs::project::ResourceId;
+use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
@@ -222,7 +222,7 @@ fn with_planner<T>(
 ) -> Option<T> {
     let tree = stack.tree.as_ref()?;
     let inputs = &*stack.input_variables;
-    let known_inputs = inputs.without_defaults(&tree.nodes()[0].module);
+    let known_inputs = inputs.without_defaults(tree.root_module());
     let evaluation = Evaluation::new(tree, inputs, stack);
     let without_defaults = evaluation.with_inputs(&known_inputs);
     // If every variable has a value, one evaluation serves both purposes.
@@ -240,7 +240,7 @@ fn with_planner<T>(
 pub(crate) fn planned_outcome(
     stack: &Stack,
     registry: &IdentityRegistry,
-    at: usize,
+    at: RowId,
 ) -> PlannedOutcome {
     let outcome = with_planner(stack, registry, |mut it| it.explain_outcome(at));
     outcome.unwrap_or_else(|| stack.rows[at].change.clone().into())

@@ -5,6 +5,8 @@
 
 use std::fmt::Write as _;
 
+use crate::inputs::project::RowId;
+
 use super::stack::Stack;
 
 /// All names in lower case, each after a [`SearchIndex::SEPARATOR`]. Short names rank higher, so
@@ -23,7 +25,7 @@ pub struct IndexedName {
     /// The length in bytes. Only the first `u16::MAX` bytes of a name are searched.
     pub length: u16,
     pub kind: IndexedNameKind,
-    row: u32,
+    row: RowId,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -46,7 +48,7 @@ impl IndexedName {
     }
 
     /// `None` for the name of the stack.
-    pub fn row(&self) -> Option<u32> {
+    pub fn row(&self) -> Option<RowId> {
         (self.kind != IndexedNameKind::Stack).then_some(self.row)
     }
 }
@@ -81,18 +83,18 @@ impl SearchIndex {
 fn write_names(stack: &Stack) -> (String, Vec<IndexedName>) {
     let mut text = String::with_capacity(stack.rows.len() * 128);
     let mut names = Vec::with_capacity(stack.rows.len() * 2 + 1);
-    let mut add = |row: usize, kind, name: &str| {
+    let mut add = |row: RowId, kind, name: &str| {
         names.push(IndexedName {
             start: text.len() as u32,
             length: name.len().try_into().unwrap_or(u16::MAX),
             kind,
-            row: row as u32,
+            row,
         });
         text += name;
     };
-    add(0, IndexedNameKind::Stack, &stack.name);
+    add(RowId::new(0), IndexedNameKind::Stack, &stack.name);
     let mut address = String::new();
-    for (at, row) in stack.rows.iter().enumerate() {
+    for (at, row) in stack.rows.iter_enumerated() {
         address.clear();
         _ = write!(address, "{}", stack.address(at));
         add(at, IndexedNameKind::Address, &address);

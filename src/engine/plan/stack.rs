@@ -5,8 +5,12 @@ use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
+use index_vec::IndexVec;
+
 use crate::identity::{Address, Realm, TagScheme};
-use crate::inputs::project::{FileStamp, ResourceId, StackInput, StackTool, StateAddress};
+use crate::inputs::project::{
+    FileStamp, NodeId, ResourceId, RowId, StackInput, StackTool, StateAddress,
+};
 use crate::language::eval::Location;
 
 use super::evaluation::{LimitUse, StatePlacement};
@@ -23,7 +27,7 @@ use super::{DataFiles, OutputRead, OverlapUse, RemoteState, StackOutputs};
 pub struct Stack {
     pub(crate) input: StackInput,
     /// One for each recorded row, in the order of the state, then one for each planned row.
-    pub rows: Vec<ResolvedRow>,
+    pub rows: IndexVec<RowId, ResolvedRow>,
     /// The resources that the next apply will create.
     pub planned_rows: Vec<PlannedRow>,
     /// The slots, lists and parents of its rows, sorted by row.
@@ -61,9 +65,9 @@ pub struct Stack {
     pub(super) mentions_gantrycd: bool,
     /// Modules whose outputs are used elsewhere in the stack, sorted. An edit in one of them
     /// invalidates the whole stack.
-    pub(super) modules_with_used_outputs: Box<[u32]>,
-    /// The positions of declared rows, sorted by resource.
-    rows_by_resource: Box<[u32]>,
+    pub(super) modules_with_used_outputs: Box<[NodeId]>,
+    /// The declared rows, sorted by resource.
+    rows_by_resource: Box<[RowId]>,
     /// Whether a result in one module depends on the resources of all others.
     pub(super) depends_on_all_modules: bool,
     pub(super) limit_use: LimitUse,
@@ -102,7 +106,7 @@ impl Stack {
             reads_by_name: OnceLock::new(),
             outputs: StackOutputs::default(),
             input,
-            rows: Vec::new(),
+            rows: IndexVec::new(),
             planned_rows: Vec::new(),
             overlap_uses: Arc::default(),
             successors: Box::default(),
@@ -153,33 +157,33 @@ impl Stack {
 
     /// Builds the index for [`Self::rows_of_resource`].
     pub(super) fn index_rows(&mut self) {
-        let rows = self.rows.iter().enumerate();
+        let rows = self.rows.iter_enumerated();
         let mut declared: Vec<_> = rows
-            .filter_map(|(at, row)| Some((row.resource_id?, at as u32)))
+            .filter_map(|(at, row)| Some((row.resource_id?, at)))
             .collect();
         declared.sort_unstable();
         self.rows_by_resource = declared.into_iter().map(|(_, at)| at).collect();
     }
 
-    /// The positions of the rows that a resource block declares.
-    pub(crate) fn rows_of_resource(&self, resource: ResourceId) -> impl Iterator<Item = usize> {
-        let resource_of = |at: &u32| self.rows[*at as usize].resource_id;
+    /// The rows that a resource block declares.
+    pub(crate) fn rows_of_resource(&self, resource: ResourceId) -> impl Iterator<Item = RowId> {
+        let resource_of = |at: &RowId| self.rows[*at].resource_id;
         let from = self
             .rows_by_resource
             .partition_point(|row| resource_of(row) < Some(resource));
         let rows = self.rows_by_resource[from..].iter();
         let rows = rows.take_while(move |row| resource_of(row) == Some(resource));
-        rows.map(|it| *it as usize)
+        rows.copied()
     }
 
     pub(crate) fn search_index(&self) -> &SearchIndex {
         self.search_index.get_or_init(|| SearchIndex::new(self))
     }
 
-    pub fn address(&self, row: usize) -> &Address {
+    pub fn address(&self, row: RowId) -> &Address {
         match self.record(row) {
             Some(record) => &record.row.address,
-            None => &self.planned_rows[row - self.records().len()].address,
+            None => &self.planned_rows[row.index() - self.records().len()].address,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The stacks of a workspace, by id.
 
-use std::ops::{Deref, Index};
-use std::sync::{Arc, OnceLock};
+use std::ops::Index;
+use std::sync::Arc;
 
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
@@ -18,7 +18,6 @@ use super::{LazyStack, Stack};
 pub struct Stacks {
     sorted: Arc<[Arc<LazyStack>]>,
     positions: Arc<FxHashMap<StackId, usize>>,
-    planned: Arc<OnceLock<Box<[Arc<Stack>]>>>,
 }
 
 impl Stacks {
@@ -28,7 +27,6 @@ impl Stacks {
         Self {
             positions: Arc::new(positions.collect()),
             sorted: sorted.into(),
-            planned: Arc::default(),
         }
     }
 
@@ -42,7 +40,6 @@ impl Stacks {
         Self {
             positions: self.positions.clone(),
             sorted: sorted.into(),
-            planned: Arc::default(),
         }
     }
 
@@ -70,8 +67,23 @@ impl Stacks {
         &self.sorted[self.position(id)]
     }
 
-    pub(crate) fn iter_lazy(&self) -> std::slice::Iter<'_, Arc<LazyStack>> {
+    pub fn iter_lazy(&self) -> std::slice::Iter<'_, Arc<LazyStack>> {
         self.sorted.iter()
+    }
+
+    /// Plans all stacks that the cache left unplanned, and returns all.
+    pub fn plan_all(&self) -> impl DoubleEndedIterator<Item = &Arc<Stack>> + Clone {
+        // A worker that waits for others runs further tasks, which could wait for its own result.
+        if rayon::current_thread_index().is_none()
+            && self.iter_lazy().any(|stack| stack.if_planned().is_none())
+        {
+            self.par_plan_all().for_each(|_| {});
+        }
+        self.iter_lazy().map(|stack| stack.force())
+    }
+
+    pub(crate) fn par_plan_all(&self) -> impl IndexedParallelIterator<Item = &Arc<Stack>> {
+        self.sorted.par_iter().map(|stack| stack.force())
     }
 
     /// The position of a stack in the order of names.
@@ -81,22 +93,6 @@ impl Stacks {
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = StackId> + Clone {
         self.iter_lazy().map(|stack| stack.id)
-    }
-}
-
-impl Deref for Stacks {
-    type Target = [Arc<Stack>];
-
-    fn deref(&self) -> &Self::Target {
-        // A worker that waits for others runs further tasks, which could wait for its own result.
-        if self.planned.get().is_none()
-            && rayon::current_thread_index().is_none()
-            && self.iter_lazy().any(|stack| stack.if_planned().is_none())
-        {
-            self.sorted.par_iter().for_each(|stack| _ = stack.force());
-        }
-        let all = self.iter_lazy().map(|stack| stack.force().clone());
-        self.planned.get_or_init(|| all.collect())
     }
 }
 
@@ -114,14 +110,5 @@ impl Index<usize> for Stacks {
 
     fn index(&self, position: usize) -> &Arc<Stack> {
         self.sorted[position].force()
-    }
-}
-
-impl<'a> IntoIterator for &'a Stacks {
-    type Item = &'a Arc<Stack>;
-    type IntoIter = std::slice::Iter<'a, Arc<Stack>>;
-
-    fn into_iter(self) -> Self::IntoIter {
-        self.iter()
     }
 }

@@ -36,7 +36,10 @@ impl Stack {
     pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
         let last_segment = |text: &str| IdMention::new(text.trim_end_matches('.'));
         let by_name = self.unplanned_successors.get_or_init(|| {
-            let rows = (0..self.rows.len()).filter(|row| !self.rows[*row].has_only_keys());
+            let rows = self
+                .rows
+                .indices()
+                .filter(|row| !self.rows[*row].has_only_keys());
             let rows: FxHashSet<_> = rows.map(|row| self.address(row)).collect();
             let mut by_name = SuccessorsByName::default();
             for (at, successor) in self.successors.iter().enumerate() {

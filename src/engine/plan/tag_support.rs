@@ -10,8 +10,10 @@ use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
+use index_vec::IndexSlice;
+
 use crate::identity::{Mode, PROVIDERS, TagScheme};
-use crate::inputs::project::{ProviderSchema, TagSupport};
+use crate::inputs::project::{ProviderSchema, RowId, TagSupport};
 use crate::inputs::state::RecordedRow;
 
 use super::stack::Stack;
@@ -105,14 +107,14 @@ pub struct ObservedTypes(FxHashMap<ArcStr, TagObservation>);
 
 #[derive(Clone, Copy, Debug)]
 enum TagObservation {
-    Taken { record: usize },
-    NotTaken { record: usize },
+    Taken { record: RowId },
+    NotTaken { record: RowId },
 }
 
 impl ObservedTypes {
     pub(super) fn from_records(records: &[RecordedRow]) -> Self {
         let mut observed: FxHashMap<ArcStr, TagObservation> = FxHashMap::default();
-        for (record, it) in records.iter().enumerate() {
+        for (record, it) in IndexSlice::<RowId, _>::new(records).iter_enumerated() {
             let attributes = &it.row.attributes;
             let shown = if attributes.tags_all.is_some() {
                 TagObservation::Taken { record }
@@ -184,7 +186,7 @@ pub fn find_support(
 /// The evidence as a position, a schema or the bundled table.
 #[derive(Clone, Copy)]
 enum EvidenceRef<'a> {
-    Record(usize),
+    Record(RowId),
     Schema(&'a ProviderSchema),
     Bundled(&'a TagSupportTable),
 }

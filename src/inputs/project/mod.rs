@@ -31,12 +31,12 @@ pub(crate) use discovery::module_sources::{
 pub(crate) use discovery::root_modules::RootEvidence;
 pub use discovery::stack_definition::{StackDefinition, StackState, UnreadableState};
 pub use discovery::stack_id::StackId;
-pub use discovery::stack_input::StackInput;
+pub use discovery::stack_input::{RowId, StackInput};
 pub(crate) use discovery::stack_origin::{DEFAULT_WORKSPACE, StackOrigin};
 pub(crate) use discovery::stack_trees::StackTrees;
 pub use discovery::tool::StackTool;
 pub(crate) use discovery::tool::{lock_file_tool, version_file_tool};
-pub use discovery::tree::{ModuleNode, ModuleTree, ProviderLookup, ResourceId};
+pub use discovery::tree::{ModuleNode, ModuleTree, NodeId, ProviderLookup, ResourceId};
 pub(crate) use loading::all_files::list_all_files;
 pub(crate) use loading::layout::find_pattern_matches;
 pub(crate) use loading::paths::is_module_file;

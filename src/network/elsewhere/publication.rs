@@ -183,7 +183,7 @@ impl<'a> PruneRule<'a> {
         if !snapshot.unread_paths.is_empty() || !snapshot.unread_stack_files().is_empty() {
             return Err("some files of the workspace cannot be read");
         }
-        let stacks = snapshot.stacks.iter();
+        let stacks = snapshot.stacks.plan_all();
         let directories = stacks
             .filter(|stack| !is_excluded(snapshot, stack))
             .map(|stack| checkout.relative(&normalize(&snapshot.root.join(stack.base_name()))));

@@ -539,7 +539,10 @@ pub(super) fn write_inventory(
 /// The identity of each row, which the inventory stores in place of the row's attributes.
 fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec<RowVerdict> {
     let registry = &snapshot.registry;
-    let mut stacks = snapshot.stacks.iter().filter(|stack| stack.tree.is_some());
+    let mut stacks = snapshot
+        .stacks
+        .plan_all()
+        .filter(|stack| stack.tree.is_some());
     let stack = stacks.find(|stack| stack.directory == target.directory);
     let rows = state.rows.iter().map(|entry| &entry.row);
     rows.map(|row| {

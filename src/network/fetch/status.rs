@@ -17,7 +17,7 @@ pub fn stack_states_json(
     settings: &StateSettings,
     now: SystemTime,
 ) -> Vec<Value> {
-    let stacks = snapshot.stacks.iter().map(|stack| {
+    let stacks = snapshot.stacks.plan_all().map(|stack| {
         let state = stack.local_state().map(|state| {
             let is_old = settings.is_old(stack, now).is_some();
             let missing: Vec<_> = state

@@ -114,7 +114,7 @@ pub fn select_targets(
     settings: &StateSettings,
     selection: &TargetSelection,
 ) -> Result<Vec<FetchTarget>, String> {
-    let remote = snapshot.stacks.iter().filter(|stack| is_remote(stack));
+    let remote = snapshot.stacks.plan_all().filter(|stack| is_remote(stack));
     let selected: Vec<FetchTarget> = match &selection.stacks {
         StackFilter::All => remote.map(target).collect(),
         StackFilter::Changed => {
@@ -173,7 +173,10 @@ pub fn select_targets(
 /// # Errors
 /// If there is no stack with this name, with a message for the user.
 pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget, String> {
-    let stack = snapshot.stacks.iter().find(|stack| *stack.name == *name);
+    let stack = snapshot
+        .stacks
+        .plan_all()
+        .find(|stack| *stack.name == *name);
     let target = stack.map(target);
     target
         .or_else(|| target_in_new_workspace(snapshot, name))
@@ -182,7 +185,11 @@ pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget
 
 fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>, String> {
     let name = name.trim_end_matches('/');
-    if let Some(stack) = snapshot.stacks.iter().find(|stack| *stack.name == *name) {
+    if let Some(stack) = snapshot
+        .stacks
+        .plan_all()
+        .find(|stack| *stack.name == *name)
+    {
         return match &stack.tree {
             Some(_) => Ok(vec![target(stack)]),
             None => Err(format!(
@@ -193,13 +200,16 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
     let path = normalize(&snapshot.root.join(name));
     let below = snapshot
         .stacks
-        .iter()
+        .plan_all()
         .filter(|it| it.directory.starts_with(&path));
     if below.clone().next().is_some() {
         return Ok(below.filter(|it| is_remote(it)).map(target).collect());
     }
     let glob = compile_glob(name)?;
-    let stacks = snapshot.stacks.iter().filter(|stack| stack.tree.is_some());
+    let stacks = snapshot
+        .stacks
+        .plan_all()
+        .filter(|stack| stack.tree.is_some());
     let matching = stacks.filter(|stack| glob.is_match(&*stack.name));
     let targets: Vec<_> = matching.map(target).collect();
     if targets.is_empty() {
@@ -226,12 +236,15 @@ fn parse_name(snapshot: &Snapshot, name: &str) -> StackOrigin {
 
 /// The first stack with configuration in a directory, which is relative to the workspace root.
 fn find_in_directory<'a>(snapshot: &'a Snapshot, directory: &str) -> Option<&'a Arc<Stack>> {
-    let mut stacks = snapshot.stacks.iter().filter(|stack| stack.tree.is_some());
+    let mut stacks = snapshot
+        .stacks
+        .plan_all()
+        .filter(|stack| stack.tree.is_some());
     stacks.find(|stack| stack.origin.directory() == Some(directory))
 }
 
 fn unknown_stack_message(snapshot: &Snapshot, name: &str) -> String {
-    let names = snapshot.stacks.iter().map(|stack| &*stack.name);
+    let names = snapshot.stacks.plan_all().map(|stack| &*stack.name);
     let nearest = names
         .map(|other| (strsim::damerau_levenshtein(other, name), other))
         .min();

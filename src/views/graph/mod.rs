@@ -327,7 +327,7 @@ fn joined_pairs(stacks: &[usize]) -> Vec<[usize; 2]> {
 
 fn node(snapshot: &Snapshot, at: StackId) -> GraphNode {
     let stack = snapshot.stacks.get(at).into_iter();
-    let recorded = stack.flat_map(|stack| &stack.rows[..stack.records().len()]);
+    let recorded = stack.flat_map(|stack| &stack.rows.raw[..stack.records().len()]);
     GraphNode {
         stack: at,
         claims: recorded

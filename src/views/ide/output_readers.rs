@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::{StackId, StateAddress};
+use crate::inputs::project::{NodeId, StackId, StateAddress};
 use crate::language::eval::Location;
 use crate::views::report::count_noun;
 
@@ -106,6 +106,6 @@ fn written_states<'a>(
     let roots = snapshot
         .nodes_of_file(file)
         .iter()
-        .filter(|node| node.node == 0);
+        .filter(|node| node.node == NodeId::ROOT);
     roots.flat_map(|root| snapshot.claims.facts(root.stack).state.addresses())
 }

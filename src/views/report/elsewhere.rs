@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{ClaimIndex, IndexSubject, RowRef};
 use crate::inputs::config::{BlockHeader, ConfigFile};
+use crate::inputs::project::NodeId;
 use crate::inputs::published::IndexRow;
 
 use super::RowRelation;
@@ -42,7 +43,7 @@ pub(crate) fn block_relations_elsewhere(
     let roots = snapshot
         .nodes_of_file(file)
         .iter()
-        .filter(|it| it.node == 0);
+        .filter(|it| it.node == NodeId::ROOT);
     let states = roots.filter_map(|root| snapshot.stacks[root.stack].state_address.as_ref());
     let readers = states.flat_map(|state| {
         let output = IndexSubject::output(state, name);

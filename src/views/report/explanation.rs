@@ -252,7 +252,10 @@ fn rows_at_same_address(snapshot: &Snapshot, row: Option<RowRef>) -> Vec<RowRef>
     let Some(own) = row else {
         return Vec::new();
     };
-    (0..snapshot.stack(own).rows.len())
+    snapshot
+        .stack(own)
+        .rows
+        .indices()
         .map(|row| RowRef { row, ..own })
         .filter(|row| snapshot.address(*row) == snapshot.address(own))
         .collect()

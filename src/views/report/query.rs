@@ -9,7 +9,7 @@ use crate::engine::claims::RowRef;
 use crate::engine::plan::Stack;
 use crate::identity::{Address, Identity, ModulePath, Realm, normalize_azure_id};
 use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, MoveEndpoint};
-use crate::inputs::project::{StackId, normalize};
+use crate::inputs::project::{NodeId, StackId, normalize};
 
 /// How a query was understood.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -164,7 +164,7 @@ impl<'a> ResourceQuery<'a> {
         let stacks = self
             .snapshot
             .stacks
-            .iter()
+            .plan_all()
             .map(|stack| (stack.id, &**stack));
         stacks.filter(move |(_, stack)| wanted.is_none_or(|name| *stack.name == *name))
     }
@@ -197,7 +197,7 @@ impl<'a> ResourceQuery<'a> {
         is_wanted: impl Fn(&Address) -> bool,
     ) -> Vec<ResourceMatch> {
         let stack_data = &self.snapshot.stacks[stack];
-        let rows = stack_data.rows.iter().enumerate().filter(|(at, row)| {
+        let rows = stack_data.rows.iter_enumerated().filter(|(at, row)| {
             is_wanted(stack_data.address(*at)) || row.moved_to.as_deref().is_some_and(&is_wanted)
         });
         rows.map(|(row, _)| self.row_match(RowRef { stack, row }, Relation::Requested))
@@ -237,7 +237,7 @@ impl<'a> ResourceQuery<'a> {
         };
         let mut found = Vec::new();
         for (stack, stack_data) in self.stacks() {
-            for (row, resolved) in stack_data.rows.iter().enumerate() {
+            for (row, resolved) in stack_data.rows.iter_enumerated() {
                 let arn = stack_data
                     .record(row)
                     .and_then(|it| it.row.attributes.arn.as_ref());
@@ -373,7 +373,7 @@ impl<'a> ResourceQuery<'a> {
             let Some(tree) = &stack_data.tree else {
                 continue;
             };
-            let is_below_call = |mut node: usize| {
+            let is_below_call = |mut node: NodeId| {
                 while let Some((caller, call)) = &tree.nodes()[node].caller {
                     if is_wanted_call(call.base()) {
                         return true;
@@ -382,7 +382,7 @@ impl<'a> ResourceQuery<'a> {
                 }
                 false
             };
-            for (row, resolved) in stack_data.rows.iter().enumerate() {
+            for (row, resolved) in stack_data.rows.iter_enumerated() {
                 let resource_id = resolved.resource_id;
                 if resource_id.is_some_and(|it| is_below_call(it.module_node)) {
                     found.push(self.row_match(RowRef { stack, row }, Relation::Requested));
@@ -401,7 +401,9 @@ impl<'a> ResourceQuery<'a> {
             .collect();
         let root = ModulePath::default();
         let is_covered = |address: &Address| endpoints.iter().any(|it| it.covers(&root, address));
-        let roots = self.module_nodes_of(file).filter(|node| node.node == 0);
+        let roots = self
+            .module_nodes_of(file)
+            .filter(|node| node.node == NodeId::ROOT);
         roots
             .flat_map(|it| self.rows_with_address(it.stack, is_covered))
             .collect()

@@ -231,7 +231,13 @@ mod tests {
         ))
         .snapshot();
         let related = |stack| {
-            let rows = related_rows(&snapshot, &[RowRef { stack, row: 0 }]);
+            let rows = related_rows(
+                &snapshot,
+                &[RowRef {
+                    stack,
+                    row: 0.into(),
+                }],
+            );
             Vec::from_iter(
                 rows.iter()
                     .map(|related| (related.row.stack, related.timing)),

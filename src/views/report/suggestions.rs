@@ -11,7 +11,10 @@ pub(super) fn not_found_message<'a>(
     let address = Address::parse(text);
     let with_stack = text.contains('/');
     let addresses = stacks.clone().flat_map(|stack| {
-        let rows = (0..stack.rows.len()).map(|row| stack.address(row).to_string());
+        let rows = stack
+            .rows
+            .indices()
+            .map(|row| stack.address(row).to_string());
         let name = move |address| {
             if with_stack {
                 format!("{}/{address}", stack.name)

@@ -111,7 +111,7 @@ impl Proposal {
         let (mut names, mut directories) = (BTreeSet::new(), BTreeSet::new());
         for stack in with_settings
             .stacks
-            .iter()
+            .iter_lazy()
             .filter(|it| it.var_files.is_some())
         {
             for name in stack

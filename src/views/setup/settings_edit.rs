@@ -167,7 +167,7 @@ impl BlockEditor<'_> {
         let mut users = self
             .snapshot
             .stacks
-            .iter()
+            .plan_all()
             .map(|it| it.base_name())
             .filter(is_user);
         directories
@@ -217,7 +217,8 @@ impl BlockEditor<'_> {
     /// The label, the body and the number of directories of each block.
     fn new_blocks(&self, groups: &[BlockGroup]) -> Vec<(String, String, usize)> {
         let unused = self.unused_modules();
-        let with_stacks = BTreeSet::from_iter(self.snapshot.stacks.iter().map(|it| it.base_name()));
+        let with_stacks =
+            BTreeSet::from_iter(self.snapshot.stacks.plan_all().map(|it| it.base_name()));
         let index = LabelIndex::new(with_stacks.into_iter().chain(unused.iter().map(|it| &**it)));
         let incomplete = self.incomplete_directories();
         let old_blocks = self.snapshot.settings().stack.iter();
@@ -247,7 +248,7 @@ impl BlockEditor<'_> {
 
     /// The directories that lack both a part of their backend and a block.
     fn incomplete_directories(&self) -> HashSet<&str> {
-        let stacks = self.snapshot.stacks.iter();
+        let stacks = self.snapshot.stacks.plan_all();
         let incomplete =
             stacks.filter(|it| it.backend_files.is_empty() && it.address_gap().is_some());
         let blocks = &self.snapshot.settings().stack;

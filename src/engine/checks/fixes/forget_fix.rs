@@ -7,7 +7,7 @@ use crate::engine::checks::{Edit, Fix};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{Action, Stack};
 use crate::inputs::config::{BlockRef, ConfigFile, is_override};
-use crate::inputs::project::{ResourceId, StackTool, is_editable};
+use crate::inputs::project::{NodeId, ResourceId, StackTool, is_editable};
 use crate::language::eval::{Location, constant};
 
 /// Keeps the object of a row with a `removed` block, and also those of its settings that other stacks
@@ -150,7 +150,7 @@ fn replace_unused_block(
     }
     let is_zero = constant(&count.value, &count.file.path).as_integer() == Some(0)
         // In a called module, other callers may pass other values.
-        || id.module_node == 0 && snapshot.nodes_of_file(&block.file).len() == 1 && snapshot.instance_count(block)? == 0;
+        || id.module_node == NodeId::ROOT && snapshot.nodes_of_file(&block.file).len() == 1 && snapshot.instance_count(block)? == 0;
     // Terraform refuses an import into a resource that is not declared.
     let imports = stack.imports_of(snapshot.planned_address(at));
     let is_replaceable = is_zero

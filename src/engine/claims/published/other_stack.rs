@@ -15,7 +15,7 @@ use crate::engine::claims::outputs::OutputUse;
 use crate::engine::claims::{ObjectKey, StackFacts, Timing};
 use crate::engine::plan::{Action, OverlapUse, StackOutputs};
 use crate::identity::{Address, Mode, ModulePath};
-use crate::inputs::project::{StackId, StateAddress, StateIdentity};
+use crate::inputs::project::{RowId, StackId, StateAddress, StateIdentity};
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
 
 use super::IndexSubject;
@@ -62,7 +62,7 @@ impl OtherStack {
         let mut rows = HashMap::new();
         for (position, used) in uses.iter().enumerate() {
             let row = *rows.entry(used.resource_key(position)).or_insert(position);
-            facts.add(row as u32, used, &answered_outputs);
+            facts.add(RowId::new(row), used, &answered_outputs);
         }
         Self {
             facts: Arc::new(facts.finish(id, state)),
@@ -86,14 +86,14 @@ impl OtherUse {
     }
 
     /// The published address, or a substitute of the right type.
-    fn address(&self, row: u32, resource_type: &ArcStr) -> Address {
+    fn address(&self, row: RowId, resource_type: &ArcStr) -> Address {
         let published = self.row.address.as_deref().and_then(Address::parse);
         let published = published.filter(|address| address.resource_type == *resource_type);
         published.unwrap_or_else(|| Address {
             module: ModulePath::default(),
             mode: Mode::Managed,
             resource_type: resource_type.clone(),
-            name: row.to_string().into(),
+            name: row.index().to_string().into(),
             key: None,
         })
     }
@@ -119,7 +119,7 @@ impl OtherUse {
 struct FactsBuilder {
     objects: Vec<ObjectUse>,
     /// The objects of resources with an overlap. The checkout may not know them.
-    overlapping_objects: BTreeMap<u32, ObjectUse>,
+    overlapping_objects: BTreeMap<RowId, ObjectUse>,
     overlap_uses: Vec<OverlapUse>,
     written_state: Option<StateAddress>,
     state_reads: Vec<StateRead>,
@@ -130,7 +130,7 @@ struct FactsBuilder {
 impl FactsBuilder {
     fn add<'a>(
         &mut self,
-        row: u32,
+        row: RowId,
         used: &OtherUse,
         answered_outputs: impl Fn(&[Box<str>]) -> &'a [ArcStr],
     ) {
@@ -178,7 +178,7 @@ impl FactsBuilder {
         }
     }
 
-    fn add_overlap(&mut self, row: u32, used: &OtherUse, overlap: &PublishedOverlap) {
+    fn add_overlap(&mut self, row: RowId, used: &OtherUse, overlap: &PublishedOverlap) {
         self.overlap_uses
             .extend(OverlapUse::from_published(row, overlap));
         if let Some(key) = overlap.object {
@@ -216,7 +216,7 @@ impl FactsBuilder {
     }
 }
 
-fn object_use(row: u32, used: &OtherUse, object: &ObjectKey, role: UseRole) -> ObjectUse {
+fn object_use(row: RowId, used: &OtherUse, object: &ObjectKey, role: UseRole) -> ObjectUse {
     ObjectUse {
         row,
         address: used.address(row, &object.resource_type),

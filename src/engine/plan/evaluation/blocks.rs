@@ -3,18 +3,18 @@
 use crate::base::text::Span;
 use crate::identity::{Address, InstanceKey};
 use crate::inputs::config::{ConfigFile, MergedBlock, ProviderInstance, ProviderRef};
-use crate::inputs::project::ProviderLookup;
+use crate::inputs::project::{NodeId, ProviderLookup};
 use crate::language::eval::{Type, Value};
 use crate::language::syntax::{Body, Expression, ExpressionKind};
 
 use super::scope::EvaluationScope;
-use super::{Evaluation, Repetition};
+use super::{Evaluation, InstanceId, Repetition};
 
 /// One instance of a `resource`, `data`, `module` or `provider` block.
 #[derive(Clone)]
 pub(in crate::engine::plan) struct BlockInstance<'a> {
     pub block: &'a MergedBlock,
-    pub module_instance: usize,
+    pub module_instance: InstanceId,
     pub repetition: Repetition,
 }
 
@@ -30,7 +30,7 @@ impl<'a> Evaluation<'a> {
     /// The instance of a block with this key.
     pub(in crate::engine::plan) fn block_instance<'b>(
         &self,
-        module_instance: usize,
+        module_instance: InstanceId,
         block: &'b MergedBlock,
         key: &Option<InstanceKey>,
     ) -> BlockInstance<'b> {
@@ -44,7 +44,7 @@ impl<'a> Evaluation<'a> {
     /// The `module` block that calls a module instance. `None` for the root module.
     pub(in crate::engine::plan) fn calling_block(
         &self,
-        instance: usize,
+        instance: InstanceId,
     ) -> Option<BlockInstance<'a>> {
         let called = self.instance_data(instance);
         Some(BlockInstance {
@@ -136,7 +136,7 @@ impl<'a> Evaluation<'a> {
     /// The provider block that a reference in a module instance leads to.
     pub(in crate::engine::plan) fn serving_block(
         &self,
-        instance: usize,
+        instance: InstanceId,
         wanted: Option<&ProviderRef>,
     ) -> ServingBlock<'a> {
         let lookup = |provider: &ProviderRef| {
@@ -164,7 +164,12 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The key of the provider at `span`, in the call of the module `node` that leads to `instance`.
-    fn passed_provider_key(&self, instance: usize, node: usize, span: Span) -> Option<Box<str>> {
+    fn passed_provider_key(
+        &self,
+        instance: InstanceId,
+        node: NodeId,
+        span: Span,
+    ) -> Option<Box<str>> {
         let mut call = self.calling_block(instance)?;
         while self.module_node(call.module_instance) != node {
             call = self.calling_block(call.module_instance)?;

@@ -7,20 +7,31 @@ use rustc_hash::FxHashMap;
 use crate::base::limits::Limit;
 use crate::identity::{InstanceKey, ModulePath, ModuleStep};
 use crate::inputs::config::{Argument, MergedBlock};
+use crate::inputs::project::NodeId;
 use crate::language::eval::{Value, ValueData, ValueEntry, ValueOrigin};
 
 use super::{Evaluation, block_key};
 
+index_vec::define_index_type! {
+    /// A module instance in one [`Evaluation`]. Each evaluation has its own numbers.
+    pub(crate) struct InstanceId = u32;
+}
+
+impl InstanceId {
+    /// The only instance of the root module.
+    pub(crate) const ROOT: Self = Self::from_raw_unchecked(0);
+}
+
 /// An instance of a module.
 #[derive(Clone, Debug)]
 pub(super) struct ModuleInstance {
-    pub(super) module_node: usize,
-    pub(super) parent: Option<usize>,
+    pub(super) module_node: NodeId,
+    pub(super) parent: Option<InstanceId>,
     pub(super) repetition: Repetition,
 }
 
 /// The instances of one module node, with their paths.
-pub(crate) type InstancePaths = Vec<(usize, ModulePath)>;
+pub(crate) type InstancePaths = Vec<(InstanceId, ModulePath)>;
 
 /// An instance of a block.
 #[derive(Clone, Debug)]
@@ -101,18 +112,20 @@ impl FromIterator<Repetition> for BlockInstances {
 impl Evaluation<'_> {
     /// The module instance with this path in the state. `None` if the configuration does not have
     /// it.
-    pub(in crate::engine::plan) fn find_instance(&self, path: &ModulePath) -> Option<usize> {
+    pub(in crate::engine::plan) fn find_instance(&self, path: &ModulePath) -> Option<InstanceId> {
         path.steps()
             .iter()
-            .try_fold(0, |caller, step| self.called_instance(caller, step))
+            .try_fold(InstanceId::ROOT, |caller, step| {
+                self.called_instance(caller, step)
+            })
     }
 
     /// The instance that one step of a path leads to.
     pub(in crate::engine::plan) fn called_instance(
         &self,
-        caller: usize,
+        caller: InstanceId,
         (name, key): &ModuleStep,
-    ) -> Option<usize> {
+    ) -> Option<InstanceId> {
         let child = self.called_node(caller, name)?;
         Some(self.intern_instance(caller, child, |call| {
             self.find_repetition(caller, call, key)
@@ -120,9 +133,9 @@ impl Evaluation<'_> {
     }
 
     /// Represents all instances of a module, without a key.
-    pub(crate) fn any_instance(&self, node: usize) -> usize {
+    pub(crate) fn any_instance(&self, node: NodeId) -> InstanceId {
         let Some((caller, call)) = &self.tree.nodes()[node].caller else {
-            return 0;
+            return InstanceId::ROOT;
         };
         let parent = self.any_instance(*caller);
         let repetition = if is_repeated(call) {
@@ -134,7 +147,11 @@ impl Evaluation<'_> {
     }
 
     /// The instance of `node` that contains `instance`, or `instance` itself.
-    pub(super) fn enclosing_instance(&self, mut instance: usize, node: usize) -> Option<usize> {
+    pub(super) fn enclosing_instance(
+        &self,
+        mut instance: InstanceId,
+        node: NodeId,
+    ) -> Option<InstanceId> {
         loop {
             let current = self.instance_data(instance);
             if current.module_node == node {
@@ -145,9 +162,9 @@ impl Evaluation<'_> {
     }
 
     /// All instances of a module with their paths. `None` if they are unknown.
-    pub(crate) fn module_instances(&self, node: usize) -> Option<InstancePaths> {
+    pub(crate) fn module_instances(&self, node: NodeId) -> Option<InstancePaths> {
         let Some((caller, call)) = &self.tree.nodes()[node].caller else {
-            return Some(vec![(0, ModulePath::default())]);
+            return Some(vec![(InstanceId::ROOT, ModulePath::default())]);
         };
         let all = self.compute_once(&self.instance_paths, node, || {
             let name = &self.tree.nodes()[node].name;
@@ -172,24 +189,24 @@ impl Evaluation<'_> {
         has_steps.then_some(all)
     }
 
-    pub(super) fn instance_data(&self, instance: usize) -> ModuleInstance {
+    pub(super) fn instance_data(&self, instance: InstanceId) -> ModuleInstance {
         self.instances.borrow()[instance].clone()
     }
 
-    pub(in crate::engine::plan) fn module_node(&self, instance: usize) -> usize {
+    pub(in crate::engine::plan) fn module_node(&self, instance: InstanceId) -> NodeId {
         self.instances.borrow()[instance].module_node
     }
 
-    pub(super) fn called_node(&self, instance: usize, name: &str) -> Option<usize> {
+    pub(super) fn called_node(&self, instance: InstanceId, name: &str) -> Option<NodeId> {
         self.tree.child(self.module_node(instance), name)
     }
 
     pub(in crate::engine::plan) fn intern_instance(
         &self,
-        parent: usize,
-        node: usize,
+        parent: InstanceId,
+        node: NodeId,
         repetition: impl FnOnce(&MergedBlock) -> Repetition,
-    ) -> usize {
+    ) -> InstanceId {
         let repetition = match &self.tree.nodes()[node].caller {
             Some((_, call)) => repetition(call),
             None => Repetition::Single,
@@ -202,15 +219,14 @@ impl Evaluation<'_> {
                 module_node: node,
                 parent: Some(parent),
                 repetition,
-            });
-            instances.len() - 1
+            })
         })
     }
 
     /// The instance of a block with this key.
     pub(in crate::engine::plan) fn find_repetition(
         &self,
-        instance: usize,
+        instance: InstanceId,
         block: &MergedBlock,
         key: &Option<InstanceKey>,
     ) -> Repetition {
@@ -234,10 +250,14 @@ impl Evaluation<'_> {
     }
 
     /// The instances of a block, from its `count` or `for_each`.
-    pub(crate) fn block_instances(&self, instance: usize, block: &MergedBlock) -> BlockInstances {
+    pub(crate) fn block_instances(
+        &self,
+        instance: InstanceId,
+        block: &MergedBlock,
+    ) -> BlockInstances {
         self.compute_once(&self.block_instances, block_key(instance, block), || {
             // The root module's blocks do not count here: the size of its files bounds their number.
-            let has_room = instance == 0 || self.add_instances(1);
+            let has_room = instance == InstanceId::ROOT || self.add_instances(1);
             let instances = has_room.then(|| self.evaluate_instances(instance, block));
             self.report_refusal(instance, || block.base().header_location());
             instances.unwrap_or(BlockInstances::Unknown)
@@ -249,10 +269,12 @@ impl Evaluation<'_> {
         self.instance_count.get() == Limit::Instances.maximum()
     }
 
-    fn evaluate_instances(&self, instance: usize, block: &MergedBlock) -> BlockInstances {
+    fn evaluate_instances(&self, instance: InstanceId, block: &MergedBlock) -> BlockInstances {
         let evaluated = |it: Argument| self.evaluate(instance, &Repetition::Single, it);
         // In a called module, the block itself is already counted.
-        let fits = |count: usize| self.add_instances(count.saturating_sub(instance.min(1)));
+        let fits = |count: usize| {
+            self.add_instances(count.saturating_sub(usize::from(instance != InstanceId::ROOT)))
+        };
         if let Some(count) = block.attribute("count") {
             let count = evaluated(count);
             let known = count.as_integer().filter(|_| !count.is_sensitive());
@@ -281,14 +303,14 @@ impl Evaluation<'_> {
 
     /// Whether OpenTofu's `enabled` argument keeps the only instance of a block:
     /// <https://opentofu.org/docs/language/meta-arguments/enabled>.
-    pub(super) fn is_enabled(&self, instance: usize, block: &MergedBlock) -> Option<bool> {
+    pub(super) fn is_enabled(&self, instance: InstanceId, block: &MergedBlock) -> Option<bool> {
         self.lifecycle_flag(instance, block, ("enabled", true))
     }
 
     /// A boolean argument of the `lifecycle` block, with its default. `None` if it is unknown.
     pub(in crate::engine::plan) fn lifecycle_flag(
         &self,
-        instance: usize,
+        instance: InstanceId,
         block: &MergedBlock,
         (name, default): (&str, bool),
     ) -> Option<bool> {

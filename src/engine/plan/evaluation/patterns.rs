@@ -11,10 +11,10 @@ use crate::language::eval::{Location, TextPattern, Value};
 use crate::language::syntax::{Call, Expression, ExpressionKind, TemplatePart};
 
 use super::scope::EvaluationScope;
-use super::{BlockInstance, Evaluation, ModuleSymbol, Repetition};
+use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol, Repetition};
 
 /// The patterns of variables and locals, by module instance. Most names share a few of them.
-pub(super) type SymbolPatterns = RefCell<FxHashMap<(usize, ModuleSymbol), TextPattern>>;
+pub(super) type SymbolPatterns = RefCell<FxHashMap<(InstanceId, ModuleSymbol), TextPattern>>;
 
 impl Evaluation<'_> {
     /// The known parts of an argument. `None` if it is not set. A value that may be null has no known parts.
@@ -29,7 +29,7 @@ impl Evaluation<'_> {
 
     fn pattern_in(
         &self,
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
         argument: &Argument,
     ) -> TextPattern {
@@ -43,7 +43,7 @@ impl Evaluation<'_> {
         scope.pattern(&argument.value)
     }
 
-    fn append_symbol(&self, instance: usize, symbol: ModuleSymbol, pattern: &mut TextPattern) {
+    fn append_symbol(&self, instance: InstanceId, symbol: ModuleSymbol, pattern: &mut TextPattern) {
         let key = (instance, symbol);
         if let Some(known) = self.symbol_patterns.borrow().get(&key) {
             return pattern.append(known);
@@ -58,7 +58,11 @@ impl Evaluation<'_> {
         self.symbol_patterns.borrow_mut().insert(key, found);
     }
 
-    fn definition_pattern(&self, instance: usize, symbol: &ModuleSymbol) -> Option<TextPattern> {
+    fn definition_pattern(
+        &self,
+        instance: InstanceId,
+        symbol: &ModuleSymbol,
+    ) -> Option<TextPattern> {
         let called = self.instance_data(instance);
         let node = &self.tree.nodes()[called.module_node];
         match symbol {

@@ -14,7 +14,7 @@ use crate::identity::{
 use crate::inputs::config::{ProviderRef, provider_name};
 use crate::language::eval::Location;
 
-use super::{BlockInstance, Evaluation, Repetition, ServingBlock};
+use super::{BlockInstance, Evaluation, InstanceId, Repetition, ServingBlock};
 
 /// A configuration of a provider that has rules.
 pub(in crate::engine::plan) struct PlacedProvider {
@@ -28,10 +28,10 @@ pub(in crate::engine::plan) struct PlacedProvider {
 }
 
 /// The module instance, header and key of a provider block. `None` without a block.
-type ProviderKey = Option<(usize, Location, Option<InstanceKey>)>;
+type ProviderKey = Option<(InstanceId, Location, Option<InstanceKey>)>;
 
 /// A module instance, and a reference to a provider in it.
-type ProviderInModule = (usize, ProviderRef);
+type ProviderInModule = (InstanceId, ProviderRef);
 
 /// The name of a provider, and a part of its placement.
 type PartKey = (&'static str, PlacementPart);
@@ -66,7 +66,7 @@ impl<'a> Evaluation<'a> {
     /// The configuration that a reference in a module instance leads to.
     pub(in crate::engine::plan) fn named_provider(
         &self,
-        instance: usize,
+        instance: InstanceId,
         wanted: &ProviderRef,
     ) -> Option<Rc<PlacedProvider>> {
         let key = (instance, wanted.clone());
@@ -83,7 +83,7 @@ impl<'a> Evaluation<'a> {
 
     pub(in crate::engine::plan) fn read_provider(
         &self,
-        instance: usize,
+        instance: InstanceId,
         wanted: &ProviderRef,
     ) -> Option<Rc<PlacedProvider>> {
         let module = &self.tree.nodes()[self.module_node(instance)].module;
@@ -139,7 +139,7 @@ impl<'a> Evaluation<'a> {
         let rules = ProviderRules::for_type(&address.resource_type);
         let (instance, wanted) = match self.resource_at(address) {
             Some(resource) => (resource.module_instance, self.provider_of(&resource)),
-            None => (0, Some(ProviderRef::from_name(rules.name))),
+            None => (InstanceId::ROOT, Some(ProviderRef::from_name(rules.name))),
         };
         let ServingBlock::Known(provider) = self.serving_block(instance, wanted.as_ref()) else {
             return false;
@@ -225,9 +225,7 @@ impl<'a> Evaluation<'a> {
         // An edit of this block affects all modules, like that of a used output.
         let mut node = self.module_node(witness.module_instance);
         while let Some((caller, _)) = self.tree.nodes()[node].caller {
-            self.modules_with_used_outputs
-                .borrow_mut()
-                .insert(node as u32);
+            self.modules_with_used_outputs.borrow_mut().insert(node);
             node = caller;
         }
         Some(value)
@@ -295,7 +293,10 @@ impl<'a> Evaluation<'a> {
         for block in root.module.providers() {
             let name = provider_name(block);
             if rules.has_source(&root.module.provider_source(name)?) {
-                let alias = self.argument(&self.block_instance(0, block, &None), "alias");
+                let alias = self.argument(
+                    &self.block_instance(InstanceId::ROOT, block, &None),
+                    "alias",
+                );
                 configurations.push(ProviderRef {
                     alias: alias.as_text().map(Into::into),
                     ..ProviderRef::from_name(name)
@@ -325,8 +326,9 @@ impl<'a> Evaluation<'a> {
         }
         // Ignores a value that a root provider block names. An edit may have moved that block's
         // rows to another provider configuration.
-        for block in self.tree.nodes()[0].module.providers() {
-            let named = self.configured_placement(rules, &self.block_instance(0, block, &None));
+        for block in self.tree.root_module().providers() {
+            let named = self
+                .configured_placement(rules, &self.block_instance(InstanceId::ROOT, block, &None));
             values.retain(|_, value| value.as_ref() != named.get(part));
         }
         values

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::engine::plan::Stack;
 use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::normalize;
+use crate::inputs::project::{NodeId, normalize};
 use crate::language::eval::Value;
 use crate::language::syntax::{Body, Call, Expression, ExpressionKind, TemplatePart};
 
@@ -52,12 +52,12 @@ pub(crate) fn find_read_files(stack: &Stack) -> BTreeSet<ReadFiles> {
         return found;
     };
     let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
-    for (node, module_node) in tree.nodes().iter().enumerate() {
+    for (node, module_node) in tree.nodes().iter_enumerated() {
         for file in &module_node.module.files {
             let blocks = file.blocks();
             for block in blocks.filter(|block| file.source().slice(block.span).contains("file")) {
                 let patterns = evaluation.path_patterns(node, file, &block);
-                for directory in [&stack.directory, &tree.nodes()[0].module.directory] {
+                for directory in [&stack.directory, &tree.root_module().directory] {
                     found.extend(patterns.iter().map(|it| ReadFiles::new(directory, it)));
                 }
             }
@@ -70,7 +70,7 @@ impl Evaluation<'_> {
     /// The paths that all instances of a block read.
     fn path_patterns(
         &self,
-        node: usize,
+        node: NodeId,
         file: &Arc<ConfigFile>,
         block: &BlockHeader,
     ) -> Vec<String> {

@@ -6,14 +6,14 @@ use crate::language::eval::{ResolvedReference, Value, ValueData, ValueEntry};
 
 use super::computed::computed_attributes;
 use super::instances::{BlockInstances, Repetition, is_repeated};
-use super::{BlockInstance, Evaluation, ModuleSymbol, block_key};
+use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol, block_key};
 
 impl Evaluation<'_> {
     /// The value of one `attribute` of a resource, or of the whole resource, as far as the
     /// configuration defines it.
     pub(super) fn resource_value(
         &self,
-        instance: usize,
+        instance: InstanceId,
         (mode, resource_type, name): (Mode, &str, &str),
         attribute: Option<&str>,
     ) -> Option<ResolvedReference> {
@@ -49,7 +49,7 @@ impl Evaluation<'_> {
     /// The values of all instances of a block. `None` if the instances are unknown.
     fn repeated_value(
         &self,
-        instance: usize,
+        instance: InstanceId,
         block: &MergedBlock,
         instance_value: impl Fn(&Repetition) -> Value,
     ) -> Option<Value> {
@@ -72,7 +72,7 @@ impl Evaluation<'_> {
     /// The configured arguments of a resource. The provider adds the other attributes.
     fn resource_object(
         &self,
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
         resource: &MergedBlock,
     ) -> Value {
@@ -96,7 +96,7 @@ impl Evaluation<'_> {
 
     pub(super) fn attribute_value(
         &self,
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
         resource: &MergedBlock,
         attribute: &str,
@@ -136,14 +136,12 @@ impl Evaluation<'_> {
 
     pub(super) fn module_output(
         &self,
-        instance: usize,
+        instance: InstanceId,
         call: &str,
         names: &[&str],
     ) -> Option<ResolvedReference> {
         let child = self.called_node(instance, call)?;
-        self.modules_with_used_outputs
-            .borrow_mut()
-            .insert(child as u32);
+        self.modules_with_used_outputs.borrow_mut().insert(child);
         let node = &self.tree.nodes()[child];
         if node.is_outdated {
             return None;

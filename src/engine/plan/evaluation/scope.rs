@@ -8,12 +8,12 @@ use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
 use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::ConfigFile;
-use crate::inputs::project::{FileStamp, is_local, normalize};
+use crate::inputs::project::{FileStamp, NodeId, is_local, normalize};
 use crate::inputs::settings::Tool;
 use crate::language::eval::{Budget, Location, Marks, ResolvedReference, Scope, Value, ValueEntry};
 
 use super::instances::Repetition;
-use super::{Evaluation, ModuleSymbol};
+use super::{Evaluation, InstanceId, ModuleSymbol};
 
 /// The cost of listing a file or a directory.
 const STEPS_PER_ENTRY: usize = 20;
@@ -21,7 +21,7 @@ const STEPS_PER_ENTRY: usize = 20;
 /// The scope of an expression in a block of a module instance.
 pub(super) struct EvaluationScope<'a> {
     pub(super) evaluation: &'a Evaluation<'a>,
-    pub(super) instance: usize,
+    pub(super) instance: InstanceId,
     pub(super) repetition: &'a Repetition,
     pub(super) file: &'a ConfigFile,
     /// The variables of enclosing `dynamic` blocks and `for` expressions, the innermost last.
@@ -209,7 +209,7 @@ impl Evaluation<'_> {
 
     /// The value of `path.module`: the sources of the local calls, or the directory of an installed
     /// module.
-    fn module_path(&self, node: usize) -> Option<String> {
+    fn module_path(&self, node: NodeId) -> Option<String> {
         let module_node = &self.tree.nodes()[node];
         let Some((caller, _)) = module_node.caller else {
             return Some(".".to_owned());
@@ -217,7 +217,7 @@ impl Evaluation<'_> {
         match module_node.source.as_deref().filter(|it| is_local(it)) {
             Some(source) => Some(join_module_path(&self.module_path(caller)?, source)),
             None => {
-                let root = &self.tree.nodes()[0].module.directory;
+                let root = &self.tree.root_module().directory;
                 let below = module_node.module.directory.strip_prefix(root).ok()?;
                 Some(below.to_str()?.replace('\\', "/"))
             }
@@ -226,7 +226,7 @@ impl Evaluation<'_> {
 
     /// The directory in which Terraform runs.
     fn working_directory(&self) -> &Path {
-        &self.tree.nodes()[0].module.directory
+        &self.tree.root_module().directory
     }
 }
 

@@ -7,7 +7,7 @@ use crate::base::limits::Limit;
 use crate::engine::plan::Stack;
 use crate::language::eval::{Budget, Location, Value};
 
-use super::Evaluation;
+use super::{Evaluation, InstanceId};
 
 /// The first location at which a stack exceeds each limit.
 pub(crate) type ExceededLimits = BTreeMap<Limit, Location>;
@@ -68,7 +68,7 @@ impl Evaluation<'_> {
     pub(in crate::engine::plan) fn report_limit(
         &self,
         limit: Limit,
-        instance: usize,
+        instance: InstanceId,
         location: Location,
     ) {
         if limit == Limit::EvaluationDepth {
@@ -85,7 +85,7 @@ impl Evaluation<'_> {
     /// Reports the limit that caused the budget's last refusal, if there was one.
     pub(in crate::engine::plan) fn report_refusal(
         &self,
-        instance: usize,
+        instance: InstanceId,
         location: impl FnOnce() -> Location,
     ) {
         if let Some(limit) = self.budget().take_exceeded() {

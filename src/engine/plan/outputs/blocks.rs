@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 
 use crate::engine::plan::Stack;
-use crate::engine::plan::evaluation::{Evaluation, Repetition};
+use crate::engine::plan::evaluation::{Evaluation, InstanceId, Repetition};
 use crate::engine::plan::reuse::ReusableResults;
 use crate::inputs::config::{BlockRef, MergedBlock, MissingFiles, Module, provider_name};
-use crate::inputs::project::{ModuleTree, ProviderLookup};
+use crate::inputs::project::{ModuleTree, NodeId, ProviderLookup};
 use crate::language::eval::{Value, ValueEntry};
 use crate::language::syntax::{Attribute, Body, ExpressionKind, NestedBlock};
 
@@ -29,7 +29,7 @@ pub(in crate::engine::plan) fn find_output_reads<'a>(
     reusable: Option<&ReusableResults>,
 ) -> Vec<OutputRead> {
     let tracer = OutputTracer::new(stack, tree, evaluation);
-    let has_variables = !tree.nodes()[0].module.variables.is_empty();
+    let has_variables = !tree.root_module().variables.is_empty();
     let mut reads = if has_variables && stack.completeness.inputs.is_partial() {
         // The user may override the defaults of variables, so they serve only navigation.
         let proven = OutputTracer::new(stack, tree, without_defaults);
@@ -58,7 +58,7 @@ fn sort_key(read: &OutputRead) -> (impl Ord, bool) {
 /// The reads that a block would have in a module of a stack.
 pub(crate) fn find_output_reads_in_block(
     stack: &Stack,
-    node: usize,
+    node: NodeId,
     block: &BlockRef,
 ) -> Vec<OutputRead> {
     let Some(tree) = &stack.tree else {
@@ -80,7 +80,7 @@ pub(crate) fn find_output_reads_in_block(
 impl OutputTracer<'_> {
     fn into_reads(self, mode: ReadMode, reusable: Option<&ReusableResults>) -> Vec<OutputRead> {
         let reusable = reusable.filter(|reusable| self.has_same_sources(reusable));
-        self.visit_module(0, mode, reusable);
+        self.visit_module(InstanceId::ROOT, mode, reusable);
         let (mut reads, reused_nodes) = (self.reads.take(), self.reused_nodes.take());
         let previous = reusable
             .iter()
@@ -100,13 +100,17 @@ impl OutputTracer<'_> {
     fn has_same_sources(&self, reusable: &ReusableResults) -> bool {
         let previous = reusable.previous().remote_states.iter();
         let previous = previous.map(|state| state.resource_id.module_node);
-        let current = (0..self.tree.nodes().len()).filter(|node| self.contains_source[*node]);
+        let current = self
+            .tree
+            .nodes()
+            .indices()
+            .filter(|node| self.contains_source[*node]);
         previous.chain(current).all(|node| reusable.can_reuse(node))
     }
 
     fn visit_module(
         &self,
-        instance: usize,
+        instance: InstanceId,
         mut mode: ReadMode,
         reusable: Option<&ReusableResults>,
     ) {
@@ -127,7 +131,7 @@ impl OutputTracer<'_> {
                 self.visit_top_level(&block, &TraceScope::new(instance, &block.file, mode));
             }
         }
-        for child in self.tree.nodes()[node].children.clone() {
+        for child in self.tree.nodes()[node].children() {
             let called = &self.tree.nodes()[child];
             let Some((_, call)) = called.caller.as_ref().filter(|_| !called.is_outdated) else {
                 continue;
@@ -159,14 +163,14 @@ impl OutputTracer<'_> {
     }
 
     /// Whether a module instance passes all outputs of a state to a module that it calls.
-    fn passes_outputs(&self, instance: usize, child: usize) -> bool {
+    fn passes_outputs(&self, instance: InstanceId, child: NodeId) -> bool {
         let called = self
             .evaluation
             .intern_instance(instance, child, |_| Repetition::Unknown);
         self.carrying_variables(called).next().is_some()
     }
 
-    fn carrying_variables(&self, instance: usize) -> impl Iterator<Item = Box<str>> {
+    fn carrying_variables(&self, instance: InstanceId) -> impl Iterator<Item = Box<str>> {
         let call = self.evaluation.calling_block(instance);
         let inputs = call
             .into_iter()
@@ -174,7 +178,7 @@ impl OutputTracer<'_> {
         inputs.filter(move |name| !self.trace_symbol(instance, &["var", name]).is_empty())
     }
 
-    fn find_carriers(&self, instance: usize) -> BTreeSet<String> {
+    fn find_carriers(&self, instance: InstanceId) -> BTreeSet<String> {
         let node = &self.tree.nodes()[self.evaluation.module_node(instance)];
         let mut carriers: BTreeSet<_> = sources(&node.module)
             .map(|source| source.data_type().to_owned())
@@ -183,10 +187,7 @@ impl OutputTracer<'_> {
             self.carrying_variables(instance)
                 .map(|name| format!("var.{name}")),
         );
-        let children = node
-            .children
-            .clone()
-            .filter(|child| self.contains_source[*child]);
+        let children = node.children().filter(|child| self.contains_source[*child]);
         carriers.extend(children.map(|child| format!("module.{}", self.tree.nodes()[child].name)));
         let mut added = carriers.clone();
         while !added.is_empty() {
@@ -199,7 +200,7 @@ impl OutputTracer<'_> {
     /// The locals that take all outputs of a state from one of `carriers`.
     fn find_carrying_locals(
         &self,
-        instance: usize,
+        instance: InstanceId,
         carriers: &BTreeSet<String>,
     ) -> BTreeSet<String> {
         let mut found = BTreeSet::new();

@@ -7,13 +7,15 @@ use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use index_vec::IndexVec;
+
 use crate::engine::plan::Stack;
 use crate::engine::plan::evaluation::{
-    BlockInstance, BlockInstances, Evaluation, Repetition, is_repeated,
+    BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, is_repeated,
 };
 use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
-use crate::inputs::project::ModuleTree;
+use crate::inputs::project::{ModuleTree, NodeId};
 use crate::language::eval::{Value, ValueEntry};
 use crate::language::syntax::Expression;
 
@@ -26,12 +28,12 @@ pub(super) struct OutputTracer<'a> {
     pub tree: &'a ModuleTree,
     pub evaluation: &'a Evaluation<'a>,
     /// By module node: whether it or a module below it has an [`OutputSource`].
-    pub contains_source: Vec<bool>,
+    pub contains_source: IndexVec<NodeId, bool>,
     /// By module instance and reference, such as `local.network`.
-    symbols: RefCell<FxHashMap<(usize, String), OutputTrace>>,
+    symbols: RefCell<FxHashMap<(InstanceId, String), OutputTrace>>,
     pub reads: RefCell<Vec<OutputRead>>,
     /// The module nodes whose reads from before an edit are still valid.
-    pub reused_nodes: RefCell<FxHashSet<usize>>,
+    pub reused_nodes: RefCell<FxHashSet<NodeId>>,
     /// The number of elements that loops have traced in the current block.
     pub iterations: Cell<usize>,
     /// Grows whenever an expression selects a part of a traced value.
@@ -53,7 +55,7 @@ pub(super) enum ReadMode {
 /// The position of an expression in a stack.
 #[derive(Clone)]
 pub(super) struct TraceScope<'a> {
-    pub instance: usize,
+    pub instance: InstanceId,
     pub repetition: Repetition,
     pub file: &'a ConfigFile,
     pub mode: ReadMode,
@@ -64,7 +66,7 @@ pub(super) struct TraceScope<'a> {
 }
 
 impl<'a> TraceScope<'a> {
-    pub fn new(instance: usize, file: &'a ConfigFile, mode: ReadMode) -> Self {
+    pub fn new(instance: InstanceId, file: &'a ConfigFile, mode: ReadMode) -> Self {
         Self {
             instance,
             repetition: Repetition::Single,
@@ -130,7 +132,7 @@ impl<'a> OutputTracer<'a> {
         }
     }
 
-    pub fn module(&self, instance: usize) -> &'a Module {
+    pub fn module(&self, instance: InstanceId) -> &'a Module {
         &self.tree.nodes()[self.evaluation.module_node(instance)].module
     }
 
@@ -144,7 +146,7 @@ impl<'a> OutputTracer<'a> {
     }
 
     /// The trace of a reference such as `["local", "network"]`.
-    pub(crate) fn trace_symbol(&self, instance: usize, names: &[&str]) -> OutputTrace {
+    pub(crate) fn trace_symbol(&self, instance: InstanceId, names: &[&str]) -> OutputTrace {
         let key = (instance, names.join("."));
         if let Some(known) = self.symbols.borrow().get(&key) {
             return known.clone();
@@ -170,7 +172,7 @@ impl<'a> OutputTracer<'a> {
     /// The trace of an argument that cannot use `each` or `count`.
     pub(crate) fn trace_argument(
         &self,
-        instance: usize,
+        instance: InstanceId,
         argument: Option<Argument>,
     ) -> OutputTrace {
         argument.map_or(OutputTrace::Empty, |Argument { file, value }| {
@@ -181,7 +183,7 @@ impl<'a> OutputTracer<'a> {
         })
     }
 
-    fn trace_variable(&self, instance: usize, name: &str) -> Option<OutputTrace> {
+    fn trace_variable(&self, instance: InstanceId, name: &str) -> Option<OutputTrace> {
         let call = self.evaluation.calling_block(instance)?;
         let variable = self.module(instance).variables.get(name)?;
         let input = call.block.attribute(name)?;
@@ -194,7 +196,7 @@ impl<'a> OutputTracer<'a> {
         Some(trace)
     }
 
-    fn trace_module(&self, instance: usize, name: &str) -> Option<OutputTrace> {
+    fn trace_module(&self, instance: InstanceId, name: &str) -> Option<OutputTrace> {
         let node = self.tree.child(self.evaluation.module_node(instance), name);
         let node = node.filter(|node| self.contains_source[*node])?;
         let call = self.module(instance).calls.get(name)?;
@@ -210,7 +212,7 @@ impl<'a> OutputTracer<'a> {
 
     fn trace_data_source(
         &self,
-        instance: usize,
+        instance: InstanceId,
         data_type: &str,
         name: &str,
     ) -> Option<OutputTrace> {
@@ -243,7 +245,7 @@ impl<'a> OutputTracer<'a> {
     /// The trace of a reference to a block, from the traces of its instances.
     fn trace_instances(
         &self,
-        instance: usize,
+        instance: InstanceId,
         block: &MergedBlock,
         trace: impl Fn(Repetition) -> OutputTrace,
     ) -> OutputTrace {
@@ -263,7 +265,7 @@ impl<'a> OutputTracer<'a> {
 
     /// The instances of a block. Without a certain instance it gets an unknown one, so that editors
     /// can follow its references.
-    pub(crate) fn repetitions(&self, instance: usize, block: &MergedBlock) -> Vec<Repetition> {
+    pub(crate) fn repetitions(&self, instance: InstanceId, block: &MergedBlock) -> Vec<Repetition> {
         match self.evaluation.block_instances(instance, block) {
             BlockInstances::Known(known) if !known.all.is_empty() => known.all.clone(),
             _ => vec![Repetition::Unknown],
@@ -277,12 +279,12 @@ pub(super) fn sources(module: &Module) -> impl Iterator<Item = OutputSource> {
         .filter_map(|(_, block)| OutputSource::from_block(block))
 }
 
-fn find_nodes_with_sources(tree: &ModuleTree) -> Vec<bool> {
-    let mut found = vec![false; tree.nodes().len()];
+fn find_nodes_with_sources(tree: &ModuleTree) -> IndexVec<NodeId, bool> {
+    let mut found = index_vec::index_vec![false; tree.nodes().len()];
     // Called modules follow their caller.
-    for (at, node) in tree.nodes().iter().enumerate().rev() {
+    for (at, node) in tree.nodes().iter_enumerated().rev() {
         found[at] = !node.is_outdated
-            && (found[node.children.clone()].contains(&true)
+            && (node.children().any(|child| found[child])
                 || sources(&node.module).next().is_some());
     }
     found

@@ -4,7 +4,9 @@ use std::cell::OnceCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation, LastingObjects, ServingBlock};
+use crate::engine::plan::evaluation::{
+    BlockInstance, Evaluation, InstanceId, LastingObjects, ServingBlock,
+};
 use crate::engine::plan::{Action, ResolvedRow, Stack};
 use crate::identity::overlap::{KeyValues, ListEntry, OverlapRule, OverlapType};
 use crate::identity::{Address, Mode, PlacementPart};
@@ -161,7 +163,7 @@ impl<'a> StackConfiguration<'a> {
 fn read_provider<T: PartialEq>(
     evaluation: &Evaluation,
     address: &Address,
-    read: impl Fn(usize, &ProviderRef) -> Option<T>,
+    read: impl Fn(InstanceId, &ProviderRef) -> Option<T>,
 ) -> Option<T> {
     if let Some(resource) = evaluation.resource_at(address) {
         return read(
@@ -173,7 +175,9 @@ fn read_provider<T: PartialEq>(
         .table
         .provider_rules()?;
     let configurations = evaluation.root_configurations(rules)?;
-    let mut values = configurations.iter().map(|wanted| read(0, wanted));
+    let mut values = configurations
+        .iter()
+        .map(|wanted| read(InstanceId::ROOT, wanted));
     let first = values.next()??;
     values
         .all(|value| value.as_ref() == Some(&first))

@@ -133,7 +133,10 @@ impl<'a> RealmFinder<'a> {
         let (Some((_, reader)), Some(tree)) = (&mut self.configuration, &self.stack.tree) else {
             return Vec::new();
         };
-        let all = (0..tree.nodes().len()).flat_map(|node| reader.provider_configs(node));
+        let all = tree
+            .nodes()
+            .indices()
+            .flat_map(|node| reader.provider_configs(node));
         all.filter(|provider| {
             provider
                 .source

@@ -11,6 +11,7 @@ use crate::identity::overlap::{
     OverlapType, RuleId,
 };
 use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ProviderRules};
+use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 use crate::inputs::state::RecordedRow;
 use crate::inputs::state::saved_plan::ResourceChange;
@@ -22,7 +23,7 @@ type Keys = SmallVec<[OverlapKey; 1]>;
 
 /// A resource, and everything that is known about its next apply.
 pub(in crate::engine::plan) struct OverlapRow<'a> {
-    pub position: usize,
+    pub position: RowId,
     /// The address after `moved` blocks.
     pub address: &'a Address,
     pub resolved: &'a ResolvedRow,
@@ -177,7 +178,7 @@ impl<'a> RowReader<'a, '_> {
                 description: description.unwrap_or_default().into(),
             });
             uses.push(OverlapUse {
-                row: self.row.position as u32,
+                row: self.row.position,
                 key,
                 rule: id,
                 action: self.limit_removal(rule, action),
@@ -193,7 +194,7 @@ impl<'a> RowReader<'a, '_> {
         if (resolved.resource_id).is_some_and(|id| self.stack.resource(id).base().is_opted_out()) {
             return None;
         }
-        let mut used = OverlapUse::from_published(self.row.position as u32, published)?;
+        let mut used = OverlapUse::from_published(self.row.position, published)?;
         let rule = used.rule();
         let action = match resolved.change.identity_after {
             IdentityAfter::Gone => self.ending_action(rule),

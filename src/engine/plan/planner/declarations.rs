@@ -2,22 +2,21 @@
 
 use std::rc::Rc;
 
-use crate::engine::plan::evaluation::{BlockInstance, BlockInstances};
+use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, InstanceId};
 use crate::engine::plan::moves::recounted_module;
 use crate::engine::plan::outcome::Exclusion;
 use crate::identity::{Address, InstanceKey, ModulePath};
 use crate::inputs::config::{MergedBlock, MissingFiles};
-use crate::inputs::project::{ModuleNode, ResourceId, StackTool};
+use crate::inputs::project::{ModuleNode, NodeId, ResourceId, StackTool};
 
 use super::Planner;
 
 /// Facts about a module instance that all its rows need.
 #[derive(Default)]
 pub(super) struct ModuleContext {
-    /// The position of the module in the tree.
-    module_node: Option<usize>,
+    module_node: Option<NodeId>,
     /// The instance in [`Planner::without_defaults`].
-    instance: Option<usize>,
+    instance: Option<InstanceId>,
     /// Whether each module call above has the instance.
     calls_have_instance: Vec<Option<bool>>,
 }
@@ -86,7 +85,7 @@ impl<'a> Planner<'a> {
 
     /// The cause to name if blocks may be missing.
     pub(super) fn missing_files(&self) -> MissingFiles {
-        let root = &self.tree.nodes()[0].module;
+        let root = self.tree.root_module();
         root.missing_files.unwrap_or(MissingFiles::Unreadable)
     }
 
@@ -122,7 +121,7 @@ impl<'a> Planner<'a> {
     /// Whether a block has an instance with this key.
     fn has_instance(
         &self,
-        instance: usize,
+        instance: InstanceId,
         block: &MergedBlock,
         key: &Option<InstanceKey>,
     ) -> Option<bool> {
@@ -142,7 +141,7 @@ impl<'a> Planner<'a> {
             return context.clone();
         }
         let evaluation = self.without_defaults;
-        let mut instance = Some(0);
+        let mut instance = Some(InstanceId::ROOT);
         let calls = path.steps().iter().map(|step @ (name, key)| {
             let caller = instance?;
             instance = evaluation.called_instance(caller, step);

@@ -7,7 +7,7 @@ use crate::engine::plan::planned_tags::{PlannedTags, UpdatedObject};
 use crate::engine::plan::resource_config::ResourceConfig;
 use crate::engine::plan::rows::ResolvedRow;
 use crate::identity::{Address, IdentityResult, NoIdentity, RowTags, StateRow};
-use crate::inputs::project::ResourceId;
+use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
@@ -16,8 +16,7 @@ use super::{Planner, may_ignore_tag_changes};
 
 /// A recorded row and its block.
 pub(super) struct ExistingResource<'a> {
-    /// The position of the row.
-    pub at: usize,
+    pub at: RowId,
     pub record: &'a RecordedRow,
     pub row: &'a ResolvedRow,
     /// Its address after `moved` blocks.

@@ -22,7 +22,7 @@ impl Planner<'_> {
         }
         let recorded = stack.records().map(|record| &record.row.address);
         let addresses = recorded.chain(plan.planned_rows.iter().map(|row| &row.address));
-        for (at, (row, address)) in plan.rows.iter().zip(addresses).enumerate() {
+        for ((at, row), address) in plan.rows.iter_enumerated().zip(addresses) {
             if let Some(id) = row.resource_id
                 && address.mode == Mode::Managed
                 && row.change.identity_after != IdentityAfter::Gone

@@ -6,10 +6,11 @@ use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
 
 use crate::engine::plan::Stack;
-use crate::engine::plan::evaluation::{BlockInstances, Repetition};
+use crate::engine::plan::evaluation::{BlockInstances, InstanceId, Repetition};
 use crate::engine::plan::tags::SectionTags;
 use crate::identity::{Address, IdSource, Identity, InstanceKey, ModulePath, RowAttributes};
 use crate::inputs::config::{Argument, BlockRef, MoveEndpoint, ProviderRef};
+use crate::inputs::project::NodeId;
 use crate::language::eval::{Value, ValueData};
 
 use super::new_resources::new_claim;
@@ -23,7 +24,7 @@ struct ModuleImport<'a> {
     block: &'a BlockRef,
     module: ModulePath,
     /// The instance in [`Planner::evaluation`].
-    instance: usize,
+    instance: InstanceId,
 }
 
 impl Stack {
@@ -178,7 +179,9 @@ impl Planner<'_> {
             return None;
         }
         let wanted = ProviderRef::from_name(address.resource_type.split('_').next()?);
-        let serving = self.reader.serving_provider(0, 0, Some(wanted));
+        let serving = self
+            .reader
+            .serving_provider(NodeId::ROOT, InstanceId::ROOT, Some(wanted));
         let source = serving.source.clone()?;
         let (own, all) = SectionTags::ABSENT.planned_over(&serving.default_tags)?;
         self.new_resource_claim(address, source, Some(imported), (own, all), false)

@@ -6,7 +6,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::change::{Action, Change, IdentityAfter};
 use crate::engine::plan::data_sources;
-use crate::engine::plan::evaluation::{BlockInstances, Repetition, is_repeated};
+use crate::engine::plan::evaluation::{BlockInstances, InstanceId, Repetition, is_repeated};
 use crate::engine::plan::outcome::PlanReason;
 use crate::engine::plan::resource_config::ResourceConfig;
 use crate::engine::plan::reuse::ReusableResults;
@@ -15,7 +15,7 @@ use crate::engine::plan::tag_support::{shows_tags, takes_tags};
 use crate::identity;
 use crate::identity::{Address, IdOrigin, Identity, Mode, ModulePath, RowAttributes};
 use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{ModuleNode, ResourceId};
+use crate::inputs::project::{ModuleNode, ResourceId, RowId};
 
 use super::ids::has_predictable_id;
 use super::{Planner, StackPlan};
@@ -23,7 +23,7 @@ use super::{Planner, StackPlan};
 /// An instance of a resource block.
 pub(super) struct ResourceInstance {
     /// The instance of its module.
-    pub(super) module_instance: usize,
+    pub(super) module_instance: InstanceId,
     pub(super) repetition: Repetition,
     pub(super) address: Address,
 }
@@ -81,7 +81,7 @@ impl Planner<'_> {
     pub(super) fn instances(
         &self,
         resource: &MergedBlock,
-        module_instances: Option<&[(usize, ModulePath)]>,
+        module_instances: Option<&[(InstanceId, ModulePath)]>,
     ) -> (Vec<ResourceInstance>, bool) {
         let mut instances = Vec::new();
         let mut are_all_known = module_instances.is_some();
@@ -145,14 +145,13 @@ impl Planner<'_> {
         reusable: Option<&ReusableResults>,
         plan: &mut StackPlan,
     ) {
-        let kept_rows = count_kept_rows(&plan.rows);
+        let kept_rows = count_kept_rows(&plan.rows.raw);
         for (node, ModuleNode { module, .. }) in self.tree.current_nodes() {
             if let Some(reusable) = reusable.filter(|it| it.can_reuse(node)) {
                 for configured in reusable.configs_without_record(node) {
-                    let row = configured.row.map(|at| {
-                        plan.push_reused(reusable.planned_row(at));
-                        plan.rows.len() - 1
-                    });
+                    let row = configured
+                        .row
+                        .map(|at| plan.push_reused(reusable.planned_row(at)));
                     let configured = configured.clone();
                     plan.resource_configs
                         .push(ResourceConfig { row, ..configured });
@@ -312,9 +311,10 @@ impl StackPlan {
         address: Address,
         change: Change,
         resource_id: Option<ResourceId>,
-    ) -> usize {
-        self.rows.push(ResolvedRow::planned(change, resource_id));
-        self.planned_rows.push(PlannedRow { address });
-        self.rows.len() - 1
+    ) -> RowId {
+        self.push_reused((
+            ResolvedRow::planned(change, resource_id),
+            PlannedRow { address },
+        ))
     }
 }

@@ -148,7 +148,7 @@ impl Planner<'_> {
             .records()
             .flat_map(|record| record.row.address.module.steps());
         let applied: FxHashSet<&str> = steps.map(|(call, _)| &**call).collect();
-        self.tree.nodes().iter().enumerate().any(|(at, node)| {
+        self.tree.nodes().iter_enumerated().any(|(at, node)| {
             let mut calls = node.module.calls.names();
             node.is_outdated
                 || calls.any(|call| self.tree.child(at, call).is_none() && !applied.contains(call))

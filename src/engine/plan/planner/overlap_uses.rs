@@ -3,7 +3,7 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::change::{Action, Change, IdentityAfter};
-use crate::engine::plan::evaluation::BlockInstances;
+use crate::engine::plan::evaluation::{BlockInstances, InstanceId};
 use crate::engine::plan::outcome::PlanReason;
 use crate::engine::plan::overlaps::{
     OverlapFinder, OverlapRow, OverlapUse, StackConfiguration, overlap_uses_of_row,
@@ -13,7 +13,7 @@ use crate::engine::plan::rows::{PlannedRow, ResolvedRow};
 use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, Mode, ModulePath};
 use crate::inputs::config::MergedBlock;
-use crate::inputs::project::ResourceId;
+use crate::inputs::project::{ResourceId, RowId};
 
 use super::new_resources::count_kept_rows;
 use super::{Planner, StackPlan};
@@ -26,10 +26,10 @@ struct FoundUses {
 }
 
 impl FoundUses {
-    fn reuse(&mut self, reusable: &ReusableResults, old: usize, new: usize) {
+    fn reuse(&mut self, reusable: &ReusableResults, old: RowId, new: RowId) {
         let uses = overlap_uses_of_row(&reusable.previous().overlap_uses, old);
         self.uses.extend(uses.iter().map(|used| OverlapUse {
-            row: new as u32,
+            row: new,
             ..used.clone()
         }));
     }
@@ -48,7 +48,7 @@ impl Planner<'_> {
             let overrides_defaults = || self.overrides_defaults();
             let configuration = StackConfiguration::new(
                 self.stack,
-                &plan.rows,
+                &plan.rows.raw,
                 [self.evaluation, self.without_defaults],
                 &overrides_defaults,
                 self.mentions_gantrycd,
@@ -64,7 +64,7 @@ impl Planner<'_> {
         found
             .new_rows
             .into_iter()
-            .for_each(|row| plan.push_reused(row));
+            .for_each(|row| _ = plan.push_reused(row));
         plan.overlap_uses = found.uses;
     }
 
@@ -77,13 +77,15 @@ impl Planner<'_> {
     ) {
         let record_count = self.stack.records().len();
         let previous = reusable.iter().flat_map(|it| &it.previous().planned_rows);
-        let previous: FxHashMap<_, _> =
-            previous.map(|it| &it.address).zip(record_count..).collect();
-        for (position, resolved) in plan.rows.iter().enumerate() {
+        let previous: FxHashMap<_, _> = previous
+            .map(|it| &it.address)
+            .zip((record_count..).map(RowId::new))
+            .collect();
+        for (position, resolved) in plan.rows.iter_enumerated() {
             let record = self.stack.record(position);
             let address = match record {
                 Some(record) => resolved.moved_to.as_deref().unwrap_or(&record.row.address),
-                None => &plan.planned_rows[position - record_count].address,
+                None => &plan.planned_rows[position.index() - record_count].address,
             };
             let node = resolved.resource_id.map(|id| id.module_node);
             if let Some(reusable) =
@@ -114,12 +116,12 @@ impl Planner<'_> {
         plan: &StackPlan,
         found: &mut FoundUses,
     ) {
-        let kept_rows = count_kept_rows(&plan.rows[..self.stack.records().len()]);
+        let kept_rows = count_kept_rows(&plan.rows.raw[..self.stack.records().len()]);
         let planned: FxHashSet<_> = plan.planned_rows.iter().map(|row| &row.address).collect();
         for (module_node, node) in self.tree.current_nodes() {
             if let Some(reusable) = reusable.filter(|it| it.can_reuse(module_node)) {
                 for old in reusable.rows_with_only_keys(module_node) {
-                    found.reuse(reusable, old, plan.rows.len() + found.new_rows.len());
+                    found.reuse(reusable, old, plan.rows.next_idx() + found.new_rows.len());
                     found.new_rows.push(reusable.planned_row(old));
                 }
                 continue;
@@ -155,13 +157,13 @@ impl Planner<'_> {
     fn count_instances(
         &self,
         block: &MergedBlock,
-        modules: Option<&[(usize, ModulePath)]>,
+        modules: Option<&[(InstanceId, ModulePath)]>,
     ) -> Option<usize> {
-        let count = |(module, _): &(usize, _)| match self.evaluation.block_instances(*module, block)
-        {
-            BlockInstances::Known(instances) => Some(instances.all.len()),
-            BlockInstances::Unknown => None,
-        };
+        let count =
+            |(module, _): &(InstanceId, _)| match self.evaluation.block_instances(*module, block) {
+                BlockInstances::Known(instances) => Some(instances.all.len()),
+                BlockInstances::Unknown => None,
+            };
         modules?.iter().map(count).sum()
     }
 
@@ -181,7 +183,7 @@ impl Planner<'_> {
         let change = Change::predicted(action, IdentityAfter::UnknownId, PlanReason::OnlyKeys);
         let resolved = ResolvedRow::planned(change, Some(id));
         let row = OverlapRow {
-            position: plan.rows.len() + found.new_rows.len(),
+            position: plan.rows.next_idx() + found.new_rows.len(),
             address: &address,
             resolved: &resolved,
             record: None,

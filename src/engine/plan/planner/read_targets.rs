@@ -28,8 +28,11 @@ pub(crate) enum ReadTarget {
 impl Stack {
     /// The blocks that read the outputs of a state, without those that opt out.
     pub(crate) fn state_readers(&self) -> impl Iterator<Item = ResourceId> {
-        let nodes = self.tree.iter().flat_map(|tree| tree.nodes());
-        nodes.enumerate().flat_map(|(module_node, node)| {
+        let nodes = self
+            .tree
+            .iter()
+            .flat_map(|tree| tree.nodes().iter_enumerated());
+        nodes.flat_map(|(module_node, node)| {
             let blocks = node.module.data_sources();
             let readers = blocks.filter(|(_, block)| OutputSource::from_block(block).is_some());
             readers.map(move |(resource, _)| ResourceId {

@@ -2,13 +2,13 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{BlockInstance, Repetition};
+use crate::engine::plan::evaluation::{BlockInstance, InstanceId, Repetition};
 use crate::engine::plan::outcome::{PlanReason, PlannedOutcome};
 use crate::engine::plan::outputs::{OutputSource, find_output_reads};
 use crate::engine::plan::reuse::ReusableResults;
 use crate::identity::{Address, Mode};
 use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{ResourceId, StateAddress};
+use crate::inputs::project::{ResourceId, RowId, StateAddress};
 
 use super::{Planner, StackPlan};
 
@@ -18,13 +18,13 @@ pub struct RemoteState {
     pub resource_id: ResourceId,
     /// `None` if the block has no certain instance. Such a block is no dependency, but editors can
     /// follow its references.
-    pub row: Option<usize>,
+    pub row: Option<RowId>,
     /// The state that it reads.
     pub address: StateAddress,
 }
 
 /// The positions of recorded rows, by their address after `moved` blocks.
-type RowsByAddress = FxHashMap<Address, usize>;
+type RowsByAddress = FxHashMap<Address, RowId>;
 
 impl Planner<'_> {
     /// Evaluates all these data sources, and adds a row for each instance without one.
@@ -67,7 +67,7 @@ impl Planner<'_> {
             if let Some(state) =
                 self.read_state(block, instance.module_instance, &instance.repetition)
             {
-                found.push((row.or(Some(plan.rows.len())), state));
+                found.push((row.or(Some(plan.rows.next_idx())), state));
                 if row.is_none() {
                     let change = PlannedOutcome::kept(PlanReason::DataSource).change;
                     plan.push_new(instance.address, change, Some(resource_id));
@@ -95,7 +95,7 @@ impl Planner<'_> {
     /// The recorded rows of each `data` block.
     fn recorded_data_sources(&self, plan: &StackPlan) -> FxHashMap<ResourceId, RowsByAddress> {
         let mut blocks: FxHashMap<_, RowsByAddress> = FxHashMap::default();
-        for (at, (row, record)) in plan.rows.iter().zip(self.stack.records()).enumerate() {
+        for ((at, row), record) in plan.rows.iter_enumerated().zip(self.stack.records()) {
             let address = row.moved_to.as_deref().unwrap_or(&record.row.address);
             if let (Some(block), Mode::Data) = (row.resource_id, address.mode) {
                 blocks.entry(block).or_default().insert(address.clone(), at);
@@ -108,7 +108,7 @@ impl Planner<'_> {
     fn read_state(
         &self,
         block: &MergedBlock,
-        instance: usize,
+        instance: InstanceId,
         repetition: &Repetition,
     ) -> Option<StateAddress> {
         let data = BlockInstance {

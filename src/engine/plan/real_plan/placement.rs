@@ -8,7 +8,7 @@ use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 
 use crate::engine::plan::Stack;
-use crate::engine::plan::evaluation::{Evaluation, PlacedProvider};
+use crate::engine::plan::evaluation::{Evaluation, InstanceId, PlacedProvider};
 use crate::identity::{Address, Mode, PlacementPart, ProviderRules, RowAttributes, StateRow};
 use crate::inputs::config::{ProviderInstance, ProviderRef};
 use crate::inputs::state::saved_plan::{ChangedObject, ProviderKeys, ResourceChange};
@@ -101,7 +101,9 @@ impl<'a> PlanPlacements<'a> {
         let evaluation = self.evaluation?;
         match evaluation.resource_at(address) {
             Some(resource) => evaluation.placed_provider(&resource),
-            None => evaluation.read_provider(0, &root_provider(self.keys.get(address)?)?),
+            None => {
+                evaluation.read_provider(InstanceId::ROOT, &root_provider(self.keys.get(address)?)?)
+            }
         }
     }
 

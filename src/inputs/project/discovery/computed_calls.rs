@@ -93,7 +93,7 @@ impl StackInput {
         modules: &HashMap<Arc<Path>, Arc<Module>>,
     ) -> Self {
         let tree = self.tree.as_ref().filter(|it| it.has_computed_calls);
-        let Some(root) = tree.map(|it| &it.nodes()[0].module) else {
+        let Some(root) = tree.map(|it| it.root_module()) else {
             return self;
         };
         let evaluator = CallEvaluator {

@@ -12,10 +12,15 @@ use crate::inputs::state::RecordedRow;
 use crate::language::eval::Location;
 
 use super::tool::{StackTool, tool_files};
-use super::tree::{ModuleTree, ResourceId};
+use super::tree::{ModuleTree, NodeId, ResourceId};
 use crate::inputs::project::loading::schemas::ProviderSchema;
 use crate::inputs::project::states::state_selection::StateSelection;
 use crate::inputs::project::{Completeness, DEFAULT_WORKSPACE, InputVariables, StackDefinition};
+
+index_vec::define_index_type! {
+    /// A row, by its position in its stack. The recorded rows come first, in the order of the state.
+    pub struct RowId = u32;
+}
 
 /// A definition with the contents of the files that it names. Equal inputs give an equal
 /// [`Stack`](crate::engine::plan::Stack).
@@ -75,8 +80,8 @@ impl StackInput {
     }
 
     /// The recorded row. `None` for a row that the next apply will create.
-    pub fn record(&self, row: usize) -> Option<&RecordedRow> {
-        self.state.as_ref()?.file.rows.get(row)
+    pub fn record(&self, row: RowId) -> Option<&RecordedRow> {
+        self.state.as_ref()?.file.rows.get(row.index())
     }
 
     /// The block of a resource.
@@ -85,7 +90,7 @@ impl StackInput {
     }
 
     /// The module of a node in the stack's tree.
-    pub(crate) fn node_module(&self, node: usize) -> &Module {
+    pub(crate) fn node_module(&self, node: NodeId) -> &Module {
         let tree = self.tree.as_ref().expect("a node belongs to a tree");
         &tree.nodes()[node].module
     }
@@ -120,6 +125,11 @@ impl StackInput {
         records.unwrap_or_default().iter()
     }
 
+    /// The recorded rows with their ids.
+    pub fn records_enumerated(&self) -> impl Iterator<Item = (RowId, &RecordedRow)> + Clone {
+        (0..).map(RowId::new).zip(self.records())
+    }
+
     /// The number of recorded rows. It does not load the rows of a cached state.
     pub(crate) fn record_count(&self) -> usize {
         self.state.as_ref().map_or(0, |state| state.file.rows.len())
@@ -132,7 +142,7 @@ impl StackInput {
 
     /// The root module.
     pub fn module(&self) -> Option<&Arc<Module>> {
-        Some(&self.tree.as_ref()?.nodes()[0].module)
+        Some(self.tree.as_ref()?.root_module())
     }
 
     /// The location for problems with the stack's state: its backend block, or the first line of

@@ -172,7 +172,7 @@ resource "aws_vpc" "v" {}
 "#,
         );
         let snapshot = fixture.snapshot();
-        let stacks = snapshot.stacks.iter();
+        let stacks = snapshot.stacks.plan_all();
         let stacks = stacks.map(|it| (it.base_name(), &*it.workspace, it.tool_setting));
         assert_eq!(
             Vec::from_iter(stacks),

@@ -43,14 +43,14 @@ impl<'a> StackTrees<'a> {
     /// Reuses the tree of an earlier stack if it was built from the current modules.
     pub(crate) fn reuse_if_current(&mut self, stack: &StackInput) {
         let unit = self.workspace.unit(&stack.directory);
-        let is_current = |(position, node): (usize, &ModuleNode)| {
+        let is_current = |node: &ModuleNode| {
             let current = match unit {
-                Some(unit) if position == 0 => Some(&unit.module),
+                Some(unit) if node.caller.is_none() => Some(&unit.module),
                 _ => self.modules.get(&node.module.directory),
             };
             current.is_some_and(|current| Arc::ptr_eq(current, &node.module))
         };
-        let mut nodes = stack.tree.iter().flat_map(|it| it.nodes()).enumerate();
+        let mut nodes = stack.tree.iter().flat_map(|it| it.nodes());
         if nodes.all(is_current) {
             self.reuse(stack);
         }

@@ -9,6 +9,8 @@ use arcstr::ArcStr;
 use compact_str::CompactString;
 use rustc_hash::FxHashMap;
 
+use index_vec::{IndexSlice, IndexVec};
+
 use crate::base::limits::Limit;
 use crate::identity::{Address, ModulePath};
 use crate::inputs::config::{
@@ -22,24 +24,33 @@ use super::module_sources::{PossibleModules, is_local, source_directory};
 use crate::inputs::project::is_editable;
 use crate::inputs::project::loading::manifest::{InstalledModule, Manifest};
 
+index_vec::define_index_type! {
+    /// A module node, by its position in [`ModuleTree::nodes`].
+    pub struct NodeId = u32;
+}
+
+impl NodeId {
+    /// The root module.
+    pub const ROOT: Self = Self::from_raw_unchecked(0);
+}
+
 /// A resource block, by its module in the stack's tree.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ResourceId {
-    /// Position in [`ModuleTree::nodes`].
-    pub module_node: usize,
+    pub module_node: NodeId,
     /// Position in the module's resources.
     pub resource: usize,
 }
 
 #[derive(Debug)]
 pub struct ModuleTree {
-    nodes: Vec<ModuleNode>,
+    nodes: IndexVec<NodeId, ModuleNode>,
     /// Whether the directory of a module has `.tofu` files, so that the tree depends on the tool.
     pub(crate) has_tofu_files: bool,
     /// The tool that the tree was built for. Terraform skips `.tofu` files.
     pub(crate) tool: Tool,
     /// The first node whose calls were left out, and the reason.
-    pub(crate) cut_node: Option<(usize, Limit)>,
+    pub(crate) cut_node: Option<(NodeId, Limit)>,
     /// Whether a source or a version is no literal, so that each stack needs its own tree.
     pub(super) has_computed_calls: bool,
     /// The modules that computed sources may name.
@@ -58,16 +69,23 @@ impl PartialEq for ModuleTree {
 pub struct ModuleNode {
     pub module: Arc<Module>,
     /// The calling node, and its `module` block. `None` for the root module.
-    pub caller: Option<(usize, MergedBlock)>,
+    pub caller: Option<(NodeId, MergedBlock)>,
     /// The name of the call. Empty for the root module.
     pub name: CompactString,
-    /// The positions of the nodes that it calls, sorted by name.
-    pub children: Range<usize>,
+    /// The nodes that it calls, sorted by name.
+    pub(crate) children: Range<NodeId>,
     /// The source of the call, if it is known.
     pub source: Option<ArcStr>,
     /// Whether this may not be the called module, here or in a caller. The module that the next `init`
     /// installs is unknown.
     pub is_outdated: bool,
+}
+
+impl ModuleNode {
+    /// The nodes that it calls, sorted by name.
+    pub(crate) fn children(&self) -> impl Iterator<Item = NodeId> + use<> {
+        (self.children.start.index()..self.children.end.index()).map(NodeId::new)
+    }
 }
 
 impl ModuleTree {
@@ -84,11 +102,11 @@ impl ModuleTree {
             _ => module.clone(),
         };
         let mut tree = Self {
-            nodes: vec![ModuleNode {
+            nodes: index_vec::index_vec![ModuleNode {
                 module: as_read(root),
                 caller: None,
                 name: CompactString::default(),
-                children: 0..0,
+                children: NodeId::ROOT..NodeId::ROOT,
                 source: None,
                 is_outdated: false,
             }],
@@ -98,7 +116,7 @@ impl ModuleTree {
             has_computed_calls: false,
             possible_modules: PossibleModules::default(),
         };
-        let mut pending = vec![(0, 0)];
+        let mut pending = vec![(NodeId::ROOT, 0)];
         while let Some((at, depth)) = pending.pop() {
             let module = tree.nodes[at].module.clone();
             if module.calls.is_empty() {
@@ -115,7 +133,7 @@ impl ModuleTree {
                 tree.cut_node.get_or_insert((at, limit));
                 continue;
             }
-            let first_child = tree.nodes.len();
+            let first_child = tree.nodes.next_idx();
             // Many calls usually share a source.
             let mut by_local_source = FxHashMap::default();
             for (name, call) in module.calls.iter() {
@@ -148,17 +166,17 @@ impl ModuleTree {
                 if tree.is_within(at, &called) {
                     continue;
                 }
-                tree.nodes.push(ModuleNode {
+                let child = tree.nodes.push(ModuleNode {
                     module: called,
                     caller: Some((at, call.clone())),
                     name: name.into(),
-                    children: 0..0,
+                    children: NodeId::ROOT..NodeId::ROOT,
                     source: request.source,
                     is_outdated: is_outdated || tree.nodes[at].is_outdated,
                 });
-                pending.push((tree.nodes.len() - 1, depth + 1));
+                pending.push((child, depth + 1));
             }
-            tree.nodes[at].children = first_child..tree.nodes.len();
+            tree.nodes[at].children = first_child..tree.nodes.next_idx();
         }
         tree.nodes.shrink_to_fit();
         tree
@@ -167,7 +185,7 @@ impl ModuleTree {
     /// The request of the call `name` in the module of `node`.
     fn read_call(
         &mut self,
-        node: usize,
+        node: NodeId,
         name: &str,
         evaluator: Option<&CallEvaluator>,
     ) -> Option<ModuleRequest> {
@@ -207,20 +225,20 @@ impl ModuleTree {
 
     /// Whether the node is inside of the module, at any depth. Calling the module there would never
     /// end.
-    fn is_within(&self, node: usize, module: &Arc<Module>) -> bool {
+    fn is_within(&self, node: NodeId, module: &Arc<Module>) -> bool {
         self.with_callers(node)
             .any(|it| Arc::ptr_eq(&it.module, module))
     }
 
     /// Whether a file of the node or of one of its callers could not be read.
-    pub(crate) fn has_unread_files_above(&self, node: usize) -> bool {
+    pub(crate) fn has_unread_files_above(&self, node: NodeId) -> bool {
         self.with_callers(node)
             .any(|it| it.module.missing_files.is_some())
     }
 
     /// Whether a module call that leads to `node` has `depends_on`, or is in the `depends_on` of a
     /// `data` or `module` block.
-    pub(crate) fn has_depends_on_above(&self, node: usize) -> bool {
+    pub(crate) fn has_depends_on_above(&self, node: NodeId) -> bool {
         self.with_callers(node).any(|called| {
             called.caller.as_ref().is_some_and(|(caller, call)| {
                 call.attribute("depends_on").is_some()
@@ -233,7 +251,7 @@ impl ModuleTree {
 
     /// A location in the module of `node`. If the user cannot edit it, the nearest `module` call
     /// that the user can edit.
-    pub(crate) fn editable_location(&self, node: usize, location: Location) -> Option<Location> {
+    pub(crate) fn editable_location(&self, node: NodeId, location: Location) -> Option<Location> {
         let calls = self.with_callers(node).filter_map(|it| it.caller.as_ref());
         let calls = calls.map(|(_, call)| call.base().header_location());
         let mut locations = std::iter::once(location).chain(calls);
@@ -241,25 +259,29 @@ impl ModuleTree {
     }
 
     /// A node, its caller, and so on up to the root module.
-    fn with_callers(&self, node: usize) -> impl Iterator<Item = &ModuleNode> {
+    fn with_callers(&self, node: NodeId) -> impl Iterator<Item = &ModuleNode> {
         std::iter::successors(Some(&self.nodes[node]), |called| {
             Some(&self.nodes[called.caller.as_ref()?.0])
         })
     }
 
     /// All modules, the root module first.
-    pub fn nodes(&self) -> &[ModuleNode] {
+    pub fn nodes(&self) -> &IndexSlice<NodeId, [ModuleNode]> {
         &self.nodes
     }
 
-    /// The nodes whose module is up to date, with their positions.
-    pub(crate) fn current_nodes(&self) -> impl Iterator<Item = (usize, &ModuleNode)> {
-        let nodes = self.nodes.iter().enumerate();
+    pub fn root_module(&self) -> &Arc<Module> {
+        &self.nodes[NodeId::ROOT].module
+    }
+
+    /// The nodes whose module is up to date.
+    pub(crate) fn current_nodes(&self) -> impl Iterator<Item = (NodeId, &ModuleNode)> {
+        let nodes = self.nodes.iter_enumerated();
         nodes.filter(|(_, it)| !it.is_outdated)
     }
 
     /// The names of the calls from the root module to a node.
-    pub fn call_path(&self, mut node: usize) -> Vec<Box<str>> {
+    pub fn call_path(&self, mut node: NodeId) -> Vec<Box<str>> {
         let mut names = Vec::new();
         while let Some((caller, _)) = &self.nodes[node].caller {
             names.push(self.nodes[node].name.as_str().into());
@@ -270,14 +292,14 @@ impl ModuleTree {
     }
 
     /// The node of a module path in the state.
-    pub fn find(&self, path: &ModulePath) -> Option<usize> {
+    pub fn find(&self, path: &ModulePath) -> Option<NodeId> {
         path.steps()
             .iter()
-            .try_fold(0, |node, (name, _)| self.child(node, name))
+            .try_fold(NodeId::ROOT, |node, (name, _)| self.child(node, name))
     }
 
     /// The node of a module call in the module of `node`.
-    pub fn child(&self, node: usize, name: &str) -> Option<usize> {
+    pub fn child(&self, node: NodeId, name: &str) -> Option<NodeId> {
         let children = &self.nodes[node].children;
         let found =
             self.nodes[children.clone()].binary_search_by_key(&name, |child| child.name.as_str());
@@ -288,7 +310,7 @@ impl ModuleTree {
     /// above it. Those of the root module come first.
     pub(crate) fn refactorings_of(&self, keyword: &str, address: &Address) -> Vec<&BlockRef> {
         let steps = address.module.steps();
-        let (mut found, mut node) = (Vec::new(), 0);
+        let (mut found, mut node) = (Vec::new(), NodeId::ROOT);
         for depth in 0..=steps.len() {
             let module = &self.nodes[node].module;
             if !module.refactorings.is_empty() {
@@ -311,7 +333,7 @@ impl ModuleTree {
 
     /// Whether a module path leads through the call of a remote module that is not installed.
     pub(crate) fn needs_install(&self, path: &ModulePath) -> bool {
-        let mut node = 0;
+        let mut node = NodeId::ROOT;
         for (name, _) in path.steps() {
             let Some(child) = self.child(node, name) else {
                 return self.nodes[node]
@@ -326,12 +348,12 @@ impl ModuleTree {
 
     /// Finds the provider configuration that serves a resource: a block in this module or in a
     /// caller, by inheritance or `providers` maps.
-    pub fn lookup_provider(&self, node: usize, wanted: ProviderRef) -> ProviderLookup<'_> {
+    pub fn lookup_provider(&self, node: NodeId, wanted: ProviderRef) -> ProviderLookup<'_> {
         self.find_provider(node, wanted)
             .unwrap_or(ProviderLookup::Unknown)
     }
 
-    fn find_provider(&self, mut node: usize, wanted: ProviderRef) -> Option<ProviderLookup<'_>> {
+    fn find_provider(&self, mut node: NodeId, wanted: ProviderRef) -> Option<ProviderLookup<'_>> {
         // Each module has its own local names for providers.
         let mut source = self.nodes[node].module.provider_source(&wanted.name)?;
         let mut alias = wanted.alias;
@@ -419,7 +441,7 @@ pub enum ProviderLookup<'a> {
     /// A `provider` block.
     Block {
         /// The node with the block.
-        node: usize,
+        node: NodeId,
         provider: &'a MergedBlock,
         /// The instance of a block with `for_each`.
         instance: ProviderInstance,

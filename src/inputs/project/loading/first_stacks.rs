@@ -170,7 +170,7 @@ aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
         let (mut workspace, mut analyzer) = (open(&fixture, &["app"]), Analyzer::default());
         assert_eq!(workspace.file_count(), 3);
         let first = analyzer.update(&mut workspace).0;
-        let [app] = &*first.stacks else {
+        let [app] = Vec::from_iter(first.stacks.plan_all())[..] else {
             panic!("expected only the open stack");
         };
         assert_eq!(app.rows[0].planned_claim().unwrap().id, "declared");

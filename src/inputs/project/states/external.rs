@@ -216,7 +216,7 @@ mod tests {
         let snapshot = crate::engine::analysis::analyze(&mut workspace);
         snapshot
             .stacks
-            .iter()
+            .plan_all()
             .map(|it| it.name.to_string())
             .collect()
     }

@@ -10,7 +10,8 @@ use crate::language::eval::Location;
 
 use crate::inputs::project::discovery::discover::FoundStack;
 use crate::inputs::project::{
-    DEFAULT_WORKSPACE, StackDefinition, StackInput, StackOrigin, StackState, Workspace, is_editable,
+    DEFAULT_WORKSPACE, NodeId, StackDefinition, StackInput, StackOrigin, StackState, Workspace,
+    is_editable,
 };
 
 /// A plan, and the stack that the user passes it for.
@@ -72,7 +73,7 @@ impl StackInput {
     /// The innermost editable `module` block on the way to an address.
     pub(crate) fn module_call_location(&self, address: &Address) -> Option<Location> {
         let tree = self.tree.as_ref()?;
-        let mut node = Some(0);
+        let mut node = Some(NodeId::ROOT);
         let calls = address.module.steps().iter().map_while(|(name, _)| {
             let call = self.node_module(node?).calls.get(name)?;
             node = tree.child(node?, name);

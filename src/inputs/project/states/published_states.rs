@@ -14,7 +14,7 @@ use crate::identity::{
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap};
 use crate::inputs::state::{RecordedRow, RowVerdict, State, StateFormat};
 
-use crate::inputs::project::{StackDefinition, StackState, Workspace};
+use crate::inputs::project::{RowId, StackDefinition, StackState, Workspace};
 
 /// The published rows of stacks, by the name of the stack in the workspace.
 pub(crate) type PublishedRows = BTreeMap<Box<str>, Arc<[IndexRow]>>;
@@ -65,9 +65,9 @@ impl StackDefinition {
     }
 
     /// The slots, lists and parents of a recorded row. `None` unless the row is from the index.
-    pub(crate) fn published_overlaps(&self, row: usize) -> Option<&[PublishedOverlap]> {
+    pub(crate) fn published_overlaps(&self, row: RowId) -> Option<&[PublishedOverlap]> {
         let published = self.published.as_ref().filter(|_| self.plan.is_none())?;
-        published.overlaps.get(row).map(Vec::as_slice)
+        published.overlaps.get(row.index()).map(Vec::as_slice)
     }
 }
 

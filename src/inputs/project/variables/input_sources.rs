@@ -71,7 +71,7 @@ impl InputSources {
         tree: Option<Arc<ModuleTree>>,
     ) -> StackInput {
         let settings = &self.workspace_file.settings;
-        let module = tree.as_ref().map(|tree| &*tree.nodes()[0].module);
+        let module = tree.as_ref().map(|tree| &**tree.root_module());
         let backend = module.and_then(|it| self.backend(&stack, it));
         let variables = module.map(|it| self.variables(&stack, it, backend.as_deref()));
         let variables = variables.unwrap_or_default();

@@ -258,7 +258,7 @@ include {{ path = "../root.hcl" }}
     let snapshot = Fixture::new(&format!("{units}#- gantrycd.hcl\n{settings}\n")).snapshot();
     let realms = snapshot
         .stacks
-        .iter()
+        .plan_all()
         .map(|it| it.input_variables.values["realm"].as_text());
     assert_eq!(Vec::from_iter(realms), [Some("one"), Some("two")]);
 }

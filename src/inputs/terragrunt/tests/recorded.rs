@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use crate::base::text::{Source, Span};
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::{Evaluation, Repetition, Stack};
+use crate::engine::plan::{Evaluation, InstanceId, Repetition, Stack};
 use crate::fixture::Fixture;
 use crate::inputs::terragrunt::context::{SharedContext, UnitContext, file_name};
 use crate::inputs::terragrunt::file::STACK_FILE;
@@ -109,7 +109,7 @@ fn compare_case(case: &Path, comparison: &mut Comparison) {
     let fixture = Fixture::new(parts.next().unwrap());
     let snapshot = fixture.snapshot();
     let mut expected_stacks = BTreeSet::new();
-    let mut stacks = BTreeSet::from_iter(snapshot.stacks.iter().map(|it| &*it.name));
+    let mut stacks = BTreeSet::from_iter(snapshot.stacks.plan_all().map(|it| &*it.name));
     for part in parts {
         let (name, answer) = part.split_once('\n').unwrap();
         let answer = answer.replace("$ROOT", snapshot.root.to_str().unwrap());
@@ -224,7 +224,7 @@ fn compare_stack(
         let reference = parse_expression(&reference, Span::new(0, reference.text().len()));
         let value = reference.into();
         let ours = evaluation.evaluate(
-            0,
+            InstanceId::ROOT,
             &Repetition::Single,
             crate::inputs::config::Argument { file, value },
         );
@@ -236,7 +236,7 @@ fn compare_stack(
             .outputs
             .get(name)
             .and_then(|it| it.attribute("value"));
-        let ours = value.map(|it| evaluation.evaluate(0, &Repetition::Single, it));
+        let ours = value.map(|it| evaluation.evaluate(InstanceId::ROOT, &Repetition::Single, it));
         comparison.compare(&format!("{path}.outputs.{name}"), ours.as_ref(), recorded);
     }
 }

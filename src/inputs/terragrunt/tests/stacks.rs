@@ -24,7 +24,7 @@ fn names(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
     snapshot
         .stacks
-        .iter()
+        .plan_all()
         .map(|it| it.name.to_string())
         .collect()
 }
@@ -120,7 +120,7 @@ fn an_inventory_keeps_its_stack() {
     let snapshot = Fixture::new(&format!("{text}{inventories}")).snapshot();
     let stacks = snapshot
         .stacks
-        .iter()
+        .plan_all()
         .map(|it| (&*it.name, it.state.is_some(), it.unit.is_some()));
     let expected = [
         ("live/a", true, true),
@@ -248,7 +248,7 @@ fn files_that_read_each_other_or_grow_without_end_do_no_harm() {
     let gaps = Vec::from_iter(
         snapshot
             .stacks
-            .iter()
+            .plan_all()
             .map(|it| it.unit.as_ref().unwrap().gap),
     );
     assert!(

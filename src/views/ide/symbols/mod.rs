@@ -63,7 +63,7 @@ pub fn symbols(
         let hits = id_matches.iter().take(MAX_SYMBOLS).map(|at| SearchHit {
             rank: (SymbolMatch::Id, query.len() as u32),
             stack: snapshot.stacks.position(at.stack) as u32,
-            row: Some(at.row as u32),
+            row: Some(at.row),
         });
         hits.collect()
     };
@@ -84,7 +84,7 @@ fn to_symbol(snapshot: &Snapshot, hit: SearchHit) -> Option<FoundSymbol> {
     };
     let at = RowRef {
         stack: stack.id,
-        row: row as usize,
+        row,
     };
     let address = snapshot.address(at);
     let report = ResourceReport::new(snapshot, at);

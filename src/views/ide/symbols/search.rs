@@ -6,6 +6,7 @@ use rustc_hash::FxHashSet;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::{IndexedName, IndexedNameKind, SearchIndex};
+use crate::inputs::project::RowId;
 
 use super::MAX_SYMBOLS;
 
@@ -34,7 +35,7 @@ pub(super) struct SearchHit {
     /// Position in [`Snapshot::stacks`].
     pub(super) stack: u32,
     /// `None` for the stack itself.
-    pub(super) row: Option<u32>,
+    pub(super) row: Option<RowId>,
 }
 
 /// The best hits of one thread. The list grows to twice [`MAX_SYMBOLS`], then drops the worst hits.
@@ -89,7 +90,7 @@ pub(super) fn search(
     let part_length = snapshot.stacks.len() / (2 * rayon::current_num_threads());
     let stacks = snapshot
         .stacks
-        .par_iter()
+        .par_plan_all()
         .enumerate()
         .with_min_len(part_length);
     let parts = stacks.fold(BestHits::default, |mut best, (at, stack)| {
@@ -130,7 +131,7 @@ struct StackSearch<'a> {
 }
 
 impl StackSearch<'_> {
-    fn hit(&self, kind: SymbolMatch, length: u16, row: Option<u32>) -> SearchHit {
+    fn hit(&self, kind: SymbolMatch, length: u16, row: Option<RowId>) -> SearchHit {
         SearchHit {
             rank: (kind, length.into()),
             stack: self.stack,
@@ -282,8 +283,8 @@ mod tests {
 
     fn simple_scan(snapshot: &Snapshot, query: &str) -> Vec<SearchHit> {
         let mut all = Vec::new();
-        for (stack, stack_data) in snapshot.stacks.iter().enumerate() {
-            for (row, resolved) in stack_data.rows.iter().enumerate() {
+        for (stack, stack_data) in snapshot.stacks.plan_all().enumerate() {
+            for (row, resolved) in stack_data.rows.iter_enumerated() {
                 let (address, claim) = (
                     stack_data.address(row).to_string(),
                     resolved.recorded_claim().unwrap(),
@@ -306,7 +307,7 @@ mod tests {
                         Some((how, field.len() as u32))
                     })
                 });
-                let (stack, row) = (stack as u32, Some(row as u32));
+                let (stack, row) = (stack as u32, Some(row));
                 all.extend(ranks.min().map(|rank| SearchHit { rank, stack, row }));
             }
         }

@@ -45,7 +45,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    for (row, resolved) in snapshot.stacks[stack].rows.iter().enumerate() {
+    for (row, resolved) in snapshot.stacks[stack].rows.iter_enumerated() {
         let row = RowRef { stack, row };
         let Some(resource_id) = resolved.resource_id else {
             continue;

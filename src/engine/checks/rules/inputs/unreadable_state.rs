@@ -208,7 +208,7 @@ terraform {
                 state("l", 7, "old")
             ));
             let snapshot = fixture.snapshot();
-            let [stack] = &*snapshot.stacks else {
+            let [stack] = Vec::from_iter(snapshot.stacks.plan_all())[..] else {
                 panic!("one stack");
             };
             assert_eq!(&*stack.rows[0].recorded_claim().unwrap().id, expected);

@@ -69,7 +69,7 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack_id];
     let effective: BTreeSet<_> = tag_keys::effective_keys(snapshot, stack).collect();
-    for (index, resolved) in stack.rows.iter().enumerate() {
+    for (index, resolved) in stack.rows.iter_enumerated() {
         let row = RowRef {
             stack: stack_id,
             row: index,
@@ -571,7 +571,7 @@ module "tags" { source = "../tags" }
                 &snapshot,
                 RowRef {
                     stack: snapshot.stacks[0].id,
-                    row: 0,
+                    row: 0.into(),
                 },
             );
             assert_eq!(in_hover.is_some(), code == super::CHECK.code);

@@ -159,8 +159,8 @@ fn is_local_endpoint(endpoint: &str) -> bool {
 
 /// Reports the first resource of a stack that is in the account of emulators and has no realm.
 fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
-    let rows = 0..snapshot.stacks[stack].records().len();
-    let rows = rows.map(|row| RowRef { stack, row });
+    let rows = snapshot.stacks[stack].records_enumerated();
+    let rows = rows.map(|(row, _)| RowRef { stack, row });
     let mut rows: Vec<_> = rows.filter(|it| is_emulated(snapshot, *it)).collect();
     rows.sort_by_cached_key(|row| snapshot.address(*row).to_string());
     let with_location = |row: &RowRef| Some((*row, provider_location(snapshot, *row)?));

@@ -158,7 +158,7 @@ fn finding(
 /// The locations of a realm in a stack: where it is written, or else the blocks that have it.
 fn realm_locations(snapshot: &Snapshot, id: StackId, realm: &str) -> BTreeSet<Location> {
     let stack = &snapshot.stacks[id];
-    let of_rows = stack.rows.iter().enumerate().filter_map(|(row, resolved)| {
+    let of_rows = stack.rows.iter_enumerated().filter_map(|(row, resolved)| {
         if resolved.planned_claim()?.realm.as_ref()?.as_str() != realm {
             return None;
         }

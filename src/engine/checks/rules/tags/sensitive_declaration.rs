@@ -48,7 +48,7 @@ use crate::engine::checks::{
 use crate::engine::plan::{IgnoredTags, ResolvedTagValue, SectionTags, Stack, Tag};
 use crate::identity::{SENSITIVE, TagScheme};
 use crate::inputs::config::{BlockRef, ConfigFile};
-use crate::inputs::project::{StackId, is_editable};
+use crate::inputs::project::{NodeId, StackId, is_editable};
 use crate::language::eval::Location;
 use crate::language::syntax::{Expression, ExpressionKind};
 
@@ -139,7 +139,7 @@ fn finding(
 fn sensitive_variable(snapshot: &Snapshot, stack: &Stack, location: &Location) -> Option<Location> {
     let file = snapshot.file(&location.path)?;
     let directory = file.path.parent()?;
-    let mut nodes = stack.tree.as_ref()?.nodes().iter();
+    let nodes = stack.tree.as_ref()?.nodes();
     let node = nodes.position(|node| *node.module.directory == *directory)?;
     follow_references(stack, node, &*expression_at(file, location.span)?, 0)
 }
@@ -156,7 +156,7 @@ fn expression_at(file: &Arc<ConfigFile>, span: Span) -> Option<Arc<Expression>> 
 /// Follows the references of an expression to the first variable with `sensitive = true`.
 fn follow_references(
     stack: &Stack,
-    node: usize,
+    node: NodeId,
     expression: &Expression,
     depth: usize,
 ) -> Option<Location> {

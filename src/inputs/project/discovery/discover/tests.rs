@@ -4,7 +4,7 @@ use crate::fixture::Fixture;
 /// `name: state format` for each stack, with `-` for none.
 fn stacks(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
-    let lines = snapshot.stacks.iter().map(|stack| match &stack.state {
+    let lines = snapshot.stacks.plan_all().map(|stack| match &stack.state {
         Some(state) => format!("{}: {}", stack.name, snapshot.relative(&state.path)),
         None => format!("{}: -", stack.name),
     });
@@ -213,7 +213,7 @@ fn an_edit_of_workspace_dir_is_detected() {
         let text = Source::new(&backend(named));
         workspace.open_document(&fixture.path("a/main.tf"), text);
         let snapshot = crate::engine::analysis::analyze(&mut workspace);
-        let names = snapshot.stacks.iter().map(|it| it.name.to_string());
+        let names = snapshot.stacks.plan_all().map(|it| it.name.to_string());
         names.collect::<Vec<_>>()
     };
     assert_eq!(names("other"), ["a", "a/ws/dev"]);
@@ -338,7 +338,9 @@ module.gone.aws_vpc.v id=f
     );
     let snapshot = fixture.snapshot();
     let stack = &snapshot.stacks[0];
-    let lines: Vec<_> = (0..stack.rows.len())
+    let lines: Vec<_> = stack
+        .rows
+        .indices()
         .map(|row| {
             let address = stack.address(row);
             match &stack.rows[row].resource_id {

@@ -119,7 +119,7 @@ fn shared_files_and_unused_modules_are_no_stacks() {
         "terraform {\n  backend \"s3\" {}\n}\nmodule \"m\" { source = \"../modules/kept\" }\n";
     let names = |fixture: &Fixture| {
         let snapshot = fixture.snapshot();
-        Vec::from_iter(snapshot.stacks.iter().map(|it| it.name.to_string())).join(" ")
+        Vec::from_iter(snapshot.stacks.plan_all().map(|it| it.name.to_string())).join(" ")
     };
     for (files, expected) in [
         (format!("#- modules/old/main.tf\n{unused}"), "app"),

@@ -19,7 +19,7 @@ fn expand(text: &str) -> String {
 
 /// Each stack's name, the `key` of its backend, and the value that it passes to the variable `v`.
 fn describe(snapshot: &Snapshot) -> Vec<String> {
-    let lines = snapshot.stacks.iter().map(|stack| {
+    let lines = snapshot.stacks.plan_all().map(|stack| {
         let mut line = stack.name.to_string();
         if let Some(backend) = &stack.backend {
             line += &format!(" key={}", backend.text("key").unwrap_or("?"));
@@ -156,7 +156,7 @@ RESOURCE
     assert!(
         snapshot
             .stacks
-            .iter()
+            .plan_all()
             .all(|stack| *stack.workspace == *"default")
     );
 }

@@ -422,7 +422,7 @@ fn an_import_uses_no_default_that_its_stack_may_override() {
         let snapshot = Fixture::new(&files.replace('\'', "\"")).snapshot();
         let stack = snapshot
             .stacks
-            .iter()
+            .plan_all()
             .find(|it| it.state.is_some())
             .unwrap();
         assert_eq!(stack.planned_rows.len(), expected, "{directory}");
@@ -523,7 +523,7 @@ fn a_removed_block_does_not_go_into_a_generated_file() {
         &snapshot,
         RowRef {
             stack: snapshot.stacks[0].id,
-            row: 0,
+            row: 0.into(),
         },
     )
     .unwrap();

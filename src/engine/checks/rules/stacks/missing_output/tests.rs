@@ -260,7 +260,7 @@ fn updated_results_equal_fresh_ones() {
         findings.update_cross_stack(&snapshot);
         let found: Vec<_> = findings.by_file().all().cloned().collect();
         assert_eq!(found, checks::run(&snapshot, &settings), "step {step}");
-        for fresh in &fixture.snapshot().stacks {
+        for fresh in fixture.snapshot().stacks.plan_all() {
             let updated = &snapshot.stacks[fresh.id];
             assert_eq!(updated.output_reads, fresh.output_reads, "step {step}");
             assert_eq!(updated.outputs, fresh.outputs, "step {step}");
