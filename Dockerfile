@@ -12,10 +12,10 @@ COPY src src
 # the binary includes the help pages of the checks
 COPY docs/checks docs/checks
 COPY benches benches
-RUN cargo build --release --locked --bin gantrycd-ls
+RUN cargo build --profile dist --locked --bin gantrycd-ls
 
 FROM alpine:3
-COPY --from=build /source/target/release/gantrycd-ls /usr/local/bin/gantrycd-ls
+COPY --from=build /source/target/dist/gantrycd-ls /usr/local/bin/gantrycd-ls
 WORKDIR /workspace
 # a container does not keep its cache
 ENV GANTRYCD_LS_NO_CACHE=1

@@ -1,9 +1,7 @@
 //! `docs/settings.md` and the settings of the VS Code extension are generated from the table of
 //! settings.
 //!
-//! After a change of the table, run `GANTRYCD_REGENERATE=1 cargo test --test settings_reference`.
-
-mod support;
+//! After a change of the table, run `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,7 +14,8 @@ use gantrycd_ls::inputs::settings::keys::{
     CHECK_CODE, SettingsKey, SettingsKeys, SettingsSource, SettingsValue, SettingsWord,
 };
 use serde_json::{Value, json};
-use support::example::Example;
+
+use crate::support::example::Example;
 
 fn file_keys() -> SettingsKeys {
     SettingsKeys::new(SettingsSource::File, CHECK_CODES)
@@ -249,7 +248,7 @@ fn page() -> String {
     let others = others.join(", ");
     let mut page = format!(
         "# Settings\n\n\
-         <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test settings_reference`. -->\n\n\
+         <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`. -->\n\n\
          The file `gantrycd.hcl` at the root of the workspace configures the editor and the command \
          line. Without it, all defaults apply. Files of this name in other directories are not \
          read.\n\n\

@@ -1,7 +1,7 @@
 //! The project's words are plain, and each type name exists once.
 //!
 //! `words.txt` lists the exceptions. It may only shrink: after removing some,
-//! `GANTRYCD_REGENERATE=1 cargo test --test words` updates it.
+//! `GANTRYCD_REGENERATE=1 cargo test --test quick words` updates it.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

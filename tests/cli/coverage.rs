@@ -1,7 +1,7 @@
 //! `check` says what it could not compare.
 
-use crate::released::workspace;
-use crate::{json, run};
+use crate::cli::released::workspace;
+use crate::cli::{json, run};
 
 const REQUIRE: [&str; 4] = ["check", "--require-states", "--fail-on", "never"];
 

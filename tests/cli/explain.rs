@@ -210,7 +210,7 @@ fn explanations_in_these_tests_equal_the_analysis() {
 // ------------------------------------------------------------------------------------------------
 // The example
 
-/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test cli` updates the file.
+/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test quick cli::` updates the file.
 #[test]
 fn the_text_explains_resources_of_the_example() {
     let mut output = String::new();

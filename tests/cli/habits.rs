@@ -2,9 +2,9 @@
 
 use std::process::Command;
 
+use crate::cli::{json, run, run_in_repository};
 use crate::support::example::Example;
 use crate::support::tools;
-use crate::{json, run, run_in_repository};
 
 #[cfg(unix)]
 #[test]

@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-use crate::released::workspace;
+use crate::cli::released::workspace;
+use crate::cli::{json, run};
 use crate::support::example::Example;
-use crate::{json, run};
 
 const BUCKET: &str = "resource \"aws_s3_bucket\" ";
 const WRITE_BASELINE: [&str; 3] = ["check", "--write-baseline", "new.json"];

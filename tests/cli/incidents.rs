@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
+use crate::cli::{json, run};
 use crate::support::example::Example;
-use crate::{json, run};
 
 /// The name, the workspace and the expected findings of each case.
 pub(crate) fn incidents() -> impl Iterator<Item = (String, Example, String)> {

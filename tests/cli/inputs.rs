@@ -7,8 +7,8 @@ mod states;
 
 use serde_json::Value;
 
+use crate::cli::{json, run};
 use crate::support::example::Example;
-use crate::{json, run};
 
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"files-one\"\n}\n";
 const PROVIDER: &str = "registry.terraform.io/hashicorp/aws";

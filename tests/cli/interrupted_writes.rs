@@ -7,10 +7,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::inputs::{state, two_stacks};
+use crate::cli::inputs::{state, two_stacks};
+use crate::cli::{binary, run};
 use crate::support::example::Example;
 use crate::support::tools;
-use crate::{binary, run};
 
 /// The calls that create, fill or rename a file.
 const CALLS: [&str; 5] = ["write", "fsync", "fchmod", "/^mkdir", "/^rename"];

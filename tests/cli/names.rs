@@ -10,10 +10,10 @@ use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode
 use pulldown_cmark::{Event, Options, Parser, Tag};
 use serde_json::{Value, json};
 
+use crate::cli::{binary, run};
 use crate::support::client::{Client, range};
 use crate::support::example::Example;
 use crate::support::names::{AWKWARD_NAMES, assert_names_stay_text, assert_no_commands};
-use crate::{binary, run};
 
 /// `NAME` stands for a string with the name, `STATE` for the path of the owner's state.
 const OWNER: &str = r#"
@@ -237,7 +237,7 @@ fn names_are_no_markup_in_a_pull_request() {
 #[test]
 fn a_stack_is_explained_whatever_its_name() {
     let (example, _) = workspace();
-    let status = crate::json(&run(example.root(), &["status", "--format", "json"]));
+    let status = crate::cli::json(&run(example.root(), &["status", "--format", "json"]));
     for stack in status["stacks"].as_array().unwrap() {
         let name = stack["name"].as_str().unwrap();
         let explained = run(example.root(), &["explain", "--", name]);
@@ -250,7 +250,7 @@ fn a_stack_is_explained_whatever_its_name() {
 fn json_has_the_exact_names() {
     let (example, _) = workspace();
     for command in ["export", "status", "graph"] {
-        let document = crate::json(&run(example.root(), &[command, "--format", "json"]));
+        let document = crate::cli::json(&run(example.root(), &[command, "--format", "json"]));
         let document = document.to_string();
         for name in AWKWARD_NAMES {
             assert!(document.contains(&json!(name).to_string()), "{name:?}");

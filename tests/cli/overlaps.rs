@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
+use crate::cli::{json, run};
 use crate::support::example::Example;
-use crate::{json, run};
 
 const ADDRESS: &str = "ada@shop.example";
 

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use serde_json::Value;
 
-use crate::incidents::incidents;
-use crate::released::workspace;
+use crate::cli::incidents::incidents;
+use crate::cli::released::workspace;
+use crate::cli::{json, run, run_in_repository};
 use crate::support::example::Example;
-use crate::{json, run, run_in_repository};
 
 fn check(workspace: &Example, format: &str) -> String {
     run(workspace.root(), &["check", "--format", format]).out

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
+use crate::cli::{json, run};
 use crate::support::example::Example;
-use crate::{json, run};
 
 pub(crate) fn released(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))

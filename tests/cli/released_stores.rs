@@ -5,9 +5,9 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::released::released;
+use crate::cli::released::released;
+use crate::cli::{json, run};
 use crate::support::example::Example;
-use crate::{json, run};
 
 const RELEASES: [&str; 2] = ["e04a8bb", "344ec98"];
 
@@ -163,7 +163,7 @@ fn older_inventories_ask_for_a_refresh() {
         assert_eq!([count(0), count(1)], [0, missing]);
 
         // Without a tool, each selected stack fails before it uses the network.
-        let mut refresh = crate::binary(workspace.root(), &["refresh", "--changed"]);
+        let mut refresh = crate::cli::binary(workspace.root(), &["refresh", "--changed"]);
         let refreshed = refresh.env("PATH", "").output().unwrap();
         let errors = String::from_utf8(refreshed.stderr).unwrap();
         assert!(errors.starts_with("[1/1] b: "), "{errors}");

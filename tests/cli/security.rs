@@ -5,10 +5,10 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::process::Command;
 
-use crate::inputs::{state, two_stacks};
+use crate::cli::inputs::{state, two_stacks};
+use crate::cli::{binary, run};
 use crate::support::example::Example;
 use crate::support::tools;
-use crate::{binary, run};
 
 const READING_COMMANDS: [&[&str]; 7] = [
     &["init", "--dry-run"],

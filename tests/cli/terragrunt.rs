@@ -1,7 +1,7 @@
 //! The commands in a workspace with Terragrunt units.
 
+use crate::cli::{json, run};
 use crate::support::example::Example;
-use crate::{json, run};
 
 fn workspace() -> Example {
     let workspace = Example::empty();

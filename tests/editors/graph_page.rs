@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::script;
+use crate::editors::script;
 use crate::support::example::Example;
 use crate::support::tools;
 

@@ -2,10 +2,10 @@
 
 use std::fs;
 
+use crate::editors::{configuration, path_with_server};
 use crate::support::example::Example;
 use crate::support::terminal::Terminal;
 use crate::support::tools;
-use crate::{configuration, path_with_server};
 
 #[test]
 fn diagnostics_hover_fixes_and_definitions_work() {

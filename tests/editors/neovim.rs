@@ -6,13 +6,13 @@ use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::editors::{TIMEOUT, configuration, run_editor, script};
 use crate::support::example::Example;
 use crate::support::organization::Index;
 use crate::support::programs::Tool;
 use crate::support::states::{StateServer, bucket};
 use crate::support::terragrunt::AppliedUnits;
 use crate::support::tools;
-use crate::{TIMEOUT, configuration, run_editor, script};
 
 const VERSION: &str = "0.11.4";
 
@@ -180,7 +180,7 @@ fn a_realm_is_completed_inside_merge() {
 fn github_settings_and_workflows_have_all_features() {
     if let Some(neovim) = neovim() {
         run_with_plugin_in(
-            &crate::github_workspace::create("yml"),
+            &crate::editors::github_workspace::create("yml"),
             "github",
             &neovim,
             &[],

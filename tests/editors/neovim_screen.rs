@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use crate::neovim::neovim;
+use crate::editors::neovim::neovim;
+use crate::editors::{path_with_server, with_output_reader};
 use crate::support::{example::Example, terminal::Terminal, tools};
-use crate::{path_with_server, with_output_reader};
 
 #[test]
 fn the_harm_and_the_other_stack_are_readable_without_a_hover() {

@@ -2,9 +2,9 @@
 
 use std::process::Command;
 
+use crate::editors::{configuration, run_editor, script};
 use crate::support::example::Example;
 use crate::support::tools;
-use crate::{configuration, run_editor, script};
 
 #[test]
 fn diagnostics_hover_and_fixes_work() {

@@ -237,7 +237,11 @@ fn definitions_and_lenses_lead_to_other_stacks() {
 
 #[test]
 fn github_settings_and_workflows_have_all_features() {
-    run_suite("github", &crate::github_workspace::create("hcl"), "");
+    run_suite(
+        "github",
+        &crate::editors::github_workspace::create("hcl"),
+        "",
+    );
 }
 
 #[test]
@@ -274,7 +278,7 @@ fn accidents_are_reported_before_the_apply() {
 #[test]
 fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
     if let Some(editor) = editor() {
-        editor.run("harm", &crate::with_output_reader(), &[]);
+        editor.run("harm", &crate::editors::with_output_reader(), &[]);
     }
 }
 

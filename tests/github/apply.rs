@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
+use crate::github::*;
 use crate::support::{terminal::Terminal, tools};
-use crate::*;
 
 #[test]
 fn the_documented_example_has_the_documented_plan() {

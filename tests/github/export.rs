@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::*;
+use crate::github::*;
 
 fn with_production(path: &'static str, settings: &str) -> Sandbox {
     let sandbox = Sandbox::new(path, settings);

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::TOKEN;
-use crate::server::{Request, Response};
+use crate::github::TOKEN;
+use crate::github::server::{Request, Response};
 
 /// Type and name of each reviewer. The position is the id. The last one has no read access.
 pub const REVIEWERS: [(&str, &str); 4] = [

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::server::Response;
-use crate::*;
+use crate::github::server::Response;
+use crate::github::*;
 
 fn reject(status: u16, message: &str) -> Fault {
     Fault::Reject(Response::error(status, message))

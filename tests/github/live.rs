@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::*;
+use crate::github::*;
 
 const CREATED: &str = r#"environments:
   - name: "live test/1"
@@ -44,7 +44,7 @@ fn create_change_and_delete(environment: &[(&str, &str)], read_delay: Duration) 
         command
             .args(arguments.split(' '))
             .envs(environment.to_vec());
-        support::tools::run(command.current_dir(checkout.root()))
+        crate::support::tools::run(command.current_dir(checkout.root()))
     };
     assert_eq!(run("github export"), "", "the repository has settings");
     let changed = CREATED

@@ -1,7 +1,7 @@
 //! Awkward names and values on GitHub stay text in the output.
 
+use crate::github::{HCL, Sandbox};
 use crate::support::names::{AWKWARD_NAMES, assert_names_stay_text};
-use crate::{HCL, Sandbox};
 
 #[test]
 fn names_stay_text_in_plans_and_exports() {

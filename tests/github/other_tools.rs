@@ -1,6 +1,6 @@
 //! The `.github/settings.yml` of other tools.
 
-use crate::*;
+use crate::github::*;
 
 const PROBOT: &str = "
 environments:

@@ -5,7 +5,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
-use crate::*;
+use crate::github::*;
 
 /// Writes `git`, `ssh` and `gh` to `bin`. They record their calls in the file `calls`.
 fn write_programs(directory: &Example, server: &str) {

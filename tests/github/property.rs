@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::fake::{Environment, REVIEWERS, fold};
+use crate::github::fake::{Environment, REVIEWERS, fold};
+use crate::github::*;
 use crate::support::random::Random;
-use crate::*;
 
 #[rustfmt::skip]
 const VALUES: &[&str] = &[

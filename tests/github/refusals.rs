@@ -1,7 +1,7 @@
 //! Changes that GitHub refuses: `plan` finds them if reads can, and `apply` never hides them.
 
-use crate::server::Response;
-use crate::*;
+use crate::github::server::Response;
+use crate::github::*;
 
 fn answer_with(
     method: &'static str,

@@ -1,6 +1,6 @@
 //! Settings files as Windows saves them.
 
-use crate::*;
+use crate::github::*;
 
 fn utf16(text: &str) -> Vec<u8> {
     let units = "\u{feff}".encode_utf16().chain(text.encode_utf16());

@@ -11,7 +11,7 @@ use std::time::Instant;
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::{Value, json};
 
-use crate::fake::FakeGithub;
+use crate::github::fake::FakeGithub;
 
 #[derive(Clone, Debug)]
 pub struct Request {

@@ -1,33 +1,56 @@
 //! The language server while the database is down or silent.
-//!
-//! One test waits 30 seconds for the next attempt. Tests start in the order of their names, so it
-//! runs beside all others.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::thread;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::editor::{IndexEditor, SALES, message};
+use crate::index::editor::{IndexEditor, SALES, message};
 use crate::support::example::Example;
-use crate::support::organization::{Index, Repository, set_up};
+use crate::support::organization::{Index, Repository, can_test_index, set_up};
 use crate::support::postgres::Postgres;
 use crate::support::postgres_proxy::PostgresProxy;
+use crate::support::tools::wait_until;
+
+/// An editor that closes an unused connection, and repeats a failed query, after these times.
+fn start_with_pauses(
+    repository: &Repository,
+    url: &str,
+    idle: Duration,
+    retry: Duration,
+) -> IndexEditor {
+    let mut command = repository.command(url);
+    command.env("GANTRYCD_LS_INDEX_IDLE_MS", idle.as_millis().to_string());
+    command.env("GANTRYCD_LS_INDEX_RETRY_MS", retry.as_millis().to_string());
+    IndexEditor::start_with(command, repository, json!({}), SALES)
+}
+
+const SOON: Duration = Duration::from_millis(100);
+const NEVER: Duration = Duration::from_secs(60 * 60);
+
+#[test]
+fn an_editor_holds_one_connection_until_it_is_idle() {
+    for (idle, connections) in [(NEVER, "1"), (SOON, "0")] {
+        let Some(index) = Index::new() else {
+            return;
+        };
+        let checkout = Repository::events(Example::empty());
+        let mut editor = start_with_pauses(&checkout, &index.url("reader"), idle, NEVER);
+        editor.wait_for_state("answered");
+        let count = "select count(*) from pg_stat_activity \
+                     where datname = current_database() and usename = 'reader'";
+        wait_until("the number of connections is right", || {
+            index.sql(count) == connections
+        });
+    }
+}
 
 #[test]
 fn answers_outlive_the_database_and_the_session() {
-    let Some(other_index) = Index::new() else {
+    if !can_test_index() {
         return;
-    };
-    let checkout = Repository::events(Example::empty());
-    let mut idle = IndexEditor::start(&checkout, &other_index.url("reader"), SALES);
-    idle.wait_for_state("answered");
-    let connections = "select count(*) from pg_stat_activity \
-                       where datname = current_database() and usename = 'reader'";
-    assert_eq!(other_index.sql(connections), "1");
-
+    }
     let mut postgres = Postgres::started();
     set_up(&postgres, "own");
     let (events, orders) = (Repository::events(Example::empty()), Repository::orders());
@@ -40,7 +63,7 @@ fn answers_outlive_the_database_and_the_session() {
     let is_outdated =
         |it: &[Value]| message(it).contains("its last answer is less than a minute old");
 
-    let mut first = IndexEditor::start(&events, &reader, SALES);
+    let mut first = start_with_pauses(&events, &reader, NEVER, SOON);
     assert!(!is_outdated(
         &first.wait_for_diagnostics(|it| !it.is_empty())
     ));
@@ -71,8 +94,6 @@ fn answers_outlive_the_database_and_the_session() {
     drop(second);
 
     postgres.start();
-    // The next attempt is 30 seconds after the failure.
-    thread::sleep(Duration::from_secs(15));
     first.wait_for_state("answered");
     first.wait_for_diagnostics(|it| !it.is_empty() && !is_outdated(it));
     let mut messages = Vec::from_iter(std::iter::from_fn(|| {
@@ -85,11 +106,6 @@ fn answers_outlive_the_database_and_the_session() {
                 .iter()
                 .all(|it| it["method"] == "window/logMessage"),
         "{messages:#?}"
-    );
-    assert_eq!(
-        other_index.sql(connections),
-        "0",
-        "an idle editor holds no connection"
     );
 }
 
@@ -104,9 +120,7 @@ fn no_request_waits_for_a_database_that_never_answers() {
         proxy.port, index.database
     );
     let mut editor = IndexEditor::start(&events, &url, SALES);
-    while proxy.round_trips() == 0 {
-        thread::sleep(Duration::from_millis(5));
-    }
+    wait_until("the editor asks", || proxy.round_trips() > 0);
     editor.replace_lines(6, 6, "}\n");
     editor.wait_for_diagnostics(|it| !it.is_empty());
     assert!(editor.hover(7).contains("Identity"));

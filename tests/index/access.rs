@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use crate::editor::IndexEditor;
+use crate::index::editor::IndexEditor;
+use crate::index::{titles, with_topic};
 use crate::support::example::Example;
 use crate::support::organization::{FIRST_COMMIT, Index, Repository, topic};
 use crate::support::postgres::psql;
-use crate::{titles, with_topic};
 
 #[test]
 fn each_role_can_do_only_its_job() {

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
+use crate::index::with_topic;
 use crate::support::example::Example;
 use crate::support::organization::{FIRST_COMMIT, Index, Repository, topic_arn, topic_attributes};
 use crate::support::random::Random;
-use crate::with_topic;
 
 #[test]
 fn init_can_run_again_and_prints_the_same_schema() {

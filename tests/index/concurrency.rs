@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use gantrycd_ls::network::organization_index::{IndexQuery, StackToPublish};
 
+use crate::index::with_topic;
 use crate::support::index_client::{IndexClient, queue_key, stack_with_queues};
 use crate::support::organization::{Index, topic_attributes};
 use crate::support::postgres_proxy::PostgresProxy;
-use crate::with_topic;
 
 /// Each serial has one queue of its own, and one that all share.
 fn version(name: &str, serial: u32) -> StackToPublish {

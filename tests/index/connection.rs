@@ -7,12 +7,12 @@ use std::process::Command;
 
 use serde_json::json;
 
-use crate::editor::IndexEditor;
+use crate::index::editor::IndexEditor;
+use crate::index::{titles, with_topic};
 use crate::support::organization::{Index, Outcome, can_test_index, set_up};
 use crate::support::postgres::{Postgres, free_port};
 use crate::support::server::Server;
 use crate::support::tools;
-use crate::{titles, with_topic};
 
 const PASSWORD: &str = "not-a-real-password";
 

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
+use crate::index::{NO_FINDINGS, titles, with_topic};
 use crate::support::organization::{Index, Repository, topic, topic_attributes};
-use crate::{NO_FINDINGS, titles, with_topic};
 
 const ORDERS: &str = "live/orders in github.com/acme/orders";
 const OUTPUT: &str = "output \"arn\" { value = 1 }\n";

@@ -5,7 +5,8 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::editor::IndexEditor;
+use crate::index::editor::IndexEditor;
+use crate::index::titles;
 use crate::support::example::Example;
 use crate::support::organization::{
     FIRST_COMMIT, Outcome, Repository, can_test_index, topic, topic_attributes,
@@ -14,7 +15,6 @@ use crate::support::postgres::Postgres;
 use crate::support::programs::Tool;
 use crate::support::states::StateServer;
 use crate::support::tools;
-use crate::titles;
 
 const PAGE: &str = include_str!("../../docs/organization-index.md");
 

@@ -5,9 +5,9 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::json;
 
+use crate::index::with_topic;
 use crate::support::example::Example;
 use crate::support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
-use crate::with_topic;
 
 fn write_topics(repository: &Repository, lineage: &str, serial: u64, names: &[&str]) {
     let addresses = Vec::from_iter(names.iter().map(|name| format!("aws_sns_topic.{name}")));

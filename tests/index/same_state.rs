@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
+use crate::index::{NO_FINDINGS, titles, with_topic};
 use crate::support::example::Example;
 use crate::support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
-use crate::{NO_FINDINGS, titles, with_topic};
 
 /// With a provider, the ids of new resources are known without a state.
 const PROVIDER: &str =

@@ -5,12 +5,12 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::release::{archive_name, release, serve};
-use crate::runner::{Job, can_test};
+use crate::packaging::release::{archive_name, release, serve};
+use crate::packaging::runner::{Job, can_test};
+use crate::packaging::yaml::{self, members};
+use crate::packaging::{in_repository, read};
 use crate::support::example::Example;
 use crate::support::tools;
-use crate::yaml::{self, members};
-use crate::{in_repository, read};
 
 /// The saved plan of `live/b` replaces an object that `live/a` manages too.
 fn planned_replacement() -> Example {

@@ -7,8 +7,8 @@ use std::process::Command;
 
 use regex::Regex;
 
+use crate::packaging::{in_repository, read};
 use crate::support::tools;
-use crate::{in_repository, read};
 
 /// Finds the files outside of `src` that sources include.
 fn find_included(directory: &Path, found: &mut BTreeSet<PathBuf>) {

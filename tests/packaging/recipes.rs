@@ -5,13 +5,13 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::release::serve;
-use crate::runner::{self, ACTION, Job};
+use crate::packaging::release::serve;
+use crate::packaging::runner::{self, ACTION, Job};
+use crate::packaging::yaml::{self, items, text};
+use crate::packaging::{in_repository, read};
 use crate::support::example::Example;
 use crate::support::programs::{self, Tool};
 use crate::support::tools;
-use crate::yaml::{self, items, text};
-use crate::{in_repository, read};
 
 const FINDING: &str = "The next apply breaks live/reader: it removes the output queue";
 

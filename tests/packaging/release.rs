@@ -8,9 +8,9 @@ use std::process::Command;
 use std::sync::LazyLock;
 use std::thread;
 
+use crate::packaging::{in_repository, read};
 use crate::support::example::Example;
 use crate::support::tools;
-use crate::{in_repository, read};
 
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 

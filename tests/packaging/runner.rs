@@ -9,12 +9,12 @@ use std::process::{Command, Stdio};
 use regex::{Captures, Regex};
 use serde_json::{Value, json};
 
-use crate::release::{VERSION, release, serve};
+use crate::packaging::release::{VERSION, release, serve};
+use crate::packaging::yaml::{self, items, members, text};
+use crate::packaging::{in_repository, read};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 use crate::support::tools;
-use crate::yaml::{self, items, members, text};
-use crate::{in_repository, read};
 
 /// The name of our action in the docs.
 pub const ACTION: &str = "OWNER/gantrycd-ls@COMMIT";

@@ -15,7 +15,7 @@ use hcl::edit::expr::{self as other, BinaryOperator, ObjectKey, TraversalOperato
 use hcl::edit::structure::BlockLabel;
 use hcl::edit::template::{self, Directive, Element};
 
-use crate::form::{self, Form, list, number, takes_blanks};
+use crate::parser::form::{self, Form, list, number, takes_blanks};
 use crate::support::random::Random;
 
 pub fn corpus() -> Vec<(PathBuf, Source)> {

@@ -9,11 +9,11 @@ use std::process::Stdio;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use gantrycd_ls::language::syntax::{Expression, ExpressionKind, HclFile, TemplatePart};
 
-use crate::corpus::corpus;
+use crate::parser::corpus::corpus;
+use crate::parser::{file, form};
 use crate::support::programs::Tool;
 use crate::support::random::Random;
 use crate::support::terraform;
-use crate::{file, form};
 
 /// Runs a command, and returns its output and error messages.
 fn run(folder: &Path, arguments: &[&str], input: &str) -> String {
@@ -258,8 +258,10 @@ fn terraform_accepts_the_same_texts() {
         random: Random(5),
         text: String::new(),
     };
-    let trials = crate::corpus::trials(TRIALS);
-    let table = crate::TABLE.iter().map(|(text, _)| format!("a = {text}\n"));
+    let trials = crate::parser::corpus::trials(TRIALS);
+    let table = crate::parser::TABLE
+        .iter()
+        .map(|(text, _)| format!("a = {text}\n"));
     let mut texts: Vec<String> = table.collect();
     for index in 0..trials {
         grammar.text.clear();

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use regex::Regex;
 use serde_json::{Value as Json, json};
 
-use crate::cloud::{self, Cloud};
+use crate::real_provider::cloud::{self, Cloud};
+use crate::real_provider::{managed_objects, read_state, run_binary};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 use crate::support::terraform;
-use crate::{managed_objects, read_state, run_binary};
 
 const FEATURE: &str = "confirmation of recorded ARNs";
 const RESOURCES: &str = include_str!("arn_forms.tf");

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value as Json;
 
-use crate::cloud::{self, Cloud};
+use crate::real_provider::cloud::{self, Cloud};
+use crate::real_provider::{arn_or_id, check, items, read_state, text};
 use crate::support::example::Example;
 use crate::support::programs::{Tool, with_each_tool};
 use crate::support::terraform;
-use crate::{arn_or_id, check, items, read_state, text};
 
 const FEATURE: &str = "quick fixes in real plans";
 const SHARED_OBJECTS: &str = include_str!("shared_objects.tf");

@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 
-use crate::mock::{ReadOnlyServer, init, isolated_command, state};
+use crate::refresh::mock::{ReadOnlyServer, init, isolated_command, state};
+use crate::refresh::{Run, run_binary};
 use crate::support::example::Example;
 use crate::support::programs::{Tool, with_each_tool};
-use crate::{Run, run_binary};
 
 /// Name and tag of each workspace. The position is the serial of its state.
 const WORKSPACES: [(&str, &str); 3] = [("solo", "one"), ("app-dev", "two"), ("app-prod", "two")];

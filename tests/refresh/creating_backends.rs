@@ -3,10 +3,10 @@
 
 use serde_json::{Value, json};
 
-use crate::mock::{ReadOnlyServer, init, isolated_command, state};
+use crate::refresh::mock::{ReadOnlyServer, init, isolated_command, state};
+use crate::refresh::{World, run_binary};
 use crate::support::example::Example;
 use crate::support::programs::{Tool, with_each_tool};
-use crate::{World, run_binary};
 
 const OBJECTS: [&str; 4] = [
     "net/prod.tfstate",

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::World;
+use crate::refresh::World;
 use crate::support::client::Client;
 use crate::support::states::bucket;
 
@@ -201,7 +201,7 @@ fn a_cancelled_refresh_stops_all_its_processes() {
 }
 
 fn wait_for_calls(world: &World, times: usize) {
-    let until = Instant::now() + crate::DEADLINE;
+    let until = Instant::now() + crate::refresh::DEADLINE;
     while world.call_count() < times {
         assert!(Instant::now() < until, "asked {} times", world.call_count());
         std::thread::sleep(Duration::from_millis(10));

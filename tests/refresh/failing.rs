@@ -7,8 +7,8 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::time::Instant;
 use std::{fs, thread};
 
+use crate::refresh::{DEADLINE, World, arn};
 use crate::support::states::bucket;
-use crate::{DEADLINE, World, arn};
 
 #[test]
 fn each_error_has_its_message_and_affects_one_stack() {
@@ -139,7 +139,7 @@ fn a_missing_tool_is_reported() {
     let empty = world.workspace.path("empty");
     fs::create_dir(&empty).unwrap();
     let run = |path: &std::path::Path| {
-        crate::run_binary(world.command(&["refresh", "--all"]).env("PATH", path))
+        crate::refresh::run_binary(world.command(&["refresh", "--all"]).env("PATH", path))
     };
     let none = run(&empty);
     assert_eq!(
@@ -299,6 +299,6 @@ fn only_force_deletes_the_cache_of_a_state_that_is_gone() {
 fn the_environment_need_not_be_utf_8() {
     let world = World::new(&["a"]);
     let mut command = world.command(&["refresh", "a"]);
-    let run = crate::run_binary(command.env("A_TOKEN", OsStr::from_bytes(b"\xff")));
+    let run = crate::refresh::run_binary(command.env("A_TOKEN", OsStr::from_bytes(b"\xff")));
     assert_eq!(run.code, Some(0), "{run:?}");
 }

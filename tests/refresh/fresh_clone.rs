@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use crate::real::{push, run};
+use crate::refresh::real::{push, run};
+use crate::refresh::{World, arn};
 use crate::support::example::Example;
 use crate::support::programs::{Tool, with_each_tool};
 use crate::support::states::{StateServer, bucket};
-use crate::{World, arn};
 
 #[test]
 fn each_backend_file_is_fetched_without_a_write() {

@@ -5,8 +5,8 @@ use std::process::Stdio;
 
 use serde_json::json;
 
+use crate::refresh::{Run, World, arn};
 use crate::support::states::{SECRET, bucket};
-use crate::{Run, World, arn};
 
 fn import_from_a_pipe(world: &World, stack: &str, text: &str) -> Run {
     let mut command = world.command(&["import-state", stack, "-"]);

@@ -5,7 +5,7 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::World;
+use crate::refresh::World;
 
 fn world(parallelism: usize) -> World {
     let names: Vec<_> = (0..200).map(|it| format!("s/{it:03}")).collect();

@@ -112,7 +112,7 @@ pub fn init(tool: Tool, world: &Example, stack: &str, workspace: &str) {
 pub fn state(name: &str, serial: u64) -> String {
     let state = serde_json::json!({
         "version": 4, "terraform_version": "1.5.0", "serial": serial, "lineage": name,
-        "outputs": { "key": { "value": crate::SECRET, "type": "string", "sensitive": true } },
+        "outputs": { "key": { "value": crate::refresh::SECRET, "type": "string", "sensitive": true } },
         "resources": [{
             "mode": "managed", "type": "terraform_data", "name": "d",
             "provider": "provider[\"terraform.io/builtin/terraform\"]",

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::process::Command;
 
+use crate::refresh::{run_binary, search_secrets};
 use crate::support::example::Example;
 use crate::support::postgres::Postgres;
 use crate::support::programs::{Tool, with_each_tool};
 use crate::support::states::{SECRET, bucket};
 use crate::support::tools;
-use crate::{run_binary, search_secrets};
 
 fn push(tool: Tool, directory: &Path, environment: &[(&str, &str)], state: &serde_json::Value) {
     let file = Example::empty();

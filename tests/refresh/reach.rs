@@ -2,10 +2,10 @@
 
 use std::fs;
 
-use crate::mock::{ReadOnlyServer, isolated_command};
+use crate::refresh::mock::{ReadOnlyServer, isolated_command};
+use crate::refresh::{World, run_binary};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
-use crate::{World, run_binary};
 
 /// The manual warns of this. `check` must stay free of it.
 #[test]

@@ -3,10 +3,10 @@
 use std::fs;
 use std::path::Path;
 
+use crate::refresh::{Run, run_binary, search_secrets};
 use crate::support::example::Example;
 use crate::support::programs::{Tool, with_each_tool};
 use crate::support::states::{SECRET, StateServer, bucket};
-use crate::{Run, run_binary, search_secrets};
 
 const DATA: &str = "resource \"terraform_data\" \"d\" {\n  input = 1\n}\n";
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" {}\n";

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::World;
+use crate::refresh::World;
 use crate::support::states::bucket;
 
 const LOCK: &str = "provider \"registry.opentofu.org/hashicorp/aws\" {\n  version = \"9.9.9\"\n}\n";
@@ -50,7 +50,7 @@ fn the_schema_of_an_installed_provider_overrides_the_bundled_table() {
             .write(&format!("{name}/.terraform.lock.hcl"), LOCK);
         let provider = format!("{name}/.terraform/providers/x");
         world.workspace.write(&provider, "");
-        world.state(name, &bucket(&crate::arn(name), 1));
+        world.state(name, &bucket(&crate::refresh::arn(name), 1));
     }
     let untaggable = || -> Vec<String> {
         let checked = world.run(&["check", "--only", "untaggable-type", "--format", "json"]);

@@ -6,10 +6,10 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::refresh::{Run, World, run_binary};
 use crate::support::states::bucket;
 use crate::support::terragrunt::AppliedUnits;
 use crate::support::tools;
-use crate::{Run, World, run_binary};
 
 fn codes(checked: &Run) -> Vec<String> {
     let report: Value = serde_json::from_str(&checked.out).expect(&checked.err);
@@ -134,7 +134,7 @@ fn a_downloaded_module_counts_until_its_version_changes() {
         return;
     };
     let workspace = &units.workspace;
-    let catalog = crate::Example::empty();
+    let catalog = crate::refresh::Example::empty();
     catalog.write("network/main.tf", "output \"subnet_id\" { value = 1 }\n");
     let git = |arguments: &[&str]| {
         let identity = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
@@ -238,7 +238,7 @@ fn only_one_whole_state_in_the_output_counts() {
             format!("{}{}", run.out, run.err).contains(expected),
             "{script}: {run:?}"
         );
-        assert!(!format!("{run:?}").contains(crate::SECRET));
+        assert!(!format!("{run:?}").contains(crate::refresh::SECRET));
     }
 }
 

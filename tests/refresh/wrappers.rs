@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::World;
+use crate::refresh::World;
 
 #[test]
 fn a_wrapper_leaves_no_state_in_the_files_of_a_step_or_in_a_log() {
@@ -21,7 +21,7 @@ fn a_wrapper_leaves_no_state_in_the_files_of_a_step_or_in_a_log() {
     ] {
         command.env(name, world.outside.path("kept"));
     }
-    let run = crate::run_binary(&mut command);
+    let run = crate::refresh::run_binary(&mut command);
     assert!(world.cached("a").is_some(), "{run:?}");
     assert_eq!(world.outside.read("kept"), "");
 }

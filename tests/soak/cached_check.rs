@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::{Duration, UNIX_EPOCH};
 
-use crate::generate::Random;
-use crate::number_from_environment;
+use crate::soak::generate::Random;
+use crate::soak::number_from_environment;
 use versions::{EMPTY_STACKS, FIXED_FILES, Version, changing_files, state};
 
 struct Workspace(tempfile::TempDir);

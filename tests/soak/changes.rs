@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use crate::disk::Disk;
-use crate::edits::SNIPPETS;
-use crate::script::{Script, is_state};
+use crate::soak::disk::Disk;
+use crate::soak::edits::SNIPPETS;
+use crate::soak::script::{Script, is_state};
 use crate::support::editor::{CHANGED, CREATED, DELETED};
 
 const SETTINGS: [&str; 6] = [

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use crate::generate::{Shape, generate};
+use crate::soak::generate::{Shape, generate};
 
 /// The folders that the editor may open. The last one is inside the first.
 pub const FOLDERS: [&str; 3] = ["one", "two", "one/live"];

@@ -1,6 +1,6 @@
 //! Steps that edit open documents.
 
-use crate::script::Script;
+use crate::soak::script::Script;
 
 /// Texts to insert, most of them at a place where they have a meaning.
 pub const SNIPPETS: [&str; 18] = [

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::cached_check::{check, wait_until_cacheable};
-use crate::disk::{Disk, FOLDERS};
-use crate::generate::Random;
+use crate::soak::cached_check::{check, wait_until_cacheable};
+use crate::soak::disk::{Disk, FOLDERS};
+use crate::soak::generate::Random;
 use crate::support::editor::{CHANGED, Editor, EditorOptions};
 
 /// The highest number of open documents.

@@ -1,4 +1,4 @@
-//! What several test binaries share.
+//! Helpers that the test programs and benchmarks share.
 
 #![allow(dead_code)] // each binary uses a part of it
 

@@ -162,6 +162,16 @@ pub fn run(command: &mut Command) -> String {
     stdout
 }
 
+/// Waits for a condition. The deadline only ends a test that hangs.
+#[track_caller]
+pub fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(300);
+    while !is_met() {
+        assert!(Instant::now() < deadline, "waited until {condition}");
+        thread::sleep(Duration::from_millis(10));
+    }
+}
+
 /// Waits until a process ends, or kills it at the deadline.
 pub fn wait_or_kill(process: &mut Child, deadline: Instant) -> ExitStatus {
     loop {

@@ -6,9 +6,9 @@ use std::path::Path;
 
 use serde_json::Value as Json;
 
-use crate::analyse;
 use crate::support::programs::Tool;
 use crate::support::terraform::{recorded_by, write_files};
+use crate::terraform::analyse;
 
 /// `CONST` stands for the argument that only Terraform needs.
 const SOURCES: &str = r#"

@@ -11,8 +11,8 @@ use gantrycd_ls::engine::plan::IdentityAfter;
 use gantrycd_ls::identity::REALM_TAG;
 use serde_json::{Value as Json, json};
 
-use crate::analyse;
 use crate::support::terraform;
+use crate::terraform::analyse;
 
 /// Values of `ignore_changes`. `MAP` stands for the argument, `KEY` for the tag.
 const IGNORED: [&str; 15] = [

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::analyse;
 use crate::support::terraform::{self, write_files};
+use crate::terraform::analyse;
 
 const MODULES: &str = include_str!("imports.txt");
 

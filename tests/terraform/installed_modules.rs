@@ -9,9 +9,9 @@ use std::path::Path;
 
 use serde_json::{Value as Json, json};
 
-use crate::analyse;
 use crate::support::programs::Tool;
 use crate::support::terraform;
+use crate::terraform::analyse;
 
 const VPC: &str = "registry.terraform.io/acme/vpc/aws";
 const GIT: &str = "git::https://github.com/acme/modules.git//vpc?ref=v1.2.0";

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use crate::support::terraform::{self, write_files};
-use crate::{analyse, write_state};
+use crate::terraform::{analyse, write_state};
 
 /// The `input` of a resource in a plan.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]

@@ -8,7 +8,7 @@ use std::fs;
 use gantrycd_ls::engine::plan::IdentityAfter;
 
 use crate::support::terraform::{self, write_files};
-use crate::{analyse, write_state};
+use crate::terraform::{analyse, write_state};
 
 /// The new address of each address in the state, or `None` if the resource is removed.
 fn plan_moves() -> BTreeMap<String, Option<String>> {

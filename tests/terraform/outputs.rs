@@ -9,9 +9,9 @@ use gantrycd_ls::engine::checks;
 use gantrycd_ls::inputs::settings::Settings;
 use serde_json::Value as Json;
 
-use crate::analyse;
 use crate::support::programs::{Tool, with_each_tool};
 use crate::support::terraform::write_files;
+use crate::terraform::analyse;
 
 const STACKS: &str = include_str!("outputs.txt");
 

@@ -9,8 +9,8 @@ use gantrycd_ls::engine::claims::RowRef;
 use gantrycd_ls::engine::plan::{Action, IdentityAfter, PlanReason};
 use gantrycd_ls::identity::{Address, IdentityResult};
 
-use crate::analyse;
 use crate::support::terraform;
+use crate::terraform::analyse;
 
 /// The resources of which the real plan knows more, by case.
 const UNKNOWN: [(&str, &str); 2] = [

@@ -12,8 +12,8 @@ use gantrycd_ls::engine::plan::Stack;
 use gantrycd_ls::inputs::project::{ModuleTree, NodeId, ProviderLookup};
 use serde_json::Value as Json;
 
-use crate::analyse;
 use crate::support::terraform;
+use crate::terraform::analyse;
 
 const SOURCE: &str = "terraform.io/builtin/terraform";
 

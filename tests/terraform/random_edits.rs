@@ -16,11 +16,11 @@ use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-use crate::planned::{describe, predictions};
 use crate::support::programs::Tool;
 use crate::support::simulated_aws::SimulatedAws;
 use crate::support::terraform;
-use crate::{analyse, write_instances};
+use crate::terraform::planned::{describe, predictions};
+use crate::terraform::{analyse, write_instances};
 
 /// This many configurations are modules of one root module, so that one command runs them all.
 const BATCH: usize = 25;

@@ -152,7 +152,7 @@ fn check_without_access(workspace: &Example, closed: &str) -> (Option<i32>, Stri
     let set_mode = |path: &str, mode| {
         fs::set_permissions(workspace.path(path), Permissions::from_mode(mode)).unwrap();
     };
-    let mut command = crate::binary(workspace.root(), &["check"]);
+    let mut command = crate::cli::binary(workspace.root(), &["check"]);
     if workspace.root().metadata().unwrap().uid() == 0 {
         // The other user may be unable to reach the original.
         fs::copy(command.get_program(), workspace.path("program")).unwrap();

@@ -78,7 +78,7 @@ fn a_baseline_does_not_depend_on_line_ends() {
 fn a_released_baseline_of_windows_line_ends_still_accepts_its_finding() {
     let workspace = Example::empty();
     workspace.write("main.tf", MULTI_LINE_REALM.replace('\n', "\r\n"));
-    let baseline = crate::released::released("crlf-baseline.json");
+    let baseline = crate::cli::released::released("crlf-baseline.json");
     let checked = run(
         workspace.root(),
         &["check", "--baseline", baseline.to_str().unwrap()],
@@ -100,7 +100,7 @@ fn a_full_standard_error_changes_no_exit_code() {
         (&["replay", "missing"], 2),
     ] {
         let full = std::fs::File::create("/dev/full").unwrap();
-        let done = crate::binary(workspace.root(), arguments)
+        let done = crate::cli::binary(workspace.root(), arguments)
             .stderr(full)
             .output()
             .unwrap();

@@ -3,7 +3,7 @@
 use std::fs::File;
 
 use super::*;
-use crate::binary;
+use crate::cli::binary;
 
 /// A plan after `jq -S`.
 fn sorted_plan() -> String {

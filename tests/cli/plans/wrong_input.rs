@@ -1,7 +1,7 @@
 //! A wrong file or option never passes the check.
 
 use super::{case, run_with_plan};
-use crate::run;
+use crate::cli::run;
 
 #[test]
 fn a_wrong_file_gets_its_cause_and_the_right_command() {

@@ -14,9 +14,9 @@ use std::slice;
 
 use self::edit::{Edit, Effects};
 use self::runs::Cases;
+use crate::real_provider::{check, cloud, packed, text};
 use crate::support::example::Example;
 use crate::support::programs::{Tool, with_each_tool};
-use crate::{check, cloud, packed, text};
 
 const FEATURE: &str = "edits with the real provider";
 

@@ -8,8 +8,8 @@ use serde_json::Value as Json;
 use super::edit::{Edit, Effects};
 use super::rounds::{self, Round};
 use super::stacks;
-use crate::cloud::Cloud;
-use crate::read_state;
+use crate::real_provider::cloud::Cloud;
+use crate::real_provider::read_state;
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 

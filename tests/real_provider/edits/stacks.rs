@@ -6,10 +6,10 @@ use serde_json::Value as Json;
 use sha2::{Digest, Sha256};
 
 use super::edit::{Edit, Effect, Effects};
-use crate::cloud::{Cloud, errors};
+use crate::real_provider::cloud::{Cloud, errors};
+use crate::real_provider::{managed_objects, read_state, text};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
-use crate::{managed_objects, read_state, text};
 
 const SHARED: &str = include_str!("stacks/shared.tf");
 const ONLY_A: &str = include_str!("stacks/only_a.tf");

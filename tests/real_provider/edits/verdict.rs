@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::Value as Json;
 
 use super::edit::{Effect, Effects};
-use crate::{binary, check, text};
+use crate::real_provider::{binary, check, text};
 
 /// The results of the binary for one case.
 pub struct Verdict {

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value as Json;
 
+use crate::real_provider::{items, text};
 use crate::support::{programs, terraform};
-use crate::{items, text};
 
 const TABLE: &str = include_str!("../../../src/identity/aws/overlaps.json");
 const REASONS: &str = include_str!("unconfirmed.txt");

@@ -10,11 +10,11 @@ use serde_json::Value as Json;
 
 use super::offline_plan::plan_offline;
 use super::read_configuration;
-use crate::cloud::{self, Cloud};
+use crate::real_provider::cloud::{self, Cloud};
+use crate::real_provider::{check, packed, read_state, text};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 use crate::support::terraform;
-use crate::{check, packed, read_state, text};
 
 const PROVIDERS: [&str; 3] = ["aws", "azurerm", "google"];
 const CHECKS: &str = "--only=same-slot,exclusive-list,destroys-parent";

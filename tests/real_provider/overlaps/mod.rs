@@ -15,9 +15,9 @@ use std::path::Path;
 
 use serde_json::Value as Json;
 
-use crate::cloud::{self, Cloud};
+use crate::real_provider::cloud::{self, Cloud};
+use crate::real_provider::{items, read_state, text};
 use crate::support::example::Example;
-use crate::{items, read_state, text};
 
 fn read_configuration(name: &str) -> String {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/real_provider/overlaps");

@@ -12,11 +12,11 @@ use serde_json::Value as Json;
 
 use super::evidence::{Effects, UNCONFIRMED, recording_name, rule_name, table_rules};
 use super::{apply, read_configuration, recorded_attributes};
-use crate::cloud::{self, Cloud};
+use crate::real_provider::cloud::{self, Cloud};
+use crate::real_provider::{check, items, text};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 use crate::support::terraform;
-use crate::{check, items, text};
 
 #[test]
 #[ignore = "takes half an hour"]

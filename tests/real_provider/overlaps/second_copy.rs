@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use super::{address, apply, read_configuration, recorded_attributes};
-use crate::cloud::{self, Cloud};
+use crate::real_provider::cloud::{self, Cloud};
+use crate::real_provider::{check, items, read_state, text};
 use crate::support::example::Example;
 use crate::support::programs::{self, Tool};
 use crate::support::terraform;
-use crate::{check, items, read_state, text};
 
 const MIN_REPORTED_PERCENT: usize = 95;
 

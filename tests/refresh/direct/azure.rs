@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::FreshClone;
 use super::gateway::{Gateway, Request, respond};
-use crate::mock::state;
+use crate::refresh::mock::state;
 
 pub const CLOUD: (&str, &str) = ("ARM_METADATA_HOST", "manager.cloud.test");
 
@@ -131,7 +131,11 @@ fn each_login_of_a_service_principal_gives_a_token_or_the_key() {
         }
     }
     add_stack(&clone, "b", "");
-    let wrong = [&PRINCIPAL[..], &[("ARM_CLIENT_SECRET", crate::SECRET)]].concat();
+    let wrong = [
+        &PRINCIPAL[..],
+        &[("ARM_CLIENT_SECRET", crate::refresh::SECRET)],
+    ]
+    .concat();
     let run = clone.refresh("--all", &wrong);
     let refused = "b: login.cloud.test answered 401 Unauthorized (invalid_client): log in again";
     assert_eq!(run.stack_messages()[1], refused);

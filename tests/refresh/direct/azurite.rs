@@ -150,5 +150,5 @@ fn write_and_read(tool: Tool, azurite: &Server) {
         );
     }
     assert_eq!(writes(), writes_before, "{}", azurite.log());
-    crate::search_secrets(clone.files.root());
+    crate::refresh::search_secrets(clone.files.root());
 }

@@ -9,10 +9,10 @@ use serde_json::{Value, json};
 
 use super::gateway::{Gateway, Request, respond};
 use super::{FreshClone, counts};
-use crate::mock::state;
+use crate::refresh::mock::state;
+use crate::refresh::{SECRET, search_secrets};
 use crate::support::programs::Tool;
 use crate::support::tools;
-use crate::{SECRET, search_secrets};
 
 const ENDPOINT: (&str, &str) = (
     "GOOGLE_STORAGE_CUSTOM_ENDPOINT",

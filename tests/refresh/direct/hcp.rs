@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::gateway::{Gateway, Request, respond};
 use super::{FreshClone, counts};
-use crate::mock::state;
+use crate::refresh::mock::state;
 use crate::support::programs::with_each_tool;
 
 const HOST: &str = "my-app.cloud.test";
@@ -162,7 +162,7 @@ fn hcp_terraform_is_read_without_a_write() {
         ["values@solo: there is no workspace solo in values: it has my-app-db"]
     );
     assert_eq!(gateway.take_posts(), [""; 0]);
-    assert!(crate::search_secrets(clone.files.root()) > 10);
+    assert!(crate::refresh::search_secrets(clone.files.root()) > 10);
 }
 
 #[test]

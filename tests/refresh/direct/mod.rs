@@ -9,9 +9,9 @@ mod hcp;
 
 use std::process::{Command, Stdio};
 
+use crate::refresh::{Run, run_binary};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
-use crate::{Run, run_binary};
 
 use gateway::Gateway;
 
@@ -82,7 +82,7 @@ impl<'a> FreshClone<'a> {
         let (stack, workspace) = name.split_once('@').unwrap_or((name, "default"));
         let resources = format!(
             "resource \"terraform_data\" \"d\" {{\n  count = {count}\n  input = \"{}\"\n}}\n",
-            crate::SECRET
+            crate::refresh::SECRET
         );
         self.files.write(&format!("{stack}/data.tf"), resources);
         let variables = [variables, &[("TF_WORKSPACE", workspace)]].concat();

@@ -31,15 +31,13 @@ mod remote_state;
 mod repository;
 #[cfg(target_os = "linux")]
 mod security;
-#[path = "../support/mod.rs"]
-mod support;
 mod terragrunt;
 
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
+use crate::support::example::Example;
 use serde_json::{Value, json};
-use support::example::Example;
 
 /// The result of a run.
 #[derive(Debug)]
@@ -86,7 +84,7 @@ fn run_in_repository(arguments: &[&str]) -> Run {
 // ------------------------------------------------------------------------------------------------
 // The example
 
-/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test cli` updates the file.
+/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test quick cli::` updates the file.
 #[test]
 fn check_prints_findings_with_their_source() {
     let checked = run_in_repository(&["check", "tests/example"]);

@@ -7,8 +7,6 @@ mod files;
 mod recipes;
 mod release;
 mod runner;
-#[path = "../support/mod.rs"]
-mod support;
 mod yaml;
 
 use std::fs;

@@ -9,5 +9,3 @@ mod outputs;
 mod overview;
 mod protocol;
 mod shared_module;
-#[path = "../support/mod.rs"]
-mod support;

@@ -12,12 +12,10 @@ mod findings;
 mod page;
 mod publishing;
 mod same_state;
-#[path = "../support/mod.rs"]
-mod support;
 
 use serde_json::Value;
 
-use support::organization::{Repository, topic, topic_attributes};
+use crate::support::organization::{Repository, topic, topic_attributes};
 
 /// `severity code: title` of each finding in the JSON of `check`.
 fn titles(report: &Value) -> Vec<String> {

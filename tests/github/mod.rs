@@ -12,16 +12,14 @@ mod property;
 mod refusals;
 mod saved_files;
 mod server;
-#[path = "../support/mod.rs"]
-mod support;
 
 use std::process::{Command, Stdio};
 
 use parking_lot::{MappedMutexGuard, MutexGuard};
 
+use crate::support::example::Example;
 use fake::{FakeGithub, Policy, Repository, Variables};
 use server::{Fault, Request, Server};
-use support::example::Example;
 
 const BINARY: &str = env!("CARGO_BIN_EXE_gantrycd-ls");
 const TOKEN: &str = "not-a-real-token";

@@ -16,8 +16,6 @@ mod postgres;
 mod reach;
 mod real;
 mod schemas;
-#[path = "../support/mod.rs"]
-mod support;
 mod terragrunt;
 mod wrappers;
 
@@ -30,9 +28,9 @@ use std::process::{Command, Output, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::support::example::Example;
+use crate::support::states::{self, SECRET};
 use serde_json::Value;
-use support::example::Example;
-use support::states::{self, SECRET};
 
 /// Longer than any command takes, on the slowest machine.
 const DEADLINE: Duration = Duration::from_secs(60);

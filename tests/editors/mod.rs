@@ -10,8 +10,6 @@ mod graph_page;
 mod helix;
 mod neovim;
 mod neovim_screen;
-#[path = "../support/mod.rs"]
-mod support;
 mod vim;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod vscode;
@@ -22,7 +20,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use support::{example::Example, states::StateServer, tools};
+use crate::support::{example::Example, states::StateServer, tools};
 
 /// Longer than any scenario takes, on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(180);

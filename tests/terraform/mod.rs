@@ -14,8 +14,6 @@ mod planned;
 mod providers;
 mod random_edits;
 mod shared_state;
-#[path = "../support/mod.rs"]
-mod support;
 
 use std::fs;
 use std::path::Path;

@@ -1,13 +1,10 @@
 //! Runs the fuzz targets on their seeds, on seeded mutations, and on each input that once failed.
 
-#[allow(dead_code)] // this binary uses a part of it
-#[path = "../support/random.rs"]
-mod random;
 mod targets;
 
 use std::panic::catch_unwind;
 
-use random::Random;
+use crate::support::random::Random;
 use targets::Target;
 
 /// Characters with a meaning in one of the languages, and characters of several bytes.

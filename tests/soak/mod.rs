@@ -7,7 +7,7 @@
 //!
 //! The seed decides everything. If it is even, the server watches files. If it is divisible by
 //! three, the client requests diagnostics. To run the test longer: `GANTRYCD_SOAK_STEPS=50000
-//! GANTRYCD_SOAK_SEED=7 GANTRYCD_SOAK_EVERY=500 cargo test --release --test soak -- --nocapture`. A
+//! GANTRYCD_SOAK_SEED=7 GANTRYCD_SOAK_EVERY=500 cargo test --release --test quick soak:: -- --nocapture`. A
 //! failure prints its seed and step. To find the step that caused it, set `GANTRYCD_SOAK_STEPS` to
 //! this step, and `GANTRYCD_SOAK_EVERY` to a smaller number.
 
@@ -18,8 +18,6 @@ mod edits;
 #[path = "../../benches/generate/mod.rs"]
 mod generate;
 mod script;
-#[path = "../support/mod.rs"]
-mod support;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::thread::panicking;
@@ -27,8 +25,8 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use crate::support::editor::Editor;
 use script::Script;
-use support::editor::Editor;
 
 /// Longer than any answer takes, on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -72,7 +70,9 @@ fn run_session(seed: usize) {
         }
         if last.step.is_multiple_of(interval) || last.step == step_limit {
             compare(&mut script);
-            memory.push(support::process::memory(script.editor.client.process()));
+            memory.push(crate::support::process::memory(
+                script.editor.client.process(),
+            ));
             let megabytes = memory[memory.len() - 1] as f64 / 1e6;
             println!("{} steps, {megabytes:.1} MB", last.step);
         }

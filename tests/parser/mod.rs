@@ -4,8 +4,6 @@
 mod corpus;
 mod form;
 mod split;
-#[path = "../support/mod.rs"]
-mod support;
 mod terraform;
 
 use std::path::{Path, PathBuf};

@@ -4,5 +4,3 @@ mod declarations;
 mod evaluation;
 mod incremental;
 mod state_formats;
-#[path = "../support/mod.rs"]
-mod support;

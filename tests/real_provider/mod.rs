@@ -8,8 +8,6 @@ mod edits;
 mod fixes;
 mod overlaps;
 mod packed;
-#[path = "../support/mod.rs"]
-mod support;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,8 +15,8 @@ use std::process::Command;
 
 use serde_json::Value as Json;
 
-use support::example::Example;
-use support::tools;
+use crate::support::example::Example;
+use crate::support::tools;
 
 /// Runs the binary in a workspace, and returns its JSON output.
 fn run_binary(workspace: &Path, arguments: &[&str]) -> Json {
