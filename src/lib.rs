@@ -4,8 +4,9 @@
 //! This library serves only the binary, its tests and its benchmarks. It has no stable interface. An
 //! item is `pub(crate)` unless one of them needs it.
 //!
-//! Each module may use those above it in this list, never those below. `tests/layers.rs` enforces
-//! this.
+//! Each module may use those above it in this list, never those below. The folders inside of a group,
+//! such as `inputs`, have an order too. `docs/architecture.md` lists it, and `tests/layers.rs`
+//! enforces it.
 
 pub mod base;
 

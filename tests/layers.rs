@@ -1,168 +1,271 @@
 //! The folders of `src/` are layers: each may use those before it in the list, and none after it.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 const LAYERS: &[&str] = &[
-    "limits",
-    "text",
-    "files",
-    "cache",
-    "syntax",
-    "eval",
+    "base/limits",
+    "base/text",
+    "base/files",
+    "base/cache",
+    "language/syntax",
+    "language/eval",
     "identity",
-    "state",
-    "organization_index",
-    "config",
-    "settings",
-    "github",
-    "terragrunt",
-    "project",
-    "plan",
-    "claims",
-    "analysis",
-    "checks",
-    "report",
-    "setup",
-    "fetch",
-    "github_sync",
-    "elsewhere",
-    "ide",
-    "graph",
+    "inputs/state",
+    "inputs/published",
+    "inputs/config",
+    "inputs/settings",
+    "inputs/github",
+    "inputs/terragrunt",
+    "inputs/project",
+    "engine/plan",
+    "engine/claims",
+    "engine/analysis",
+    "engine/checks",
+    "views/report",
+    "views/setup",
+    "views/ide",
+    "views/graph",
+    "network/organization_index",
+    "network/fetch",
+    "network/github_sync",
+    "network/elsewhere",
     "lsp",
     "cli",
 ];
 
-/// Pairs that must not depend on each other, although their order would allow it.
+/// The first folder must not use the second one, although their order would allow it.
 const SEPARATE: &[(&str, &str)] = &[
-    ("syntax", "identity"),
-    ("state", "syntax"),
-    ("state", "config"),
-    ("state", "eval"),
-    ("organization_index", "syntax"),
-    ("graph", "ide"),
+    ("inputs/state", "language"),
+    ("inputs/published", "language"),
+    ("views/graph", "views/ide"),
+    ("network", "views/ide"),
+    ("network", "views/graph"),
+    ("network/organization_index", "language"),
+    ("network/organization_index", "engine"),
+    ("network/organization_index", "views"),
     ("cli", "lsp"),
-    ("ide", "fetch"),
 ];
 
-fn sources(directory: &Path, found: &mut Vec<PathBuf>) {
-    for entry in fs::read_dir(directory).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() {
-            sources(&path, found);
-        } else if path.extension().is_some_and(|it| it == "rs") {
-            found.push(path);
+/// A file of `src/`.
+struct SourceFile {
+    /// Such as `engine/plan/outputs`.
+    module: String,
+    text: String,
+}
+
+impl SourceFile {
+    fn is_in(&self, folder: &str) -> bool {
+        is_in(&self.module, folder)
+    }
+
+    /// The text without tests and comments.
+    fn product_code(&self) -> String {
+        // Clippy refuses items after a module of tests.
+        static TESTS: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"(?m)^#\[cfg\((all\()?test\b.*\]\r?\nmod tests \{").unwrap()
+        });
+        if self.module.split('/').any(|name| name == "tests") {
+            return String::new();
         }
+        let lines = TESTS.split(&self.text).next().unwrap().lines();
+        let lines = lines.filter(|line| !line.trim_start().starts_with("//"));
+        lines.collect::<Vec<_>>().join("\n")
+    }
+
+    /// The items of this crate that the product code names, such as `base/text/Span`.
+    fn used_items(&self) -> Vec<String> {
+        static PATH: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"\b(crate|super)(::\w+)*(::\{[^;]*)?").unwrap());
+        let code = self.product_code();
+        let mut items = Vec::new();
+        for found in PATH.find_iter(&code) {
+            let mut path: Vec<_> = self.module.split('/').collect();
+            let mut open_braces = Vec::new();
+            for part in found.as_str().split_inclusive(['{', ',', '}']) {
+                for name in part.split([':', '{', ',', '}']).map(str::trim) {
+                    match name {
+                        "" => {}
+                        "crate" => path.clear(),
+                        "super" => _ = path.pop(),
+                        name => path.push(name.split(' ').next().unwrap()),
+                    }
+                }
+                items.push(path.join("/"));
+                match part.chars().last() {
+                    Some('{') => open_braces.push(path.len()),
+                    Some(',') => path.truncate(*open_braces.last().unwrap()),
+                    Some('}') => path.truncate(open_braces.pop().unwrap()),
+                    _ => {}
+                }
+            }
+        }
+        items
+    }
+
+    /// The layers that the product code uses and must not use.
+    fn forbidden_layers(&self) -> Vec<&'static str> {
+        let is_forbidden = |other: &usize| {
+            let separates = |(user, used): &(_, _)| self.is_in(user) && is_in(LAYERS[*other], used);
+            // The file of a group has no rank, so it may use no layer.
+            Some(*other) > rank(&self.module) || SEPARATE.iter().any(separates)
+        };
+        let items = self.used_items();
+        let ranks = items.iter().filter_map(|item| rank(item));
+        let mut layers = Vec::from_iter(ranks.filter(is_forbidden).map(|rank| LAYERS[rank]));
+        layers.dedup();
+        layers
     }
 }
 
-/// The layers in a line of code, such as `crate::config::…` or `crate::{config, eval}`.
-fn used_layers(line: &str) -> Vec<&str> {
-    let paths = line.split("crate::").skip(1);
-    paths
-        .flat_map(|rest| rest.trim_start_matches('{').split([',', ' ', '}', ';']))
-        .map(|path| path.split("::").next().unwrap_or_default())
-        .filter(|it| LAYERS.contains(it))
-        .collect()
+fn is_in(path: &str, folder: &str) -> bool {
+    Path::new(path).starts_with(folder)
+}
+
+fn rank(path: &str) -> Option<usize> {
+    LAYERS.iter().position(|layer| is_in(path, layer))
+}
+
+fn repository() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+/// The files of `src/`, except the roots of the crates and the fixture of unit tests.
+fn source_files() -> Vec<SourceFile> {
+    let root = repository().join("src");
+    let paths = ignore::Walk::new(&root).map(|entry| entry.unwrap().into_path());
+    let paths = paths.filter(|path| path.extension().is_some_and(|it| it == "rs"));
+    let files = paths.map(|path| {
+        let module = path.strip_prefix(&root).unwrap().with_extension("");
+        let module = module.to_str().unwrap().replace('\\', "/");
+        SourceFile {
+            module: module.trim_end_matches("/mod").to_owned(),
+            text: fs::read_to_string(&path).unwrap(),
+        }
+    });
+    let is_outside = |file: &SourceFile| ["lib", "main", "fixture"].iter().any(|it| file.is_in(it));
+    files.filter(|file| !is_outside(file)).collect()
 }
 
 #[test]
 fn each_layer_uses_only_those_before_it() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut files = Vec::new();
-    sources(&root, &mut files);
-    let mut seen = 0;
-    for path in files {
-        let below = path.strip_prefix(&root).unwrap();
-        let first = below.components().next().unwrap().as_os_str();
-        let layer = first.to_str().unwrap().trim_end_matches(".rs");
-        let Some(rank) = LAYERS.iter().position(|it| *it == layer) else {
-            assert!(
-                ["lib", "main", "fixture"].contains(&layer),
-                "{layer} is no layer"
-            );
-            continue;
-        };
-        seen += 1;
-        // tests may use everything
-        if below
-            .iter()
-            .any(|part| part == "tests" || part == "tests.rs")
-        {
-            continue;
-        }
-        let text = fs::read_to_string(&path).unwrap();
-        let code = text.split("#[cfg(test)]").next().unwrap();
-        for (number, line) in code.lines().enumerate() {
-            for other in used_layers(line.split("//").next().unwrap()) {
-                let other_rank = LAYERS.iter().position(|it| *it == other).unwrap();
-                let place = format!("{}:{}", below.display(), number + 1);
-                assert!(other_rank <= rank, "{place}: {layer} uses {other}");
-                let are_separate = SEPARATE.contains(&(layer, other));
-                assert!(!are_separate, "{place}: {layer} must not use {other}");
-            }
-        }
+    let files = source_files();
+    let mut errors = Vec::new();
+    for file in &files {
+        let module = &file.module;
+        let is_group = LAYERS.iter().any(|layer| is_in(layer, module));
+        assert!(rank(module).is_some() || is_group, "{module} is no layer");
+        let layers = file.forbidden_layers().into_iter();
+        errors.extend(layers.map(|layer| format!("{module} must not use {layer}")));
     }
-    assert!(seen > LAYERS.len(), "only {seen} files were read");
+    assert!(errors.is_empty(), "{errors:#?}");
+    for layer in LAYERS {
+        assert!(files.iter().any(|it| it.is_in(layer)), "{layer} is empty");
+    }
+}
+
+#[test]
+fn each_form_of_a_forbidden_use_is_found() {
+    let forbidden = |text: &str| {
+        let (module, text) = ("inputs/state/rows".to_owned(), text.to_owned());
+        SourceFile { module, text }.forbidden_layers()
+    };
+    for text in [
+        "use crate::inputs::config::Module;",
+        "fn read() { crate::inputs::config::read(a, b) }",
+        "use crate::inputs::config as modules;",
+        "use crate::{\n    base::{files, text},\n    inputs::{state, config as modules},\n};",
+        "use super::super::config::Module;",
+        "#[cfg(test)]\nmod tests;\n\nuse crate::inputs::config::Module;",
+    ] {
+        assert_eq!(forbidden(text), ["inputs/config"], "{text}");
+    }
+    assert_eq!(forbidden("use crate::language::eval;"), ["language/eval"]);
+    for text in [
+        "use crate::{base::text, identity};",
+        "use super::config::Module;",
+        "/// See [`crate::cli`].",
+        "#[cfg(test)]\nmod tests {\n    use crate::cli;\n}",
+    ] {
+        assert!(forbidden(text).is_empty(), "{text}");
+    }
+}
+
+#[test]
+fn the_architecture_page_lists_the_layers_in_their_order() {
+    let page = fs::read_to_string(repository().join("docs/architecture.md")).unwrap();
+    let section = page.split("\n## ").find(|it| it.starts_with("Folders"));
+    let row = Regex::new(r"(?m)^\| `([\w/]+)` \|").unwrap();
+    let rows = row.captures_iter(section.unwrap());
+    let folders: Vec<_> = rows.map(|row| row[1].to_owned()).collect();
+    assert_eq!(folders, LAYERS);
 }
 
 #[test]
 fn only_the_last_layers_use_types_of_the_protocol() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    for layer in LAYERS.iter().take_while(|it| **it != "lsp") {
-        let mut files = Vec::new();
-        if root.join(layer).is_dir() {
-            sources(&root.join(layer), &mut files)
-        } else {
-            files.push(root.join(layer).with_extension("rs"))
-        }
-        for path in files {
-            let text = fs::read_to_string(&path).unwrap();
-            assert!(!text.contains("tower_lsp"), "{}", path.display());
-        }
+    for file in source_files() {
+        let is_allowed = file.is_in("lsp") || file.is_in("cli");
+        assert!(
+            is_allowed || !file.text.contains("tower_lsp"),
+            "{}",
+            file.module
+        );
     }
 }
 
 #[test]
 fn only_the_command_line_sends_requests_to_github() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut files = Vec::new();
-    sources(&root, &mut files);
-    let client = regex::Regex::new(r"\bapi::|::api\b|\bureq\b").unwrap();
-    files.retain(|path| client.is_match(&fs::read_to_string(path).unwrap()));
+    let client = Regex::new(r"\bapi::|::api\b|\bureq\b").unwrap();
+    let mut files = source_files();
+    files.retain(|file| client.is_match(&file.text));
     assert!(!files.is_empty());
     // `fetch` has a client of its own, for states
     let allowed = [
-        "github_sync/api",
+        "network/github_sync/api",
         "cli/github",
-        "fetch/direct",
-        "fetch/https.rs",
+        "network/fetch/direct",
+        "network/fetch/https",
     ];
-    let allowed = allowed.map(|folder| root.join(folder));
-    files.retain(|path| !allowed.iter().any(|folder| path.starts_with(folder)));
-    assert!(files.is_empty(), "{files:#?}");
+    for file in files {
+        assert!(allowed.iter().any(|it| file.is_in(it)), "{}", file.module);
+    }
 }
 
 #[test]
 fn the_planner_names_no_cloud() {
-    let mut files = Vec::new();
-    sources(
-        &Path::new(env!("CARGO_MANIFEST_DIR")).join("src/engine/plan"),
-        &mut files,
-    );
-    files.retain(|path| !path.ends_with("tests.rs"));
+    let mut files = source_files();
+    files.retain(|file| file.is_in("engine/plan"));
     assert!(!files.is_empty());
-    let cloud =
-        regex::Regex::new(r"(?i:(\b|_)(aws|arn|google|azure))|Aws|Arn|Google|Azure").unwrap();
-    for path in files {
-        let text = fs::read_to_string(&path).unwrap();
-        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
-        for line in code.lines().filter(|it| !it.trim().starts_with("//")) {
+    let cloud = Regex::new(r"(?i:(\b|_)(aws|arn|google|azure))|Aws|Arn|Google|Azure").unwrap();
+    for file in files {
+        for line in file.product_code().lines() {
             assert!(
                 !cloud.is_match(line),
                 "{}: move this to the provider's folder in identity/: {line}",
-                path.display()
+                file.module
             );
+        }
+    }
+}
+
+/// Cargo does not search `tests/`, so it would skip an undeclared file without a word.
+#[test]
+fn each_file_and_folder_of_tests_is_part_of_a_program() {
+    let declarations = ["Cargo.toml", "tests/quick.rs", "tests/real.rs"];
+    let declarations = declarations.map(|it| fs::read_to_string(repository().join(it)).unwrap());
+    let declarations = declarations.concat();
+    for entry in fs::read_dir(repository().join("tests")).unwrap() {
+        let path = entry.unwrap().path();
+        let has_root = ["mod.rs", "main.rs"]
+            .iter()
+            .any(|it| path.join(it).exists());
+        if has_root || path.extension().is_some_and(|it| it == "rs") {
+            let name = path.file_stem().unwrap().display();
+            let forms = [format!("mod {name};"), format!("\"tests/{name}.rs\"")];
+            assert!(forms.iter().any(|it| declarations.contains(it)), "{path:?}");
         }
     }
 }
