@@ -8,6 +8,7 @@ use regex::Regex;
 
 const LAYERS: &[&str] = &[
     "base/limits",
+    "base/durations",
     "base/text",
     "base/files",
     "base/cache",

@@ -1,6 +1,7 @@
 //! Limits, text, files and the cache. These modules know nothing about Terraform.
 
 pub(crate) mod cache;
+pub(crate) mod durations;
 pub(crate) mod files;
 pub mod limits;
 pub mod text;

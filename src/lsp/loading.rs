@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tower_lsp::ls_types::ProgressToken;
 
+use crate::base::durations::adjustable;
 use crate::inputs::project::Progress;
 
 use super::session::Session;
@@ -41,7 +42,7 @@ pub(super) async fn report_progress(session: Arc<Session>) {
     let (client, loading) = (&session.client, &session.loading);
     let mut is_active = loading.is_active.subscribe();
     while session.capabilities().shows_progress && is_active.wait_for(|it| *it).await.is_ok() {
-        tokio::time::sleep(SHOW_DELAY).await;
+        tokio::time::sleep(adjustable("PROGRESS", SHOW_DELAY)).await;
         if !*is_active.borrow_and_update() {
             continue;
         }

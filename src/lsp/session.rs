@@ -17,6 +17,7 @@ use tokio::time::timeout;
 use tower_lsp::Client;
 use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
 
+use crate::base::durations::adjustable;
 use crate::base::text::Source;
 use crate::inputs::settings::Settings;
 
@@ -282,7 +283,8 @@ impl Session {
     pub(super) async fn view(&self) -> Arc<AnalysisView> {
         self.file_events.wait_until_delivered().await;
         let revision = self.revision();
-        if let Ok(view) = timeout(LOADING_TIMEOUT, self.complete_view()).await {
+        let limit = adjustable("LOADING", LOADING_TIMEOUT);
+        if let Ok(view) = timeout(limit, self.complete_view()).await {
             return view;
         }
         let mut views = self.view.subscribe();

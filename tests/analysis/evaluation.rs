@@ -13,6 +13,8 @@ use gantrycd_ls::language::eval::value::{KeyLookup, Value, ValueData};
 use gantrycd_ls::language::eval::{Budget, evaluate};
 use gantrycd_ls::language::syntax::{Expression, HclFile, parse_expression};
 
+use crate::support::process::thread_clock;
+
 /// A scope in which the attributes of a text are `local.…`.
 struct Locals {
     text: String,
@@ -342,7 +344,7 @@ joined   = join(local.a12, [for a in range(1000) : local.a12])
 "#,
     );
     let locals = Locals::read(&text);
-    let start = std::time::Instant::now();
+    let start = thread_clock();
     for name in [
         "a40", "b40", "c300", "sum", "range", "wide", "product", "indented", "power", "huge",
         "pattern", "loops", "replaced", "joined", "deep",
@@ -354,7 +356,8 @@ joined   = join(local.a12, [for a in range(1000) : local.a12])
     assert_eq!(locals.get("calls").as_text(), Some("X"));
     assert_eq!(locals.get("c30").as_text(), Some("C"));
     assert_eq!(entry(&locals.get("circle"), "b").as_text(), Some("x"));
-    assert!(start.elapsed().as_secs() < 30, "{:?}", start.elapsed());
+    let took = thread_clock() - start;
+    assert!(took.as_secs() < 30, "{took:?}");
 }
 
 #[test]

@@ -20,6 +20,27 @@ const READING_COMMANDS: [&[&str]; 7] = [
     &["affected", "a/main.tf"],
 ];
 
+/// The lines of `strace -f` that start a call, except those that open a file for reading.
+fn calls_that_do_not_read(trace: &str) -> Vec<&str> {
+    // `???(` is no call: the process has ended before strace could inspect one of its threads.
+    let call = regex::Regex::new(r"^\d+ +\w+\(").unwrap();
+    // The first call starts the binary.
+    let calls = trace.lines().skip(1).filter(|line| call.is_match(line));
+    calls.filter(|line| !line.contains("O_RDONLY")).collect()
+}
+
+#[test]
+fn only_the_calls_of_a_trace_count() {
+    let trace = r#"7     execve("gantrycd-ls", ["gantrycd-ls"], 0x7ffd /* 9 vars */) = 0
+8     openat(AT_FDCWD, "a/main.tf", O_RDONLY|O_CLOEXEC <unfinished ...>
+9     unlink("a/main.tf" <unfinished ...>
+8     <... openat resumed>)             = -1 ENOENT (No such file or directory)
+10    ???( <unfinished ...>
+10    +++ exited with 0 +++"#;
+    let unlink = r#"9     unlink("a/main.tf" <unfinished ...>"#;
+    assert_eq!(calls_that_do_not_read(trace), [unlink]);
+}
+
 #[test]
 fn reading_commands_start_no_program_open_no_connection_and_change_no_file() {
     if !tools::can_test("system calls", &["strace"]) {
@@ -59,12 +80,7 @@ resource "terraform_data" "d" {
             .unwrap();
         let calls = scratch.read("calls");
         assert!(calls.contains("b/remote.tf"), "{calls}");
-        // The first call starts the binary.
-        let calls = calls.lines().skip(1).filter(|line| line.contains('('));
-        let others: Vec<_> = calls
-            .filter(|it| !it.contains("O_RDONLY") && !it.contains("resumed"))
-            .collect();
-        assert_eq!(others, [""; 0], "{arguments:?}");
+        assert_eq!(calls_that_do_not_read(&calls), [""; 0], "{arguments:?}");
     }
 }
 

@@ -20,7 +20,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::support::{example::Example, states::StateServer, tools};
+use crate::support::{client::PATIENCE, example::Example, states::StateServer, tools};
 
 /// Longer than any scenario takes, on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(180);
@@ -84,6 +84,7 @@ fn run_editor(
         .env("XDG_DATA_HOME", home.root())
         .env("XDG_CACHE_HOME", home.root())
         .envs(StateServer::credentials())
+        .envs(PATIENCE)
         .stdin(Stdio::null())
         .stdout(output("stdout"))
         .stderr(output("stderr"))

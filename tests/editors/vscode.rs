@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use crate::support::client::PATIENCE;
 use crate::support::example::Example;
 use crate::support::organization::{Index, Repository};
 use crate::support::terragrunt::AppliedUnits;
@@ -163,6 +164,7 @@ impl Editor {
             .env("GANTRYCD_PACKAGE", self.directory.join(package))
             .env("GANTRYCD_WORKSPACE", workspace.root())
             .env("GANTRYCD_SERVER", server)
+            .envs(PATIENCE)
             .envs(environment.iter().copied())
             .stdin(Stdio::null())
             .stdout(output("stdout"))

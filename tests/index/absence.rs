@@ -21,8 +21,8 @@ fn start_with_pauses(
     retry: Duration,
 ) -> IndexEditor {
     let mut command = repository.command(url);
-    command.env("GANTRYCD_LS_INDEX_IDLE_MS", idle.as_millis().to_string());
-    command.env("GANTRYCD_LS_INDEX_RETRY_MS", retry.as_millis().to_string());
+    command.env("GANTRYCD_LS_TEST_IDLE_MS", idle.as_millis().to_string());
+    command.env("GANTRYCD_LS_TEST_RETRY_MS", retry.as_millis().to_string());
     IndexEditor::start_with(command, repository, json!({}), SALES)
 }
 
@@ -127,8 +127,12 @@ fn no_request_waits_for_a_database_that_never_answers() {
     // All these answers came while the query was still waiting.
     let mut received = std::iter::from_fn(|| editor.client.next(Duration::ZERO));
     assert!(received.all(|it| it["params"]["index"]["state"] != "unreachable"));
+
+    let mut command = events.command(&url);
+    command.env("GANTRYCD_LS_TEST_ANSWER_MS", "100");
+    let mut impatient = IndexEditor::start_with(command, &events, json!({}), SALES);
     assert_eq!(
-        editor.wait_for_state("unreachable")["answered_at"],
+        impatient.wait_for_state("unreachable")["answered_at"],
         json!(null)
     );
 }

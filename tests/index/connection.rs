@@ -208,10 +208,9 @@ fn check_says_that_it_could_not_ask() {
         TcpListener::bind("127.0.0.1:0").unwrap(),
     );
     let on_port = |port| format!("postgres://reader@127.0.0.1:{port}/a");
-    let outcome = web.run(
-        &on_port(silent.local_addr().unwrap().port()),
-        &["check", "--format", "json"],
-    );
+    let mut check = web.command(&on_port(silent.local_addr().unwrap().port()));
+    check.env_remove("GANTRYCD_LS_TEST_CONNECT_MS");
+    let outcome = Outcome::new(check.args(["check", "--format", "json"]));
     assert_eq!(
         (outcome.code, &*outcome.stderr),
         (

@@ -1,12 +1,10 @@
 //! The language server with an index, over real messages.
 
-use std::thread;
-use std::time::Duration;
-
 use serde_json::{Value, json};
 
 use crate::support::client::{Client, uri};
 use crate::support::organization::{Index, Repository, topic, topic_attributes};
+use crate::support::tools::wait_until;
 
 pub(crate) const SALES: &str = "live/sales/main.tf";
 
@@ -97,14 +95,12 @@ impl IndexEditor {
     }
 
     fn wait_for_lenses(&mut self, titles: &[&str]) -> Vec<Value> {
-        for _ in 0..600 {
-            let lenses = self.lenses();
-            if lenses.iter().map(|lens| &lens["title"]).eq(titles) {
-                return lenses;
-            }
-            thread::sleep(Duration::from_millis(50));
-        }
-        panic!("{:#?}", self.lenses());
+        let mut lenses = Vec::new();
+        wait_until(&format!("the lenses are {titles:?}"), || {
+            lenses = self.lenses();
+            lenses.iter().map(|lens| &lens["title"]).eq(titles)
+        });
+        lenses
     }
 
     /// Runs a command, and returns the link that the server then wants to open.

@@ -11,6 +11,8 @@ use std::path::{Path, PathBuf};
 use gantrycd_ls::base::text::Source;
 use gantrycd_ls::language::syntax::{HclFile, SyntaxError};
 
+use crate::support::process::thread_clock;
+
 fn file(text: &str) -> HclFile {
     HclFile::from_source(Source::new(text))
 }
@@ -270,16 +272,13 @@ fn deeply_nested_text_does_not_overflow_the_stack() {
             format!("x {{\n  a = {text}\n  b = 1\n}}\n"),
             format!("x {{\n  a = {}\n  b = 1\n}}\n", &text[..text.len() / 2]),
         ] {
-            let before = std::time::Instant::now();
+            let before = thread_clock();
             let file = file(&whole);
             let top = file.top_level();
             let bodies: Vec<_> = file.blocks().map(|(id, _)| file.parse_body(id)).collect();
             let _ = top.clone();
-            assert!(
-                before.elapsed().as_secs() < 5,
-                "{start}: {:?}",
-                before.elapsed()
-            );
+            let took = thread_clock() - before;
+            assert!(took.as_secs() < 5, "{start}: {took:?}");
             drop(bodies);
         }
         let whole = format!("x {{\n  a = {text}\n  b = 1\n}}\n");

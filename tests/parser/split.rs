@@ -12,6 +12,8 @@ use gantrycd_ls::language::syntax::{ChunkKind, CommentPosition, HclFile, SyntaxE
 use hcl::edit::Span as _;
 use hcl::edit::structure::{BlockLabel, Structure};
 
+use crate::support::process::thread_clock;
+
 fn corpus() -> Vec<(PathBuf, Source)> {
     let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/hcl");
     let root = match std::env::var_os("GANTRYCD_HCL_CORPUS") {
@@ -739,16 +741,12 @@ fn deep_and_large_files_are_split_quickly() {
         "locals {\nx = <<E\n${\nlocals {\n",
     ] {
         let text = unit.repeat(size / unit.len());
-        let start = std::time::Instant::now();
+        let start = thread_clock();
         let file = HclFile::from_source(Source::new(&text));
         assert_covers(&file, &unit);
         file.comments();
         // a quadratic algorithm would need minutes
-        assert!(
-            start.elapsed().as_secs() < 5,
-            "{unit:?} took {:?}",
-            start.elapsed()
-        );
-        println!("{unit:?}: {:?}", start.elapsed());
+        let took = thread_clock() - start;
+        assert!(took.as_secs() < 5, "{unit:?} took {took:?}");
     }
 }

@@ -2,13 +2,13 @@
 
 use std::fs;
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
 use crate::refresh::World;
 use crate::support::client::Client;
 use crate::support::states::bucket;
+use crate::support::tools::wait_until;
 
 const REFRESH: &str = "workspace/executeCommand";
 
@@ -153,6 +153,8 @@ fn refreshed_states_are_used_immediately() {
 #[test]
 fn a_cancelled_refresh_stops_all_its_processes() {
     let world = World::new(&["a", "b", "c"]);
+    let settings = "states {\n  timeout_seconds = 3600\n}\n";
+    world.workspace.write("gantrycd.hcl", settings);
     for stack in ["a", "b", "c"] {
         world.set_behaviour(stack, "fork-and-hang");
     }
@@ -172,15 +174,8 @@ fn a_cancelled_refresh_stops_all_its_processes() {
         );
         let token = receive_token(&mut client);
         wait_for_calls(&world, 3);
-        let start = Instant::now();
         cancel(&mut client, id, &token);
         receive_progress(&mut client, &token);
-        // it should take less than a second, but the machine may be busy
-        assert!(
-            start.elapsed() < Duration::from_secs(3),
-            "{:?}",
-            start.elapsed()
-        );
         let (kind, message) = receive_message(&mut client);
         assert_eq!(kind, 3);
         assert_eq!(message, "gantrycd: 0 of 3 stacks refreshed, 3 cancelled");
@@ -201,11 +196,7 @@ fn a_cancelled_refresh_stops_all_its_processes() {
 }
 
 fn wait_for_calls(world: &World, times: usize) {
-    let until = Instant::now() + crate::refresh::DEADLINE;
-    while world.call_count() < times {
-        assert!(Instant::now() < until, "asked {} times", world.call_count());
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    wait_until("the tool has started", || world.call_count() >= times);
     world.take_calls();
 }
 

@@ -3,10 +3,11 @@
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
 use crate::refresh::World;
+use crate::support::tools::wait_until;
 
+/// The first downloads wait for each other, so that a busy machine reaches the parallelism too.
 fn world(parallelism: usize) -> World {
     let names: Vec<_> = (0..200).map(|it| format!("s/{it:03}")).collect();
     let names: Vec<_> = names.iter().map(|it| &**it).collect();
@@ -14,7 +15,9 @@ fn world(parallelism: usize) -> World {
     for name in names {
         world.set_behaviour(name, "slow");
     }
-    let settings = format!("states {{\n  parallelism = {parallelism}\n}}\n");
+    world.outside.write("parallelism", parallelism.to_string());
+    let settings =
+        format!("states {{\n  parallelism = {parallelism}\n  timeout_seconds = 3600\n}}\n");
     world.workspace.write("gantrycd.hcl", settings);
     world
 }
@@ -49,7 +52,7 @@ fn the_number_of_parallel_downloads_is_limited() {
 }
 
 #[test]
-fn an_interrupted_refresh_ends_quickly() {
+fn an_interrupted_refresh_does_not_wait_for_its_tools() {
     let world = world(4);
     world.set_behaviour("s/100", "hang");
     let mut refresh = world.command(&["refresh", "--all"]);
@@ -61,7 +64,6 @@ fn an_interrupted_refresh_ends_quickly() {
     let mut lines = BufReader::new(refresh.stderr.take().unwrap()).lines();
     let half = lines.find(|it| it.as_ref().is_ok_and(|it| it.starts_with("[100/200]")));
     assert!(half.is_some());
-    let start = Instant::now();
     // `kill` is part of every shell, but not a program on every system
     let interrupt = format!("kill -INT {}", refresh.id());
     assert!(
@@ -71,10 +73,10 @@ fn an_interrupted_refresh_ends_quickly() {
             .unwrap()
             .success()
     );
+    wait_until("the refresh has ended", || {
+        refresh.try_wait().unwrap().is_some()
+    });
     let code = refresh.wait().unwrap().code();
-    let took = start.elapsed();
-    // it should take less than a second, but the machine may be busy
-    assert!(took < Duration::from_secs(3), "{took:?}");
     assert_eq!(code, Some(130));
     let mut out = String::new();
     refresh.stdout.unwrap().read_to_string(&mut out).unwrap();

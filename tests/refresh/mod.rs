@@ -25,15 +25,12 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::thread;
-use std::time::{Duration, Instant};
 
+use crate::support::client::PATIENCE;
 use crate::support::example::Example;
 use crate::support::states::{self, SECRET};
+use crate::support::tools::wait_until;
 use serde_json::Value;
-
-/// Longer than any command takes, on the slowest machine.
-const DEADLINE: Duration = Duration::from_secs(60);
 
 /// A workspace with a fake `tofu`, and a user's cache.
 struct World {
@@ -76,7 +73,9 @@ case "$(cat "$world/does/$name" 2>/dev/null)" in
   nothing) ;;
   wrapper) tee -a "${GITHUB_OUTPUT:?}" $GITHUB_ENV $GITHUB_PATH $GITHUB_STATE $GITHUB_STEP_SUMMARY \
     $TF_LOG_PATH $TF_TEMP_LOG_PATH < "$state" ;;
-  slow) echo begin >> "$world/work"; sleep 0.1; cat "$state"; echo end >> "$world/work" ;;
+  slow) echo begin >> "$world/work"; sleep 0.1
+    until [ "$(grep -c begin "$world/work")" -ge "$(cat "$world/parallelism")" ]; do sleep 0.1; done
+    cat "$state"; echo end >> "$world/work" ;;
   *) cat "$state" ;;
 esac
 "#;
@@ -152,6 +151,7 @@ impl World {
             .current_dir(self.workspace.root())
             .args(arguments)
             .stdin(Stdio::null())
+            .envs(PATIENCE)
             .env("PATH", self.path())
             .env("XDG_CACHE_HOME", self.outside.path("cache"))
             .env("CHECKPOINT_DISABLE", "1");
@@ -175,15 +175,9 @@ impl World {
 
     /// Fails if processes still run in the workspace.
     fn expect_no_processes(&self) {
-        let until = Instant::now() + Duration::from_secs(10);
-        loop {
-            let left = processes_in(self.workspace.root());
-            if left.is_empty() {
-                return;
-            }
-            assert!(Instant::now() < until, "left behind: {left:?}");
-            thread::sleep(Duration::from_millis(20));
-        }
+        wait_until("no process is left", || {
+            processes_in(self.workspace.root()).is_empty()
+        });
     }
 
     /// Fails if the workspace or the cache contains a secret of a state.

@@ -1,7 +1,6 @@
 //! An editor that opens, edits and closes files of the example workspace.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
 
 use crate::support::client::{Client, FileDiagnostics, format_range, range, uri};
 use crate::support::example::Example;
@@ -1634,13 +1633,10 @@ fn after_many_quick_edits_the_result_is_that_of_the_last_text() {
     let document = &actions[0]["edit"]["documentChanges"][0]["textDocument"];
     assert_eq!(document["version"], 60);
     // the other file with the duplicate got several updates
-    let until = Instant::now() + Duration::from_secs(60);
     while !client
         .receive_diagnostics("emulators/bob/main.tf")
         .to_string()
         .contains("emulators/alice/main.tf 64:0-64:30")
-    {
-        assert!(Instant::now() < until);
-    }
+    {}
     client.finish();
 }

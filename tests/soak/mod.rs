@@ -106,7 +106,7 @@ fn compare(script: &mut Script) {
         if is_same && quiet > SILENCE {
             break;
         }
-        if quiet > 30 * SILENCE {
+        if quiet > TIMEOUT {
             panic!(
                 "{}",
                 difference(&all_diagnostics(warm), &all_diagnostics(&fresh))

@@ -17,7 +17,16 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 /// Longer than any answer takes, on the slowest machine.
-const TIMEOUT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(180);
+
+/// Environment variables that turn off the short timeouts of the binary. On a busy machine, it would
+/// otherwise answer before it has read all states, report its progress, or give up on PostgreSQL.
+pub const PATIENCE: [(&str, &str); 4] = [
+    ("GANTRYCD_LS_TEST_LOADING_MS", "3600000"),
+    ("GANTRYCD_LS_TEST_PROGRESS_MS", "3600000"),
+    ("GANTRYCD_LS_TEST_CONNECT_MS", "3600000"),
+    ("GANTRYCD_LS_TEST_ANSWER_MS", "3600000"),
+];
 
 /// A client and its server.
 pub struct Client {
@@ -507,6 +516,7 @@ pub fn server() -> Command {
     let mut server = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     let cache = Path::new(env!("CARGO_TARGET_TMPDIR")).join("cache");
     server.env("XDG_CACHE_HOME", cache);
+    server.envs(PATIENCE);
     server
 }
 

@@ -445,7 +445,7 @@ impl Editor {
     /// Shuts the server down.
     pub fn finish(mut self) {
         let id = self.send_request("shutdown", json!(null));
-        self.answer(id, Duration::from_secs(30));
+        self.answer(id, Duration::from_secs(180));
         self.client.notify("exit", json!(null));
     }
 }

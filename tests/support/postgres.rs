@@ -85,7 +85,7 @@ impl Postgres {
             .stderr(Stdio::null());
         _ = fs::remove_file(self.path("log"));
         self.watchdog = Some(server.spawn().unwrap());
-        let deadline = Instant::now() + Duration::from_secs(60);
+        let deadline = Instant::now() + Duration::from_secs(300);
         loop {
             let log = fs::read_to_string(self.path("log")).unwrap_or_default();
             if log.contains("ready to accept connections") {

@@ -1,7 +1,7 @@
 //! Resources that a process uses. Always 0 on systems other than Linux.
 
 use std::fs;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// The memory of a process in bytes.
 pub fn memory(process: u32) -> u64 {
@@ -22,7 +22,17 @@ fn status(process: u32, key: &str) -> u64 {
 
 /// The processor time of a process, in all its threads.
 pub fn processor_time(process: u32) -> Duration {
-    let stat = fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
+    time_in_stat(&fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default())
+}
+
+/// A clock that runs only while this thread computes, so the machine's load does not advance it.
+/// Systems other than Linux get the time of day.
+pub fn thread_clock() -> Duration {
+    let stat = fs::read_to_string("/proc/thread-self/stat");
+    stat.map_or_else(|_| UNIX_EPOCH.elapsed().unwrap(), |it| time_in_stat(&it))
+}
+
+fn time_in_stat(stat: &str) -> Duration {
     // the name in parentheses may hold spaces; `utime` and `stime` are fields 14 and 15
     let fields = stat.rsplit_once(')').map_or("", |(_, it)| it);
     let ticks = fields.split_ascii_whitespace().skip(11).take(2);

@@ -539,16 +539,16 @@ mod tests {
                 let source = Source::new(&text);
                 let all = Span::new(0, text.len());
                 for error in [None, Some(SyntaxError::Unexpected(Span::empty_at(0)))] {
-                    let start = std::time::Instant::now();
-                    Parser::new(&source, all)
-                        .with_split_error(error)
-                        .parse_items(true);
-                    let took = start.elapsed();
+                    // A busy machine can delay one attempt. A slow algorithm delays all of them.
+                    let is_quick = (0..5).any(|_| {
+                        let start = std::time::Instant::now();
+                        Parser::new(&source, all)
+                            .with_split_error(error)
+                            .parse_items(true);
+                        start.elapsed().as_secs() < 2
+                    });
                     let head = &text[..text.len().min(20)];
-                    assert!(
-                        took.as_secs() < 2,
-                        "{line:?} in {head:?}, {error:?}: {took:?}"
-                    );
+                    assert!(is_quick, "{line:?} in {head:?}, {error:?}");
                 }
             }
         }

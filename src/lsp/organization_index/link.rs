@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep_until};
 use tower_lsp::ls_types::MessageType;
 
+use crate::base::durations::adjustable;
 use crate::lsp::session::Session;
 use crate::network::organization_index::{
     IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
@@ -18,10 +19,6 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 const FIRST_RETRY: Duration = Duration::from_secs(30);
 const LONGEST_RETRY: Duration = Duration::from_secs(10 * 60);
-
-/// For tests: milliseconds that replace `IDLE_TIMEOUT` and `FIRST_RETRY`.
-const IDLE_VARIABLE: &str = "GANTRYCD_LS_INDEX_IDLE_MS";
-const RETRY_VARIABLE: &str = "GANTRYCD_LS_INDEX_RETRY_MS";
 
 /// The member `index` of `gantrycd/status`. Times are seconds since 1970.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -142,7 +139,7 @@ impl<'a> IndexLink<'a> {
     /// Never returns without a connection.
     pub(super) async fn close_when_idle(&mut self) {
         match &self.connection {
-            Some((_, used_at)) => sleep_until(*used_at + pause(IDLE_VARIABLE, IDLE_TIMEOUT)).await,
+            Some((_, used_at)) => sleep_until(*used_at + adjustable("IDLE", IDLE_TIMEOUT)).await,
             None => std::future::pending().await,
         }
         if let Some((connection, _)) = self.connection.take() {
@@ -153,13 +150,8 @@ impl<'a> IndexLink<'a> {
 
 fn retry_delay(failures: u32) -> Duration {
     let factor = 2_u32.saturating_pow(failures - 1);
-    let first = pause(RETRY_VARIABLE, FIRST_RETRY);
+    let first = adjustable("RETRY", FIRST_RETRY);
     first.saturating_mul(factor).min(LONGEST_RETRY)
-}
-
-fn pause(variable: &str, default: Duration) -> Duration {
-    let milliseconds = std::env::var(variable).ok().and_then(|it| it.parse().ok());
-    milliseconds.map_or(default, Duration::from_millis)
 }
 
 fn seconds(time: SystemTime) -> Option<u64> {

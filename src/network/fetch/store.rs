@@ -181,7 +181,7 @@ mod tests {
             let Ok(state) = state else { return };
             _ = done.send(refuse_replacement(&path, &state).is_none());
         });
-        let soon = std::time::Duration::from_secs(10);
-        assert_eq!(is_done.recv_timeout(soon), Ok(true));
+        let limit = std::time::Duration::from_secs(180);
+        assert_eq!(is_done.recv_timeout(limit), Ok(true));
     }
 }

@@ -17,6 +17,7 @@ use tokio_postgres::{Client, Config, NoTls, Row};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
 use super::IndexServer;
+use crate::base::durations::adjustable;
 use crate::inputs::published::sanitize;
 
 /// The time for TCP, TLS and the login together.
@@ -90,13 +91,14 @@ impl From<tokio_postgres::Error> for IndexError {
 impl IndexConnection {
     /// Connects. Each statement may then take `answer_timeout`.
     pub async fn open(server: &IndexServer, answer_timeout: Duration) -> Result<Self, IndexError> {
-        let (client, task) = timeout(CONNECT_TIMEOUT, connect(server))
+        let limit = adjustable("CONNECT", CONNECT_TIMEOUT);
+        let (client, task) = timeout(limit, connect(server))
             .await
-            .map_err(|_| IndexError::timed_out(CONNECT_TIMEOUT))??;
+            .map_err(|_| IndexError::timed_out(limit))??;
         Ok(Self {
             client,
             task,
-            answer_timeout,
+            answer_timeout: adjustable("ANSWER", answer_timeout),
         })
     }
 

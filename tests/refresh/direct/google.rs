@@ -364,7 +364,7 @@ fn misbehave(request: &Request) -> Vec<u8> {
         }
         "moved" => return respond("307\nLocation: https://other.cloud.test/", ""),
         "page" => return respond("200", format!("<html>{SECRET}")),
-        "silent" => std::thread::sleep(Duration::from_secs(100)),
+        "silent" => std::thread::sleep(Duration::from_secs(3600)),
         _ => {}
     }
     respond(if is_busy { "429" } else { "200" }, state("a", 1))
@@ -417,10 +417,10 @@ fn a_silent_service_ends_at_the_time_limit_or_at_an_interrupt() {
     add_failing_stack(&clone, "silent");
     let mut command = clone.command("--all --workspace default", LOGGED_IN);
     let mut process = command.stderr(Stdio::null()).spawn().unwrap();
-    let deadline = Instant::now() + Duration::from_secs(40);
-    while gateway.take_requests().is_empty() && Instant::now() < deadline {
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    tools::wait_until("the request arrives", || {
+        !gateway.take_requests().is_empty()
+    });
+    let deadline = Instant::now() + Duration::from_secs(100);
     tools::run(std::process::Command::new("kill").arg(process.id().to_string()));
     assert_eq!(
         tools::wait_or_kill(&mut process, deadline).code(),
