@@ -110,7 +110,8 @@ impl SourceFile {
     /// The layers that the product code uses and must not use.
     fn forbidden_layers(&self) -> Vec<&'static str> {
         let is_forbidden = |other: &usize| {
-            let separates = |(user, used): &(_, _)| self.is_in(user) && is_in(LAYERS[*other], used);
+            let separates =
+                |(user, used): &(&str, &str)| self.is_in(user) && is_in(LAYERS[*other], used);
             // The file of a group has no rank, so it may use no layer.
             Some(*other) > rank(&self.module) || SEPARATE.iter().any(separates)
         };

@@ -1,7 +1,7 @@
 //! `affected`.
 
 use super::run;
-use super::support::example::Example;
+use crate::support::example::Example;
 
 const API: &str = r#"
 terraform {

@@ -1,8 +1,8 @@
 //! `init`, and the commands that point to it.
 
-use super::support::example::Example;
-use super::support::terraform::write_files;
 use super::{json, run};
+use crate::support::example::Example;
+use crate::support::terraform::write_files;
 
 const FILES: &str = r#"
 #- net/main.tf

@@ -1,8 +1,8 @@
 //! No answer is a dead end: commands say what is missing, and what to do.
 
-use super::support::example::Example;
-use super::support::terraform::write_files;
 use super::{json, run};
+use crate::support::example::Example;
+use crate::support::terraform::write_files;
 
 fn workspace(files: &str) -> Example {
     let workspace = Example::empty();

@@ -1,17 +1,10 @@
 //! The files and the JSON output of a released version keep working.
 
-use std::path::{Path, PathBuf};
-
 use serde_json::Value;
 
 use crate::cli::{json, run};
 use crate::support::example::Example;
-
-pub(crate) fn released(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("tests/released")
-        .join(path)
-}
+use crate::support::released::released;
 
 /// `account` and `legacy` manage one bucket. `web` reads a role of `account`.
 pub(crate) fn workspace() -> Example {

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use serde_json::Value;
-
-use crate::cli::released::released;
 use crate::cli::{json, run};
 use crate::support::example::Example;
+use crate::support::released::{
+    assert_has_fields, assert_same_findings, released, write_repository,
+};
 
-const RELEASES: [&str; 2] = ["e04a8bb", "344ec98"];
+const RELEASES: [&str; 3] = ["e04a8bb", "344ec98", "1aa028a"];
 
 /// `a` and `b` share a bucket, a topic of Google and a log group with `skip_destroy`. `b` has deleted
 /// the block of the log group.
@@ -34,16 +34,6 @@ fn findings(workspace: &Example) -> Vec<String> {
             parts.join(" ")
         });
     BTreeSet::from_iter(findings).into_iter().collect()
-}
-
-fn collect_fields(value: &Value, path: &str, fields: &mut BTreeSet<String>) {
-    fields.insert(path.to_owned());
-    for item in value.as_array().into_iter().flatten() {
-        collect_fields(item, path, fields);
-    }
-    for (key, value) in value.as_object().into_iter().flatten() {
-        collect_fields(value, &format!("{path}.{key}"), fields);
-    }
 }
 
 #[test]
@@ -77,18 +67,12 @@ fn all_json_fields_remain() {
             &["graph"],
             &["status"],
         ] {
-            let old = released(&format!("{release}/mixed-output/{}.json", command[0]));
-            let old = serde_json::from_slice(&fs::read(old).unwrap()).unwrap();
+            let old = format!("{release}/mixed-output/{}.json", command[0]);
             let new = json(&run(
                 workspace.root(),
                 &[command, &["--format", "json"]].concat(),
             ));
-            let [mut old_fields, mut new_fields] = [const { BTreeSet::new() }; 2];
-            collect_fields(&old, command[0], &mut old_fields);
-            collect_fields(&new, command[0], &mut new_fields);
-            // A fix exists only for proven harm.
-            old_fields.retain(|field| !new_fields.contains(field) && !field.contains(".fixes."));
-            assert_eq!(old_fields, BTreeSet::new(), "{release}");
+            assert_has_fields(&new, &old);
         }
     }
 }
@@ -125,6 +109,42 @@ fn an_inventory_proves_only_what_its_writer_knew() {
         ]
     );
     assert_eq!(findings(&stored_by("344ec98")), current);
+    assert_eq!(findings(&stored_by("1aa028a")), current);
+}
+
+/// The incidents of `tests/released/organization` in one workspace, with the inventories of 1aa028a
+/// in place of their states.
+fn incidents_with_inventories() -> Example {
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    for name in ["shop", "platform"] {
+        let mut states = write_repository(&workspace, name);
+        states.retain(|path| path.ends_with("terraform.tfstate"));
+        states
+            .iter()
+            .for_each(|path| fs::remove_file(path).unwrap());
+    }
+    let stored = Example::copy_of(&released("1aa028a/organization/stored"));
+    stored.copy_to(&workspace.path(".gantrycd"));
+    workspace
+}
+
+#[test]
+fn inventories_prove_each_kind_of_harm() {
+    let workspace = incidents_with_inventories();
+    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+    assert_same_findings(&report, "1aa028a/organization/check.json");
+}
+
+#[test]
+fn a_baseline_accepts_each_kind_of_harm() {
+    let (workspace, baseline) = (
+        incidents_with_inventories(),
+        released("1aa028a/organization/baseline.json"),
+    );
+    let arguments = ["check", "-q", "--baseline", baseline.to_str().unwrap()];
+    let done = run(workspace.root(), &arguments);
+    assert_eq!((done.code, &*done.out, &*done.err), (Some(0), "", ""));
 }
 
 #[test]

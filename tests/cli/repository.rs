@@ -1,7 +1,7 @@
 //! The root of a repository, and the lines that say what `check` could not check.
 
 use super::run;
-use super::support::example::Example;
+use crate::support::example::Example;
 
 const RESOURCE: &str = "resource \"aws_vpc\" \"v\" {}\n";
 

@@ -11,6 +11,7 @@ mod editor;
 mod findings;
 mod page;
 mod publishing;
+mod released;
 mod same_state;
 
 use serde_json::Value;

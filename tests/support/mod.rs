@@ -13,6 +13,7 @@ pub mod postgres_proxy;
 pub mod process;
 pub mod programs;
 pub mod random;
+pub mod released;
 pub mod server;
 pub mod simulated_aws;
 pub mod states;

@@ -78,7 +78,7 @@ fn a_baseline_does_not_depend_on_line_ends() {
 fn a_released_baseline_of_windows_line_ends_still_accepts_its_finding() {
     let workspace = Example::empty();
     workspace.write("main.tf", MULTI_LINE_REALM.replace('\n', "\r\n"));
-    let baseline = crate::cli::released::released("crlf-baseline.json");
+    let baseline = crate::support::released::released("crlf-baseline.json");
     let checked = run(
         workspace.root(),
         &["check", "--baseline", baseline.to_str().unwrap()],

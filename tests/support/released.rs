@@ -1,0 +1,68 @@
+//! The files in `tests/released`, which released versions wrote.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use serde_json::{Value, json};
+
+use super::example::Example;
+use super::terraform::write_files;
+
+pub fn released(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/released")
+        .join(path)
+}
+
+/// Writes the stacks of `shop`, `platform` or `types`, and returns the paths of their files.
+pub fn write_repository(workspace: &Example, name: &str) -> Vec<PathBuf> {
+    let files = fs::read_to_string(released(&format!("organization/{name}.txt"))).unwrap();
+    write_files(workspace.root(), &files)
+}
+
+fn read_json(path: &str) -> Value {
+    serde_json::from_slice(&fs::read(released(path)).unwrap()).unwrap()
+}
+
+fn collect_fields(value: &Value, path: &str, fields: &mut BTreeSet<String>) {
+    fields.insert(path.to_owned());
+    for item in value.as_array().into_iter().flatten() {
+        collect_fields(item, path, fields);
+    }
+    for (key, value) in value.as_object().into_iter().flatten() {
+        collect_fields(value, &format!("{path}.{key}"), fields);
+    }
+}
+
+/// Asserts that today's JSON has each field of a recorded output.
+#[track_caller]
+pub fn assert_has_fields(output: &Value, recorded: &str) {
+    let [mut old_fields, mut new_fields] = [const { BTreeSet::new() }; 2];
+    collect_fields(&read_json(recorded), "", &mut old_fields);
+    collect_fields(output, "", &mut new_fields);
+    // A fix exists only for proven harm.
+    old_fields.retain(|field| !new_fields.contains(field) && !field.contains(".fixes."));
+    assert_eq!(old_fields, BTreeSet::new(), "{recorded}");
+}
+
+/// The findings of a report without their sentences.
+fn findings(report: &Value) -> BTreeSet<String> {
+    let summarize = |finding: &Value| {
+        let own = ["severity", "code", "harm", "stack", "address"].map(|key| &finding[key]);
+        let others = finding["elsewhere"].as_array().into_iter().flatten();
+        let others = others.map(|other| ["repository", "stack", "address"].map(|key| &other[key]));
+        json!([own, Vec::from_iter(others)]).to_string()
+    };
+    let findings = report["findings"].as_array().unwrap();
+    findings.iter().map(summarize).collect()
+}
+
+/// Asserts that today's `check` reports the findings of a recorded one, with all their fields.
+#[track_caller]
+pub fn assert_same_findings(report: &Value, recorded: &str) {
+    let (new, old) = (findings(report), findings(&read_json(recorded)));
+    let (lost, added) = (Vec::from_iter(&old - &new), Vec::from_iter(&new - &old));
+    assert!(new == old, "lost: {lost:#?}, added: {added:#?}");
+    assert_has_fields(report, recorded);
+}
