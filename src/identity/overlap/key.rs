@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
-use std::hash::{Hash, Hasher};
+use std::hash::Hasher as _;
 
 use serde::de::IntoDeserializer;
 use serde::{Deserialize, Serialize};
@@ -106,15 +106,20 @@ pub(super) enum NormalForm {
 impl OverlapKey {
     /// The start of all keys of a group.
     pub(super) fn for_group(relation: OverlapRelation, group: &str) -> Self {
-        Self(hash_all((relation, group)))
+        let number = match relation {
+            OverlapRelation::Slot => 0,
+            OverlapRelation::List => 1,
+            OverlapRelation::Parent => 2,
+        };
+        Self(number).with_part(group)
     }
 
     pub(crate) fn in_realm(self, realm: &Realm) -> Self {
-        Self(hash_all((self, realm)))
+        self.with_part(realm.as_str())
     }
 
     fn with_part(self, value: &str) -> Self {
-        Self(hash_all((self, value)))
+        Self(stable_hash(Some(self.0), &[value]))
     }
 }
 
@@ -122,7 +127,7 @@ impl ListEntry {
     fn new(parts: &[Option<&str>]) -> Self {
         let mut hashes = [u32::MAX; MAX_ENTRY_PARTS];
         for (hash, part) in hashes.iter_mut().zip(parts) {
-            *hash = part.map_or(0, |text| hash_all(text) as u32);
+            *hash = part.map_or(0, |text| stable_hash(None, &[text]) as u32);
         }
         Self(hashes)
     }
@@ -149,10 +154,20 @@ impl From<OverlapKey> for u64 {
     }
 }
 
-/// The organization index stores these hashes, so they must be equal in all releases.
-pub(super) fn hash_all(value: impl Hash) -> u64 {
+/// SipHash-1-3 with a zero key, over the eight little-endian bytes of `start` and then each text,
+/// followed by the byte 0xff.
+///
+/// The organization index stores the results, so they must be equal in all releases and on all
+/// machines. `std::hash::Hash` promises neither.
+pub(super) fn stable_hash(start: Option<u64>, texts: &[&str]) -> u64 {
     let mut hasher = SipHasher13::new();
-    value.hash(&mut hasher);
+    if let Some(start) = start {
+        hasher.write(&start.to_le_bytes());
+    }
+    for text in texts {
+        hasher.write(text.as_bytes());
+        hasher.write(&[0xff]);
+    }
     hasher.finish()
 }
 
@@ -446,6 +461,40 @@ fn parse_term(text: &'static str) -> Result<KeyTerm, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::identity::overlap::{OverlapRole, OverlapType, RuleId};
+
+    fn first_rule(resource_type: &str, role: OverlapRole) -> RuleId {
+        let mut rules = OverlapType::find(resource_type).unwrap().rules.iter();
+        *rules.find(|id| id.rule().role == role).unwrap()
+    }
+
+    /// Repositories that publish with different releases must still meet.
+    #[test]
+    fn the_published_hashes_never_change() {
+        let source = |input| match input {
+            KeyInput::Attribute("bucket") => smallvec![Some("logs".into())],
+            KeyInput::Attribute("route_table_id") => smallvec![Some("rtb-1".into())],
+            KeyInput::Attribute("destination_cidr_block") => smallvec![Some("10.0.0.0/8".into())],
+            _ => SmallVec::new(),
+        };
+        let key = |id: RuleId| id.rule().keys(&source)[0];
+        let slot = key(first_rule("aws_s3_bucket_notification", OverlapRole::Slot));
+        let realm = Realm::parse("dev").unwrap();
+        let child = first_rule("aws_route", OverlapRole::Child);
+        let content = first_rule("aws_route", OverlapRole::Content);
+        let list = first_rule("aws_route_table", OverlapRole::List);
+
+        assert_eq!(slot, OverlapKey(0x299061c06859193c));
+        assert_eq!(slot.in_realm(&realm), OverlapKey(0xd6ef67627918da5d));
+        assert_eq!(key(child), OverlapKey(0x8a95503eb0be8986));
+        assert_eq!(key(content), OverlapKey(0x19c656f63dfa2507));
+        assert_eq!(
+            child.rule().entries(&source),
+            [ListEntry([0x9d6b5d61, u32::MAX, u32::MAX, u32::MAX])]
+        );
+        assert_eq!(child.stable_id(), 0x7b690b8b);
+        assert_eq!(list.stable_id(), 0x6b94a8a2);
+    }
 
     #[test]
     fn a_part_has_the_normal_values_of_its_first_alternative() {

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use rustc_hash::FxHashMap;
 
 use super::RuleId;
-use super::key::hash_all;
+use super::key::stable_hash;
 
 static BY_STABLE_ID: LazyLock<FxHashMap<u32, RuleId>> =
     LazyLock::new(|| RuleId::all().map(|id| (id.stable_id(), id)).collect());
@@ -15,7 +15,7 @@ impl RuleId {
     pub(crate) fn stable_id(self) -> u32 {
         let rule = self.rule();
         let (role, list) = (rule.role.as_str(), rule.list.unwrap_or_default());
-        hash_all((&rule.resource_type, role, &rule.group, list)) as u32
+        stable_hash(None, &[&rule.resource_type, role, &rule.group, list]) as u32
     }
 
     /// `None` for a rule of another release.
