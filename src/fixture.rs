@@ -30,7 +30,7 @@ use crate::base::cache::Cache;
 use crate::base::text::{FileEncoding, Span};
 use crate::engine::analysis::{Analyzer, Snapshot};
 use crate::engine::checks::{self, Finding};
-use crate::identity::{Address, IdentityRegistry, Mode, PROVIDERS, TagScheme};
+use crate::identity::{Address, CLOUDS, IdentityRegistry, Mode, TagScheme};
 use crate::inputs::project::Workspace;
 use crate::inputs::settings::Settings;
 use crate::language::eval::Location;
@@ -259,7 +259,7 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
             let address = words.next().unwrap();
             let address = Address::parse(address).unwrap_or_else(|| panic!("{address}"));
             let scheme = TagScheme::for_type(&address.resource_type);
-            let name = PROVIDERS
+            let name = CLOUDS
                 .iter()
                 .map(|it| it.name)
                 .find(|name| address.resource_type.starts_with(name));

@@ -6,25 +6,41 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 
 use crate::language::eval::Value;
 
-use super::{DataSourceType, RecordedNames, RowAttributes, StateRow};
+use super::{RecordedNames, ResourceType, RowAttributes, StateRow};
 
-/// Finds an argument of a block by its name. An argument that is not set is null.
+/// Finds an argument of a block, or its nested blocks, by name. An argument that is not set is null.
 pub(crate) type ArgumentLookup<'a> = &'a dyn Fn(&str) -> Value;
 
 /// Finds a part of the placement of a provider configuration. `None` if it is unknown.
 pub(crate) type PlacementLookup<'a> = &'a dyn Fn(PlacementPart) -> Option<Arc<str>>;
 
-/// One part of a placement, which says where in its cloud an object is.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+/// One part of a placement, which says where the objects of a provider configuration are.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Deserialize)]
+#[serde(from = "&'static str")]
 pub(crate) enum PlacementPart {
     Partition,
     Region,
     /// An account, a project or a subscription.
     Account,
     Zone,
+    /// A part that only its provider knows, such as a cluster.
+    Other(&'static str),
+}
+
+impl From<&'static str> for PlacementPart {
+    fn from(name: &'static str) -> Self {
+        match name {
+            "partition" => Self::Partition,
+            "region" => Self::Region,
+            "account" => Self::Account,
+            "zone" => Self::Zone,
+            _ => Self::Other(name),
+        }
+    }
 }
 
 impl PlacementPart {
@@ -34,21 +50,21 @@ impl PlacementPart {
 
 /// The known parts of a placement.
 #[derive(Default)]
-pub(crate) struct Placement {
-    pub partition: Option<Arc<str>>,
-    pub region: Option<Arc<str>>,
-    pub account: Option<Arc<str>>,
-    pub zone: Option<Arc<str>>,
-}
+pub(crate) struct Placement(SmallVec<[(PlacementPart, Arc<str>); 3]>);
 
 impl Placement {
-    pub(crate) fn get(&self, part: PlacementPart) -> Option<&Arc<str>> {
-        match part {
-            PlacementPart::Partition => self.partition.as_ref(),
-            PlacementPart::Region => self.region.as_ref(),
-            PlacementPart::Account => self.account.as_ref(),
-            PlacementPart::Zone => self.zone.as_ref(),
-        }
+    pub(crate) fn get(&self, wanted: PlacementPart) -> Option<&Arc<str>> {
+        let (_, value) = self.0.iter().find(|(part, _)| *part == wanted)?;
+        Some(value)
+    }
+}
+
+impl FromIterator<(PlacementPart, Option<Arc<str>>)> for Placement {
+    fn from_iter<I: IntoIterator<Item = (PlacementPart, Option<Arc<str>>)>>(parts: I) -> Self {
+        let known = parts
+            .into_iter()
+            .filter_map(|(part, value)| Some((part, value?)));
+        Self(known.collect())
     }
 }
 
@@ -65,19 +81,22 @@ pub enum OnConflict {
 }
 
 /// A data source that describes the placement of its provider configuration.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub(crate) struct PlacementSource {
     pub part: PlacementPart,
     /// The attributes that have the value.
-    pub attributes: &'static [&'static str],
+    pub attributes: Vec<&'static str>,
     /// With one of these arguments, the data source describes another placement.
-    pub selectors: &'static [&'static str],
+    #[serde(default)]
+    pub selectors: Vec<&'static str>,
 }
 
-/// The behavior of a provider in an apply. By default, a hook knows nothing.
+/// The behavior of a provider in an apply. By default, a hook knows only the row of a type.
 pub(crate) trait ProviderBehavior: Sync {
     /// Whether [`Self::predict_id`] can have a result for a type.
-    fn predicts_id(&self, _resource_type: &str) -> bool {
-        false
+    fn predicts_id(&self, resource_type: &str) -> bool {
+        ResourceType::find(resource_type).has_predictable_id()
     }
 
     /// The attributes with the id of a new object, if that id is certain.
@@ -90,56 +109,48 @@ pub(crate) trait ProviderBehavior: Sync {
         None
     }
 
-    /// Whether the arguments give another id than a row has. Unlike [`Self::recorded_names`], this
-    /// proves no replacement.
-    fn contradicts_id(
-        &self,
-        _row: &StateRow,
-        _arguments: ArgumentLookup,
-        _placement: PlacementLookup,
-    ) -> bool {
-        false
-    }
-
     /// The result of the apply if a new object already exists.
-    fn on_conflict(&self, _resource_type: &str, _arguments: ArgumentLookup) -> Option<OnConflict> {
-        None
+    fn on_conflict(&self, resource_type: &str, arguments: ArgumentLookup) -> Option<OnConflict> {
+        ResourceType::find(resource_type).on_conflict(arguments)
     }
 
     /// The arguments whose recorded values are part of the id of a managed row.
-    fn recorded_names<'a>(&self, _row: &'a StateRow) -> RecordedNames<'a> {
-        RecordedNames::new()
+    fn recorded_names<'a>(&self, row: &'a StateRow) -> RecordedNames<'a> {
+        ResourceType::find(&row.address.resource_type).recorded_names(row)
     }
 
     /// Whether a new value of an argument gives the same object another id.
-    fn renames(&self, _resource_type: &str, _argument: &str) -> bool {
-        false
+    fn renames(&self, resource_type: &str, argument: &str) -> bool {
+        ResourceType::find(resource_type)
+            .renames
+            .contains(&argument)
     }
 
     /// Whether the object stays when Terraform destroys its resource. `None` if it is unknown.
     fn survives_destroy(&self, row: &StateRow) -> Option<bool> {
-        Some(row.attributes.survives_destroy)
+        ResourceType::find(&row.address.resource_type).survives_destroy(row)
     }
 
     /// All arguments of a type that the hooks read.
-    fn used_arguments(&self, _resource_type: &str) -> Vec<&'static str> {
-        Vec::new()
+    fn used_arguments(&self, resource_type: &str) -> Vec<&'static str> {
+        ResourceType::find(resource_type).used_arguments().collect()
     }
 
-    /// The attribute that a key of the Terraform identity repeats.
-    fn attribute_of_key<'a>(&self, _resource_type: &str, key: &'a str) -> &'a str {
-        key
-    }
-
-    /// The noun for an object in messages, if that is not the last word of its type.
-    fn noun(&self, _resource_type: &str) -> Option<&'static str> {
-        None
+    /// The arguments of a provider block that are a part of the placement.
+    fn placement_settings(&self) -> &'static [(PlacementPart, &'static str)] {
+        &[]
     }
 
     /// The placement that a provider block sets. `block` finds the argument of a nested
     /// block as `keyword.name`.
-    fn configured_placement(&self, _block: ArgumentLookup) -> Placement {
-        Placement::default()
+    fn configured_placement(&self, block: ArgumentLookup) -> Placement {
+        let read = |name| {
+            block(name)
+                .to_visible_text()
+                .filter(|text| !text.is_empty())
+        };
+        let settings = self.placement_settings().iter();
+        settings.map(|&(part, name)| (part, read(name))).collect()
     }
 
     /// Whether an argument of a provider block may select another cloud with the same ids. The id
@@ -164,15 +175,6 @@ pub(crate) trait ProviderBehavior: Sync {
 
     /// The argument by which a resource overrides a part of the placement of its provider.
     fn placement_argument(&self, _part: PlacementPart) -> Option<&'static str> {
-        None
-    }
-
-    fn placement_source(&self, _data_type: &str) -> Option<&'static PlacementSource> {
-        None
-    }
-
-    /// The data source that can replace a resource of this type.
-    fn data_source(&self, _resource_type: &str) -> Option<&'static DataSourceType> {
         None
     }
 

@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-/// The data source that has the same name as a resource type.
+/// The data source that has the same name as a resource type, and can replace it.
+///
+/// A lookup must find exactly one object. So `aws_api_gateway_rest_api` has none: its names can
+/// repeat. A policy is found by its ARN, because AWS may have its own policy with that name.
 #[derive(Deserialize)]
 pub(crate) struct DataSourceType {
     /// The arguments that find the object, each with the argument of the resource that has its value.

@@ -4,11 +4,11 @@
 //! a reason.
 //!
 //! - `rule` runs the rules in order. The first rule that decides counts.
-//! - `aws`, `google` and `azurerm` have the rules and tables of these providers; `provider` lists them.
+//! - `provider` lists the providers. Each has a folder with `types.json`, and perhaps with rules.
+//! - `resource_type` describes a row of `types.json`, and `tables` loads these files.
+//! - `template` is the language of the rows. `id_form` builds ids with it, and `overlap` keys.
 //! - `shared_rules` has the rules for tags, and `tag_scheme` their spelling in each provider.
 //! - `behavior` is the interface through which the planner asks what a provider does in an apply.
-//! - `overlap` reads the tables of slots, lists and parents.
-//! - `id_forms` predicts the ids of Google and Azure from their tables.
 //! - `declaration` reads gantrycd's tags, `comment` its ignore comments.
 
 pub mod address;
@@ -19,16 +19,19 @@ pub mod comment;
 mod data_source_type;
 mod declaration;
 mod google;
-mod id_forms;
+mod id_form;
+mod id_source;
 pub(crate) mod naming;
 pub(crate) mod overlap;
 mod provider;
 mod realm;
-mod recorded_name;
+mod resource_type;
 mod row;
 mod rule;
 mod shared_rules;
+mod tables;
 mod tag_scheme;
+pub(crate) mod template;
 
 use arcstr::ArcStr;
 
@@ -39,11 +42,14 @@ pub use behavior::OnConflict;
 pub(crate) use behavior::{ArgumentLookup, Placement, PlacementPart, ProviderBehavior};
 pub(crate) use data_source_type::{DataSourceType, IdPart};
 pub use declaration::{Declaration, IDENTITY_TAG, LookalikeKey, REALM_TAG, Section, opts_out};
-pub use overlap::overlap_attributes;
-pub(crate) use provider::object_noun;
-pub use provider::{IdSource, IdentityKeys, PROVIDERS, ProviderRules};
+pub(crate) use id_form::{RecordedName, RecordedNames};
+pub use id_source::{IdSource, IdentityKeys};
+use provider::ProviderTags;
+pub use provider::{CLOUDS, PROVIDERS, ProviderRules};
 pub use realm::Realm;
-pub(crate) use recorded_name::{RecordedName, RecordedNames};
+#[cfg(test)]
+pub(crate) use resource_type::schema_names::schema_names;
+pub(crate) use resource_type::{ResourceType, object_noun};
 pub use row::{MissingValues, NamedTexts, RowAttributes, RowTags, SENSITIVE, StateRow};
 pub use rule::{
     ConsultedSection, IdentityResult, IdentityRule, InventoryVerdict, RuleInput, RuleStep,
@@ -255,7 +261,7 @@ impl IdentityRegistry {
     /// The providers that this build supports.
     pub fn built_in() -> Self {
         Self {
-            names: PROVIDERS.iter().map(|it| it.name).collect(),
+            names: CLOUDS.iter().map(|it| it.name).collect(),
         }
     }
 
@@ -288,6 +294,12 @@ impl IdentityRegistry {
         }
     }
 
+    /// Whether the keys of a type count for a resource of the provider with this full source.
+    pub(crate) fn has_keys(&self, resource_type: &str, source: &str) -> bool {
+        let provider = ProviderRules::for_type(resource_type);
+        provider.has_source(source) && (!provider.has_identities() || self.supports(source))
+    }
+
     /// The spelling of tags in each provider that is on.
     pub fn tag_schemes(&self) -> impl Iterator<Item = &'static TagScheme> {
         self.names.iter().map(|it| TagScheme::for_provider(it))
@@ -295,21 +307,19 @@ impl IdentityRegistry {
 
     /// The sources that have rules in the public registries, as `namespace/type`.
     pub fn sources() -> Vec<&'static str> {
-        PROVIDERS
-            .iter()
-            .flat_map(|it| it.sources)
-            .copied()
-            .collect()
+        CLOUDS.iter().flat_map(|it| it.sources).copied().collect()
     }
 
     /// Prepares the rules for a row. `is_ignored`: the row's block has an ignore comment.
     pub fn rule_input<'a>(&self, row: &'a StateRow, is_ignored: bool) -> RuleInput<'a> {
         let provider = self.provider(&row.provider);
+        let known_type = ResourceType::find(&row.address.resource_type);
         RuleInput {
             row,
             is_ignored,
-            scheme: TagScheme::for_type(&row.address.resource_type),
-            id_source: IdSource::for_row(row),
+            known_type,
+            scheme: known_type.tag_scheme(),
+            id_source: known_type.id_source(row.address.mode).choose(row),
             inventory_verdict: None,
             rules: [
                 rule::COMMON_RULES,

@@ -28,7 +28,11 @@ pub(crate) const SCOPE_ARGUMENTS: [&str; 5] = [
 ];
 
 /// The start of a full id in each provider.
-pub(crate) const ID_PREFIXES: [&str; 3] = ["arn:", "projects/", "/subscriptions/"];
+pub(crate) fn id_prefixes() -> impl Iterator<Item = &'static str> {
+    super::PROVIDERS
+        .iter()
+        .filter_map(|provider| provider.id_prefix)
+}
 
 /// Arguments and blocks that end with one of these words can have the id of an object that does not
 /// exist.

@@ -1,48 +1,91 @@
-//! The description of a provider: its rules, and the parts of a state that they read.
+//! The list of providers, and the description of one.
 
 use super::behavior::DefaultBehavior;
-use super::{IdentityRule, Mode, ProviderBehavior, StateRow, TagScheme, aws, azurerm, google};
+use super::tables::TABLES;
+use super::{IdSource, IdentityRule, Mode, ProviderBehavior, TagScheme, aws, azurerm, google};
 
-/// All providers with identity rules.
-pub const PROVIDERS: &[ProviderRules] = &[aws::PROVIDER, google::PROVIDER, azurerm::PROVIDER];
+/// All known providers. Those with identity rules come first.
+pub const PROVIDERS: &[ProviderRules] = &[
+    aws::PROVIDER,
+    google::PROVIDER,
+    azurerm::PROVIDER,
+    ProviderRules::with_only_keys("cloudflare", &["cloudflare/cloudflare"], || {
+        include_str!("cloudflare/types.json")
+    }),
+];
 
-/// The identity rules of one Terraform provider.
+/// The providers with identity rules.
+pub const CLOUDS: &[ProviderRules] = {
+    let mut count = 0;
+    while count < PROVIDERS.len() && PROVIDERS[count].has_identities() {
+        count += 1;
+    }
+    PROVIDERS.split_at(count).0
+};
+
+/// Stands for each provider that is not in the list.
+const UNKNOWN: ProviderRules = ProviderRules::with_only_keys("", &[], || "{}");
+
+/// Everything that gantrycd-ls knows about one Terraform provider.
 pub struct ProviderRules {
     /// The first word of its resource types, and its key in `gantrycd.hcl`.
     pub name: &'static str,
     /// Its sources in the public registries, as `namespace/type`.
     pub(super) sources: &'static [&'static str],
-    /// The rules in order. The last one always decides.
+    /// The text of its `types.json`.
+    pub(super) types: fn() -> &'static str,
+    /// The identity rules in order. The last one always decides. Empty if it has no identities.
     pub(super) rules: &'static [IdentityRule],
-    /// The tags of a resource type.
-    pub(super) tag_scheme: fn(&str) -> &'static TagScheme,
-    /// The values that the rules read for a resource type. The state reader keeps only these.
-    pub(super) id_source: fn(&str, Mode) -> IdSource,
-    /// The types whose rules read more than the provider's usual attributes.
-    pub(super) special_types: fn() -> Vec<&'static str>,
+    /// The start of a full id in an argument.
+    pub(super) id_prefix: Option<&'static str>,
+    /// `None` if its resources cannot declare an identity or a realm.
+    pub(crate) tags: Option<ProviderTags>,
     /// Pairs of argument and value that make the provider keep the object of a destroyed resource.
     pub(crate) keeping_arguments: &'static [(&'static str, &'static str)],
-    /// The JSON table of the types that take tags.
-    pub(crate) tag_table: fn() -> &'static str,
     /// The hooks for the next apply.
     pub(crate) behavior: &'static dyn ProviderBehavior,
 }
 
-/// The noun for an object of a type in messages: "bucket" for `aws_s3_bucket`.
-pub(crate) fn object_noun(resource_type: &str) -> &str {
-    let noun = ProviderRules::for_type(resource_type)
-        .behavior
-        .noun(resource_type);
-    noun.or(resource_type.rsplit('_').next())
-        .unwrap_or_default()
+/// The tags of one provider.
+pub(crate) struct ProviderTags {
+    pub scheme: &'static TagScheme,
+    /// The text of its `tags.json`, which has the types that take tags.
+    pub table: fn() -> &'static str,
 }
 
 impl ProviderRules {
+    /// A provider without identities, tags and hooks.
+    const fn with_only_keys(
+        name: &'static str,
+        sources: &'static [&'static str],
+        types: fn() -> &'static str,
+    ) -> Self {
+        Self {
+            name,
+            sources,
+            types,
+            rules: &[],
+            id_prefix: None,
+            tags: None,
+            keeping_arguments: &[],
+            behavior: &DefaultBehavior,
+        }
+    }
+
+    pub(crate) const fn has_identities(&self) -> bool {
+        !self.rules.is_empty()
+    }
+
     /// Whether a full source names this provider, or a mirror of it.
     pub(crate) fn has_source(&self, source: &str) -> bool {
         source
             .split_once('/')
             .is_some_and(|(_, name)| self.sources.contains(&name))
+    }
+
+    /// Its full source in Terraform's registry. `None` for an unknown provider.
+    pub(crate) fn public_source(&self) -> Option<String> {
+        Some(format!("registry.terraform.io/{}", self.sources.first()?))
     }
 
     /// The provider with this full source. A mirror behaves like its original.
@@ -52,96 +95,79 @@ impl ProviderRules {
 
     /// The hooks of the provider with this full source.
     pub(crate) fn behavior_for(source: &str) -> &'static dyn ProviderBehavior {
-        Self::in_any_registry(source).map_or(&DefaultBehavior, |it| it.behavior)
+        Self::in_any_registry(source).unwrap_or(&UNKNOWN).behavior
     }
 
-    /// The provider with this full source. Mirrors in other registries have no rules.
+    /// The provider with identity rules and this full source. Mirrors in other registries have none.
     pub(super) fn for_source(source: &str) -> Option<&'static Self> {
         let public = source.strip_prefix("registry.terraform.io/");
         let public = public.or_else(|| source.strip_prefix("registry.opentofu.org/"))?;
-        PROVIDERS.iter().find(|it| it.sources.contains(&public))
+        CLOUDS.iter().find(|it| it.sources.contains(&public))
     }
 
-    /// The provider that a resource type is named after, or else AWS.
+    /// The provider that a resource type is named after, or else one that knows nothing.
     pub(crate) fn for_type(resource_type: &str) -> &'static Self {
         let named = PROVIDERS.iter().find(|provider| {
             let rest = resource_type.strip_prefix(provider.name);
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
         });
-        named.unwrap_or(&aws::PROVIDER)
+        named.unwrap_or(&UNKNOWN)
     }
 
     /// Everything that the rules read for any type. A state can name the type of a resource after
     /// its attributes, so the reader collects these first.
-    pub fn possible_inputs(&self) -> impl Iterator<Item = (IdSource, &'static TagScheme)> {
-        let types = (self.special_types)().into_iter().chain([self.name]);
-        types.map(|name| {
-            (
-                (self.id_source)(name, Mode::Managed),
-                (self.tag_scheme)(name),
-            )
-        })
+    pub(crate) fn possible_inputs() -> impl Iterator<Item = (IdSource, &'static TagScheme)> {
+        let rows = TABLES.rows();
+        rows.map(|(_, row)| (row.id_source(Mode::Managed), row.tag_scheme()))
     }
 }
 
-/// The part of a row that contains its id.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum IdSource {
-    /// The first attribute has the id. The rules read the others to decide whether to refuse it.
-    Attributes(&'static [&'static str]),
-    /// The `identity` beside the attributes.
-    TerraformIdentity(IdentityKeys),
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::identity::{PlacementPart, ResourceType};
+    use crate::language::eval::Value;
 
-/// The keys of the Terraform identity of a resource type.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct IdentityKeys {
-    pub(super) required: &'static [&'static str],
-    pub(super) optional: &'static [&'static str],
-    /// The attribute with the id of a row that has no Terraform identity. Empty if there is none.
-    pub(super) fallback: &'static [&'static str],
-}
-
-impl IdentityKeys {
-    /// Whether the type has this key.
-    pub fn contains(&self, key: &str) -> bool {
-        self.required.contains(&key) || self.optional.contains(&key)
-    }
-}
-
-impl IdSource {
-    /// The source for the resources or the data sources of a type.
-    pub fn for_type(resource_type: &str, mode: Mode) -> Self {
-        (ProviderRules::for_type(resource_type).id_source)(resource_type, mode)
+    #[test]
+    fn the_providers_with_identities_come_first() {
+        assert!(
+            !PROVIDERS[CLOUDS.len()..]
+                .iter()
+                .any(ProviderRules::has_identities)
+        );
     }
 
-    /// The source that counts for one row.
-    pub(crate) fn for_row(row: &StateRow) -> Self {
-        let attributes = &row.attributes;
-        match Self::for_type(&row.address.resource_type, row.address.mode) {
-            IdSource::TerraformIdentity(IdentityKeys { fallback, .. })
-                if attributes.terraform_identity.is_none()
-                    && fallback.iter().any(|name| attributes.text(name).is_some()) =>
-            {
-                IdSource::Attributes(fallback)
+    #[test]
+    fn an_unknown_type_has_no_provider() {
+        for name in ["awscc_s3_bucket", "random_id", ""] {
+            let provider = ProviderRules::for_type(name);
+            assert_eq!(provider.public_source(), None);
+            assert_eq!(provider.behavior.lookup_argument(), None);
+            assert!(
+                ResourceType::find(name)
+                    .id_source(Mode::Managed)
+                    .attributes()
+                    .is_empty()
+            );
+        }
+        assert_eq!(
+            ProviderRules::for_type("cloudflare_record")
+                .public_source()
+                .unwrap(),
+            "registry.terraform.io/cloudflare/cloudflare"
+        );
+    }
+
+    #[test]
+    fn a_provider_can_add_a_part_to_the_placement() {
+        struct Clusters;
+        impl ProviderBehavior for Clusters {
+            fn placement_settings(&self) -> &'static [(PlacementPart, &'static str)] {
+                &[(PlacementPart::Other("cluster"), "host")]
             }
-            source => source,
         }
-    }
-
-    /// The attributes that the rules read.
-    pub fn attributes(self) -> &'static [&'static str] {
-        match self {
-            IdSource::Attributes(names) => names,
-            IdSource::TerraformIdentity(keys) => keys.fallback,
-        }
-    }
-
-    /// Its name in a state, such as `arn` or `identity`.
-    pub fn name(self) -> &'static str {
-        match self {
-            IdSource::Attributes(names) => names.first().unwrap_or(&"id"),
-            IdSource::TerraformIdentity(_) => "identity",
-        }
+        let placement = Clusters.configured_placement(&|name| Value::text(name));
+        assert_eq!(**placement.get("cluster".into()).unwrap(), *"host");
+        assert_eq!(placement.get(PlacementPart::Account), None);
     }
 }

@@ -1,7 +1,7 @@
 //! Runs identity rules in order, and records each step for `explain`. So an explanation can never
 //! differ from the decision.
 
-use super::{IdSource, Identity, NoIdentity, StateRow, TagScheme};
+use super::{IdSource, Identity, NoIdentity, ResourceType, StateRow, TagScheme};
 
 /// The identity of a row, or the reason why it has none.
 pub type IdentityResult = Result<Identity, NoIdentity>;
@@ -48,7 +48,6 @@ pub enum SectionValue {
 }
 
 /// A row and the rules for it.
-#[derive(Debug)]
 pub struct RuleInput<'a> {
     /// The row.
     pub row: &'a StateRow,
@@ -56,6 +55,7 @@ pub struct RuleInput<'a> {
     pub is_ignored: bool,
     /// Why there are no rules for the provider.
     pub(super) provider_refusal: Option<NoIdentity>,
+    pub(super) known_type: &'static ResourceType,
     pub(super) scheme: &'static TagScheme,
     pub(super) id_source: IdSource,
     pub(super) inventory_verdict: Option<InventoryVerdict<'a>>,
@@ -92,11 +92,13 @@ impl<'a> RuleInput<'a> {
         is_ignored: bool,
         verdict: InventoryVerdict<'a>,
     ) -> Self {
+        let known_type = ResourceType::find(&row.address.resource_type);
         Self {
             row,
             is_ignored,
             provider_refusal: None,
-            scheme: TagScheme::for_type(&row.address.resource_type),
+            known_type,
+            scheme: known_type.tag_scheme(),
             id_source: IdSource::Attributes(&[]),
             inventory_verdict: Some(verdict),
             rules: [INVENTORY_RULES, &[]],

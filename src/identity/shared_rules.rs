@@ -50,16 +50,17 @@ pub(super) const DECLARED_ID: IdentityRule = IdentityRule {
     },
 };
 
-/// The rule for types whose `id` is not their own. `apply` knows the types of the provider.
-pub(super) const fn foreign_id(apply: fn(&RuleInput) -> Option<IdentityResult>) -> IdentityRule {
-    IdentityRule {
-        name: "foreign-id",
-        question: |_| "Can other resources have the same id?".into(),
-        answer_if_passed: "no",
-        consulted_sections: |input| vec![input.consulted_type()],
-        apply,
-    }
-}
+pub(super) const FOREIGN_ID: IdentityRule = IdentityRule {
+    name: "foreign-id",
+    question: |_| "Can other resources have the same id?".into(),
+    answer_if_passed: "no",
+    consulted_sections: |input| vec![input.consulted_type()],
+    apply: |input| {
+        Some(Err(NoIdentity::ForeignId(
+            input.known_type.foreign_id?.into(),
+        )))
+    },
+};
 
 /// Refuses values that name no single object in any cloud.
 pub(super) fn check_literal(text: &str) -> Result<(), &'static str> {

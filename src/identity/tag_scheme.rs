@@ -1,9 +1,9 @@
 //! How a provider spells tags. The code says "tag" for Google's labels, too; texts for users do not.
 
-use super::{ProviderRules, Realm};
+use super::{IDENTITY_TAG, REALM_TAG, Realm, ResourceType};
 
 /// The names and limits of the tags that declare an identity.
-#[derive(PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TagScheme {
     /// `tag` or `label`.
     pub noun: &'static str,
@@ -45,10 +45,26 @@ pub enum DefaultTagsSyntax {
 const MAX_STRICT_LENGTH: usize = 63;
 
 impl TagScheme {
-    /// The scheme of a resource type. Types of providers without rules get that of AWS, so that a
-    /// check can report their tags.
+    /// The spelling in most providers. For a provider without tags, it lets a check find the
+    /// gantrycd tags that have no effect.
+    pub(super) const USUAL: Self = Self {
+        noun: "tag",
+        identity_key: IDENTITY_TAG,
+        realm_key: REALM_TAG,
+        own: "tags",
+        all: Some("tags_all"),
+        sent: "tags_all",
+        own_needs_all: false,
+        defaults: DefaultTagsSyntax::Block,
+        has_strict_values: false,
+        is_merge_known: false,
+        drops_empty_defaults: false,
+        may_have_blocks: true,
+    };
+
+    /// The scheme of a resource type.
     pub fn for_type(resource_type: &str) -> &'static Self {
-        (ProviderRules::for_type(resource_type).tag_scheme)(resource_type)
+        ResourceType::find(resource_type).tag_scheme()
     }
 
     /// The scheme of a provider block, by its source or its local name.

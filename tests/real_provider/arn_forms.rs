@@ -6,7 +6,7 @@ use regex::Regex;
 use serde_json::{Value as Json, json};
 
 use crate::real_provider::cloud::{self, Cloud};
-use crate::real_provider::{managed_objects, read_state, run_binary};
+use crate::real_provider::{aws_types, managed_objects, read_state, run_binary};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 use crate::support::terraform;
@@ -14,7 +14,6 @@ use crate::support::terraform;
 const FEATURE: &str = "confirmation of recorded ARNs";
 const RESOURCES: &str = include_str!("arn_forms.tf");
 const RECORDING: &str = "arns";
-const TABLE: &str = include_str!("../../src/identity/aws/names.json");
 
 /// moto cannot create these types, or gives them ARNs without their name. For an OpenSearch domain,
 /// the provider sleeps too long.
@@ -140,7 +139,7 @@ fn each_arn_form_is_recorded_or_listed_as_unconfirmed() {
         .keys()
         .filter_map(|address| address.split('.').next())
         .collect();
-    let mut table: BTreeMap<&str, Json> = serde_json::from_str(TABLE).unwrap();
-    table.retain(|name, entry| entry["arn"].is_string() && !recorded.contains(name));
+    let mut table = aws_types();
+    table.retain(|name, row| row["id"].is_array() && !recorded.contains(&**name));
     assert_eq!(table.into_keys().collect::<Vec<_>>(), UNCONFIRMED);
 }

@@ -5,14 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value as Json;
 
 use crate::real_provider::cloud::{self, Cloud};
-use crate::real_provider::{arn_or_id, check, items, read_state, text};
+use crate::real_provider::{arn_or_id, aws_types, check, items, read_state, text};
 use crate::support::example::Example;
 use crate::support::programs::{Tool, with_each_tool};
 use crate::support::terraform;
 
 const FEATURE: &str = "quick fixes in real plans";
 const SHARED_OBJECTS: &str = include_str!("shared_objects.tf");
-const DATA_SOURCES: &str = include_str!("../../src/identity/aws/data-sources.json");
 
 /// The stacks `a` and `b`, which are applied and manage the same objects.
 fn apply_twice(aws: &Cloud, tool: Tool, files: &str) -> Example {
@@ -90,17 +89,21 @@ fn each_type_is_forgotten_and_read_as_data() {
 }
 
 fn read_each_type_as_data(tool: Tool) {
-    let table: BTreeMap<&str, Json> = serde_json::from_str(DATA_SOURCES).unwrap();
+    let mut table = aws_types();
+    table.retain(|_, row| row["data_source"].is_object());
     // Terraform validates that the data source has each attribute of the table.
     let mut files = format!("#- main.tf\n{SHARED_OBJECTS}#- references.tf\n");
-    for (name, data_source) in &table {
-        let instance = match *name {
+    for (name, row) in &table {
+        let instance = match &**name {
             "aws_security_group" => "[\"api\"]",
             "aws_sqs_queue" => "[\"jobs\"]",
             "aws_subnet" => "[*]",
             _ => "",
         };
-        let attributes = data_source["attributes"].as_str().unwrap().split(' ');
+        let attributes = row["data_source"]["attributes"]
+            .as_str()
+            .unwrap()
+            .split(' ');
         let references: Vec<_> = attributes
             .map(|it| format!("{name}.this{instance}.{it}"))
             .collect();

@@ -52,6 +52,13 @@ fn text(string: &Json) -> &str {
     string.as_str().unwrap()
 }
 
+/// The rows of the table for AWS, by type.
+fn aws_types() -> BTreeMap<String, Json> {
+    let mut table: Json =
+        serde_json::from_str(include_str!("../../src/identity/aws/types.json")).unwrap();
+    serde_json::from_value(table["types"].take()).unwrap()
+}
+
 fn read_state(workspace: &Example, stack: &str) -> Json {
     serde_json::from_str(&workspace.read(&format!("{stack}/terraform.tfstate"))).unwrap()
 }

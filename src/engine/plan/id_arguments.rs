@@ -10,7 +10,7 @@ use memchr::memmem::Finder;
 use rustc_hash::{FxHashSet, FxHasher};
 
 use crate::identity::Mode;
-use crate::identity::naming::{ID_PREFIXES, id_segments, is_free_text, is_same_id};
+use crate::identity::naming::{id_prefixes, id_segments, is_free_text, is_same_id};
 use crate::inputs::project::{RowId, StackInput};
 use crate::language::eval::{Location, Value};
 use crate::language::syntax::Body;
@@ -54,13 +54,13 @@ impl Stack {
 }
 
 fn starts_like_id(text: &str) -> bool {
-    ID_PREFIXES.iter().any(|prefix| text.starts_with(prefix))
+    id_prefixes().any(|prefix| text.starts_with(prefix))
 }
 
 /// The quoted texts that start like an id.
 fn quoted_ids(text: &str) -> impl Iterator<Item = &str> {
-    static FINDERS: LazyLock<[Finder; 3]> = LazyLock::new(|| {
-        ID_PREFIXES.map(|prefix| Finder::new(&format!("\"{prefix}")).into_owned())
+    static FINDERS: LazyLock<Vec<Finder>> = LazyLock::new(|| {
+        Vec::from_iter(id_prefixes().map(|prefix| Finder::new(&format!("\"{prefix}")).into_owned()))
     });
     let quotes = FINDERS
         .iter()

@@ -26,16 +26,15 @@ fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
         .iter()
         .zip(&TABLES)
         .find(|(it, _)| it.has_source(source))?;
-    Some(table.get_or_init(|| {
-        serde_json::from_str((provider.tag_table)()).expect("the table ships with the build")
-    }))
+    let text = provider.tags.as_ref()?.table;
+    Some(
+        table.get_or_init(|| serde_json::from_str(text()).expect("the table ships with the build")),
+    )
 }
 
 /// The resource types of all supported providers.
 pub(crate) fn known_resource_types() -> impl Iterator<Item = &'static str> {
-    let sources = PROVIDERS
-        .iter()
-        .map(|it| format!("registry.terraform.io/hashicorp/{}", it.name));
+    let sources = PROVIDERS.iter().filter_map(|it| it.public_source());
     let tables = sources.filter_map(|source| bundled_table(&source));
     tables.flat_map(|table| table.resources.keys().map(|name| &**name))
 }

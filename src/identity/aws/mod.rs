@@ -2,25 +2,16 @@
 
 mod arn;
 mod behavior;
-mod data_sources;
-mod names;
 mod parents;
-mod placeholder;
 mod placement;
 mod terraform_identity;
-mod types;
-
-use std::sync::LazyLock;
-
-use rustc_hash::FxHashMap;
 
 use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, REALM};
 use super::{
-    ConsultedSection, DefaultTagsSyntax, IDENTITY_TAG, IdSource, IdentityResult, IdentityRule,
-    Mode, NoIdentity, ProviderRules, REALM_TAG, RuleInput, StateRow, TagScheme,
+    ConsultedSection, IdSource, IdentityResult, IdentityRule, NoIdentity, ProviderRules,
+    ProviderTags, RuleInput, TagScheme,
 };
 use arn::{is_account, partition_of_region};
-use types::{EXCLUDED_TYPES, TYPES};
 
 pub use arn::Arn;
 pub use parents::ParentObject;
@@ -28,106 +19,19 @@ pub use parents::ParentObject;
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "aws",
     sources: &["hashicorp/aws"],
+    types: || include_str!("types.json"),
     rules: RULES,
-    tag_scheme: |resource_type| match resource_type {
-        "aws_inspector_resource_group" => &SELECTOR_TAGS,
-        _ => &TAGS,
-    },
-    id_source,
-    special_types: || ID_SOURCES.keys().copied().collect(),
+    id_prefix: Some("arn:"),
+    tags: Some(ProviderTags {
+        scheme: &TagScheme {
+            is_merge_known: true,
+            ..TagScheme::USUAL
+        },
+        table: || include_str!("tags.json"),
+    }),
     keeping_arguments: &[("retain_on_delete", "true"), ("skip_destroy", "true")],
-    tag_table: || include_str!("tags.json"),
     behavior: &behavior::AwsBehavior,
 };
-
-const TAGS: TagScheme = TagScheme {
-    noun: "tag",
-    identity_key: IDENTITY_TAG,
-    realm_key: REALM_TAG,
-    own: "tags",
-    all: Some("tags_all"),
-    sent: "tags_all",
-    own_needs_all: false,
-    defaults: DefaultTagsSyntax::Block,
-    has_strict_values: false,
-    is_merge_known: true,
-    drops_empty_defaults: false,
-    may_have_blocks: true,
-};
-
-/// Tags that select other objects. Their type has no `tags_all`, so they are never read.
-const SELECTOR_TAGS: TagScheme = TagScheme {
-    own_needs_all: true,
-    ..TAGS
-};
-
-/// Types whose `arn` belongs to another object, and that object.
-///
-/// Some types are left out on purpose, because only one of them can exist for each foreign ARN, so
-/// two rows with the same ARN are a real conflict: `aws_sns_topic_policy`,
-/// `aws_sns_topic_data_protection_policy`, `aws_oam_sink_policy`,
-/// `aws_cloudtrail_organization_delegated_admin_account`, `aws_vpc_ipam_organization_admin_account`
-/// and `aws_ses_active_receipt_rule_set`.
-const TYPES_WITH_FOREIGN_ARN: &[(&str, &str)] = &[
-    (
-        "aws_cloudwatch_event_target",
-        "the target, which many rules may share",
-    ),
-    ("aws_lakeformation_resource", "the registered location"),
-    (
-        "aws_notifications_channel_association",
-        "the channel, which many configurations may share",
-    ),
-    (
-        "aws_organizations_delegated_administrator",
-        "the account, which many services may delegate to",
-    ),
-    (
-        "aws_quicksight_group_membership",
-        "the group, which many members share",
-    ),
-    (
-        "aws_secretsmanager_secret_version",
-        "the secret, which many versions share",
-    ),
-    (
-        "aws_ses_domain_identity_verification",
-        "the domain identity",
-    ),
-];
-
-/// Whether the `arn` of a type belongs to another object.
-fn has_foreign_arn(resource_type: &str) -> bool {
-    TYPES_WITH_FOREIGN_ARN
-        .iter()
-        .any(|(name, _)| *name == resource_type)
-}
-
-/// Types of the Glue catalog. The object is in the account `catalog_id`, but its ARN has the
-/// account of the caller. If the two differ, the ARN belongs to another object.
-const CATALOG_TYPES: &[&str] = &[
-    "aws_glue_catalog_database",
-    "aws_glue_catalog_table",
-    "aws_glue_connection",
-    "aws_glue_user_defined_function",
-];
-
-/// The types that need more than `arn`.
-static ID_SOURCES: LazyLock<FxHashMap<&str, IdSource>> = LazyLock::new(|| {
-    let with_catalog = IdSource::Attributes(&["arn", "catalog_id"]);
-    let catalog_types = CATALOG_TYPES.iter().map(|name| (*name, with_catalog));
-    // Its `id` is the region that the provider took from the environment.
-    let region = (
-        placement::REGION_SOURCE,
-        IdSource::Attributes(&["arn", "id"]),
-    );
-    TYPES
-        .iter()
-        .copied()
-        .chain(catalog_types)
-        .chain([region])
-        .collect()
-});
 
 const RULES: &[IdentityRule] = &[
     OPT_OUT_TAG,
@@ -147,8 +51,9 @@ const RULES: &[IdentityRule] = &[
         answer_if_passed: "no",
         consulted_sections: |input| vec![input.consulted_type()],
         apply: |input| {
-            let owner = find_type(TYPES_WITH_FOREIGN_ARN, input)?;
-            Some(Err(NoIdentity::ForeignArn(owner.into())))
+            Some(Err(NoIdentity::ForeignArn(
+                input.known_type.foreign_id?.into(),
+            )))
         },
     },
     IdentityRule {
@@ -157,12 +62,12 @@ const RULES: &[IdentityRule] = &[
         answer_if_passed: "no",
         consulted_sections: |input| {
             let mut consulted = vec![input.consulted_type()];
-            if is_in_catalog(input.row) {
-                consulted.extend(["catalog_id", "arn"].map(|it| input.consulted_attribute(it)));
+            if is_in_catalog(input) {
+                consulted.extend([CATALOG, "arn"].map(|it| input.consulted_attribute(it)));
             }
             consulted
         },
-        apply: |input| Some(Err(other_catalog(input.row)?)),
+        apply: |input| Some(Err(other_catalog(input)?)),
     },
     IdentityRule {
         name: "arn-attribute",
@@ -196,30 +101,16 @@ const RULES: &[IdentityRule] = &[
 
 const QUEUE_URL: &str = "queue_url";
 
-fn id_source(resource_type: &str, mode: Mode) -> IdSource {
-    match (ID_SOURCES.get(resource_type), mode) {
-        // A data source never has a Terraform identity.
-        (None, _) | (Some(IdSource::TerraformIdentity(_)), Mode::Data) => {
-            IdSource::Attributes(&["arn"])
-        }
-        (Some(source), _) => *source,
-    }
-}
-
-/// The text that a table has for the type of a row.
-fn find_type(table: &[(&str, &'static str)], input: &RuleInput) -> Option<&'static str> {
-    let (_, text) = table
-        .iter()
-        .find(|(name, _)| *name == input.resource_type())?;
-    Some(text)
-}
+/// An object of the Glue catalog is in the account with this name, but its ARN has the account of
+/// the caller. If the two differ, the ARN belongs to another object.
+const CATALOG: &str = "catalog_id";
 
 fn identity_from_terraform_identity(input: &RuleInput) -> Option<IdentityResult> {
     let IdSource::TerraformIdentity(keys) = input.id_source else {
         return None;
     };
     let Some(identity) = &input.row.attributes.terraform_identity else {
-        let has_foreign_arn = find_type(TYPES_WITH_FOREIGN_ARN, input).is_some();
+        let has_foreign_arn = input.known_type.foreign_id.is_some();
         return (!has_foreign_arn).then_some(Err(NoIdentity::NoRecordedIdentity));
     };
     Some(match terraform_identity::to_id(identity, keys) {
@@ -229,9 +120,9 @@ fn identity_from_terraform_identity(input: &RuleInput) -> Option<IdentityResult>
 }
 
 fn consulted_terraform_identity(input: &RuleInput) -> ConsultedSection {
-    let absent = match (input.id_source, find_type(EXCLUDED_TYPES, input)) {
+    let absent = match (input.id_source, input.known_type.unread_identity) {
         (IdSource::TerraformIdentity(_), _) => "absent or null",
-        (_, Some(reason)) => reason,
+        (_, Some(reason)) => &format!("not read: {reason}"),
         (_, None) => return input.consulted_type(),
     };
     let text = input
@@ -248,17 +139,15 @@ fn consulted_terraform_identity(input: &RuleInput) -> ConsultedSection {
     ConsultedSection::new("identity", text.as_deref(), absent)
 }
 
-fn is_in_catalog(row: &StateRow) -> bool {
-    CATALOG_TYPES.contains(&&*row.address.resource_type)
+fn is_in_catalog(input: &RuleInput) -> bool {
+    input.id_source.attributes().contains(&CATALOG)
 }
 
 /// Refuses an object whose catalog is not that of the account in its ARN.
-fn other_catalog(row: &StateRow) -> Option<NoIdentity> {
-    if !is_in_catalog(row) {
-        return None;
-    }
+fn other_catalog(input: &RuleInput) -> Option<NoIdentity> {
+    let row = Some(input.row).filter(|_| is_in_catalog(input))?;
     let arn = Arn::parse(row.attributes.arn.as_ref()?).ok()?;
-    let detail = match row.attributes.text("catalog_id") {
+    let detail = match row.attributes.text(CATALOG) {
         Some(catalog) if catalog == arn.account => return None,
         Some(catalog) => format!("catalog {catalog}, but the arn has {}", arn.account).into(),
         None => "the state has no catalog_id".into(),
@@ -310,6 +199,7 @@ fn consulted_id(input: &RuleInput, applies: bool) -> Vec<ConsultedSection> {
 mod tests {
     use super::super::{
         Address, Identity, IdentityRegistry, RowAttributes, RowTags, SENSITIVE, SectionValue,
+        StateRow,
     };
     use super::*;
     use crate::fixture::check_identities;

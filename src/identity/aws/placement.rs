@@ -2,18 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::identity::behavior::PlacementSource;
-use crate::identity::{ArgumentLookup, Mode, Placement, PlacementPart, StateRow};
+use crate::identity::{ArgumentLookup, Mode, Placement, PlacementPart, ResourceType, StateRow};
 
 use super::arn::{Arn, is_account, partition_of_region};
-use super::has_foreign_arn;
-use super::names::TypeNames;
 use super::terraform_identity::{ACCOUNT, REGION};
 
-pub(super) const REGION_SOURCE: &str = "aws_region";
-const ACCOUNT_SOURCE: &str = "aws_caller_identity";
-
-/// The ARNs of these services have the region of the provider, like those in the table of names.
+/// The ARNs of these services have the region of the provider, like all that contain a name.
 /// Some others have a fixed region.
 const REGIONAL_SERVICES: [&str; 7] = [
     "acm",
@@ -25,36 +19,17 @@ const REGIONAL_SERVICES: [&str; 7] = [
     "kms",
 ];
 
-pub(super) fn find_source(data_type: &str) -> Option<&'static PlacementSource> {
-    Some(match data_type {
-        ACCOUNT_SOURCE => &PlacementSource {
-            part: PlacementPart::Account,
-            attributes: &["account_id", "id"],
-            selectors: &[],
-        },
-        "aws_partition" => &PlacementSource {
-            part: PlacementPart::Partition,
-            attributes: &["partition", "id"],
-            selectors: &[],
-        },
-        REGION_SOURCE => &PlacementSource {
-            part: PlacementPart::Region,
-            attributes: &["region", "name", "id"],
-            selectors: &["region", "name", "endpoint"],
-        },
-        _ => return None,
-    })
-}
-
 pub(super) fn read_block(block: ArgumentLookup) -> Placement {
     let region = block(REGION).to_visible_text();
     let partition = region.as_deref().and_then(partition_of_region);
-    Placement {
-        partition: partition.map(Into::into),
-        region: partition.and(region),
-        account: named_account(block).filter(|it| is_account(it)),
-        zone: None,
-    }
+    Placement::from_iter([
+        (PlacementPart::Partition, partition.map(Into::into)),
+        (PlacementPart::Region, partition.and(region)),
+        (
+            PlacementPart::Account,
+            named_account(block).filter(|it| is_account(it)),
+        ),
+    ])
 }
 
 fn named_account(block: ArgumentLookup) -> Option<Arc<str>> {
@@ -74,7 +49,7 @@ pub(super) fn read_row(row: &StateRow, part: PlacementPart) -> Option<&str> {
         PlacementPart::Partition => text.starts_with("aws"),
         PlacementPart::Region => partition_of_region(text).is_some(),
         PlacementPart::Account => is_account(text),
-        PlacementPart::Zone => false,
+        _ => false,
     })
 }
 
@@ -85,22 +60,25 @@ fn find_part(row: &StateRow, part: PlacementPart) -> Option<&str> {
             PlacementPart::Partition => partition_of_region(identity.get(REGION)?),
             PlacementPart::Region => Some(identity.get(REGION)?),
             PlacementPart::Account => Some(identity.get(ACCOUNT)?),
-            PlacementPart::Zone => None,
+            _ => None,
         };
     }
-    match (row.address.mode, resource_type) {
-        (Mode::Data, REGION_SOURCE) if part == PlacementPart::Region => {
+    let known = ResourceType::find(resource_type);
+    match (
+        row.address.mode,
+        known.placement.as_ref().map(|source| source.part),
+    ) {
+        // Its `id` is the region that the provider took from the environment.
+        (Mode::Data, Some(PlacementPart::Region)) if part == PlacementPart::Region => {
             return Some(attributes.text("id")?);
         }
-        (Mode::Data, ACCOUNT_SOURCE) => {}
-        // The ARN of a subscription has the account of its topic.
-        (Mode::Data, _) | (Mode::Managed, "aws_sns_topic_subscription") => return None,
-        (Mode::Managed, _) if has_foreign_arn(resource_type) => return None,
-        (Mode::Managed, _) => {}
+        (Mode::Data, Some(PlacementPart::Account)) => {}
+        (Mode::Managed, _) if known.foreign_id.is_none() && !known.has_foreign_account => {}
+        _ => return None,
     }
     let arn = Arn::split(attributes.arn.as_ref()?)?;
     let is_reliable = part != PlacementPart::Region
-        || TypeNames::find(resource_type).is_some()
+        || known.has_names_in_id()
         || REGIONAL_SERVICES.contains(&arn.service);
     is_reliable.then(|| arn_field(&arn, part))
 }
@@ -110,7 +88,7 @@ fn arn_field<'a>(arn: &Arn<'a>, part: PlacementPart) -> &'a str {
         PlacementPart::Partition => arn.partition,
         PlacementPart::Region => arn.region,
         PlacementPart::Account => arn.account,
-        PlacementPart::Zone => "",
+        _ => "",
     }
 }
 

@@ -13,7 +13,7 @@ pub(super) const REGION: &str = "region";
 ///
 /// # Errors
 /// The reason why it is refused.
-pub(super) fn to_id(identity: &NamedTexts, keys: IdentityKeys) -> Result<String, String> {
+pub(super) fn to_id(identity: &NamedTexts, keys: &IdentityKeys) -> Result<String, String> {
     // In another schema, one of our ids could cover several objects.
     if let Some((key, _)) = identity.iter().find(|(key, _)| !keys.contains(key)) {
         return Err(format!("it has the unknown key {key:?}"));

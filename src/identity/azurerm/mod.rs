@@ -5,50 +5,36 @@ mod behavior;
 use arcstr::ArcStr;
 
 use self::behavior::AzureBehavior;
-use super::shared_rules::{DECLARED_ID, OPT_OUT_TAG, REALM, foreign_id};
-use super::{
-    DefaultTagsSyntax, IDENTITY_TAG, IdSource, IdentityRule, NoIdentity, ProviderRules, REALM_TAG,
-    TagScheme,
-};
+use super::shared_rules::{DECLARED_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
+use super::{DefaultTagsSyntax, IdentityRule, ProviderRules, ProviderTags, TagScheme};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "azurerm",
     sources: &["hashicorp/azurerm"],
+    types: || include_str!("types.json"),
     rules: RULES,
-    tag_scheme: |_| &TAGS,
-    id_source: |resource_type, _| match foreign_reason(resource_type) {
-        Some(_) => IdSource::Attributes(&[]),
-        None => IdSource::Attributes(&["id"]),
-    },
-    special_types: Vec::new,
+    id_prefix: Some(PREFIX),
+    tags: Some(ProviderTags {
+        scheme: &TAGS,
+        table: || include_str!("tags.json"),
+    }),
     keeping_arguments: &[],
-    tag_table: || include_str!("tags.json"),
     behavior: &AzureBehavior,
 };
 
 const TAGS: TagScheme = TagScheme {
-    noun: "tag",
-    identity_key: IDENTITY_TAG,
-    realm_key: REALM_TAG,
-    own: "tags",
     all: None,
     sent: "tags",
-    own_needs_all: false,
     defaults: DefaultTagsSyntax::None,
-    has_strict_values: false,
-    is_merge_known: false,
-    drops_empty_defaults: false,
     may_have_blocks: false,
+    ..TagScheme::USUAL
 };
 
 const RULES: &[IdentityRule] = &[
     OPT_OUT_TAG,
     REALM,
     DECLARED_ID,
-    foreign_id(|input| {
-        let reason = foreign_reason(input.resource_type())?;
-        Some(Err(NoIdentity::ForeignId(reason.into())))
-    }),
+    FOREIGN_ID,
     IdentityRule {
         name: "id",
         question: |_| "Does its id identify one object?".into(),
@@ -57,18 +43,6 @@ const RULES: &[IdentityRule] = &[
         apply: |input| Some(input.identity_from_id("id", |id| normalize_azure_id(id))),
     },
 ];
-
-/// Why the id of a type does not identify its object.
-///
-/// Some types with the id of another object are left out on purpose. Only one such resource can
-/// exist for that object, so two are a real conflict. The test lists one type of each kind.
-fn foreign_reason(resource_type: &str) -> Option<&'static str> {
-    Some(match resource_type {
-        "azurerm_managed_disk_sas_token" => "every temporary grant has the id of the disk",
-        "azurerm_container_registry_task_schedule_run_now" => "the type is an action",
-        _ => return None,
-    })
-}
 
 const PREFIX: &str = "/subscriptions/";
 

@@ -1,86 +1,39 @@
 //! The behavior of hashicorp/google in an apply.
 //!
-//! `names.json` follows the source of the provider. No recorded row tells the project of a provider
-//! configuration, because most resources set their own.
-
-use std::sync::LazyLock;
+//! No recorded row tells the project of a provider configuration, because most resources set their own.
 
 use crate::identity::behavior::PlacementLookup;
-use crate::identity::id_forms::{IdForms, parse_table};
 use crate::identity::{
-    ArgumentLookup, Mode, OnConflict, Placement, PlacementPart, ProviderBehavior, RowAttributes,
-    StateRow,
+    ArgumentLookup, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
 };
 
-use super::{BUCKET, PROVIDER, check_id, is_google, is_project_id};
-
-static FORMS: IdForms = IdForms {
-    types: LazyLock::new(|| parse_table(include_str!("names.json"))),
-    placement: &[
-        ("project", PlacementPart::Account),
-        ("region", PlacementPart::Region),
-        ("zone", PlacementPart::Zone),
-    ],
-};
-
-/// The provider only forgets the objects of these types.
-const PERMANENT_TYPES: [&str; 1] = ["google_kms_key_ring"];
+use super::{BUCKET, check_id, is_google, is_project_id};
 
 pub(super) struct GoogleBehavior;
 
 impl ProviderBehavior for GoogleBehavior {
-    fn predicts_id(&self, resource_type: &str) -> bool {
-        FORMS.contains(resource_type)
-    }
-
     fn predict_id(
         &self,
         resource_type: &str,
         arguments: ArgumentLookup,
         placement: PlacementLookup,
     ) -> Option<RowAttributes> {
-        let id = FORMS.predict(resource_type, arguments, placement)?;
+        let known = ResourceType::find(resource_type);
+        let id = known.fill_id(arguments, placement)?;
         let is_certain = match resource_type {
             BUCKET => id.rsplit('/').next().is_some_and(is_bucket_name),
             // Some services replace the number of a project with its id.
             _ => id.split('/').nth(1).is_some_and(is_project_id),
         };
-        let source = (PROVIDER.id_source)(resource_type, Mode::Managed);
-        let attribute = |name: &str| (name == source.name()).then(|| (&id).into());
-        (is_certain && check_id(resource_type, &id).is_ok())
-            .then(|| RowAttributes::with_id(source, attribute, None))
+        (is_certain && check_id(resource_type, &id).is_ok()).then(|| known.attributes_with_id(&id))
     }
 
-    fn contradicts_id(
-        &self,
-        row: &StateRow,
-        arguments: ArgumentLookup,
-        placement: PlacementLookup,
-    ) -> bool {
-        FORMS.contradicts(row, arguments, placement)
-    }
-
-    fn on_conflict(&self, resource_type: &str, arguments: ArgumentLookup) -> Option<OnConflict> {
-        FORMS.on_conflict(resource_type, arguments)
-    }
-
-    fn survives_destroy(&self, row: &StateRow) -> Option<bool> {
-        Some(
-            row.attributes.survives_destroy
-                || PERMANENT_TYPES.contains(&&*row.address.resource_type),
-        )
-    }
-
-    fn used_arguments(&self, resource_type: &str) -> Vec<&'static str> {
-        FORMS.used_arguments(resource_type)
-    }
-
-    fn noun(&self, resource_type: &str) -> Option<&'static str> {
-        FORMS.noun(resource_type)
-    }
-
-    fn configured_placement(&self, block: ArgumentLookup) -> Placement {
-        FORMS.configured_placement(block)
+    fn placement_settings(&self) -> &'static [(PlacementPart, &'static str)] {
+        &[
+            (PlacementPart::Account, "project"),
+            (PlacementPart::Region, "region"),
+            (PlacementPart::Zone, "zone"),
+        ]
     }
 
     fn may_select_other_cloud(&self, name: &str, block: ArgumentLookup) -> bool {
@@ -93,7 +46,8 @@ impl ProviderBehavior for GoogleBehavior {
     }
 
     fn placement_argument(&self, part: PlacementPart) -> Option<&'static str> {
-        FORMS.placement_argument(part)
+        let mut settings = self.placement_settings().iter();
+        settings.find_map(|&(other, name)| (other == part).then_some(name))
     }
 }
 

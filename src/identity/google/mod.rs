@@ -3,29 +3,24 @@
 mod behavior;
 
 use self::behavior::GoogleBehavior;
-use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, REALM, foreign_id};
-use super::{DefaultTagsSyntax, IdSource, IdentityRule, NoIdentity, ProviderRules, TagScheme};
+use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
+use super::{DefaultTagsSyntax, IdentityRule, NoIdentity, ProviderRules, ProviderTags, TagScheme};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "google",
     sources: &["hashicorp/google", "hashicorp/google-beta"],
+    types: || include_str!("types.json"),
     rules: RULES,
-    tag_scheme: |resource_type| match resource_type {
-        CLUSTER => &CLUSTER_LABELS,
-        _ => &LABELS,
-    },
-    id_source: |resource_type, _| match resource_type {
-        BUCKET => IdSource::Attributes(&["self_link"]),
-        _ if foreign_reason(resource_type).is_some() => IdSource::Attributes(&[]),
-        _ => IdSource::Attributes(&["id", "self_link"]),
-    },
-    special_types: || vec![CLUSTER],
+    id_prefix: Some("projects/"),
+    tags: Some(ProviderTags {
+        scheme: &LABELS,
+        table: || include_str!("tags.json"),
+    }),
     keeping_arguments: &[
         ("deletion_policy", "ABANDON"),
         ("disable_on_destroy", "false"),
         ("noop_on_destroy", "true"),
     ],
-    tag_table: || include_str!("tags.json"),
     behavior: &GoogleBehavior,
 };
 
@@ -53,12 +48,6 @@ const LABELS: TagScheme = TagScheme {
     may_have_blocks: false,
 };
 
-const CLUSTER: &str = "google_container_cluster";
-const CLUSTER_LABELS: TagScheme = TagScheme {
-    own: "resource_labels",
-    ..LABELS
-};
-
 /// The `id` of this type is only a name, so `self_link` takes its place.
 const BUCKET: &str = "google_storage_bucket";
 
@@ -67,10 +56,7 @@ const RULES: &[IdentityRule] = &[
     DEFAULT_TAGS_ID,
     REALM,
     DECLARED_ID,
-    foreign_id(|input| {
-        let reason = foreign_reason(input.resource_type())?;
-        Some(Err(NoIdentity::ForeignId(reason.into())))
-    }),
+    FOREIGN_ID,
     IdentityRule {
         name: "other-universe",
         question: |_| "Is it outside googleapis.com?".into(),
@@ -95,31 +81,6 @@ const RULES: &[IdentityRule] = &[
         },
     },
 ];
-
-/// Why the id of a type does not identify its object.
-///
-/// `*_iam_policy` and `*_iam_binding` are left out on purpose: two of them with one id overwrite
-/// each other.
-fn foreign_reason(resource_type: &str) -> Option<&'static str> {
-    Some(match resource_type {
-        "google_bigquery_dataset_access" => "every access entry has the id of the dataset",
-        "google_compute_backend_bucket_signed_url_key"
-        | "google_compute_backend_service_signed_url_key" => "every key has the id of its backend",
-        "google_bigquery_job" => "it lacks the location of the job",
-        // These ids can contain a ciphertext or a signature.
-        "google_kms_secret"
-        | "google_kms_secret_asymmetric"
-        | "google_kms_secret_ciphertext"
-        | "google_storage_object_signed_url" => "the type only computes a value",
-        "google_project_default_service_accounts" => "the type is an action",
-        // The id also contains the address of a person.
-        _ if resource_type.ends_with("_iam_member") => "a grant is often repeated on purpose",
-        _ if resource_type.ends_with("_iam_audit_config") => {
-            "an audit setting is often repeated on purpose"
-        }
-        _ => return None,
-    })
-}
 
 /// Accepts `SCOPE/SEGMENT[/SEGMENT…]`, and the link of a bucket.
 fn check_id(resource_type: &str, id: &str) -> Result<(), &'static str> {

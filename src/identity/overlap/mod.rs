@@ -1,22 +1,28 @@
-//! The tables of the ways in which resources of two stacks overlap without sharing an identity.
+//! The ways in which resources of two stacks overlap without sharing an identity.
 //!
-//! Each provider has one table, `overlaps.json`. A [rule](OverlapRule) gives the resources of a type
-//! a [role](OverlapRole) and a [key](key). Resources with equal keys meet in the index of claims.
-//! Keys never take part in an identity.
+//! A [rule](OverlapRule) gives the resources of a type a [role](OverlapRole) and a [key](key).
+//! Resources with equal keys meet in the index of claims. Keys never take part in an identity.
 
 mod key;
+mod overlap_type;
 #[cfg(test)]
 mod page;
-mod stable_id;
-mod table;
+mod rule_id;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use key::{KeyInput, KeyPart, KeySource, KeyValues, ListEntry, OverlapKey};
-pub use table::overlap_attributes;
-pub(crate) use table::{OverlapTable, OverlapType, RuleId};
+use super::tables::TABLES;
+use super::template::ValueTemplate;
+
+pub(crate) use super::template::{KeyInput, KeySource, KeyValues};
+pub(crate) use key::{ListEntry, OverlapKey};
+pub(crate) use overlap_type::OverlapType;
+pub(crate) use rule_id::RuleId;
+
+/// The parts of the key of each scope, by its name.
+pub(super) type Scopes = BTreeMap<&'static str, Vec<ValueTemplate>>;
 
 /// The part that a resource has in one of the three relations.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Deserialize)]
@@ -72,24 +78,26 @@ pub(crate) enum RuleEvidence {
     Read,
 }
 
-/// One row of a table. CONTRIBUTING.md has examples.
+/// One element of the `overlaps` of a type. CONTRIBUTING.md has examples.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct OverlapRule {
-    #[serde(rename = "type")]
+    #[serde(skip)]
     pub resource_type: Box<str>,
+    #[serde(skip)]
+    provider: &'static str,
     pub role: OverlapRole,
     /// Only rules of one group meet. The default is the type.
     #[serde(default)]
-    group: Box<str>,
+    pub(super) group: Box<str>,
     #[serde(skip)]
     group_key: OverlapKey,
     /// Names the parts that say where the key is unique, such as account and region.
     pub scope: Option<&'static str>,
     #[serde(skip)]
-    scope_parts: Vec<KeyPart>,
+    scope_parts: Vec<ValueTemplate>,
     #[serde(default)]
-    key: Vec<KeyPart>,
+    key: Vec<ValueTemplate>,
     /// The rule applies only if these attributes have one of these values, as in `A|AAAA`.
     #[serde(default)]
     when: BTreeMap<&'static str, &'static str>,
@@ -97,11 +105,9 @@ pub(crate) struct OverlapRule {
     pub list: Option<&'static str>,
     /// The parts that tell the entries of a list apart.
     #[serde(default)]
-    entry: Vec<KeyPart>,
+    pub(super) entry: Vec<ValueTemplate>,
     #[serde(default)]
     pub effect: OverlapEffect,
-    /// For a slot: if this argument is true, the provider takes the slot over.
-    pub adopts_with: Option<&'static str>,
     /// For a slot: a destruction empties it only if this recorded attribute is true.
     pub destroys_with: Option<&'static str>,
     /// For a slot: a destruction leaves it as it is.
@@ -115,7 +121,7 @@ pub(crate) struct OverlapRule {
     pub clears: bool,
     /// For a parent: unless this setting of the provider is false, content prevents the destruction.
     pub protected_by: Option<&'static str>,
-    /// The word for the slot, the child or the parent in messages.
+    /// The word for an entry of a list in messages, or for a slot that is only a part of its object.
     pub noun: Option<&'static str>,
     #[serde(default)]
     #[cfg_attr(
@@ -123,6 +129,49 @@ pub(crate) struct OverlapRule {
         expect(dead_code, reason = "only the generated page shows it")
     )]
     evidence: RuleEvidence,
+}
+
+impl OverlapRule {
+    /// The rule for one family. Its group is an ending, and its key follows that of the family.
+    pub(super) fn for_family(&self, family: &str, key: &[ValueTemplate]) -> Self {
+        Self {
+            group: format!("{family}{}", self.group).into(),
+            key: [key, &self.key].concat(),
+            ..self.clone()
+        }
+    }
+
+    /// The rules of the same provider that have this relation and group.
+    fn related_rules(&self) -> impl Iterator<Item = &'static Self> {
+        let rules = TABLES.rules.iter().copied();
+        rules.filter(move |other| {
+            other.group_key == self.group_key && other.provider == self.provider
+        })
+    }
+
+    /// Fills in the fields that follow from the row and the file of the rule.
+    pub(super) fn complete(
+        &mut self,
+        provider: &'static str,
+        resource_type: &str,
+        scopes: &Scopes,
+    ) {
+        assert!(self.entry.len() <= key::MAX_ENTRY_PARTS, "{self:?}");
+        assert_eq!(
+            self.list.is_some(),
+            self.role == OverlapRole::List,
+            "{self:?}"
+        );
+        self.provider = provider;
+        self.resource_type = resource_type.into();
+        if self.group.is_empty() {
+            self.group = resource_type.into();
+        }
+        self.group_key = OverlapKey::for_group(self.role.relation(), &self.group);
+        if let Some(scope) = self.scope {
+            self.scope_parts.clone_from(&scopes[scope]);
+        }
+    }
 }
 
 impl OverlapRole {

@@ -5,12 +5,10 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use serde_json::Value as Json;
+use crate::identity::tables::TABLES;
+use crate::identity::{PROVIDERS, ProviderRules, ResourceType};
 
-use crate::identity::{PROVIDERS, ProviderRules};
-
-use super::table::TABLES;
-use super::{OverlapEffect, OverlapRole, OverlapRule, OverlapTable, RuleEvidence};
+use super::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
 
 const INTRODUCTION: &str = "\
 # Resource types
@@ -33,12 +31,20 @@ behavior of the type.
 #[test]
 fn the_page_of_types_is_up_to_date() {
     let mut page = INTRODUCTION.to_owned();
-    for table in TABLES.iter() {
-        _ = write!(page, "\n## {}\n\n", table.provider);
+    for provider in PROVIDERS {
+        _ = write!(page, "\n## {}\n\n", provider.name);
         page += "| type | new id | slot | list | parent |\n|---|---|---|---|---|\n";
-        for name in covered_types(table) {
-            page += &describe_type(table, &name);
+        let general = ResourceType::find(provider.name);
+        if !general.keys.rules.is_empty() {
+            page += &describe_type("*", general);
         }
+        let mut rows = Vec::from_iter(TABLES.rows());
+        rows.retain(|(name, row)| {
+            ProviderRules::for_type(name).name == provider.name
+                && (row.has_predictable_id() || own_rules(name, row).next().is_some())
+        });
+        rows.sort_by_key(|(name, _)| *name);
+        page.extend(rows.iter().map(|(name, row)| describe_type(name, row)));
     }
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/types.md");
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
@@ -53,59 +59,36 @@ fn the_page_of_types_is_up_to_date() {
 
 #[test]
 fn each_list_and_parent_has_a_counterpart() {
-    for table in TABLES.iter() {
-        for rule in table
-            .rules
-            .iter()
-            .filter(|rule| rule.role != OverlapRole::Slot)
-        {
-            assert!(counterparts(table, rule).next().is_some(), "{rule:?}");
-            for other in counterparts(table, rule) {
-                let form = |rule: &OverlapRule| (rule.scope, rule.key.len(), rule.entry.len());
-                assert_eq!(form(rule), form(other), "{rule:?}");
-            }
+    for rule in TABLES
+        .rules
+        .iter()
+        .filter(|rule| rule.role != OverlapRole::Slot)
+    {
+        assert!(counterparts(rule).next().is_some(), "{rule:?}");
+        for other in counterparts(rule) {
+            let form = |rule: &OverlapRule| (rule.scope, rule.key.len(), rule.entry.len());
+            assert_eq!(form(rule), form(other), "{rule:?}");
         }
     }
 }
 
-fn covered_types(table: &OverlapTable) -> BTreeSet<String> {
-    let providers = PROVIDERS.iter().filter(|it| it.name == table.provider);
-    let predicted = providers.flat_map(|provider| {
-        let tags: Json = serde_json::from_str((provider.tag_table)()).unwrap();
-        let names = tags["resources"].as_object().unwrap().keys();
-        Vec::from_iter(
-            names
-                .filter(|name| provider.behavior.predicts_id(name))
-                .cloned(),
-        )
-    });
-    let with_rules = table
-        .rules
-        .iter()
-        .map(|rule| rule.resource_type.to_string());
-    predicted.chain(with_rules).collect()
+/// The rules of a type, without those for all types.
+fn own_rules(name: &str, row: &ResourceType) -> impl Iterator<Item = &'static OverlapRule> {
+    let rules = row.keys.rules.iter().map(|id| id.rule());
+    rules.filter(move |rule| *rule.resource_type == *name)
 }
 
-fn counterparts<'a>(
-    table: &'a OverlapTable,
-    rule: &'a OverlapRule,
-) -> impl Iterator<Item = &'a OverlapRule> {
-    table.rules.iter().filter(|other| {
-        other.group == rule.group
-            && other.role != rule.role
-            && other.role.relation() == rule.role.relation()
-    })
+fn counterparts(rule: &OverlapRule) -> impl Iterator<Item = &'static OverlapRule> {
+    rule.related_rules().filter(|other| other.role != rule.role)
 }
 
-fn describe_type(table: &OverlapTable, name: &str) -> String {
+fn describe_type(name: &str, row: &ResourceType) -> String {
     let cell = |roles: &[OverlapRole]| {
-        let rules = table.rules.iter();
-        let rules = rules.filter(|rule| *rule.resource_type == *name && roles.contains(&rule.role));
-        let mut texts: Vec<_> = rules.map(|rule| describe_rule(table, rule)).collect();
+        let rules = own_rules(name, row).filter(|rule| roles.contains(&rule.role));
+        let mut texts: Vec<_> = rules.map(describe_rule).collect();
         texts.dedup();
         texts.join("; ")
     };
-    let has_new_id = ProviderRules::for_type(name).behavior.predicts_id(name);
     format!(
         "| {} | {} | {} | {} | {} |\n",
         if name == "*" {
@@ -113,16 +96,16 @@ fn describe_type(table: &OverlapTable, name: &str) -> String {
         } else {
             format!("`{name}`")
         },
-        if has_new_id { "yes" } else { "" },
+        if row.has_predictable_id() { "yes" } else { "" },
         cell(&[OverlapRole::Slot]),
         cell(&[OverlapRole::List, OverlapRole::Child]),
         cell(&[OverlapRole::Parent, OverlapRole::Content]),
     )
 }
 
-fn describe_rule(table: &OverlapTable, rule: &OverlapRule) -> String {
+fn describe_rule(rule: &OverlapRule) -> String {
     let owners =
-        BTreeSet::from_iter(counterparts(table, rule).map(|it| format!("`{}`", it.resource_type)));
+        BTreeSet::from_iter(counterparts(rule).map(|it| format!("`{}`", it.resource_type)));
     let owners = Vec::from_iter(owners).join(", ");
     let text = match rule.role {
         OverlapRole::Slot => {

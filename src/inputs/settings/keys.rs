@@ -3,7 +3,7 @@
 
 use std::ops::RangeInclusive;
 
-use crate::identity::PROVIDERS;
+use crate::identity::CLOUDS;
 
 use SettingsSource::{Editor, File};
 use SettingsValue::{
@@ -116,12 +116,12 @@ const SWITCH: &[SettingsWord] = &[
 ];
 
 /// One key for each provider.
-static PROVIDER_KEYS: [SettingsKey; PROVIDERS.len()] = {
+static PROVIDER_KEYS: [SettingsKey; CLOUDS.len()] = {
     const ABOUT: &str = "Whether the resources of this provider have identities.";
-    let mut keys = [const { key("", ABOUT, Word(SWITCH, &[])) }; PROVIDERS.len()];
+    let mut keys = [const { key("", ABOUT, Word(SWITCH, &[])) }; CLOUDS.len()];
     let mut index = 0;
     while index < keys.len() {
-        keys[index].name = PROVIDERS[index].name;
+        keys[index].name = CLOUDS[index].name;
         index += 1;
     }
     keys

@@ -13,7 +13,9 @@ use smallvec::SmallVec;
 use super::json::{Field, FromJson, Key};
 use super::key_attributes::KeyAttribute;
 use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, IdSource, Mode, PROVIDERS, RowAttributes, RowTags, TagScheme};
+use crate::identity::{
+    Address, IdSource, Mode, PROVIDERS, ProviderRules, RowAttributes, RowTags, TagScheme,
+};
 
 #[derive(Clone, Copy)]
 enum NameKind {
@@ -31,7 +33,7 @@ const NAME: &str = "name";
 /// The attributes and tags that the rules of any provider read.
 static KNOWN_NAMES: LazyLock<FxHashMap<&str, NameKind>> = LazyLock::new(|| {
     let mut names = FxHashMap::from_iter([(NAME, NameKind::Text)]);
-    for (source, scheme) in PROVIDERS.iter().flat_map(|it| it.possible_inputs()) {
+    for (source, scheme) in ProviderRules::possible_inputs() {
         let maps = scheme.all.into_iter().chain([scheme.own]);
         names.extend(
             source

@@ -8,7 +8,7 @@ use arcstr::ArcStr;
 use serde::de::{MapAccess, SeqAccess};
 
 use super::json::{Field, FromJson, Key, json_object};
-use crate::identity::{Address, ProviderRules, RowAttributes, SENSITIVE, TagScheme};
+use crate::identity::{Address, ResourceType, RowAttributes, SENSITIVE, TagScheme};
 
 /// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` gets the path of a value: an
 /// attribute, and a tag if the attribute is a map of tags.
@@ -19,10 +19,10 @@ fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn
         }
     };
     hide_value(&mut attributes.arn, &["arn"]);
-    let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+    let known = ResourceType::find(&address.resource_type);
     // A key of the Terraform identity is as sensitive as the attribute that it repeats.
     for (name, value) in attributes.named_texts_mut() {
-        let attribute = behavior.attribute_of_key(&address.resource_type, name);
+        let attribute = known.attribute_of_key(name);
         let attribute = attribute.split('.').next().unwrap_or(attribute);
         if !value.is_empty() && is_sensitive(&[attribute]) {
             *value = SENSITIVE.into();

@@ -6,10 +6,9 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value as Json;
 
-use crate::real_provider::{items, text};
+use crate::real_provider::{aws_types, text};
 use crate::support::{programs, terraform};
 
-const TABLE: &str = include_str!("../../../src/identity/aws/overlaps.json");
 const REASONS: &str = include_str!("unconfirmed.txt");
 const BATCHES: [&str; 2] = ["common", "rare"];
 
@@ -124,8 +123,16 @@ pub fn recording_name(batch: &str) -> String {
     format!("overlaps_{batch}")
 }
 
+/// All rules, each with its `type`.
 pub fn table_rules() -> Vec<Json> {
-    items(&serde_json::from_str::<Json>(TABLE).unwrap()["rules"]).to_vec()
+    let mut rules = Vec::new();
+    for (name, row) in aws_types() {
+        for mut rule in row["overlaps"].as_array().cloned().unwrap_or_default() {
+            rule["type"] = name.clone().into();
+            rules.push(rule);
+        }
+    }
+    rules
 }
 
 pub fn rule_name(rule: &Json) -> String {

@@ -8,7 +8,7 @@ use crate::engine::checks::{Edit, Finding, Fix, unreached_tag};
 use crate::engine::claims::{ClaimIndex, ObjectKey, RowRef};
 use crate::engine::plan::IdentityAfter;
 use crate::engine::plan::rows::argument_values;
-use crate::identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ProviderRules};
+use crate::identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ResourceType};
 use crate::inputs::config::{BlockRef, MergedBlock, Module, ReferencedPart};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
@@ -58,9 +58,7 @@ impl<'a> ReadableResource<'a> {
     fn at(snapshot: &'a Snapshot, location: &Location) -> Option<Self> {
         let block = snapshot.block_at(location)?;
         let (_, resource_type, _) = block.resource()?;
-        let data_source = ProviderRules::for_type(resource_type)
-            .behavior
-            .data_source(resource_type)?;
+        let data_source = ResourceType::find(resource_type).data_source.as_ref()?;
         let mut rows = snapshot.rows_of(&block.file, block.id());
         let may_be_recorded = rows.iter().any(|at| {
             let stack = snapshot.stack(*at);

@@ -2,17 +2,15 @@
 //! placement, and the map of all tags.
 
 use crate::engine::plan::tag_support::takes_tags;
-use crate::identity::{DefaultTagsSyntax, Mode, PlacementPart, ProviderRules, TagScheme};
+use crate::identity::{DefaultTagsSyntax, Mode, PlacementPart, ResourceType, TagScheme};
 use crate::language::eval::{Type, Value, ValueData};
 
 use super::{BlockInstance, Evaluation, ServingBlock};
 
 /// The attributes of a data source that [`Evaluation::computed_attribute`] knows.
 pub(super) fn computed_attributes(data_type: &str) -> &'static [&'static str] {
-    let behavior = ProviderRules::for_type(data_type).behavior;
-    behavior
-        .placement_source(data_type)
-        .map_or(&[], |it| it.attributes)
+    let source = ResourceType::find(data_type).placement.as_ref();
+    source.map_or(&[], |it| &it.attributes)
 }
 
 impl Evaluation<'_> {
@@ -31,9 +29,7 @@ impl Evaluation<'_> {
             let is_known = scheme.all == Some(name) && scheme.is_merge_known;
             return is_known.then(|| self.all_tags(resource, resource_type, scheme))?;
         }
-        let source = ProviderRules::for_type(resource_type)
-            .behavior
-            .placement_source(resource_type)?;
+        let source = ResourceType::find(resource_type).placement.as_ref()?;
         if !source.attributes.contains(&name)
             || source
                 .selectors
@@ -46,9 +42,7 @@ impl Evaluation<'_> {
         let value = match source.part {
             PlacementPart::Account => self.placement(&provider, source.part),
             // Many names of existing objects contain these, and must not make every edit slow.
-            PlacementPart::Partition | PlacementPart::Region | PlacementPart::Zone => {
-                self.evident_placement(&provider, source.part)
-            }
+            _ => self.evident_placement(&provider, source.part),
         };
         Some(Value::text(&value?))
     }

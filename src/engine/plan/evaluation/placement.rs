@@ -9,7 +9,8 @@ use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
 use crate::identity::{
-    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, RowAttributes, StateRow,
+    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType,
+    RowAttributes, StateRow,
 };
 use crate::inputs::config::{ProviderRef, provider_name};
 use crate::language::eval::Location;
@@ -128,7 +129,7 @@ impl<'a> Evaluation<'a> {
             .filter(|it| !it.has_endpoints)?;
         provider.rules.behavior.predict_id(
             resource_type,
-            &|name| self.argument(resource, name),
+            &|name| self.argument_or_blocks(resource, name),
             &|part| self.placement(&provider, part),
         )
     }
@@ -253,9 +254,9 @@ impl<'a> Evaluation<'a> {
         let overrides = match row.address.mode {
             Mode::Managed => argument.as_slice(),
             Mode::Data => {
-                rules
-                    .behavior
-                    .placement_source(&row.address.resource_type)?
+                &ResourceType::find(&row.address.resource_type)
+                    .placement
+                    .as_ref()?
                     .selectors
             }
         };

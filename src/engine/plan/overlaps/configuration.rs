@@ -9,7 +9,7 @@ use crate::engine::plan::evaluation::{
 };
 use crate::engine::plan::{Action, ResolvedRow, Stack};
 use crate::identity::overlap::{KeyValues, ListEntry, OverlapRule, OverlapType};
-use crate::identity::{Address, Mode, PlacementPart};
+use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
 use crate::inputs::config::{MergedBlock, ProviderRef};
 
 use super::values;
@@ -171,9 +171,7 @@ fn read_provider<T: PartialEq>(
             &evaluation.provider_of(&resource)?,
         );
     }
-    let rules = OverlapType::find(&address.resource_type)?
-        .table
-        .provider_rules()?;
+    let rules = ProviderRules::for_type(&address.resource_type);
     let configurations = evaluation.root_configurations(rules)?;
     let mut values = configurations
         .iter()

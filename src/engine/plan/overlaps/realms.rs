@@ -6,7 +6,6 @@ use rustc_hash::FxHashMap;
 
 use crate::engine::plan::resource_config::{ProviderConfig, StackConfigReader};
 use crate::engine::plan::{IdentityAfter, Stack, Tag};
-use crate::identity::overlap::OverlapTable;
 use crate::identity::{
     Declaration, IdOrigin, NoIdentity, PlacementPart, ProviderRules, Realm, StateRow, opts_out,
 };
@@ -48,11 +47,7 @@ impl<'a> RealmFinder<'a> {
 
     /// `None` if the resource opts out, if its realm is unknown, or if it may be in an emulator and
     /// has no realm. Recorded and planned keys get the same realm: a new realm moves no object.
-    pub(super) fn find(
-        &mut self,
-        table: &'static OverlapTable,
-        row: &OverlapRow,
-    ) -> Option<KeyTags> {
+    pub(super) fn find(&mut self, row: &OverlapRow) -> Option<KeyTags> {
         let is_ignored = match (row.resolved.resource_id, row.record) {
             (Some(id), _) => self.stack.resource(id).base().is_opted_out(),
             (None, record) => self.stack.tree.is_none() && record?.is_ignored_by_comment(),
@@ -60,14 +55,15 @@ impl<'a> RealmFinder<'a> {
         if is_ignored || is_refused(row) {
             return None;
         }
-        let Some(rules) = table.provider_rules() else {
+        let rules = ProviderRules::for_type(&row.address.resource_type);
+        if rules.tags.is_none() {
             return Some(KeyTags::default());
-        };
-        if !self.providers.contains_key(table.provider) {
-            let summary = self.summarize(table, rules);
-            self.providers.insert(table.provider, summary);
         }
-        let summary = &self.providers[table.provider];
+        if !self.providers.contains_key(rules.name) {
+            let summary = self.summarize(rules);
+            self.providers.insert(rules.name, summary);
+        }
+        let summary = &self.providers[rules.name];
         let tagged = row
             .record
             .map(|record| &record.row)
@@ -83,11 +79,7 @@ impl<'a> RealmFinder<'a> {
         (tags.realm.is_some() || !summary.may_be_emulated).then_some(tags)
     }
 
-    fn summarize(
-        &mut self,
-        table: &OverlapTable,
-        rules: &'static ProviderRules,
-    ) -> ProviderSummary {
+    fn summarize(&mut self, rules: &'static ProviderRules) -> ProviderSummary {
         let rows = self.stack.records().map(|record| &record.row);
         let rows = rows.filter(|row| rules.has_source(&row.provider));
         let account = rows.clone().find_map(|row| {
@@ -95,7 +87,7 @@ impl<'a> RealmFinder<'a> {
                 .behavior
                 .recorded_placement(row, PlacementPart::Account)
         });
-        let is_emulated = account.is_some() && account == table.emulator_account;
+        let is_emulated = account == Some("000000000000");
         let providers = self.provider_configs(rules);
         let mentions_gantrycd = self
             .configuration

@@ -10,7 +10,10 @@ use crate::identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
 };
-use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ProviderRules};
+use crate::identity::template::as_flag;
+use crate::identity::{
+    Address, IdentityRegistry, Mode, PlacementPart, ProviderRules, ResourceType,
+};
 use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 use crate::inputs::state::RecordedRow;
@@ -76,8 +79,7 @@ impl<'a> OverlapFinder<'a> {
         if let Some(published) = self.stack.published_overlaps(row.position) {
             return uses.extend(published.iter().filter_map(|it| reader.published_use(it)));
         }
-        if row.address.mode == Mode::Data || known.rules.is_empty() || !self.is_readable(known, row)
-        {
+        if row.address.mode == Mode::Data || known.rules.is_empty() || !self.is_readable(row) {
             return;
         }
         let mut found = SmallVec::new();
@@ -88,7 +90,7 @@ impl<'a> OverlapFinder<'a> {
         if found.is_empty() {
             return;
         }
-        let Some(tags) = self.realms.find(known.table, row) else {
+        let Some(tags) = self.realms.find(row) else {
             return;
         };
         found.retain(|used| !tags.has_declared_id || used.role() != OverlapRole::Slot);
@@ -103,9 +105,9 @@ impl<'a> OverlapFinder<'a> {
         }));
     }
 
-    /// Whether the row is from the provider of the table, and has the attributes that keys need.
-    fn is_readable(&self, known: &OverlapType, row: &OverlapRow) -> bool {
-        let applies = |source: &str| known.table.applies_to(source, self.registry);
+    /// Whether the row is from the provider of its type, and has the attributes that keys need.
+    fn is_readable(&self, row: &OverlapRow) -> bool {
+        let applies = |source: &str| self.registry.has_keys(&row.address.resource_type, source);
         if let Some(record) = row.record {
             return applies(&record.row.provider)
                 && record.row.deposed.is_none()
@@ -291,8 +293,9 @@ impl<'a> RowReader<'a, '_> {
     }
 
     fn effect(&self, rule: &OverlapRule, action: Action) -> OverlapEffect {
-        if let Some(name) = rule.adopts_with.filter(|_| action == Action::Create) {
-            return match as_flag(&self.planned(KeyInput::Attribute(name))) {
+        if rule.role == OverlapRole::Slot && action == Action::Create {
+            let known = ResourceType::find(&rule.resource_type);
+            return match known.adopts(&|input| self.planned(input)) {
                 Some(true) => OverlapEffect::Adopts,
                 Some(false) => rule.effect,
                 None => OverlapEffect::AdoptsIfEqual,
@@ -399,11 +402,4 @@ impl<'a> RowReader<'a, '_> {
         let value = planned.or_else(|| self.configuration?.placement(self.row.address, part));
         values::known(value.map(|text| text.to_string()))
     }
-}
-
-/// A flag that is not set is false. `None` if it is unknown.
-fn as_flag(values: &KeyValues) -> Option<bool> {
-    values
-        .first()
-        .map_or(Some(false), |value| Some(value.as_deref()? == "true"))
 }

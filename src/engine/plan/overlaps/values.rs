@@ -2,11 +2,10 @@
 
 use std::borrow::Cow;
 
-use smallvec::smallvec;
-
 use crate::identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
+pub(super) use crate::identity::template::{at_path, known, split_path, unknown};
 use crate::identity::{IdOrigin, Identity, ProviderRules, StateRow};
-use crate::language::eval::{KeyLookup, Value, ValueData};
+use crate::language::eval::{Value, ValueData};
 
 /// The values that a recorded row has itself.
 pub(super) fn recorded<'a>(
@@ -29,46 +28,6 @@ pub(super) fn recorded<'a>(
 pub(super) fn provider_id(claim: Option<&Identity>) -> KeyValues<'_> {
     let discovered = claim.filter(|claim| claim.origin == IdOrigin::Discovered);
     known(discovered.map(|claim| claim.id.as_str()))
-}
-
-pub(super) fn known<'a>(text: Option<impl Into<Cow<'a, str>>>) -> KeyValues<'a> {
-    text.map(|text| Some(text.into())).into_iter().collect()
-}
-
-pub(super) fn unknown<'v>() -> KeyValues<'v> {
-    smallvec![None]
-}
-
-/// Splits a path into its argument and the rest.
-pub(super) fn split_path(path: &str) -> (&str, &str) {
-    path.split_once('.').unwrap_or((path, ""))
-}
-
-/// The texts at a path such as `condition.title`, in all elements of the lists on the way.
-pub(super) fn at_path<'v>(value: &Value, path: &str) -> KeyValues<'v> {
-    let (name, rest) = split_path(path);
-    match &value.data {
-        _ if value.is_sensitive() => unknown(),
-        ValueData::Null(_) => KeyValues::new(),
-        ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => {
-            let elements = value.elements().iter();
-            elements
-                .flat_map(|element| at_path(element, path))
-                .collect()
-        }
-        _ if name.is_empty() => match value.to_visible_text() {
-            Some(text) => known(Some(text.to_string()).filter(|text| !text.is_empty())),
-            None => unknown(),
-        },
-        ValueData::Object(_) | ValueData::Map(..) | ValueData::Partial(_) => {
-            match value.get(name) {
-                KeyLookup::Entry(entry) => at_path(&entry.value, rest),
-                KeyLookup::Absent => KeyValues::new(),
-                KeyLookup::Unknown => unknown(),
-            }
-        }
-        _ => unknown(),
-    }
 }
 
 /// The entries of a list. Those of a map are its keys. `None` if the list is not set, or unknown.

@@ -5,7 +5,7 @@ use std::cell::LazyCell;
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
 use crate::identity::{
     Address, Mode, OnConflict, PlacementPart, ProviderBehavior, ProviderRules, RecordedName,
-    RowAttributes, StateRow,
+    ResourceType, RowAttributes, StateRow,
 };
 use crate::language::eval::{Type, Value};
 
@@ -93,14 +93,14 @@ fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {
 fn contradicts_id(evaluation: &Evaluation, row: &StateRow) -> bool {
     let resource = LazyCell::new(|| evaluation.resource_at(&row.address));
     let argument = |name: &str| match &*resource {
-        Some(resource) => evaluation.argument(resource, name),
+        Some(resource) => evaluation.argument_or_blocks(resource, name),
         None => Value::unknown(),
     };
     let placement = |part| {
         let provider = evaluation.placed_provider(resource.as_ref()?)?;
         provider.configured.get(part).cloned()
     };
-    ProviderRules::behavior_for(&row.provider).contradicts_id(row, &argument, &placement)
+    ResourceType::find(&row.address.resource_type).contradicts_id(row, &argument, &placement)
 }
 
 /// Compares the id of a row with its block. `None` if no difference is certain.
@@ -181,6 +181,6 @@ impl IdComparison<'_> {
         {
             return name.is_excluded_by(pattern) && resource.block.is_complete();
         }
-        name.differs_from(&evaluation.argument(resource, name.argument))
+        name.differs_from(&evaluation.argument_or_blocks(resource, name.argument))
     }
 }

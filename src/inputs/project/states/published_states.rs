@@ -165,11 +165,13 @@ fn recorded_row(address: Address, uses: &[&IndexRow]) -> RecordedRow {
     attributes.survives_destroy = lifecycle.survives_destroy;
     attributes.missing.lifecycle = lifecycle.is_unknown;
 
-    let provider = address.resource_type.split('_').next().unwrap_or_default();
-    let provider = format!("registry.terraform.io/hashicorp/{provider}");
-    let reason = match ProviderRules::in_any_registry(&provider) {
-        Some(_) => NoIdentity::NoId,
-        None => NoIdentity::UnsupportedProvider,
+    let rules = ProviderRules::for_type(&address.resource_type);
+    // The index does not have the provider of a row.
+    let provider = rules.public_source().unwrap_or_default();
+    let reason = if rules.has_identities() {
+        NoIdentity::NoId
+    } else {
+        NoIdentity::UnsupportedProvider
     };
     let verdict = RowVerdict {
         looks_up: identity.clone().filter(|_| address.mode == Mode::Data),

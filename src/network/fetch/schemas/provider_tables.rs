@@ -12,20 +12,11 @@ use chrono::{DateTime, Utc};
 use serde::Deserialize as _;
 use serde_json::{Value as Json, json};
 
-use crate::identity::{PROVIDERS, ProviderRules, TagScheme, overlap_attributes};
+use crate::identity::{PROVIDERS, TagScheme, schema_names};
 
 use super::PrintedResource;
 
 const RECORDS: &str = "tests/provider_schemas";
-
-/// Arguments that the hooks read of every type, also if the type lacks them.
-const GENERAL_ARGUMENTS: [(&str, &str); 5] = [
-    ("aws", "account_id"),
-    ("aws", "catalog_id"),
-    ("aws", "domain_owner"),
-    ("aws", "region"),
-    ("azurerm", "subscription_id"),
-];
 
 /// The attributes of each block. A block is `TYPE`, or `data.TYPE` for a data source.
 #[derive(Default)]
@@ -118,7 +109,7 @@ impl RealSchema {
 
     /// Writes `tags.json`, unless that would lose the types of a newer version.
     fn update_tags(&self, provider: &str) {
-        let old = read_table(provider, "tags");
+        let old = read_tags(provider);
         let (rows, old_version) = (self.tag_rows(provider), text(&old["version"]));
         if parse_version(&self.version) < parse_version(old_version) {
             let (version, count) = (&self.version, rows.len());
@@ -146,7 +137,7 @@ impl RealSchema {
             let names = Vec::from_iter(names.iter().map(Json::to_string)).join(",\n");
             table += &format!(",\n\"data_sources_with_tags\":[\n{names}\n]");
         }
-        fs::write(table_path(provider, "tags"), table + "}\n").unwrap();
+        fs::write(tags_path(provider), table + "}\n").unwrap();
         println!("{provider}/tags.json is written for {}", self.version);
     }
 }
@@ -177,44 +168,11 @@ fn type_has_path(value_type: &Json, path: &str) -> bool {
 /// All blocks and attributes that the tables of a provider name.
 fn named_attributes(provider: &str) -> BlockAttributes {
     let mut named = BlockAttributes::default();
-    for (name, row) in entries(&read_table(provider, "names")) {
-        let arguments = ProviderRules::for_type(name).behavior.used_arguments(name);
-        let own = arguments.into_iter();
-        named.add(
-            name,
-            own.filter(|it| !GENERAL_ARGUMENTS.contains(&(provider, it))),
-        );
-        named.add(
-            name,
-            texts(&row["renames"]).chain(texts(&row["uncompared"])),
-        );
+    for (block, names) in schema_names(provider) {
+        named.add(&block, names.iter().map(String::as_str));
     }
-    for (name, row) in entries(&read_table(provider, "data-sources")) {
-        let (data, shared) = (format!("data.{name}"), text(&row["attributes"]).split(' '));
-        named.add(name, shared.clone());
-        named.add(
-            name,
-            entries(&row["lookup"]).map(|(_, argument)| text(argument)),
-        );
-        named.add(&data, shared.chain(row["fallback"][0].as_str()));
-        named.add(&data, entries(&row["lookup"]).map(|(argument, _)| argument));
-    }
-    for name in texts(&read_table(provider, "tags")["data_sources_with_tags"]) {
+    for name in texts(&read_tags(provider)["data_sources_with_tags"]) {
         named.add(&format!("data.{name}"), ["arn", "tags"]);
-    }
-    for (name, attributes) in overlap_attributes() {
-        if name.split('_').next() == Some(provider) {
-            named.add(name, attributes.iter().map(String::as_str));
-        }
-    }
-    for (name, references) in entries(&read_table(provider, "overlaps")["references"]) {
-        let block = match name {
-            "google_iam_policy" => "data.google_iam_policy",
-            name => name,
-        };
-        for (attribute, argument) in entries(references) {
-            named.add(block, [attribute].into_iter().chain(argument.as_str()));
-        }
     }
     named
 }
@@ -223,13 +181,13 @@ fn in_repository(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
 }
 
-fn table_path(provider: &str, table: &str) -> PathBuf {
-    in_repository(&format!("src/identity/{provider}/{table}.json"))
+fn tags_path(provider: &str) -> PathBuf {
+    in_repository(&format!("src/identity/{provider}/tags.json"))
 }
 
-/// Null if the provider has no such table.
-fn read_table(provider: &str, table: &str) -> Json {
-    let path = Some(table_path(provider, table)).filter(|path| path.exists());
+/// Null if the provider has no tags.
+fn read_tags(provider: &str) -> Json {
+    let path = Some(tags_path(provider)).filter(|path| path.exists());
     path.map_or(Json::Null, |path| read_json(&path))
 }
 
@@ -254,20 +212,6 @@ fn parse_version(version: &str) -> Vec<u32> {
     version.split('.').map_while(|it| it.parse().ok()).collect()
 }
 
-/// The providers that have tables. Each has a folder.
-fn provider_names() -> Vec<String> {
-    let folders = fs::read_dir(in_repository("src/identity")).unwrap();
-    let mut names =
-        Vec::from_iter(folders.map(|it| it.unwrap().file_name().into_string().unwrap()));
-    names.retain(|name| {
-        ["tags", "overlaps"]
-            .iter()
-            .any(|it| table_path(name, it).exists())
-    });
-    names.sort();
-    names
-}
-
 #[test]
 fn the_tables_name_only_attributes_of_the_real_schemas() {
     let directory = std::env::var_os("GANTRYCD_SCHEMAS").map(PathBuf::from);
@@ -277,17 +221,18 @@ fn the_tables_name_only_attributes_of_the_real_schemas() {
     let read = |name: &str| fs::read_to_string(in_repository(&format!("{RECORDS}/{name}.txt")));
     let unconfirmed = BlockAttributes::parse(&read("unconfirmed").unwrap()).facts();
     let mut missing = BTreeSet::new();
-    for provider in provider_names() {
-        let named = named_attributes(&provider);
-        if let Some(schema) = schemas.get(&provider) {
-            if PROVIDERS.iter().any(|it| it.name == provider) {
-                schema.update_tags(&provider);
+    for rules in PROVIDERS {
+        let provider = rules.name;
+        let named = named_attributes(provider);
+        if let Some(schema) = schemas.get(provider) {
+            if rules.tags.is_some() {
+                schema.update_tags(provider);
             }
             let header = format!("# Recorded from {provider} {}.\n", schema.version);
             let path = in_repository(&format!("{RECORDS}/{provider}.txt"));
             fs::write(path, header + &schema.confirm(&named).print()).unwrap();
         }
-        let recorded = BlockAttributes::parse(&read(&provider).unwrap_or_default());
+        let recorded = BlockAttributes::parse(&read(provider).unwrap_or_default());
         missing.extend(&named.facts() - &recorded.facts());
     }
     let unexpected = Vec::from_iter(&missing - &unconfirmed).join("\n");

@@ -483,7 +483,7 @@ fn a_default_vpc_is_not_destroyed() {
     let row = VPC.replace("aws_vpc", "aws_default_vpc");
     assert_eq!(
         consequences(&format!("#- b/terraform.tfstate\n{row}\n"), &row),
-        "error: b also manages this vpc"
+        "error: b also manages this VPC"
     );
 }
 

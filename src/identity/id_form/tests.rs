@@ -1,5 +1,10 @@
-use crate::engine::plan::IdentityAfter;
+use crate::engine::plan::{Action, IdentityAfter};
 use crate::fixture::{Fixture, check};
+use crate::identity::template::{KeyInput, at_path, split_path};
+use crate::identity::{Arn, ResourceType};
+use crate::language::eval::{Type, Value, ValueEntry};
+
+use super::IdForm;
 
 const SUBSCRIPTION: &str = "aaaaaaaa-2222-3333-4444-555555555555";
 
@@ -223,4 +228,150 @@ resource "azurerm_key_vault" "v" {
         "SUB/resourcegroups/b/providers/microsoft.keyvault/vaults/v-b",
     ];
     assert_eq!(ids, expected.map(expand));
+}
+
+#[test]
+fn aws_names_follow_from_arguments() {
+    for (resource_type, arguments, expected) in [
+        ("aws_iam_role", "name=a", Some("role/a")),
+        ("aws_iam_role", "name=a path=/b/", Some("role/b/a")),
+        ("aws_iam_role", "name_prefix=a", None),
+        ("aws_iam_role", "name=", None),
+        ("aws_ssm_parameter", "name=a", Some("parameter/a")),
+        ("aws_ssm_parameter", "name=/a/b", Some("parameter/a/b")),
+        (
+            "aws_elasticache_subnet_group",
+            "name=A",
+            Some("subnetgroup:a"),
+        ),
+        (
+            "aws_iam_openid_connect_provider",
+            "url=https://a.b",
+            Some("oidc-provider/a.b"),
+        ),
+        ("aws_cloudwatch_event_rule", "name=a", Some("rule/a")),
+        (
+            "aws_cloudwatch_event_rule",
+            "name=a event_bus_name=b",
+            Some("rule/b/a"),
+        ),
+        (
+            "aws_ecs_service",
+            "name=a cluster=arn:aws:ecs:eu-west-1:111122223333:cluster/b",
+            Some("service/b/a"),
+        ),
+        ("aws_s3_object", "bucket=arn:aws:s3:::a key=b", None),
+        ("aws_s3_object", "bucket=a key=./b", None),
+        ("aws_s3_object", "bucket=a key=/b", None),
+    ] {
+        let argument = |name: &str| {
+            let mut arguments = arguments.split(' ');
+            let text =
+                arguments.find_map(|argument| argument.strip_prefix(name)?.strip_prefix('='));
+            text.map_or(Value::null(Type::Text), Value::text)
+        };
+        let arn = ResourceType::find(resource_type).fill_id(&argument, &|_| Some("x".into()));
+        let name = arn.as_deref().map(|arn| Arn::split(arn).unwrap().resource);
+        assert_eq!(name, expected, "{resource_type} {arguments}");
+    }
+}
+
+#[test]
+fn a_form_reads_nested_blocks() {
+    let form = IdForm::try_from("things/{metadata.namespace, =default}/{metadata.name}").unwrap();
+    let form = Box::leak(Box::new(form));
+    let blocks = |name| {
+        Value::tuple(vec![Value::object(vec![ValueEntry::new(
+            "name",
+            Value::text(name),
+        )])])
+    };
+    let id = form.fill(&|input| match input {
+        KeyInput::Attribute(path) => at_path(&blocks("a"), split_path(path).1),
+        _ => unreachable!(),
+    });
+    assert_eq!(id.unwrap(), "things/default/a");
+
+    let names = Vec::from_iter(form.names_in("things/default/a"));
+    assert!(names.iter().all(|name| name.argument == "metadata"));
+    let differs = |new| names.iter().any(|name| name.differs_from(&blocks(new)));
+    assert_eq!((differs("a"), differs("b")), (false, true));
+}
+
+/// Checks lines `TYPE RECORDED_ID ARGUMENTS => replaces`, or `=> keeps`.
+#[track_caller]
+fn check_replacements(provider: &str, settings: &str, table: &str) {
+    for line in table.trim().lines() {
+        let (resource, expected) = line.split_once(" => ").unwrap();
+        let (name, rest) = resource.split_once(' ').unwrap();
+        let (id, arguments) = rest.split_once(' ').unwrap();
+        let blocks = format!(
+            "variable \"d\" {{ default = \"new\" }}\nresource \"{provider}_{name}\" \"x\" {{\n{arguments}\n}}\n\
+             #- a/terraform.tfstate\n{provider}_{name}.x .id={id} .self_link={id}"
+        );
+        let snapshot = Fixture::new(&expand(&stack(provider, settings, &blocks))).snapshot();
+        let action = snapshot.stacks[0].rows[0].change.action;
+        let expected = if expected == "replaces" {
+            Action::Replace
+        } else {
+            Action::Keep
+        };
+        assert_eq!(action, expected, "{line}");
+    }
+}
+
+#[test]
+fn a_new_name_replaces_an_object_of_google() {
+    let table = r#"
+pubsub_topic P/topics/t name = "new" => replaces
+pubsub_topic P/topics/t name = "${var.x}-new" => replaces
+pubsub_topic P/topics/t name = "t" => keeps
+pubsub_topic P/topics/t name = "P/topics/t" => keeps
+pubsub_topic P/topics/t name = "projects/${var.x}/topics/t" => keeps
+pubsub_topic P/topics/t name = var.x => keeps
+pubsub_topic P/topics/t name = var.d => keeps
+pubsub_topic P/topics/t name = sensitive("new") => keeps
+pubsub_topic P/topics/t name = "t"; project = "123456789" => keeps
+pubsub_topic P/topics/t name = "new"; lifecycle {; ignore_changes = [name]; } => keeps
+pubsub_topic P/topics/t name = "new"; lifecycle {; ignore_changes = all; } => keeps
+pubsub_topic t name = "new" => keeps
+storage_bucket https://www.googleapis.com/storage/v1/b/shop name = "new" => replaces
+storage_bucket https://www.googleapis.com/storage/v1/b/shop name = "shop"; location = "US" => keeps
+compute_instance_template P/global/instanceTemplates/t-123 name_prefix = "t-" => keeps
+compute_subnetwork P/regions/eu1/subnetworks/s name = "s"; region = "regions/eu1" => keeps
+service_account P/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "new" => replaces
+service_account P/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "ci" => keeps
+service_account P/serviceAccounts/1234567890 account_id = "ci" => keeps
+container_node_pool P/locations/l/clusters/c/nodePools/p name = "p"; cluster = "new" => replaces
+container_node_pool P/locations/l/clusters/c/nodePools/p name = "p"; cluster = "P/locations/l/clusters/c" => keeps
+kms_crypto_key P/locations/l/keyRings/r/cryptoKeys/k name = "new"; key_ring = var.x => replaces
+kms_crypto_key P/locations/l/keyRings/r/cryptoKeys/k name = "k"; key_ring = "acme-prod/l/r" => keeps
+dns_record_set P/managedZones/z/rrsets/a.test./A name = "b.test."; type = "A" => replaces
+dns_record_set P/managedZones/z/rrsets/a.test./A name = "a.test."; type = "CNAME" => keeps
+"#;
+    check_replacements(
+        "google",
+        GOOGLE,
+        &table.replace("P/", "projects/acme-prod/"),
+    );
+}
+
+#[test]
+fn a_new_name_replaces_an_object_of_azure() {
+    let table = r#"
+resource_group SUB/resourceGroups/shop name = "new" => replaces
+resource_group SUB/resourceGroups/shop name = "Shop" => keeps
+resource_group SUB/resourcegroups/SHOP name = "sh${var.x}" => keeps
+resource_group SUB/resourceGroups/äpfel name = "Äpfel" => keeps
+resource_group SUB/resourceGroups/shop name = "shop"; tags = { a = "b" } => keeps
+key_vault RG/KeyVault/vaults/v name = "v"; resource_group_name = "new" => replaces
+key_vault RG/KeyVault/vaults/v name = "v"; resource_group_name = "RG" => keeps
+storage_container RG/Storage/storageAccounts/a/blobServices/default/containers/c name = "new" => replaces
+storage_container RG/Storage/storageAccounts/a/blobServices/default/containers/c name = "c"; storage_account_name = "a" => keeps
+storage_container https://a.blob.core.windows.net/c name = "c" => keeps
+monitor_diagnostic_setting RG/KeyVault/vaults/v|d name = "new" => replaces
+monitor_diagnostic_setting RG/KeyVault/vaults/v|d name = "d"; target_resource_id = "RG/KeyVault/vaults/v/" => keeps
+key_vault_access_policy RG/KeyVault/vaults/v/objectId/o/applicationId/a object_id = "o"; application_id = "a" => keeps
+"#;
+    check_replacements("azurerm", AZURE, table);
 }

@@ -1,0 +1,301 @@
+//! Builds an id from the arguments of a resource, and finds them again in a recorded id.
+//!
+//! A form is an ARN or a path, in which each `{…}` is a [`ValueTemplate`]. In a path, a name is one
+//! segment, and its case does not count: Azure records one name in different case.
+
+use std::borrow::Cow;
+
+use serde::Deserialize;
+use smallvec::SmallVec;
+
+use crate::language::eval::{TextPattern, Value};
+
+use super::PlacementPart;
+use super::template::{
+    KeyInput, KeySource, KeyValues, NormalForm, TemplateTerm, ValueTemplate, at_path,
+    is_clean_path, normalize, split_path, unknown,
+};
+
+const ARN_PREFIX: &str = "arn:";
+
+pub(crate) type RecordedNames<'a> = SmallVec<[RecordedName<'a>; 2]>;
+
+/// The fixed text before a template, and that template.
+type FormPart = (&'static str, ValueTemplate);
+
+#[derive(Deserialize)]
+#[serde(try_from = "&'static str")]
+pub(super) struct IdForm {
+    parts: Vec<FormPart>,
+    /// The fixed text after the last template.
+    end: &'static str,
+    is_path: bool,
+}
+
+/// Why a form gives no id.
+#[derive(PartialEq, Debug)]
+pub(super) enum FormMiss {
+    /// An argument is not set. The next form may fit.
+    Mismatch,
+    Unknown,
+}
+
+/// The value that an argument had in the last apply, as the id of the object spells it.
+pub(crate) struct RecordedName<'a> {
+    pub argument: &'static str,
+    pub(super) text: &'a str,
+    template: &'static ValueTemplate,
+    forms: &'static [NormalForm],
+    is_in_path: bool,
+}
+
+impl TryFrom<&'static str> for IdForm {
+    type Error = String;
+
+    fn try_from(form: &'static str) -> Result<Self, String> {
+        let (mut parts, mut end) = (Vec::new(), form);
+        while let Some((prefix, rest)) = end.split_once('{') {
+            let template;
+            (template, end) = rest.split_once('}').ok_or("a brace is not closed")?;
+            parts.push((prefix, template.try_into()?));
+        }
+        let is_path = !form.starts_with(ARN_PREFIX);
+        Ok(Self {
+            parts,
+            end,
+            is_path,
+        })
+    }
+}
+
+impl IdForm {
+    pub(super) fn templates(&self) -> impl Iterator<Item = &ValueTemplate> {
+        self.parts.iter().map(|(_, template)| template)
+    }
+
+    pub(super) fn is_predictable(&self) -> bool {
+        let mut terms = self.templates().flat_map(ValueTemplate::terms);
+        !terms.any(|term| matches!(term, TemplateTerm::Generated(_)))
+    }
+
+    pub(super) fn fill(&self, source: KeySource) -> Result<String, FormMiss> {
+        let mut id = self.end.to_owned();
+        // From the end, because the placement at the start can be slow to find.
+        for (prefix, template) in self.parts.iter().rev() {
+            match &evaluate(template, source, self.is_path)[..] {
+                [] => return Err(FormMiss::Mismatch),
+                [Some(text)] => id = [prefix, &**text, &id].concat(),
+                _ => return Err(FormMiss::Unknown),
+            }
+        }
+        Ok(id)
+    }
+
+    /// The names in an id. The placement is left out: projects and regions have several spellings.
+    pub(super) fn names_in<'a>(
+        &'static self,
+        id: &'a str,
+    ) -> impl Iterator<Item = RecordedName<'a>> {
+        let values = self.split(id).into_iter().flatten();
+        values
+            // Providers before 3.0 added `:*` to the ARN of a log group.
+            .filter(|(template, text)| placement_part(template).is_none() && !text.ends_with(":*"))
+            .filter_map(|(template, text)| RecordedName::new(template, text, self.is_path))
+    }
+
+    pub(super) fn placement_in<'a>(&self, id: &'a str, part: PlacementPart) -> Option<&'a str> {
+        let mut values = self.split(id)?.into_iter();
+        values.find_map(|(template, text)| (placement_part(template) == Some(part)).then_some(text))
+    }
+
+    /// Whether a known value differs from its segment in a path.
+    pub(super) fn contradicts(&self, id: &str, source: KeySource) -> bool {
+        self.is_path
+            && self.split(id).into_iter().flatten().any(|(template, recorded)| {
+                !takes_id(template)
+                    && matches!(&evaluate(template, source, true)[..], [Some(text)] if !is_same_without_case(text, recorded))
+            })
+    }
+
+    /// The text of each template in an id. `None` if the id has another form, as those of old objects
+    /// and emulators do.
+    pub(super) fn split<'a>(
+        &self,
+        id: &'a str,
+    ) -> Option<SmallVec<[(&ValueTemplate, &'a str); 6]>> {
+        let mut rest = id;
+        let mut values = SmallVec::new();
+        for (index, (prefix, template)) in self.parts.iter().enumerate() {
+            let (start, text) = rest.split_at_checked(prefix.len())?;
+            let following = &self.parts[index + 1..];
+            let length = if !start.eq_ignore_ascii_case(prefix) {
+                None
+            } else if self.is_path {
+                length_in_path(
+                    template,
+                    text,
+                    following.first().map_or(self.end, |(it, _)| it),
+                )
+            } else {
+                length_in_arn(template, text, following)
+            };
+            let value;
+            (value, rest) = text.split_at(length?);
+            values.push((template, value));
+        }
+        rest.eq_ignore_ascii_case(self.end).then_some(values)
+    }
+}
+
+/// The length of the value at the start of `text`, which `separator` follows.
+fn length_in_path(template: &ValueTemplate, text: &str, separator: &str) -> Option<usize> {
+    let is_separator = |window: &[u8]| window.eq_ignore_ascii_case(separator.as_bytes());
+    let windows = || text.as_bytes().windows(separator.len());
+    let length = match separator {
+        "" => text.len(),
+        _ if takes_id(template) => windows().rposition(is_separator)?,
+        _ => windows().position(is_separator)?,
+    };
+    (length > 0 && (takes_id(template) || !text[..length].contains('/'))).then_some(length)
+}
+
+/// The length of the value at the start of `text`. `None` if its end is not certain.
+fn length_in_arn(template: &ValueTemplate, text: &str, following: &[FormPart]) -> Option<usize> {
+    if let Some(part) = placement_part(template) {
+        return text
+            .find(':')
+            .filter(|length| *length > 0 || part != PlacementPart::Region);
+    }
+    let (name, _) = match following {
+        [] => (text, ""),
+        // A path ends with its own separator.
+        [("", _), ..] => text.split_at(text.rfind('/').map_or(0, |at| at + 1)),
+        [(separator, last)] => match last.terms().next()? {
+            TemplateTerm::Generated(length) => text
+                .rsplit_once(separator)
+                .filter(|(_, rest)| length.is_none_or(|it| it == rest.len()))?,
+            TemplateTerm::Input(_, forms) if forms.contains(&NormalForm::CleanPath) => {
+                text.split_once(separator)?
+            }
+            _ => text
+                .split_once(separator)
+                .filter(|(_, rest)| !rest.contains(separator))?,
+        },
+        [(separator, _), ..] => text.split_once(separator)?,
+    };
+    Some(name.len())
+}
+
+fn placement_part(template: &ValueTemplate) -> Option<PlacementPart> {
+    template.inputs().find_map(|(input, _)| match input {
+        KeyInput::Placement(part) => Some(part),
+        _ => None,
+    })
+}
+
+/// Whether the value is a whole id, and no name.
+fn takes_id(template: &ValueTemplate) -> bool {
+    let mut inputs = template.inputs();
+    inputs.any(|(_, forms)| matches!(forms, [NormalForm::Id(_), ..]))
+}
+
+/// An id in place of a name is unknown, because providers shorten it in many ways.
+fn evaluate<'a>(
+    template: &ValueTemplate,
+    source: KeySource<'_, 'a>,
+    is_in_path: bool,
+) -> KeyValues<'a> {
+    template.evaluate(source, |text: Cow<str>, forms| {
+        let is_id = text.starts_with(ARN_PREFIX) || is_in_path && text.contains('/');
+        if is_id && !matches!(forms, [NormalForm::Id(_) | NormalForm::FromArn, ..]) {
+            return unknown();
+        }
+        normalize(text, forms)
+    })
+}
+
+impl<'a> RecordedName<'a> {
+    /// `None` if the text cannot be compared with an argument. Of ids, only ARNs have one spelling.
+    pub(super) fn new(
+        template: &'static ValueTemplate,
+        text: &'a str,
+        is_in_path: bool,
+    ) -> Option<Self> {
+        let (path, forms) = template.attributes().next()?;
+        let is_comparable = text.starts_with(ARN_PREFIX) == takes_id(template)
+            && (!forms.contains(&NormalForm::CleanPath) || is_clean_path(text));
+        is_comparable.then_some(Self {
+            argument: split_path(path).0,
+            text,
+            template,
+            forms,
+            is_in_path,
+        })
+    }
+
+    /// Whether a value of the argument certainly gives another name.
+    pub(crate) fn differs_from(&self, value: &Value) -> bool {
+        let mut terms = self.template.terms();
+        let keeps_name =
+            value.is_null() && terms.any(|it| matches!(it, TemplateTerm::InitialDefault(_)));
+        if keeps_name || value.as_text() == Some("") {
+            return false;
+        }
+        let source = |input| match input {
+            KeyInput::Attribute(path) if split_path(path).0 == self.argument => {
+                at_path(value, split_path(path).1)
+            }
+            _ => unknown(),
+        };
+        match &evaluate(self.template, &source, self.is_in_path)[..] {
+            [Some(text)] if self.forms == [NormalForm::Dns] => {
+                are_different_domains(self.text, text)
+            }
+            [Some(text)] if self.ignores_case() => !is_same_without_case(text, self.text),
+            [Some(text)] => text != self.text,
+            _ => false,
+        }
+    }
+
+    /// Whether every value with this pattern certainly gives another name.
+    pub(crate) fn is_excluded_by(&self, mut pattern: TextPattern) -> bool {
+        if let Some(text) = pattern.as_whole_text() {
+            return text != self.text && self.differs_from(&Value::text(text));
+        }
+        let may_be_id = pattern.contains(':') || self.is_in_path && pattern.contains('/');
+        if may_be_id || pattern.may_match(self.text) {
+            return false;
+        }
+        match self.forms {
+            _ if self.ignores_case() => {
+                pattern.make_lowercase();
+                !pattern.may_match(&self.text.to_ascii_lowercase())
+            }
+            [] => true,
+            [NormalForm::LeadingSlash] => !pattern.may_match(self.text.trim_start_matches('/')),
+            // Many values give the same name.
+            _ => false,
+        }
+    }
+
+    fn ignores_case(&self) -> bool {
+        self.is_in_path || matches!(self.forms, [NormalForm::Lower | NormalForm::AnyCase])
+    }
+}
+
+fn is_same_without_case(one: &str, other: &str) -> bool {
+    one == other || one.to_lowercase() == other.to_lowercase()
+}
+
+/// Whether two names differ in every zone. `www` may be `www.example.com`.
+fn are_different_domains(one: &str, other: &str) -> bool {
+    // Route 53 escapes special characters.
+    [one, other]
+        .iter()
+        .all(|it| it.is_ascii() && !it.contains(['\\', '@']))
+        && std::iter::zip(one.split_terminator('.'), other.split_terminator('.'))
+            .any(|(one, other)| !one.eq_ignore_ascii_case(other))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,85 @@
+//! Names a rule, in this process and in the organization index.
+
+use std::sync::LazyLock;
+
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
+
+use crate::identity::ResourceType;
+use crate::identity::tables::TABLES;
+
+use super::key::stable_hash;
+use super::{OverlapRole, OverlapRule};
+
+static BY_STABLE_ID: LazyLock<FxHashMap<u32, RuleId>> =
+    LazyLock::new(|| RuleId::all().map(|id| (id.stable_id(), id)).collect());
+
+/// The position of a rule in the tables, which a release can change.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct RuleId(pub(in crate::identity) u16);
+
+impl RuleId {
+    fn all() -> impl Iterator<Item = Self> {
+        (0..TABLES.rules.len() as u16).map(Self)
+    }
+
+    pub(crate) fn rule(self) -> &'static OverlapRule {
+        TABLES.rules[usize::from(self.0)]
+    }
+
+    /// For a list: the types that manage one of its children.
+    pub(crate) fn child_types(self) -> impl Iterator<Item = &'static str> {
+        let has_no_list = |name: &&str| {
+            let mut rules = ResourceType::find(name).keys.rules.iter();
+            rules.all(|id| id.rule().list.is_none())
+        };
+        let children = self
+            .rule()
+            .related_rules()
+            .filter(|rule| rule.role == OverlapRole::Child);
+        children
+            .map(|rule| &*rule.resource_type)
+            .filter(has_no_list)
+    }
+
+    /// A hash of the type, the role, the group and the list.
+    pub(crate) fn stable_id(self) -> u32 {
+        let rule = self.rule();
+        let (role, list) = (rule.role.as_str(), rule.list.unwrap_or_default());
+        stable_hash(None, &[&rule.resource_type, role, &rule.group, list]) as u32
+    }
+
+    /// `None` for a rule of another release.
+    pub(crate) fn from_stable_id(id: u32) -> Option<Self> {
+        BY_STABLE_ID.get(&id).copied()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_children_of_a_list_are_from_its_provider() {
+        for (list, child) in [
+            ("aws_route_table", "aws_route"),
+            ("azurerm_route_table", "azurerm_route"),
+        ] {
+            let mut rules = ResourceType::find(list).keys.rules.iter();
+            let routes = rules.find(|id| id.rule().list == Some("route")).unwrap();
+            assert_eq!(Vec::from_iter(routes.child_types()), [child]);
+        }
+    }
+
+    #[test]
+    fn each_id_leads_to_a_rule_of_the_same_type_and_role() {
+        for id in RuleId::all() {
+            let (rule, found) = (id.rule(), RuleId::from_stable_id(id.stable_id()));
+            let found = found.unwrap().rule();
+            assert_eq!(
+                (&found.resource_type, found.role),
+                (&rule.resource_type, rule.role)
+            );
+        }
+    }
+}

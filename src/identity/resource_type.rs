@@ -1,0 +1,318 @@
+//! One row of `types.json`: everything that is known about a resource type.
+
+use std::collections::BTreeMap;
+use std::mem::take;
+
+use serde::Deserialize;
+
+use super::behavior::{PlacementLookup, PlacementSource};
+use super::id_form::{FormMiss, IdForm};
+use super::overlap::{OverlapRule, OverlapType};
+use super::tables::TABLES;
+use super::template::{KeyInput, KeySource, KeyValues, as_flag, at_path, known, split_path};
+use super::{
+    ArgumentLookup, DataSourceType, IdSource, IdentityKeys, Mode, OnConflict, PlacementPart,
+    ProviderRules, RecordedName, RecordedNames, RowAttributes, SENSITIVE, StateRow, TagScheme,
+};
+
+/// The row of one type. Each field is optional.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct ResourceType {
+    /// The word for its objects in messages, if that is not the last word of the type.
+    pub(super) noun: Option<&'static str>,
+
+    /// The attribute with the id, and then the others that the identity rules read.
+    id_from: Option<Vec<&'static str>>,
+    /// For a type without an id of its own. Other types must not have it, because a state without
+    /// Terraform identities must match one that has them.
+    terraform_identity: Option<Box<IdentityKeys>>,
+    /// Why its Terraform identity is never read.
+    pub(super) unread_identity: Option<&'static str>,
+    /// Why several objects can have one id. For AWS: the object that the `arn` belongs to. A type
+    /// lacks this if only one resource can exist for each id, because two are then a real conflict.
+    pub(super) foreign_id: Option<&'static str>,
+    /// Whether its id can have another account than its provider.
+    pub(super) has_foreign_account: bool,
+
+    /// The forms of its id. For a new object, the first one that fits the arguments counts.
+    id: Vec<IdForm>,
+    /// The parts of the placement that the ids of its settings have, and its own id lacks.
+    pub(super) id_lacks: Vec<PlacementPart>,
+    /// The result of creating an object whose id exists. `None` if it is not known.
+    on_conflict: Option<OnConflict>,
+    /// If this argument is true, the provider adopts an object or takes a slot that exists.
+    adopts_with: Option<&'static str>,
+    /// The arguments in the id whose change renames the object. A change of the others replaces it.
+    pub renames: Vec<&'static str>,
+    /// The arguments in the id for which the provider plans an update that is no such renaming.
+    uncompared: Vec<&'static str>,
+    deletion: Deletion,
+    /// For a setting without a rule as a content: the type of its parent, and the key that names it.
+    pub(super) setting_of: Option<(&'static str, &'static str)>,
+
+    /// The argument with its own tags, if that is not the usual one of the provider.
+    own_tags: Option<&'static str>,
+    /// Whether its tags select other objects, so that they are never read.
+    tags_select: bool,
+
+    pub placement: Option<Box<PlacementSource>>,
+    pub data_source: Option<Box<DataSourceType>>,
+    /// The computed attributes through which blocks refer to an object. The value is the argument
+    /// that the attribute repeats, or null if only a state has it.
+    references: BTreeMap<&'static str, Option<&'static str>>,
+    /// Its slots, lists and parents. The loader moves them and the references to `keys`.
+    pub(super) overlaps: Vec<OverlapRule>,
+
+    #[serde(skip)]
+    pub(super) keys: OverlapType,
+    #[serde(skip)]
+    tag_scheme: Option<&'static TagScheme>,
+}
+
+/// The provider's action when Terraform destroys a resource.
+#[derive(Clone, Copy, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Deletion {
+    #[default]
+    Deletes,
+    Forgets,
+    /// An argument decides that is not read from a state.
+    Unknown,
+}
+
+/// The noun for an object of a type in messages: "bucket" for `aws_s3_bucket`.
+pub(crate) fn object_noun(resource_type: &str) -> &str {
+    let word = resource_type.rsplit('_').next().unwrap_or_default();
+    let is_plural = word.ends_with('s')
+        && !["ss", "us", "sis", "alias"]
+            .iter()
+            .any(|it| word.ends_with(it));
+    match ResourceType::find(resource_type).noun {
+        Some(noun) => noun,
+        None if is_plural || word.contains(char::is_numeric) => "object",
+        None => word,
+    }
+}
+
+impl ResourceType {
+    /// An unknown type has an empty row.
+    pub(crate) fn find(resource_type: &str) -> &'static Self {
+        TABLES.find(resource_type)
+    }
+
+    /// Fills in the values from the provider, and from the `general` row for the ending of the type.
+    pub(super) fn complete(&mut self, provider: &ProviderRules, general: &Self) {
+        self.noun = self.noun.or(general.noun);
+        self.foreign_id = self.foreign_id.or(general.foreign_id);
+        self.id_from = self.id_from.take().or_else(|| general.id_from.clone());
+        self.keys = general.keys.clone();
+        self.keys.references = take(&mut self.references);
+        self.tag_scheme = provider.tags.as_ref().map(|tags| tags.scheme);
+        if self.own_tags.is_some() || self.tags_select {
+            let mut scheme = self.tag_scheme().clone();
+            scheme.own = self.own_tags.unwrap_or(scheme.own);
+            scheme.own_needs_all |= self.tags_select;
+            self.tag_scheme = Some(Box::leak(Box::new(scheme)));
+        }
+    }
+
+    pub(super) fn tag_scheme(&self) -> &'static TagScheme {
+        self.tag_scheme.unwrap_or(&TagScheme::USUAL)
+    }
+
+    pub(super) fn id_source(&'static self, mode: Mode) -> IdSource {
+        match (&self.terraform_identity, mode) {
+            (Some(keys), Mode::Managed) => IdSource::TerraformIdentity(keys),
+            // A data source never has a Terraform identity.
+            _ => IdSource::Attributes(self.id_from.as_deref().unwrap_or_default()),
+        }
+    }
+
+    /// The attribute that a key of the Terraform identity repeats.
+    pub(crate) fn attribute_of_key<'a>(&self, key: &'a str) -> &'a str {
+        let keys = self.terraform_identity.as_ref();
+        keys.and_then(|it| it.attributes.get(key).copied())
+            .unwrap_or(key)
+    }
+
+    /// The top-level arguments that decide the id, and the result of a conflict.
+    pub(super) fn used_arguments(&self) -> impl Iterator<Item = &'static str> {
+        let in_identity = self.terraform_identity.iter().flat_map(|keys| &keys.names);
+        let templates = self
+            .id
+            .iter()
+            .flat_map(IdForm::templates)
+            .chain(in_identity);
+        let paths = templates.flat_map(|template| template.attributes());
+        paths
+            .map(|(path, _)| split_path(path).0)
+            .chain(self.adopts_with)
+    }
+
+    pub(super) fn has_names_in_id(&self) -> bool {
+        let keys = self.terraform_identity.as_ref();
+        !self.id.is_empty() || keys.is_some_and(|keys| !keys.names.is_empty())
+    }
+
+    /// Whether the arguments and the placement decide the id.
+    pub(crate) fn has_predictable_id(&self) -> bool {
+        self.terraform_identity.is_none() && self.id.iter().any(IdForm::is_predictable)
+    }
+
+    pub(super) fn has_form_of(&'static self, id: &str) -> bool {
+        self.id.iter().any(|form| form.split(id).is_some())
+    }
+
+    /// The id of a new object, if it is certain.
+    pub(super) fn fill_id(
+        &self,
+        arguments: ArgumentLookup,
+        placement: PlacementLookup,
+    ) -> Option<String> {
+        let forms = self.id.iter().filter(|_| self.has_predictable_id());
+        let mut ids = forms.map(|form| form.fill(&|input| read_input(input, arguments, placement)));
+        ids.find(|id| *id != Err(FormMiss::Mismatch))?.ok()
+    }
+
+    /// The attributes of a new object with this id.
+    pub(super) fn attributes_with_id(&'static self, id: &str) -> RowAttributes {
+        let source = self.id_source(Mode::Managed);
+        RowAttributes::with_id(
+            source,
+            |name| (name == source.name()).then(|| id.into()),
+            None,
+        )
+    }
+
+    /// The id that the provider recorded for a managed row.
+    fn recorded_id<'a>(&'static self, row: &'a StateRow) -> Option<&'a str> {
+        let attribute = self.id_source(Mode::Managed).choose(row).name();
+        let id = row
+            .attributes
+            .arn
+            .as_ref()
+            .or_else(|| row.attributes.text(attribute))?;
+        (row.address.mode == Mode::Managed).then_some(id)
+    }
+
+    /// The arguments whose recorded values are part of the id of a managed row. A new value of each
+    /// replaces or renames the object.
+    pub(crate) fn recorded_names<'a>(&'static self, row: &'a StateRow) -> RecordedNames<'a> {
+        let mut names = RecordedNames::new();
+        if let (Some(keys), Some(identity)) =
+            (&self.terraform_identity, &row.attributes.terraform_identity)
+        {
+            names.extend(keys.names.iter().filter_map(|template| {
+                let text = identity.get(template.attributes().next()?.0)?;
+                RecordedName::new(template, text, false)
+                    .filter(|_| !text.is_empty() && text != SENSITIVE)
+            }));
+        } else if let Some(id) = self.recorded_id(row) {
+            names.extend(self.id.iter().flat_map(|form| form.names_in(id)));
+        }
+        names.retain(|name| !self.uncompared.contains(&name.argument));
+        names
+    }
+
+    /// Whether the arguments give another id than a row has. Unlike [`Self::recorded_names`], this
+    /// proves no replacement.
+    pub(crate) fn contradicts_id(
+        &'static self,
+        row: &StateRow,
+        arguments: ArgumentLookup,
+        placement: PlacementLookup,
+    ) -> bool {
+        let source = |input| read_input(input, arguments, placement);
+        let id = self.recorded_id(row);
+        id.is_some_and(|id| self.id.iter().any(|form| form.contradicts(id, &source)))
+    }
+
+    /// A part of the placement in a recorded id, unless the id of a parent can have supplied it.
+    pub(super) fn placement_in_id<'a>(
+        &'static self,
+        row: &'a StateRow,
+        part: PlacementPart,
+    ) -> Option<&'a str> {
+        match &self.id[..] {
+            [form] => form.placement_in(self.recorded_id(row)?, part),
+            _ => None,
+        }
+    }
+
+    /// Whether an argument makes a creation adopt an existing object. `None` if it is unknown.
+    pub(crate) fn adopts(&self, source: KeySource) -> Option<bool> {
+        let argument = self.adopts_with.map(KeyInput::Attribute);
+        argument.map_or(Some(false), |input| as_flag(&source(input)))
+    }
+
+    /// The result of the apply if a new object already exists. `None` if it is unknown.
+    pub(crate) fn on_conflict(&self, arguments: ArgumentLookup) -> Option<OnConflict> {
+        let usual = self.on_conflict?;
+        let adopts = self.adopts(&|input| read_input(input, arguments, &|_| None))?;
+        Some(if adopts { OnConflict::Adopts } else { usual })
+    }
+
+    /// Whether the object stays when Terraform destroys its resource. `None` if it is unknown.
+    pub(crate) fn survives_destroy(&self, row: &StateRow) -> Option<bool> {
+        match self.deletion {
+            Deletion::Deletes => Some(row.attributes.survives_destroy),
+            Deletion::Forgets => Some(true),
+            Deletion::Unknown => None,
+        }
+    }
+}
+
+fn read_input<'a>(
+    input: KeyInput,
+    arguments: ArgumentLookup,
+    placement: PlacementLookup,
+) -> KeyValues<'a> {
+    match input {
+        KeyInput::Attribute(path) => {
+            let (name, rest) = split_path(path);
+            at_path(&arguments(name), rest)
+        }
+        KeyInput::Placement(part) => known(placement(part).map(|text| text.to_string())),
+        KeyInput::Provider(_) | KeyInput::Id => KeyValues::new(),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod schema_names;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_type_has_a_singular_noun() {
+        for (resource_type, noun) in [
+            ("aws_s3_bucket", "bucket"),
+            ("aws_kms_alias", "alias"),
+            ("aws_security_group", "security group"),
+            ("aws_s3_bucket_ownership_controls", "ownership rule"),
+            ("aws_backup_region_settings", "setting"),
+            ("aws_datasync_location_s3", "object"),
+            ("google_new_iam_member", "grant"),
+            ("other_things", "object"),
+        ] {
+            assert_eq!(object_noun(resource_type), noun);
+        }
+        for (name, row) in TABLES.rows() {
+            let noun = row.noun.unwrap_or_default();
+            let is_singular = ["address", "analysis", "bus"]
+                .iter()
+                .any(|it| noun.ends_with(it));
+            assert!(is_singular || !noun.ends_with('s'), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_rule_has_a_noun_only_for_a_part_of_its_object() {
+        let rules = TABLES.rules.iter().filter(|rule| rule.list.is_none());
+        let mut nouns = Vec::from_iter(rules.filter_map(|rule| rule.noun));
+        nouns.sort_unstable();
+        assert_eq!(nouns, ["alias", "rule priority", "rule priority"]);
+    }
+}

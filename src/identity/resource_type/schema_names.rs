@@ -1,0 +1,68 @@
+//! Lists the names in the rows, so that a test can compare them with the schemas of the providers.
+
+use crate::identity::template::ValueTemplate;
+
+use super::{ProviderRules, ResourceType, TABLES};
+
+/// Each block that the rows of a provider name, with attributes that its schema must have. A block
+/// is `TYPE` or `data.TYPE`, and can occur twice. `a.b` is an attribute of a nested block or object.
+pub(crate) fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
+    let mut blocks = Vec::new();
+    for (name, row) in TABLES.rows() {
+        if ProviderRules::for_type(name).name != provider {
+            continue;
+        }
+        let mut own = names_in_rules(row);
+        let in_id = row
+            .used_arguments()
+            .filter(|it| (provider, *it) != ("aws", "region"));
+        let changed = row.renames.iter().chain(&row.uncompared).copied();
+        let references = row.keys.references();
+        let references =
+            references.flat_map(|(attribute, argument)| argument.into_iter().chain([attribute]));
+        own.extend(in_id.chain(changed).chain(references).map(String::from));
+        if let Some(data) = &row.data_source {
+            let shared = data.attributes.split(' ').map(String::from);
+            own.extend(shared.clone().chain(data.lookup.values().cloned()));
+            let lookup = data
+                .lookup
+                .keys()
+                .chain(data.fallback.iter().map(|(argument, _)| argument));
+            blocks.push((
+                format!("data.{name}"),
+                shared.chain(lookup.cloned()).collect(),
+            ));
+        }
+        match name {
+            _ if own.is_empty() && !has_own_rules(name, row) => {}
+            "google_iam_policy" => blocks.push((format!("data.{name}"), own)),
+            _ => blocks.push((name.to_owned(), own)),
+        }
+    }
+    blocks
+}
+
+fn has_own_rules(name: &str, row: &ResourceType) -> bool {
+    row.keys
+        .rules
+        .iter()
+        .any(|id| *id.rule().resource_type == *name)
+}
+
+fn names_in_rules(row: &ResourceType) -> Vec<String> {
+    let mut names = Vec::new();
+    for rule in row.keys.rules.iter().map(|id| id.rule()) {
+        let plain = rule
+            .naming_attributes()
+            .chain(rule.list)
+            .chain(rule.destroys_with);
+        names.extend(plain.map(String::from));
+        // The entries of a JSON document are not in the schema.
+        if let Some(list) = rule.list.filter(|list| !list.ends_with("_data")) {
+            let nested = rule.entry.iter().flat_map(ValueTemplate::attributes);
+            let nested = nested.filter(|(name, _)| *name != ".");
+            names.extend(nested.map(|(name, _)| format!("{list}.{name}")));
+        }
+    }
+    names
+}

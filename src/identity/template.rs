@@ -1,0 +1,183 @@
+//! The template language of the tables. It builds both ids and keys from the arguments of a resource.
+//!
+//! A template is `TERM, TERM + TERM`. The first alternative with a value counts, and `+` joins the
+//! values of several terms. A term is one of:
+//!
+//! - an [input](KeyInput), followed by [normal forms](NormalForm): `name|dns`
+//! - `=text`: a constant
+//! - `?text`: a default for a new object. An existing object keeps its value if the argument is not set.
+//! - `*`: a text that the cloud generates. `*6` has six characters.
+
+mod normal_form;
+
+use std::borrow::Cow;
+
+use serde::Deserialize;
+use smallvec::{SmallVec, smallvec};
+
+use crate::language::eval::{KeyLookup, Value, ValueData};
+
+use super::PlacementPart;
+
+pub(super) use normal_form::{NormalForm, is_clean_path, normalize};
+
+/// The values of an input. It is empty if the input is not set. `None` is an unknown value.
+pub(crate) type KeyValues<'a> = SmallVec<[Option<Cow<'a, str>>; 1]>;
+
+/// Finds the values of an input for one resource.
+pub(crate) type KeySource<'s, 'a> = &'s dyn Fn(KeyInput) -> KeyValues<'a>;
+
+/// The origin of a value.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum KeyInput {
+    /// `name` or `block.name`. In an entry, `.` is the element of the list itself.
+    Attribute(&'static str),
+    /// `provider.name`: an argument of the provider block.
+    Provider(&'static str),
+    /// A part of the placement, such as `@account`. It is not set if it is unknown.
+    Placement(PlacementPart),
+    /// `@id`: the id of the identity.
+    Id,
+}
+
+/// One part of an id, of a key or of an entry: its alternatives, each with its terms.
+#[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
+#[serde(try_from = "&'static str", bound(deserialize = "'de: 'static"))]
+pub(crate) struct ValueTemplate(Vec<Vec<TemplateTerm>>);
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum TemplateTerm {
+    Input(KeyInput, Vec<NormalForm>),
+    Constant(&'static str),
+    InitialDefault(&'static str),
+    /// Has the length, if it is fixed.
+    Generated(Option<usize>),
+}
+
+impl ValueTemplate {
+    pub(super) fn terms(&self) -> impl Iterator<Item = &TemplateTerm> {
+        self.0.iter().flatten()
+    }
+
+    pub(super) fn inputs(&self) -> impl Iterator<Item = (KeyInput, &[NormalForm])> {
+        self.terms().filter_map(|term| match term {
+            TemplateTerm::Input(input, forms) => Some((*input, &forms[..])),
+            _ => None,
+        })
+    }
+
+    pub(super) fn attributes(&self) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
+        self.inputs().filter_map(|(input, forms)| match input {
+            KeyInput::Attribute(path) => Some((path, forms)),
+            _ => None,
+        })
+    }
+
+    /// The values for one resource. `apply_forms` gets each known value of an input.
+    pub(super) fn evaluate<'a>(
+        &self,
+        source: KeySource<'_, 'a>,
+        apply_forms: impl Fn(Cow<'a, str>, &[NormalForm]) -> KeyValues<'a>,
+    ) -> KeyValues<'a> {
+        let mut values = KeyValues::new();
+        for terms in &self.0 {
+            for term in terms {
+                match term {
+                    TemplateTerm::Input(input, forms) => {
+                        for value in source(*input) {
+                            match value {
+                                Some(text) => values.extend(apply_forms(text, forms)),
+                                None => values.push(None),
+                            }
+                        }
+                    }
+                    TemplateTerm::Constant(text) | TemplateTerm::InitialDefault(text) => {
+                        values.push(Some(Cow::Borrowed(text)));
+                    }
+                    TemplateTerm::Generated(_) => values.push(None),
+                }
+            }
+            if !values.is_empty() {
+                break;
+            }
+        }
+        values
+    }
+}
+
+impl TryFrom<&'static str> for ValueTemplate {
+    type Error = String;
+
+    fn try_from(text: &'static str) -> Result<Self, String> {
+        let alternatives = text.split(", ");
+        let terms = alternatives.map(|terms| terms.split(" + ").map(parse_term).collect());
+        terms.collect::<Result<_, _>>().map(Self)
+    }
+}
+
+fn parse_term(text: &'static str) -> Result<TemplateTerm, String> {
+    match text.split_at_checked(1) {
+        Some(("=", constant)) => return Ok(TemplateTerm::Constant(constant)),
+        Some(("?", default)) => return Ok(TemplateTerm::InitialDefault(default)),
+        Some(("*", length)) => return Ok(TemplateTerm::Generated(length.parse().ok())),
+        _ => {}
+    }
+    let mut words = text.split('|');
+    let name = words.next().unwrap_or_default();
+    let input = match (name.strip_prefix('@'), name.strip_prefix("provider.")) {
+        (Some("id"), _) => KeyInput::Id,
+        (Some(part), _) => KeyInput::Placement(part.into()),
+        (_, Some(path)) => KeyInput::Provider(path),
+        (None, None) => KeyInput::Attribute(name),
+    };
+    let forms = words.map(NormalForm::parse).collect::<Result<_, _>>()?;
+    Ok(TemplateTerm::Input(input, forms))
+}
+
+/// One known value, or none.
+pub(crate) fn known<'a>(text: Option<impl Into<Cow<'a, str>>>) -> KeyValues<'a> {
+    text.map(|text| Some(text.into())).into_iter().collect()
+}
+
+pub(crate) fn unknown<'a>() -> KeyValues<'a> {
+    smallvec![None]
+}
+
+/// A flag that is not set is false. `None` if it is unknown.
+pub(crate) fn as_flag(values: &KeyValues) -> Option<bool> {
+    values
+        .first()
+        .map_or(Some(false), |value| Some(value.as_deref()? == "true"))
+}
+
+/// Splits a path into its argument and the rest.
+pub(crate) fn split_path(path: &str) -> (&str, &str) {
+    path.split_once('.').unwrap_or((path, ""))
+}
+
+/// The texts at a path such as `condition.title`, in all elements of the lists on the way.
+pub(crate) fn at_path<'a>(value: &Value, path: &str) -> KeyValues<'a> {
+    let (name, rest) = split_path(path);
+    match &value.data {
+        _ if value.is_sensitive() => unknown(),
+        ValueData::Null(_) => KeyValues::new(),
+        ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => {
+            let elements = value.elements().iter();
+            elements
+                .flat_map(|element| at_path(element, path))
+                .collect()
+        }
+        _ if name.is_empty() => match value.to_visible_text() {
+            Some(text) => known(Some(text.to_string()).filter(|text| !text.is_empty())),
+            None => unknown(),
+        },
+        ValueData::Object(_) | ValueData::Map(..) | ValueData::Partial(_) => {
+            match value.get(name) {
+                KeyLookup::Entry(entry) => at_path(&entry.value, rest),
+                KeyLookup::Absent => KeyValues::new(),
+                KeyLookup::Unknown => unknown(),
+            }
+        }
+        _ => unknown(),
+    }
+}

@@ -1,0 +1,176 @@
+//! The words after `|` in a template.
+
+use std::borrow::Cow;
+
+use serde::Deserialize;
+use serde::de::IntoDeserializer;
+use smallvec::smallvec;
+
+use crate::identity::{Arn, ResourceType};
+
+use super::{KeyValues, unknown};
+
+/// Makes all spellings of a value equal.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(in crate::identity) enum NormalForm {
+    Lower,
+    /// A name in an id that the cloud may record in another case.
+    AnyCase,
+    /// A domain name in lower case, without escapes and without the last dot.
+    Dns,
+    /// A member of a Google grant. Only the case of a URL matters.
+    Member,
+    /// The last segment of a path.
+    Last,
+    /// `after:projects` is the segment after `projects`. It is not set if the path has none.
+    #[serde(skip)]
+    After(&'static str),
+    /// `starts:sg-` makes all values without this start unknown.
+    #[serde(skip)]
+    Starts(&'static str),
+    /// An ARN in place of a name is unknown.
+    NoArn,
+    /// `id:TYPE` is the id of an object of that type, and `id:*` any id. Other values are not set:
+    /// providers accept more spellings of an id, but rewrite them.
+    #[serde(skip)]
+    Id(&'static str),
+    /// A name, or the name at the end of an ARN.
+    FromArn,
+    /// An event bus, followed by `/`. Empty for the default bus.
+    Bus,
+    /// Without a final dot.
+    NoDot,
+    /// Without `https://`.
+    NoScheme,
+    /// Starts with `/`, which is added if it is missing.
+    LeadingSlash,
+    /// The key of an S3 object. The provider rewrites it unless it is a clean path.
+    CleanPath,
+    /// The number of an IP protocol.
+    Protocol,
+    /// The numbers that stand for all ports are unknown.
+    Port,
+    /// A flag that adds an unknown value if it is true.
+    Flag,
+    /// An Azure id without its last type and name.
+    Parent,
+    /// An Azure id, and all ids above it.
+    Ancestors,
+    /// The resource group that lists the Azure resource with this id.
+    ResourceGroup,
+    /// The value can name a person, so only its hash is stored. This must be the last form.
+    Hash,
+}
+
+/// Applies several forms in order.
+pub(in crate::identity) fn normalize<'a>(
+    text: Cow<'a, str>,
+    forms: &[NormalForm],
+) -> KeyValues<'a> {
+    let mut values: KeyValues = smallvec![Some(text)];
+    for form in forms {
+        values = match &values[..] {
+            [Some(text)] => form.apply(text),
+            several => {
+                let apply = |value: &Option<Cow<str>>| {
+                    value.as_ref().map_or_else(unknown, |text| form.apply(text))
+                };
+                several.iter().flat_map(apply).collect()
+            }
+        };
+    }
+    values
+}
+
+impl NormalForm {
+    pub(super) fn parse(word: &'static str) -> Result<Self, String> {
+        match word.split_once(':') {
+            Some(("after", keyword)) => Ok(Self::After(keyword)),
+            Some(("starts", start)) => Ok(Self::Starts(start)),
+            Some(("id", resource_type)) => Ok(Self::Id(resource_type)),
+            _ => Self::deserialize(word.into_deserializer())
+                .map_err(|error: serde::de::value::Error| error.to_string()),
+        }
+    }
+
+    fn apply<'a>(self, text: &str) -> KeyValues<'a> {
+        let known = |text: &str| Some(Cow::Owned(text.to_owned()));
+        // An association joins the ids of two objects. The first one has it.
+        let azure_id = || text.split('|').next().unwrap_or_default().to_lowercase();
+        let value = match self {
+            Self::Hash | Self::AnyCase | Self::Id("*") => known(text),
+            Self::Member if text.contains("://") => known(text),
+            Self::Lower | Self::Member => known(&text.to_lowercase()),
+            Self::Dns => known(
+                &text
+                    .trim_end_matches('.')
+                    .replace("\\052", "*")
+                    .to_lowercase(),
+            ),
+            Self::Last => text.rsplit('/').next().and_then(known),
+            Self::After(keyword) => {
+                let mut rest = text.split('/').skip_while(|segment| *segment != keyword);
+                return rest.nth(1).map(known).into_iter().collect();
+            }
+            Self::Starts(start) => known(text).filter(|_| text.starts_with(start)),
+            Self::NoArn => known(text).filter(|_| !text.starts_with("arn:")),
+            Self::Id(parent) if ResourceType::find(parent).has_form_of(text) => known(text),
+            Self::Id(_) => return KeyValues::new(),
+            Self::FromArn if text.starts_with("arn:") => name_in_arn(text).and_then(known),
+            Self::Bus if text == "default" => known(""),
+            Self::Bus => known(&format!("{text}/")),
+            Self::NoDot => known(text.trim_end_matches('.')),
+            Self::NoScheme => known(text.trim_start_matches("https://")),
+            Self::LeadingSlash if !text.starts_with('/') => known(&format!("/{text}")),
+            Self::FromArn | Self::LeadingSlash => known(text),
+            Self::CleanPath => known(text).filter(|_| is_clean_path(text)),
+            Self::Protocol => known(protocol_number(&text.to_lowercase())),
+            Self::Port => known(text).filter(|_| !matches!(text, "0" | "-1")),
+            Self::Flag if text == "false" => return KeyValues::new(),
+            Self::Flag => None,
+            Self::Parent => azure_id().rsplitn(3, '/').nth(2).and_then(known),
+            Self::Ancestors => {
+                let id = azure_id();
+                // The shortest is `/subscriptions/S/resourcegroups/G`.
+                let ends = id.match_indices('/').map(|(end, _)| end).chain([id.len()]);
+                return ends
+                    .skip(4)
+                    .step_by(2)
+                    .map(|end| known(&id[..end]))
+                    .collect();
+            }
+            Self::ResourceGroup => listing_group(&azure_id()).and_then(known),
+        };
+        smallvec![value]
+    }
+}
+
+fn name_in_arn(arn: &str) -> Option<&str> {
+    let (_, name) = Arn::parse(arn).ok()?.resource.split_once([':', '/'])?;
+    Some(name)
+}
+
+pub(in crate::identity) fn is_clean_path(key: &str) -> bool {
+    // Only the last segment may be empty.
+    !key.rsplit('/').skip(1).any(|it| matches!(it, "" | "."))
+}
+
+fn protocol_number(name: &str) -> &str {
+    match name {
+        "all" => "-1",
+        "icmp" => "1",
+        "tcp" => "6",
+        "udp" => "17",
+        "icmpv6" => "58",
+        number => number,
+    }
+}
+
+/// The group in `GROUP/providers/NAMESPACE/TYPE/NAME`. A group does not list grants and locks.
+fn listing_group(id: &str) -> Option<&str> {
+    let (group, resource) = id.split_once("/providers/")?;
+    let is_listed =
+        resource.split('/').count() == 3 && !resource.starts_with("microsoft.authorization/");
+    is_listed.then_some(group)
+}
