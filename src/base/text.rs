@@ -2,6 +2,7 @@
 
 mod change;
 mod file_encoding;
+mod lists;
 pub mod nearest;
 
 use std::hash::{Hash, Hasher};
@@ -13,6 +14,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) use change::TextChange;
 pub use file_encoding::FileEncoding;
 pub(crate) use file_encoding::{to_utf8, with_unix_line_ends};
+pub(crate) use lists::{MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with};
 
 /// A range of **bytes** in a text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

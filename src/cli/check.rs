@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 use clap::builder::PossibleValuesParser;
 use clap::{ColorChoice, ValueEnum};
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{self, Finding, Severity};
-use crate::views::report::count_noun;
 
 use super::baseline::Baseline;
 use super::coverage::{require_inventories, require_states};

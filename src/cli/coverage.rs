@@ -2,14 +2,13 @@
 
 use std::time::SystemTime;
 
-use crate::base::text::escape_control_characters;
+use crate::base::text::{count_noun, escape_control_characters, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::LazyStack;
 use crate::inputs::project::INVENTORY_DIRECTORY;
 use crate::inputs::settings::Settings;
 use crate::inputs::terragrunt::UnitGap;
 use crate::network::fetch::is_missing_default;
-use crate::views::report::{count_noun, join_names};
 
 /// The Terragrunt units with an incomplete root module and without a real plan.
 pub(super) fn find_unpredicted_units(
@@ -27,7 +26,7 @@ pub(super) fn find_unpredicted_units(
 #[error(
     "--require-states needs a current state of every stack:\n    {}\n  \
      Fetch them with `gantrycd-ls refresh --all`, or use `gantrycd-ls import-state`",
-    join_names(.0.iter().cloned(), "\n    ")
+    join_names(.0.iter(), "\n    ")
 )]
 pub(super) struct MissingStates(Vec<String>);
 

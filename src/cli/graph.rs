@@ -5,10 +5,10 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 
+use crate::base::text::count_noun;
 use crate::views::graph::{
     DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError,
 };
-use crate::views::report::count_noun;
 
 use super::index::lookup::IndexLookup;
 

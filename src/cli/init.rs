@@ -6,10 +6,9 @@ use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use crate::base::text::{Source, escape_control_characters};
+use crate::base::text::{Source, count_noun, escape_control_characters, join_names};
 use crate::engine::analysis::{Snapshot, analyze};
 use crate::inputs::project::WORKSPACE_FILE;
-use crate::views::report::{count_noun, join_names};
 use crate::views::setup::{Advisor, Proposal, SettingsEdit};
 
 /// Arguments of `init`.
@@ -94,9 +93,8 @@ fn apply(before: &Snapshot, edit: &SettingsEdit, is_dry_run: bool) -> Result<Sna
 }
 
 fn describe_proposal(proposal: &Proposal, edit: &SettingsEdit) -> String {
-    let list = |names: &BTreeSet<String>| {
-        escape_control_characters(&join_names(names.iter().cloned(), ", "))
-    };
+    let list =
+        |names: &BTreeSet<String>| escape_control_characters(&join_names(names.iter(), ", "));
     let mut out = String::new();
     if !proposal.pipeline_files.is_empty() {
         _ = writeln!(out, "Read {}.\n", list(&proposal.pipeline_files));

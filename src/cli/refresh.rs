@@ -6,14 +6,13 @@ use std::process::ExitCode;
 use clap::ArgGroup;
 use indicatif::ProgressBar;
 
-use crate::base::text::escape_control_characters;
+use crate::base::text::{count_noun, escape_control_characters};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::Settings;
 use crate::network::fetch::{
     self, FetchOutcome, FetchProgress, FetchRun, FetchSummary, StackFilter, TargetSelection,
     WorkspaceFilter,
 };
-use crate::views::report::count_noun;
 use crate::views::setup::{Advisor, Proposal};
 
 use super::progress;

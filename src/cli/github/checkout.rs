@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::base::files;
-use crate::base::text::Source;
+use crate::base::text::{Source, count_noun};
 use crate::cli::messages::{print_message, print_rendered};
 use crate::cli::resolve;
 use crate::inputs::config::ConfigFile;
@@ -15,7 +15,6 @@ use crate::inputs::github::paths::{HCL_SETTINGS, YAML_SETTINGS, find_repository_
 use crate::inputs::project::{WORKSPACE_FILE, find_root};
 use crate::network::fetch::write_private;
 use crate::network::github_sync::api::{GithubClient, GithubConnection};
-use crate::views::report::count_noun;
 
 use super::output::problem_text;
 

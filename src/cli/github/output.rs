@@ -5,12 +5,11 @@ use std::cmp::Ordering;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 use serde_json::{Value, json};
 
-use crate::base::text::{Span, escape_control_characters};
+use crate::base::text::{Span, count_noun, escape_control_characters};
 use crate::inputs::github::file::{DeclarationProblem, FieldDiff, SettingsFile, SettingsFormat};
 use crate::network::github_sync::change::{ChangeAction, SettingChange};
 use crate::network::github_sync::kinds::KindId;
 use crate::network::github_sync::plan::{FailedChange, SettingsPlan};
-use crate::views::report::count_noun;
 use crate::views::report::json::{FORMAT_VERSION, range_json};
 
 pub(super) struct PlanPrinter<'a> {

@@ -5,12 +5,11 @@ use std::time::SystemTime;
 
 use serde_json::{Value, json};
 
-use crate::base::text::escape_control_characters;
+use crate::base::text::{count_noun, escape_control_characters};
 use crate::cli::{OutputFormat, print, print_json};
 use crate::engine::checks::format_age;
 use crate::inputs::published::IndexRow;
 use crate::network::organization_index::{IndexServer, ListedStack};
-use crate::views::report::count_noun;
 use crate::views::report::json::FORMAT_VERSION;
 
 use super::owners::describe_with_link;
@@ -22,14 +21,9 @@ pub(super) fn print_status(server: &IndexServer) -> Result<(), String> {
     })?;
     let repositories = Vec::from_iter(stacks.chunk_by(|a, b| a.repository == b.repository));
     let mut out = format!(
-        "{server}: version {version}, {} in {} {}\n",
+        "{server}: version {version}, {} in {}\n",
         count_noun(stacks.len(), "stack"),
-        repositories.len(),
-        if repositories.len() == 1 {
-            "repository"
-        } else {
-            "repositories"
-        },
+        count_noun(repositories.len(), "repository"),
     );
     for stacks in repositories {
         let hidden = if stacks[0].is_hidden { " (hidden)" } else { "" };

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use rayon::prelude::*;
 
-use crate::base::text::escape_control_characters;
+use crate::base::text::{count_noun, escape_control_characters};
 use crate::cli::refresh::{DirectoryArgs, resolve_argument};
 use crate::cli::{load_workspace, print, print_message, warn_unreadable_states};
 use crate::engine::analysis::Snapshot;
@@ -13,7 +13,6 @@ use crate::inputs::project::{StackId, normalize};
 use crate::inputs::settings::compile_glob;
 use crate::network::elsewhere::{IndexedCheckout, PruneRule, UnpublishedReason, stack_to_publish};
 use crate::network::organization_index::{PublishOutcome, PublishSource, StackToPublish};
-use crate::views::report::count_noun;
 
 use super::{require_server, with_connection};
 

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::text::escape_control_characters;
+use crate::base::text::{count_noun, escape_control_characters};
 use crate::cli::coverage::find_unpredicted_units;
 use crate::engine::analysis::Snapshot;
-use crate::views::report::count_noun;
 use crate::views::setup::{Advisor, environment_advice};
 
 use super::report::CheckReport;

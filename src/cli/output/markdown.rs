@@ -5,14 +5,13 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use crate::base::text::{MAX_NAMES, count_noun, join_names};
 use crate::cli::plans::{Redaction, find_notes};
 use crate::engine::checks::Finding;
 use crate::engine::claims::Harm;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
-use crate::views::report::{
-    MAX_NAMES, OutputSyntax, count_noun, escape_output, join_names, markdown,
-};
+use crate::views::report::{OutputSyntax, escape_output, markdown};
 
 use super::closing_notes;
 use super::finding_group::{FindingGroup, group_findings_and_cycles};

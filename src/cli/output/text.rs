@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 use rayon::prelude::*;
 
-use crate::base::text::{Encoding, escape_control_characters};
+use crate::base::text::{Encoding, count_noun, escape_control_characters, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Severity;
 use crate::language::eval::Location;
-use crate::views::report::{count_noun, join_names};
 
 use super::excerpt::Excerpt;
 use super::finding_group::{FindingGroup, count_problems, group_findings_and_cycles};
@@ -116,7 +115,7 @@ fn footer<'a>(level: Level<'a>, text: &str) -> Element<'a> {
 /// Names the stacks of a block that several stacks use.
 fn stacks_note<'a>(stacks: Option<&BTreeSet<&str>>) -> Option<Element<'a>> {
     let stacks = stacks.filter(|stacks| stacks.len() > 1)?;
-    let names = join_names(stacks.iter().map(ToString::to_string), ", ");
+    let names = join_names(stacks.iter(), ", ");
     Some(footer(Level::NOTE, &format!("in the stacks {names}")))
 }
 
@@ -130,7 +129,7 @@ fn cycle_note<'a>(problem: &FindingGroup) -> Option<Element<'a>> {
     let note = format!(
         "{} are on cycles between {}",
         count_noun(problem.others.len() + 1, "data source"),
-        join_names(stacks.iter().map(ToString::to_string), ", ")
+        join_names(stacks.iter(), ", ")
     );
     Some(footer(Level::NOTE, &note))
 }

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use rustc_hash::FxHashSet;
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::{Action, IdentityAfter, ResolvedRow, Stack};
 use crate::identity::{IdSource, Mode, NoIdentity, StateRow};
 use crate::inputs::config::Module;
 use crate::inputs::state::saved_plan::SavedPlan;
-use crate::views::report::count_noun;
 
 /// A note names at most this many resources.
 const MAX_ADDRESSES: usize = 3;

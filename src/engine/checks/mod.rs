@@ -165,15 +165,3 @@ fn append_omitted_count(related: &mut [RelatedLocation], omitted: usize) {
         last.message += &format!(", and {omitted} more");
     }
 }
-
-/// Writes a list of `count` names as a sentence has it: `a`, `a and b`, `a, b and 7 more`. Takes
-/// only the names that it needs.
-fn join_names(count: usize, names: impl IntoIterator<Item = String>) -> String {
-    let named = if count > 3 { 2 } else { count };
-    let names: Vec<_> = names.into_iter().take(named).collect();
-    match (&names[..], count - named) {
-        (rest, more @ 1..) => format!("{} and {more} more", rest.join(", ")),
-        ([rest @ .., last], _) if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
-        (names, _) => names.concat(),
-    }
-}

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
@@ -276,8 +277,8 @@ impl MergedFindings {
         let mut merged = Finding::clone(first);
         others.iter().for_each(|it| merged.merge(it));
         if resources > 1 {
-            let plural = if stacks == 1 { "" } else { "s" };
-            let note = format!("this affects {resources} resources in {stacks} stack{plural}");
+            let stacks = count_noun(stacks, "stack");
+            let note = format!("this affects {resources} resources in {stacks}");
             merged.notes.push(note);
         }
         let mut seen = HashSet::new();

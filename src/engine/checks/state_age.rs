@@ -2,10 +2,11 @@
 
 use std::time::{Duration, SystemTime};
 
+use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::StateSettings;
 
-use super::{Finding, join_names, published_age};
+use super::{Finding, published_age};
 
 /// Formats an age: `less than a minute`, `one hour`, `3 days`.
 pub fn format_age(age: Duration) -> String {
@@ -49,7 +50,7 @@ pub(super) fn append_state_age(
         return;
     };
     let age = format_age(age);
-    let names = join_names(old.len(), old.iter().map(|it| it.name.to_string()));
+    let names = join_briefly(old.len(), old.iter().map(|it| it.name.to_string()));
     finding.notes.push(if old.len() == 1 {
         format!("the cached state of {names} is {age} old")
     } else {

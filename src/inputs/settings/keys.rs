@@ -3,6 +3,7 @@
 
 use std::ops::RangeInclusive;
 
+use crate::base::text::join_with;
 use crate::identity::CLOUDS;
 
 use SettingsSource::{Editor, File};
@@ -338,15 +339,8 @@ impl std::fmt::Display for SettingsValue {
         match self {
             Block(..) => f.write_str("an object"),
             Word(words, keys) => {
-                let words: Vec<_> = words
-                    .iter()
-                    .map(|word| format!("\"{}\"", word.name))
-                    .collect();
-                match &words[..] {
-                    [] => {}
-                    [word] => f.write_str(word)?,
-                    [first @ .., last] => write!(f, "{} or {last}", first.join(", "))?,
-                }
+                let words = words.iter().map(|word| format!("\"{}\"", word.name));
+                f.write_str(&join_with("or", words))?;
                 if !keys.is_empty() {
                     let keys: Vec<_> = keys.iter().map(|key| format!("`{}`", key.name)).collect();
                     write!(f, ", or an object with {}", keys.join(" and "))?;

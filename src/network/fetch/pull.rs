@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use tokio::time::Instant;
 
+use crate::base::text::{MAX_NAMES, join_first};
 use crate::engine::analysis::Snapshot;
 use crate::identity::Mode;
 use crate::inputs::settings::Tool;
@@ -26,9 +27,6 @@ use super::workspaces::{WorkspaceScheme, workspace_variable};
 
 /// The longest list of workspaces that is read, in bytes.
 const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;
-
-/// How many workspaces a message names.
-const MAX_NAMED_WORKSPACES: usize = 10;
 
 /// Shared by all stacks of one run.
 pub(super) struct FetchContext {
@@ -378,11 +376,10 @@ fn read_list(stdout: &mut impl Read) -> Result<String, &'static str> {
 }
 
 pub(super) fn describe_workspaces(names: &[String]) -> String {
-    let shown = names[..names.len().min(MAX_NAMED_WORKSPACES)].join(", ");
-    match names.len().saturating_sub(MAX_NAMED_WORKSPACES) {
-        _ if names.is_empty() => "none is listed".to_owned(),
-        0 => format!("it has {shown}"),
-        more => format!("it has {shown} and {more} more"),
+    match names.len() {
+        0 => "none is listed".to_owned(),
+        1..=MAX_NAMES => format!("it has {}", names.join(", ")),
+        count => format!("it has {}", join_first(MAX_NAMES, count, names)),
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::StateSettings;
 
@@ -141,8 +142,8 @@ impl std::fmt::Display for FetchSummary {
         if total == 0 {
             return f.write_str("no stack is to be refreshed");
         }
-        let stacks = if total == 1 { "stack" } else { "stacks" };
-        write!(f, "{} of {total} {stacks} refreshed", self.fetched_count())?;
+        let stacks = count_noun(total, "stack");
+        write!(f, "{} of {stacks} refreshed", self.fetched_count())?;
         let stateless = self.count(|outcome| matches!(outcome, FetchOutcome::NoState));
         if stateless > 0 {
             write!(f, ", {stateless} without a state yet")?;

@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use crate::base::text::escape_control_characters;
-use crate::views::report::{OutputSyntax, count_noun, escape_output};
+use crate::base::text::{count_noun, escape_control_characters};
+use crate::views::report::{OutputSyntax, escape_output};
 
 use super::{Graph, timing_name};
 

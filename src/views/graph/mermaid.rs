@@ -2,8 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::base::text::escape_control_characters;
-use crate::views::report::count_noun;
+use crate::base::text::{count_noun, escape_control_characters};
 
 use super::Graph;
 

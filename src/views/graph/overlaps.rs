@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{ClaimIndex, Overlap, RowRef};
 use crate::inputs::project::StackId;
-use crate::views::report::count_noun;
 
 use super::json::stack_and_row_json;
 use super::{DuplicateLine, Graph, Selection};

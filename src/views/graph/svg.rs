@@ -4,9 +4,9 @@
 
 use std::fmt::Write;
 
-use crate::base::text::escape_control_characters;
+use crate::base::text::{count_noun, escape_control_characters};
 use crate::engine::claims::Timing;
-use crate::views::report::{OutputSyntax, count_noun, escape_output};
+use crate::views::report::{OutputSyntax, escape_output};
 
 use super::layout::{BOX_HEIGHT, Layout, Point, Route, split_name};
 use super::{DuplicateLine, Graph, GraphDependency};
@@ -43,10 +43,7 @@ pub(super) fn render(graph: &Graph) -> String {
 
 /// Describes the graph for screen readers.
 pub(super) fn summary(graph: &Graph) -> String {
-    let dependencies = match graph.dependencies.len() {
-        1 => "1 dependency".to_owned(),
-        count => format!("{count} dependencies"),
-    };
+    let dependencies = count_noun(graph.dependencies.len(), "dependency");
     let stacks = count_noun(graph.stacks.len(), "stack");
     let with_duplicates = graph
         .duplicate_lines

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::text::capitalize;
+use crate::base::text::{MAX_NAMES, capitalize, count_noun};
 use crate::engine::checks::{format_age, published_age};
 use crate::views::report::markdown::{code, link};
-use crate::views::report::{MAX_NAMES, RelationElsewhere, RowRelation, count_noun};
+use crate::views::report::{RelationElsewhere, RowRelation};
 
 /// `read by 4 stacks, 3 of them elsewhere`. `related` is not empty and has one relation, which `here`
 /// stacks of the workspace have too.

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use crate::base::text::{Span, capitalize};
+use crate::base::text::{Span, capitalize, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
 use crate::identity::Identity;
-use crate::views::report::{IdentityStatus, Markup, ResourceReport, join_names};
+use crate::views::report::{IdentityStatus, Markup, ResourceReport};
 
 /// A hint behind the header of a block.
 #[derive(Clone, PartialEq, Eq, Debug)]

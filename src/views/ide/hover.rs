@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::{Span, capitalize};
+use crate::base::text::{Span, capitalize, count_noun, join_names};
 use crate::engine::analysis::{ModuleNodeRef, Snapshot};
 use crate::engine::claims::{RowOrStack, RowRef};
 use crate::engine::plan::{OutputSource, ProviderConfig, Tag};
@@ -20,8 +20,8 @@ use crate::inputs::project::StackId;
 use crate::inputs::settings::{Settings, StateSettings};
 use crate::language::eval::Location;
 use crate::language::syntax::BlockId;
+use crate::views::report::block_relations_elsewhere;
 use crate::views::report::markdown::{self, code, prose};
-use crate::views::report::{block_relations_elsewhere, count_noun, join_names};
 
 use super::{elsewhere, settings};
 

@@ -3,13 +3,13 @@
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
 
-use crate::base::text::Span;
+use crate::base::text::{Span, count_noun};
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::StackId;
 use crate::views::report::{
-    ReadStates, RelatedRow, RowRelation, block_relations_elsewhere, count_noun, lasting_relations,
+    ReadStates, RelatedRow, RowRelation, block_relations_elsewhere, lasting_relations,
     timing_prefix,
 };
 

@@ -4,12 +4,12 @@ use std::path::Path;
 
 use memchr::memmem;
 
-use crate::base::text::Span;
+use crate::base::text::{Span, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
 use crate::inputs::config::ConfigFile;
 use crate::language::syntax::Comment;
-use crate::views::report::{join_names, row_name};
+use crate::views::report::row_name;
 
 use super::target::{NavigationTarget, targets};
 

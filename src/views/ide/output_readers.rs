@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::text::Span;
+use crate::base::text::{Span, count_noun};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::{NodeId, StackId, StateAddress};
 use crate::language::eval::Location;
-use crate::views::report::count_noun;
 
 use super::remote_output::output_definition;
 use super::target::NavigationTarget;

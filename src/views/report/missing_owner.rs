@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::{OutputSource, ReadTarget, Stack, UnknownReference, rows};
 use crate::identity::Address;
@@ -11,7 +12,7 @@ use crate::inputs::project::{AddressGap, ResourceId, StateAddress};
 use crate::inputs::terragrunt::Unit;
 use crate::language::eval::Location;
 
-use super::{count_noun, describe_gap};
+use super::describe_gap;
 
 /// Why an instance of a `terraform_remote_state` or `tfe_outputs` block, or a dependency of a
 /// Terragrunt unit, has no owner.

@@ -25,8 +25,7 @@ pub use explanation_json::explanation_json;
 pub(crate) use lasting::lasting_relations;
 pub(crate) use missing_owner::MissingOwner;
 pub use phrases::{
-    MAX_NAMES, Markup, count_noun, describe_dependency, describe_state, join_names, name_in_stack,
-    row_name, timing_prefix,
+    Markup, describe_dependency, describe_state, name_in_stack, row_name, timing_prefix,
 };
 pub(crate) use phrases::{describe_gap, suggest_stacks_in};
 pub use pipeline_log::{OutputSyntax, escape_output};

@@ -2,6 +2,7 @@
 
 use std::time::SystemTime;
 
+use crate::base::text::{count_noun, join_names, join_with};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::format_age;
 use crate::engine::claims::{RowOrStack, StackDependency, Timing};
@@ -11,9 +12,6 @@ use crate::inputs::settings::StateSettings;
 
 use super::markdown::{code, prose};
 use super::{IdentityStatus, ResourceReport};
-
-/// The maximum number of names in a list. Further names are only counted.
-pub const MAX_NAMES: usize = 10;
 
 /// How identities and reasons are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -135,7 +133,7 @@ pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
         .map(|(verb, names)| {
             format!(
                 "{verb} {}",
-                join_with_and(names.iter().map(|it| format!("`{it}`")))
+                join_with("and", names.iter().map(|it| format!("`{it}`")))
             )
         });
     format!("{subject} {}", Vec::from_iter(parts).join(", and "))
@@ -147,28 +145,4 @@ pub(crate) fn suggest_stacks_in(snapshot: &Snapshot, directory: &str) -> Option<
     let stacks = stacks.filter(|stack| stack.origin.directory() == Some(directory));
     let names: Vec<_> = stacks.map(|stack| stack.name.to_string()).collect();
     (!names.is_empty()).then(|| format!("choose one of {}", join_names(names.into_iter(), ", ")))
-}
-
-/// `a, b and c`.
-fn join_with_and(names: impl IntoIterator<Item = String>) -> String {
-    match &Vec::from_iter(names)[..] {
-        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
-        names => names.concat(),
-    }
-}
-
-/// The first ten names, and how many more there are.
-pub fn join_names(names: impl ExactSizeIterator<Item = String>, separator: &str) -> String {
-    let omitted = names.len().saturating_sub(MAX_NAMES);
-    let mut listed: Vec<_> = names.take(MAX_NAMES).collect();
-    if omitted > 0 {
-        listed.push(format!("and {omitted} more"));
-    }
-    listed.join(separator)
-}
-
-/// `1 stack`, `2 stacks`.
-pub fn count_noun(count: usize, noun: &str) -> String {
-    let plural = if count == 1 { "" } else { "s" };
-    format!("{count} {noun}{plural}")
 }

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, HashMap};
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::text::join_names;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{DuplicateGroup, ObjectKey, RowOrStack, RowRef, Timing};
 use crate::engine::plan::OutputSource;
 use crate::identity::{Identity, Mode};
 
-use super::{IdentityStatus, Relation, ResourceReport, join_names, timing_prefix};
+use super::{IdentityStatus, Relation, ResourceReport, timing_prefix};
 
 /// A row that claims, reads or owns the object of another row.
 #[derive(Clone, Copy)]

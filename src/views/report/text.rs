@@ -6,7 +6,7 @@ mod stack;
 
 pub(crate) use stack::render_stacks;
 
-use crate::base::text::{Encoding, escape_control_characters};
+use crate::base::text::{Encoding, MAX_NAMES, escape_control_characters};
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
 use crate::identity::{Mode, NoIdentity, Realm};
@@ -14,8 +14,8 @@ use crate::language::eval::Location;
 
 use super::lasting::extend_harmful_ends;
 use super::{
-    Explanation, IdentityStatus, MAX_NAMES, Markup, QueryKind, Relation, ResourceMatches,
-    RowRelation, group_by_phrase, row_name,
+    Explanation, IdentityStatus, Markup, QueryKind, Relation, ResourceMatches, RowRelation,
+    group_by_phrase, row_name,
 };
 
 /// The width of wrapped text, in characters.

@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
+use crate::base::text::join_names;
 use crate::inputs::project::{
     DEFAULT_WORKSPACE, find_pattern_matches, locating_arguments, normalize,
 };
-use crate::views::report::{describe_gap, join_names};
+use crate::views::report::describe_gap;
 
 use super::file_pattern::{is_literal, path_from, steps, wildcard_patterns, words};
 use super::repository::{Repository, StackDirectory, ValueFile};

@@ -21,9 +21,9 @@ mod var_files;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::base::text::{count_noun, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::Tool;
-use crate::views::report::join_names;
 
 pub(crate) use next_step::{Advisor, environment_advice};
 pub(crate) use outside_files::OutsideFile;
@@ -99,7 +99,7 @@ impl Proposal {
 
     /// One sentence that recommends `init`.
     pub(crate) fn recommendation(&self) -> String {
-        let directories = count_directories(self.completed_count());
+        let directories = count_noun(self.completed_count(), "directory");
         format!(
             "The backend files of {directories} are not in `backend_files`, so stacks and their \
              states are missing. Run `gantrycd-ls init` to add them to gantrycd.hcl."
@@ -195,12 +195,5 @@ impl StackSelector {
 
     fn label(&self) -> String {
         format!("{}{}", self.directory, self.suffix)
-    }
-}
-
-fn count_directories(count: usize) -> String {
-    match count {
-        1 => "1 directory".to_owned(),
-        _ => format!("{count} directories"),
     }
 }

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
+use crate::base::text::join_names;
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::Stack;
 use crate::inputs::config::BackendConfig;
 use crate::inputs::project::{DEFAULT_WORKSPACE, WORKSPACE_FILE, WrittenStates};
 use crate::inputs::terragrunt::UnitGap;
-use crate::views::report::{describe_gap, join_names};
+use crate::views::report::describe_gap;
 
 use super::Proposal;
 use super::generators::StackGenerator;
@@ -131,7 +132,7 @@ pub(crate) fn environment_advice(snapshot: &Snapshot) -> Option<String> {
         (has_unknown_part || stack.address_gap().is_some()).then_some(unit)
     });
     let names = BTreeSet::from_iter(incomplete.flat_map(|unit| &unit.unknown_variables));
-    let list = join_names(names.iter().map(ToString::to_string), ", ");
+    let list = join_names(names.iter(), ", ");
     (!names.is_empty()).then(|| {
         format!(
             "Terragrunt units read these environment variables: {list}. If one selects the module or \

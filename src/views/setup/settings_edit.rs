@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use crate::base::text::{Span, with_unix_line_ends};
+use crate::base::text::{Span, count_noun, with_unix_line_ends};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{find_pattern_matches, is_module_file};
@@ -13,7 +13,7 @@ use crate::language::syntax::string_literal;
 
 use super::file_pattern::is_literal;
 use super::labels::LabelIndex;
-use super::{NewSettings, Proposal, StackSelector, count_directories};
+use super::{NewSettings, Proposal, StackSelector};
 
 const FIRST_LINE: &str = "# Settings of gantrycd-ls. Paths start at the directory of the stack, and `*` is its environment.\n";
 
@@ -134,8 +134,10 @@ impl SettingsEdit {
     /// Returns the text of the block.
     fn note_block(&mut self, label: &str, body: &str, directories: usize) -> String {
         let block = format!("stack {} {body}\n", string_literal(label));
-        self.blocks
-            .push(format!("# {}\n{block}", count_directories(directories)));
+        self.blocks.push(format!(
+            "# {}\n{block}",
+            count_noun(directories, "directory")
+        ));
         block
     }
 }

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use crate::base::text::join_names;
 use crate::inputs::project::{DEFAULT_WORKSPACE, find_pattern_matches, is_loaded_automatically};
-use crate::views::report::join_names;
 
 use super::backend_files::BackendChoice;
 use super::file_pattern::{is_literal, path_from, steps, with_wildcard};

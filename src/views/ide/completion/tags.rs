@@ -6,12 +6,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::{Source, Span};
+use crate::base::text::{Source, Span, count_noun};
 use crate::engine::analysis::{Snapshot, TagDestination};
 use crate::identity::TagScheme;
 use crate::inputs::config::ConfigFile;
 use crate::language::syntax::{CursorContext, CursorWord, WordKind};
-use crate::views::report::count_noun;
 
 use super::heredoc::isolate_heredoc;
 use super::{Completion, CompletionKind};

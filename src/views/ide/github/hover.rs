@@ -1,13 +1,13 @@
 //! The hover text for a variable, an environment, or a key of the settings file.
 
-use crate::base::text::Encoding;
+use crate::base::text::{Encoding, count_noun, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::format_age;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::repository::GithubRepository;
 use crate::inputs::github::workflows::{StackApply, TextPart};
 use crate::views::ide::{Hover, LinkBuilder};
-use crate::views::report::{count_noun, join_names, markdown};
+use crate::views::report::markdown;
 
 use super::completion::KeyCursor;
 use super::{GithubSymbol, find_mentions, intersect, resolve, symbols_at, uses};

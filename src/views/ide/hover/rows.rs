@@ -1,14 +1,13 @@
 //! The hover text of resources with rows.
 
-use crate::base::text::capitalize;
+use crate::base::text::{MAX_NAMES, capitalize};
 use crate::engine::checks::unreached_tag;
 use crate::engine::claims::RowRef;
 use crate::identity::{Declaration, IdOrigin, IdSource, Identity, Realm, Section, TagScheme};
 use crate::language::eval::Location;
 use crate::views::report::markdown::{code, prose, table_cell};
 use crate::views::report::{
-    IdentityStatus, MAX_NAMES, Markup, ResourceReport, describe_state, group_by_phrase,
-    lasting_relations,
+    IdentityStatus, Markup, ResourceReport, describe_state, group_by_phrase, lasting_relations,
 };
 
 use super::HoverPrinter;

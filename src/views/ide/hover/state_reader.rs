@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::text::capitalize;
+use crate::base::text::{MAX_NAMES, capitalize, join_names};
 use crate::engine::claims::RowRef;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::ResourceId;
 use crate::views::ide::elsewhere::has_owner;
 use crate::views::report::markdown::{code, prose};
-use crate::views::report::{MAX_NAMES, MissingOwner, ReadStates, join_names, relations_elsewhere};
+use crate::views::report::{MissingOwner, ReadStates, relations_elsewhere};
 
 use super::HoverPrinter;
 

@@ -1,10 +1,10 @@
 //! The hover text for the `terraform` block of a Terragrunt file: the objects of its units.
 
+use crate::base::text::{count_noun, join_names};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::Stack;
 use crate::inputs::config::ConfigFile;
 use crate::views::report::markdown::{code, prose};
-use crate::views::report::{MAX_NAMES, count_noun};
 
 use super::{Hover, HoverPrinter};
 
@@ -17,11 +17,7 @@ impl HoverPrinter<'_> {
         let units = self.snapshot.units_reading(&file.path);
         let stacks = Vec::from_iter(units.map(|(stack, _)| &*self.snapshot.stacks[stack]));
         let rows = Vec::from_iter(stacks.iter().flat_map(|stack| claiming_rows(stack)));
-        let mut lines = Vec::from_iter(stacks.iter().take(MAX_NAMES).map(|it| describe_unit(it)));
-        if stacks.len() > MAX_NAMES {
-            lines.push(format!("and {} more", stacks.len() - MAX_NAMES));
-        }
-        let mut markdown = lines.join("  \n");
+        let mut markdown = join_names(stacks.iter().map(|it| describe_unit(it)), "  \n");
         if !rows.is_empty() {
             markdown += &format!("\n\n{}", self.table(&rows));
         }

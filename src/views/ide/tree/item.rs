@@ -1,11 +1,12 @@
 //! The text of each line of the tree.
 
+use crate::base::text::{count_noun, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{DuplicateGroup, RowRef, StackDependency, Timing};
 use crate::inputs::project::StackInput;
 use crate::views::report::{
-    Markup, ResourceReport, count_noun, describe_dependency, describe_state, join_names,
-    name_in_stack, row_name, timing_prefix,
+    Markup, ResourceReport, describe_dependency, describe_state, name_in_stack, row_name,
+    timing_prefix,
 };
 
 use super::{TreeLine, TreeLineKind, TreeNode};

@@ -7,11 +7,12 @@ mod wording;
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
+use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::elsewhere::ProblemOrigin;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
 use crate::engine::checks::{
-    Check, Finding, Fix, MAX_RELATED, RelatedLocation, append_omitted_count, join_names,
+    Check, Finding, Fix, MAX_RELATED, RelatedLocation, append_omitted_count,
 };
 use crate::engine::claims::{ClaimIndex, DuplicateGroup, Harm, RowRef, Timing};
 use crate::engine::plan::{Action, ResolvedRow};
@@ -72,8 +73,8 @@ pub(crate) fn findings(
     let to_finding = |(location, claim): (&Location, &Claim)| {
         let others = || claims.iter().filter(|other| other.row != claim.row);
         let names = match elsewhere.len() {
-            0 => join_names(claims.len() - 1, others().map(|it| it.describe(snapshot))),
-            count => join_names(count, elsewhere.iter().map(|it| snapshot.describe_row(*it))),
+            0 => join_briefly(claims.len() - 1, others().map(|it| it.describe(snapshot))),
+            count => join_briefly(count, elsewhere.iter().map(|it| snapshot.describe_row(*it))),
         };
         let facts = format!(
             "{} {} {names}: {}",

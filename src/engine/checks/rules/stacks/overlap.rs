@@ -5,12 +5,13 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::allow::allow_fix;
+use crate::engine::checks::append_omitted_count;
 use crate::engine::checks::elsewhere::ProblemOrigin;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
 use crate::engine::checks::{Check, Finding, Fix, MAX_RELATED, RelatedLocation};
-use crate::engine::checks::{append_omitted_count, join_names};
 use crate::engine::claims::{Harm, Overlap, RowRef, SharedKey};
 use crate::engine::plan::{Action, object_noun};
 use crate::identity::overlap::OverlapRelation;
@@ -141,7 +142,7 @@ impl OverlapWording<'_> {
     fn describe_shared_block(&self) -> Option<String> {
         let (cause, stacks) = (self.overlap.cause, self.causing_stacks());
         if stacks.len() > 1 {
-            let names = join_names(stacks.len(), stacks.iter().map(ToString::to_string));
+            let names = join_briefly(stacks.len(), stacks.iter());
             return Some(format!("{names} share this block"));
         }
         let is_in_module = !self.snapshot.address(cause).module.steps().is_empty();
@@ -192,13 +193,13 @@ impl OverlapWording<'_> {
     pub(super) fn stack_names(&self) -> (usize, String) {
         let stacks = self.stacks();
         let names = stacks.iter().map(ToString::to_string);
-        (stacks.len(), join_names(stacks.len(), names))
+        (stacks.len(), join_briefly(stacks.len(), names))
     }
 
     /// The other rows with their stacks.
     pub(super) fn row_names(&self) -> String {
         let others = &self.overlap.others;
-        join_names(
+        join_briefly(
             others.len(),
             others.iter().map(|row| self.snapshot.describe_row(*row)),
         )

@@ -61,6 +61,7 @@
 
 use std::collections::HashMap;
 
+use crate::base::text::{count_noun, join_first};
 use crate::engine::analysis::{Snapshot, StateConflict};
 use crate::engine::checks::allow::allow_fix;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
@@ -132,7 +133,7 @@ fn report_stack<'a>(
 
 fn describe_harm(stack: &Stack, other: &Stack, conflict: &StateConflict) -> Option<Finding> {
     let location = locate_address(stack)?;
-    let Some((first, rest)) = conflict.destroyed.split_first() else {
+    if conflict.destroyed.is_empty() {
         let mut finding = CHECK
             .finding(
                 location,
@@ -145,12 +146,10 @@ fn describe_harm(stack: &Stack, other: &Stack, conflict: &StateConflict) -> Opti
             );
         finding.harmed_stacks = [stack.id, other.id].into();
         return Some(finding);
-    };
+    }
     let is_cause = conflict.stack == stack.id;
-    let resources = match conflict.destroyed.len() {
-        1 => "1 resource".to_owned(),
-        count => format!("{count} resources"),
-    };
+    let count = conflict.destroyed.len();
+    let resources = count_noun(count, "resource");
     let title = if is_cause {
         format!("The next apply destroys {resources} of {}", other.name)
     } else {
@@ -159,14 +158,11 @@ fn describe_harm(stack: &Stack, other: &Stack, conflict: &StateConflict) -> Opti
             other.name
         )
     };
-    let note = match rest.len() {
-        0 => format!("{} destroys {first}", conflict.stack),
-        more => format!("{} destroys {first} and {more} more", conflict.stack),
-    };
+    let destroyed = join_first(1, count, &conflict.destroyed);
     let mut finding = CHECK
         .finding(location, title)
         .with_harm(Harm::Destroys)
-        .with_note(note);
+        .with_note(format!("{} destroys {destroyed}", conflict.stack));
     finding.is_cause = is_cause;
     finding.harmed_stacks = [if is_cause { other.id } else { stack.id }].into();
     finding.source_stacks = vec![stack.id, other.id];

@@ -56,9 +56,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{
-    Check, CheckScope, Edit, Finding, Fix, RelatedLocation, Severity, join_names, no_fixes,
+    Check, CheckScope, Edit, Finding, Fix, RelatedLocation, Severity, no_fixes,
 };
 use crate::engine::claims::RowRef;
 use crate::identity::Realm;
@@ -129,7 +130,7 @@ fn finding(
 ) -> Finding {
     let name = |stack: StackId| &snapshot.stacks.lazy(stack).name;
     let names = others.iter().map(|stack| name(*stack).to_string());
-    let names = join_names(others.len(), names);
+    let names = join_briefly(others.len(), names);
     let mut finding = CHECK
         .finding(
             location.clone(),

@@ -1,10 +1,11 @@
 //! Reports the readers of an object that the next apply removes.
 
+use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::elsewhere::ProblemOrigin;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
 use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
-use crate::engine::checks::{Finding, RelatedLocation, Severity, join_names, limit_related};
+use crate::engine::checks::{Finding, RelatedLocation, Severity, limit_related};
 use crate::engine::claims::{Harm, ObjectKey, ObjectRemoval, RowRef};
 use crate::engine::plan::{Action, IdMention, object_noun};
 use crate::language::eval::Location;
@@ -52,7 +53,7 @@ fn finding(snapshot: &Snapshot, object: &ObjectKey, removal: &ObjectRemoval) -> 
             "destroys"
         },
         with_article(object_noun(&object.resource_type)),
-        join_names(stacks.len(), stacks.iter().map(ToString::to_string)),
+        join_briefly(stacks.len(), stacks.iter()),
         if stacks.len() == 1 { "s" } else { "" },
     );
     let location = snapshot

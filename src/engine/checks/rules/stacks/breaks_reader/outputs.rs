@@ -1,9 +1,10 @@
 //! The next apply removes a recorded output that another stack reads.
 
+use crate::base::text::{join_briefly, join_first};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::elsewhere::ProblemOrigin;
 use crate::engine::checks::fixes::output_fix::{edit_location, find_new_name, output_address};
-use crate::engine::checks::{Check, Finding, join_names, limit_related};
+use crate::engine::checks::{Check, Finding, limit_related};
 use crate::engine::claims::{IndexSubject, MissingOutput};
 use crate::inputs::project::{StackId, StateAddress};
 use crate::language::eval::Location;
@@ -66,7 +67,7 @@ pub(in crate::engine::checks) fn owner_finding(
         .with_note(format!(
             "after the apply, each {} of {} fails",
             output.failing_command(),
-            join_names(
+            join_briefly(
                 output.readers.len(),
                 output.readers.iter().map(StackId::to_string)
             )
@@ -101,9 +102,5 @@ pub(in crate::engine::checks) fn owner_finding(
 
 /// Names the first of some stacks, and counts the others.
 pub(in crate::engine::checks) fn name_stacks(stacks: &[StackId]) -> String {
-    let first = stacks[0];
-    match stacks.len() - 1 {
-        0 => first.to_string(),
-        others => format!("{first} and {others} more"),
-    }
+    join_first(1, stacks.len(), stacks)
 }

@@ -1,9 +1,10 @@
 //! Puts the harm of a duplicate into words: title, label, notes and help.
 
+use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
 use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
-use crate::engine::checks::{Check, Finding, Severity, join_names};
+use crate::engine::checks::{Check, Finding, Severity};
 use crate::engine::claims::{DuplicateGroup, Harm, RowRef, Timing};
 use crate::engine::plan::{
     Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun,
@@ -168,7 +169,7 @@ impl DuplicateWording<'_> {
             others.dedup_by_key(|row| row.stack);
         }
         let names = others.iter().map(|row| self.name(*row, viewer));
-        (others.len(), join_names(others.len(), names))
+        (others.len(), join_briefly(others.len(), names))
     }
 
     /// The stack of a row, or its address if `viewer` is in the same stack.

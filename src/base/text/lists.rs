@@ -1,0 +1,72 @@
+//! Lists of names and plurals in texts for users.
+
+use std::fmt::Display;
+
+/// The maximum number of names in a list. Further names are only counted.
+pub const MAX_NAMES: usize = 10;
+
+/// `1 stack`, `2 stacks`, `2 directories`.
+pub fn count_noun(count: usize, noun: &str) -> String {
+    match noun.strip_suffix('y') {
+        _ if count == 1 => format!("1 {noun}"),
+        Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{count} {stem}ies"),
+        _ => format!("{count} {noun}s"),
+    }
+}
+
+/// A list that stands on its own: the first [`MAX_NAMES`] names, then `and 7 more`.
+pub fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str) -> String {
+    let omitted = names.len().saturating_sub(MAX_NAMES);
+    let mut listed = Vec::from_iter(names.take(MAX_NAMES).map(|it| it.to_string()));
+    listed.extend((omitted > 0).then(|| format!("and {omitted} more")));
+    listed.join(separator)
+}
+
+/// A list within a sentence: `a, b and c`, or `a, b or c`.
+pub fn join_with(conjunction: &str, names: impl IntoIterator<Item: Display>) -> String {
+    match &Vec::from_iter(names.into_iter().map(|it| it.to_string()))[..] {
+        [first @ .., last] if !first.is_empty() => {
+            format!("{} {conjunction} {last}", first.join(", "))
+        }
+        names => names.concat(),
+    }
+}
+
+/// The first `shown` of `count` names within a sentence: `a, b and 7 more`. Takes only these names
+/// from the iterator.
+pub fn join_first(shown: usize, count: usize, names: impl IntoIterator<Item: Display>) -> String {
+    let names = names.into_iter().take(shown.min(count));
+    let omitted = (count > shown).then(|| format!("{} more", count - shown));
+    join_with("and", names.map(|it| it.to_string()).chain(omitted))
+}
+
+/// At most three parts, for the title of a finding: `a, b and c`, or `a, b and 7 more`.
+pub fn join_briefly(count: usize, names: impl IntoIterator<Item: Display>) -> String {
+    join_first(if count > 3 { 2 } else { 3 }, count, names)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_noun_follows_its_number() {
+        let counted = [(0, "stack"), (1, "directory"), (2, "directory"), (2, "day")];
+        assert_eq!(
+            counted.map(|(count, noun)| count_noun(count, noun)),
+            ["0 stacks", "1 directory", "2 directories", "2 days"]
+        );
+    }
+
+    #[test]
+    fn a_long_list_counts_its_other_names() {
+        assert_eq!(join_names(0..10, ","), "0,1,2,3,4,5,6,7,8,9");
+        assert_eq!(join_names(0..12, ","), "0,1,2,3,4,5,6,7,8,9,and 2 more");
+        assert_eq!(join_with("or", 1..5), "1, 2, 3 or 4");
+        assert_eq!(join_first(1, 2, 1..), "1 and 1 more");
+        assert_eq!(
+            [0, 1, 2, 3, 4].map(|count| join_briefly(count, 1..)),
+            ["", "1", "1 and 2", "1, 2 and 3", "1, 2 and 2 more"]
+        );
+    }
+}
