@@ -1,106 +1,197 @@
 //! Tells an unedited copy of a stack from an edited one.
 
-use std::collections::BTreeMap;
-use std::hash::BuildHasher;
+use std::hash::{BuildHasher, Hash};
+use std::sync::Arc;
 
-use rustc_hash::FxBuildHasher;
-use serde_json::Value as Json;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::base::text::Span;
-use crate::inputs::config::{BlockHeader, ConfigFile};
-use crate::inputs::project::{StackInput, is_local};
-use crate::language::eval::value_to_json;
-use crate::language::syntax::Body;
+use crate::engine::plan::{BlockInstances, Evaluation, Repetition, Stack};
+use crate::identity::Mode;
+use crate::inputs::config::{Argument, BlockHeader, ConfigFile, MergedBlock, Module, UsedNames};
+use crate::inputs::project::is_local;
+use crate::language::eval::{Value, ValueData, value_to_json};
+use crate::language::syntax::{Body, Expression};
 
-/// The parts of a configuration that decide its resources. Comments, white space, the order of
-/// blocks and the paths of files do not count.
-pub(super) struct ConfigurationDigest {
-    /// The sorted hashes of the blocks of each module, by the path of its call.
-    modules: BTreeMap<Vec<Box<str>>, Vec<u64>>,
-    /// The known inputs. `None` stands for the default.
-    inputs: BTreeMap<Box<str>, Option<Json>>,
-    /// For a unit whose module is not downloaded: its source without the version.
-    remote_source: Option<Box<str>>,
-}
+/// The hashes of the known parts of a configuration, by the hash of their position. Comments, white
+/// space, the order of blocks, and unused locals and variables do not count.
+///
+/// Equal digests prove nothing, because values can be unknown.
+#[derive(Default)]
+pub(super) struct ConfigurationDigest(FxHashMap<u64, u64>);
 
 impl ConfigurationDigest {
-    pub(super) fn new(stack: &StackInput) -> Self {
-        let mut modules = BTreeMap::new();
-        if let Some(tree) = &stack.tree {
-            for (position, node) in tree.current_nodes() {
-                let files = node.module.files.iter();
-                let mut hashes: Vec<_> = files.flat_map(|it| hash_blocks(it)).collect();
-                hashes.sort_unstable();
-                modules.insert(tree.call_path(position), hashes);
-            }
-        }
-        let variables = &stack.input_variables;
-        let names = stack
-            .module()
-            .into_iter()
-            .flat_map(|it| it.variables.names());
-        let inputs = names.filter_map(|name| match variables.values.get(name) {
-            Some(value) => Some((name.into(), Some(value_to_json(value)?))),
-            None => variables.is_complete.then(|| (name.into(), None)),
-        });
-        let mut digest = Self {
-            modules,
-            inputs: inputs.collect(),
-            remote_source: None,
-        };
+    pub(super) fn new(stack: &Stack) -> Self {
+        let mut digest = Self::default();
         if let Some(unit) = stack.unit.as_ref().filter(|unit| unit.gap.is_some()) {
-            let source = unit.source.as_ref().and_then(|it| it.split('?').next());
-            let inputs = unit.inputs.entries().iter();
-            let known =
-                inputs.filter_map(|it| Some(((*it.key).into(), Some(value_to_json(&it.value)?))));
-            digest.modules.clear();
-            digest.inputs = known.collect();
-            digest.remote_source = source.map(Into::into);
+            // The module is not downloaded, so its source without the version stands for it.
+            if let Some(source) = &unit.source {
+                digest.add("source", source.split('?').next());
+            }
+            for input in unit.inputs.entries() {
+                digest.add_value(hash(("input", &*input.key)), &input.value);
+            }
+        } else if let Some(tree) = &stack.tree {
+            let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
+            for (position, node) in tree.current_nodes() {
+                let used = node.module.used_names();
+                if node.caller.is_none() {
+                    digest.add_inputs(stack, &node.module, &used);
+                }
+                let files = node.module.files.iter();
+                let mut hashes = Vec::from_iter(files.flat_map(|file| hash_blocks(file, &used)));
+                hashes.sort_unstable();
+                digest.add(("blocks", tree.call_path(position)), hashes);
+                for (instance, path) in evaluation.module_instances(position).unwrap_or_default() {
+                    for block in applied_blocks(&node.module) {
+                        let BlockInstances::Known(known) =
+                            evaluation.block_instances(instance, block)
+                        else {
+                            continue;
+                        };
+                        digest.add_instances(hash(&path), block, &known.all, &|it, argument| {
+                            evaluation.evaluate(instance, it, argument)
+                        });
+                    }
+                }
+            }
         }
         digest
     }
 
     /// Compares only what both know: one copy may lack the installed modules.
     pub(super) fn differs_from(&self, other: &Self) -> bool {
-        has_other_value(&self.modules, &other.modules)
-            || has_other_value(&self.inputs, &other.inputs)
-            || (self
-                .remote_source
-                .as_ref()
-                .zip(other.remote_source.as_ref()))
-            .is_some_and(|(own, other)| own != other)
+        let mut parts = self.0.iter();
+        parts.any(|(position, own)| other.0.get(position).is_some_and(|it| it != own))
+    }
+
+    fn add(&mut self, position: impl Hash, content: impl Hash) {
+        self.0.insert(hash(position), hash(content));
+    }
+
+    /// Adds a known value, or else its known parts.
+    fn add_value(&mut self, position: u64, value: &Value) {
+        if let Some(json) = value_to_json(value) {
+            return self.add(position, json.to_string());
+        }
+        for entry in value.entries() {
+            self.add_value(hash((position, &*entry.key)), &entry.value);
+        }
+        if let ValueData::Tuple(_) | ValueData::List(..) = value.data {
+            for (index, element) in value.elements().iter().enumerate() {
+                self.add_value(hash((position, index)), element);
+            }
+        }
+    }
+
+    fn add_inputs(&mut self, stack: &Stack, root: &Module, used: &UsedNames) {
+        let inputs = &stack.input_variables;
+        for name in root.variables.names().filter(|it| used.contains("var", it)) {
+            let position = hash(("input", name));
+            match inputs.values.get(name) {
+                Some(value) => self.add_value(position, value),
+                None if inputs.is_complete => self.add(position, "default"),
+                None => {}
+            }
+        }
+    }
+
+    /// Adds the keys and the arguments of a block. The same text can give other values in another
+    /// directory, through a data file or `path.module`.
+    fn add_instances(
+        &mut self,
+        module: u64,
+        block: &MergedBlock,
+        instances: &[Repetition],
+        evaluate: &dyn Fn(&Repetition, Argument) -> Value,
+    ) {
+        let (header, file) = (block.base().block(), &block.base().file);
+        let labels = Vec::from_iter(header.labels.iter().map(|label| label.text));
+        let alias = block
+            .attribute("alias")
+            .filter(|_| header.keyword == "provider");
+        let alias = alias.as_ref().and_then(|it| Some(it.value.literal()?.0));
+        let position = hash((module, header.keyword, labels, alias));
+        self.add(
+            position,
+            Vec::from_iter(instances.iter().map(Repetition::key)),
+        );
+        // The keys stand for `for_each`, which is too large to evaluate for each of them.
+        let mut body = Body::clone(&block.base().body());
+        body.attributes.retain(|it| *it.name.text != *"for_each");
+        for instance in instances {
+            let position = hash((position, instance.key()));
+            self.add_body(position, &body, &|value| {
+                evaluate(instance, Argument { file, value })
+            });
+        }
+    }
+
+    fn add_body(
+        &mut self,
+        position: u64,
+        body: &Body,
+        evaluate: &dyn Fn(Arc<Expression>) -> Value,
+    ) {
+        for attribute in &body.attributes {
+            let name = attribute.name.text.as_str();
+            self.add_value(hash((position, name)), &evaluate(attribute.value.clone()));
+        }
+        for (index, block) in body.blocks.iter().enumerate() {
+            self.add_body(hash((position, index)), &block.body, evaluate);
+        }
     }
 }
 
-fn has_other_value<K: Ord, V: PartialEq>(a: &BTreeMap<K, V>, b: &BTreeMap<K, V>) -> bool {
-    a.iter()
-        .any(|(key, value)| b.get(key).is_some_and(|other| other != value))
+fn hash(value: impl Hash) -> u64 {
+    FxBuildHasher.hash_one(value)
 }
 
-fn hash_blocks(file: &ConfigFile) -> Vec<u64> {
+/// The managed resources, the providers, and the calls of modules that may not be installed.
+fn applied_blocks(module: &Module) -> impl Iterator<Item = &MergedBlock> {
+    let resources = module.resources().iter();
+    let managed = resources.filter(|it| matches!(it.base().resource(), Some((Mode::Managed, ..))));
+    let is_remote = |name: &str| module.call_source(name).is_none_or(|it| !is_local(it));
+    let calls = module.calls.iter();
+    let remote = calls.filter_map(move |(name, call)| is_remote(name).then_some(call));
+    managed.chain(module.providers()).chain(remote)
+}
+
+/// The hashes of the texts that decide the resources. They show differences in unknown values.
+fn hash_blocks(file: &ConfigFile, used: &UsedNames) -> Vec<u64> {
     let comments = file.syntax().into_iter().flat_map(|it| it.comments());
     let sources = file.blocks().filter_map(|it| local_source(file, &it));
     let mut code = file.source().text().as_bytes().to_vec();
     for ignored in comments.map(|it| it.span).chain(sources) {
         code[ignored.range()].fill(b' ');
     }
-    let hashes = file.blocks().filter_map(|block| {
-        let span = match block.keyword {
-            // An empty `provider` block changes nothing.
-            "provider" if is_empty(&file.parse_body_uncached(block.id)) => return None,
-            "resource" | "data" | "module" | "locals" | "provider" => block.span,
-            "variable" => {
-                file.parse_body_uncached(block.id)
-                    .attribute("default")?
-                    .span
-            }
-            _ => return None,
-        };
+    let mut hashes = Vec::new();
+    let mut add = |name: &str, span: Span| {
         let mut text = code[span.range()].to_vec();
         text.retain(|byte| !byte.is_ascii_whitespace());
-        Some(FxBuildHasher.hash_one((block.label(), text)))
-    });
-    hashes.collect()
+        hashes.push(hash((name, text)));
+    };
+    for block in file.blocks() {
+        let (label, body) = (block.label().unwrap_or_default(), file.body(block.id));
+        match block.keyword {
+            // An empty `provider` block changes nothing.
+            "provider" if is_empty(&body) => {}
+            "resource" | "data" | "module" | "provider" => add(label, block.span),
+            "variable" if used.contains("var", label) => {
+                if let Some(default) = body.attribute("default") {
+                    add(label, default.span);
+                }
+            }
+            "locals" => {
+                let locals = body.attributes.iter();
+                for local in locals.filter(|it| used.contains("local", &it.name.text)) {
+                    add(&local.name.text, local.value.span);
+                }
+            }
+            _ => {}
+        }
+    }
+    hashes
 }
 
 fn is_empty(body: &Body) -> bool {

@@ -103,25 +103,22 @@ impl Snapshot {
         }
         let mut shared = first.addresses(second).to_vec();
         shared.retain(|it| second.addresses(first).contains(it));
-        if shared.is_empty()
-            || !first.digest().differs_from(second.digest())
-            || first.checkout.is_version_of(&second.checkout)
-        {
+        if shared.is_empty() || first.checkout.is_version_of(&second.checkout) {
             return None;
         }
         // The known states belong to `address`, not to another selected workspace.
         let newest = stacks.into_iter().max_by_key(|it| state_version(it));
         let newest = newest.filter(|it| it.state.is_some() && shared.contains(address));
         let planned = newest.map(|newest| stacks.map(|it| self.plan_with_state_of(it, newest)));
-        Some([(0, 1), (1, 0)].map(|(own, other)| {
-            StateConflict {
-                stack: stacks[own].id,
-                other: stacks[other].id,
-                destroyed: planned
-                    .as_ref()
-                    .map_or_else(Vec::new, |it| find_destroyed(&it[own], &it[other])),
-            }
-        }))
+        let conflicts = [(0, 1), (1, 0)].map(|(own, other)| StateConflict {
+            stack: stacks[own].id,
+            other: stacks[other].id,
+            destroyed: planned
+                .as_ref()
+                .map_or_else(Vec::new, |it| find_destroyed(&it[own], &it[other])),
+        });
+        let destroys = conflicts.iter().any(|it| !it.destroyed.is_empty());
+        (destroys || first.digest().differs_from(second.digest())).then_some(conflicts)
     }
 
     /// The stack after it has loaded the shared state.

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::claims::{ClaimIndex, OtherStacks, StackFacts};
+use crate::engine::claims::{ClaimIndex, OtherStacks, SharedKey, StackFacts};
 use crate::engine::plan::{DataFiles, LazyStack, Stacks, plan_stack};
 use crate::inputs::config::{ConfigFile, MissingFiles, Module};
 use crate::inputs::github::paths::owning_directory;
@@ -96,6 +96,11 @@ impl Analyzer {
         cache
             .snapshot
             .update_elsewhere(&self.other_stacks, &mut diff);
+        if changes.file_dependencies {
+            // The comparison of two writers reads data files that their plans may not need.
+            let states = cache.snapshot.claims.states.shared_addresses();
+            diff.shared.extend(states.cloned().map(SharedKey::State));
+        }
         diff.files = changes.files;
         cache.update_data_files(&previous, &mut diff);
         cache.update_skipped_files(&mut diff);

@@ -48,6 +48,12 @@ impl StateUsers {
         self.owners.keys()
     }
 
+    /// The states that have several owners.
+    pub(crate) fn shared_addresses(&self) -> impl Iterator<Item = &StateAddress> {
+        let states = self.owners.iter();
+        states.filter_map(|(address, owners)| (owners.len() > 1).then_some(address))
+    }
+
     /// Updates one stack. Returns the readers of the states that gained or lost it as their owner.
     pub(super) fn update(&mut self, change: &FactsChange) -> Vec<StackId> {
         let stack = change.stack;

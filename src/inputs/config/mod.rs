@@ -40,5 +40,6 @@ pub use provider::{
     passed_providers,
 };
 pub use refactoring::{MoveEndpoint, MoveScope, MovedBlock};
+pub(crate) use references::UsedNames;
 pub use references::{ReferencedPart, ResourceReference};
 pub(crate) use static_scope::StaticScope;

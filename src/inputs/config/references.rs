@@ -1,8 +1,11 @@
-//! Finds the references to a managed resource in its module.
+//! Finds the references in a module.
 
+use std::sync::Arc;
+
+use compact_str::CompactString;
 use memchr::memmem::Finder;
 use parking_lot::Mutex;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::base::text::Span;
 use crate::identity::Mode;
@@ -38,7 +41,37 @@ type ReferencesByName = FxHashMap<Box<str>, Vec<ResourceReference>>;
 #[derive(Default, Debug)]
 pub(super) struct ReferenceIndex(Mutex<FxHashMap<Box<str>, Option<ReferencesByName>>>);
 
+/// The first two names of the references that can take effect, such as `var` and `region`.
+#[derive(Default)]
+pub(crate) struct UsedNames(FxHashSet<(CompactString, CompactString)>);
+
+impl UsedNames {
+    pub(crate) fn contains(&self, root: &str, name: &str) -> bool {
+        self.0.contains(&(root.into(), name.into()))
+    }
+}
+
 impl Module {
+    /// The references of all blocks. Those in a local count only if a block uses that local.
+    pub(crate) fn used_names(&self) -> UsedNames {
+        let mut values = Vec::new();
+        for file in &self.files {
+            for block in file.blocks().filter(|block| block.keyword != "locals") {
+                add_values(&file.parse_body_uncached(block.id), &mut values);
+            }
+        }
+        let mut used = UsedNames::default();
+        while let Some(value) = values.pop() {
+            has_reference(&value, &mut |root, name| {
+                if used.0.insert((root.into(), name.into())) && root == "local" {
+                    values.extend(self.local(name).map(|local| local.value));
+                }
+                false
+            });
+        }
+        used
+    }
+
     /// Whether a `data` or `module` block has a module call in its `depends_on`.
     pub fn data_may_wait_for_call(&self, call: &str) -> bool {
         let blocks = self
@@ -49,13 +82,15 @@ impl Module {
         // In JSON, the entries are strings.
         lists.any(|list| {
             list.file.syntax().is_none()
-                || has_reference(&list.value, &|root, name| root == "module" && name == call)
+                || has_reference(&list.value, &mut |root, name| {
+                    root == "module" && name == call
+                })
         })
     }
 
     /// Whether an expression of this module refers directly to a managed resource.
     pub fn refers_to_resource(&self, expression: &Expression) -> bool {
-        has_reference(expression, &|root, name| {
+        has_reference(expression, &mut |root, name| {
             self.resource(Mode::Managed, root, name).is_some()
         })
     }
@@ -107,8 +142,15 @@ impl Module {
     }
 }
 
+fn add_values(body: &Body, values: &mut Vec<Arc<Expression>>) {
+    values.extend(body.attributes.iter().map(|it| it.value.clone()));
+    for block in &body.blocks {
+        add_values(&block.body, values);
+    }
+}
+
 /// Whether `matches` accepts the first two names of any reference in an expression.
-fn has_reference(expression: &Expression, matches: &dyn Fn(&str, &str) -> bool) -> bool {
+fn has_reference(expression: &Expression, matches: &mut dyn FnMut(&str, &str) -> bool) -> bool {
     if let ExpressionKind::Attribute(source, name) = &expression.kind
         && let ExpressionKind::Variable(root) = &source.kind
     {

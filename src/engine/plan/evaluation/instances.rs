@@ -361,7 +361,7 @@ impl BlockInstances {
 }
 
 impl Repetition {
-    pub(in crate::engine::plan) fn key(&self) -> Option<&InstanceKey> {
+    pub(crate) fn key(&self) -> Option<&InstanceKey> {
         match self {
             Repetition::Keyed(key, _) => Some(key),
             Repetition::Single | Repetition::Unknown => None,

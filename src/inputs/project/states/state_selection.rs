@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 
-use crate::inputs::config::BackendConfig;
+use crate::inputs::config::{BackendConfig, Module};
 use crate::inputs::github::inputs::SiblingStacks;
 use crate::inputs::github::repository::GithubRepository;
 use crate::inputs::github::workflows::SelectedWorkspace;
@@ -90,13 +90,10 @@ impl StackInput {
 
     fn seems_to_use_workspaces(&self) -> bool {
         let mut arguments = self.backend.iter().flat_map(|it| it.arguments.keys());
-        let nodes = self.tree.iter().flat_map(|tree| tree.nodes());
-        let mut texts = nodes
-            .flat_map(|it| &it.module.files)
-            .map(|it| it.source().text());
+        let mut nodes = self.tree.iter().flat_map(|tree| tree.nodes());
         self.siblings == SiblingStacks::OtherWorkspaces
             || arguments.any(|name| matches!(&**name, "workspace_key_prefix" | "workspace_dir"))
-            || texts.any(|it| it.contains("terraform.workspace") || it.contains("tofu.workspace"))
+            || nodes.any(|node| uses_workspace_name(&node.module))
     }
 
     /// Whether `init` may get a part of the address from its options or its environment, although
@@ -121,6 +118,14 @@ impl StackInput {
                 value.is_some_and(|value| is_placeholder(&backend.kind, name, value))
             })
         })
+    }
+}
+
+fn uses_workspace_name(module: &Module) -> bool {
+    let mut texts = module.files.iter().map(|file| file.source().text());
+    texts.any(|text| text.contains("workspace")) && {
+        let used = module.used_names();
+        used.contains("terraform", "workspace") || used.contains("tofu", "workspace")
     }
 }
 

@@ -6,7 +6,8 @@
 //! It is an error if a known state has a resource that one directory destroys and the other keeps.
 //! Otherwise it is a warning. These cases have no finding:
 //!
-//! - Both have the same blocks and inputs, apart from comments, formatting and outputs.
+//! - Both have the same blocks, inputs and known values, also those from data files. Comments,
+//!   formatting, outputs, and unused locals and variables do not count.
 //! - They are in two git worktrees, or at the same path in two clones.
 //! - Their known states have different lineages.
 //! - The backend is partial, or a workflow passes an argument such as `key` with `-backend-config`.

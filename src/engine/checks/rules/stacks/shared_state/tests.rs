@@ -7,6 +7,7 @@ use crate::inputs::settings::Settings;
 const S3: &str = "backend \"s3\" {\nbucket = \"states\"\nkey = \"k\"\n}";
 const AUDIT: &str = "resource \"aws_s3_bucket\" \"audit\" { bucket = \"audit\" }\n";
 const LOGS: &str = "resource \"aws_s3_bucket\" \"logs\" { bucket = \"logs\" }\n";
+const USES_V: &str = "resource \"terraform_data\" \"v\" { input = var.v }\n";
 const STATE: &str = "#- a/terraform.tfstate\naws_s3_bucket.audit arn=arn:aws:s3:::audit\n";
 
 const WARNINGS: &str = "a warning overwrites, b warning overwrites";
@@ -148,8 +149,9 @@ fn a_partial_backend_needs_its_files() {
 
 #[test]
 fn an_unedited_copy_is_quiet() {
-    let blocks =
-        format!("{AUDIT}variable \"v\" {{ default = 1 }}\nmodule \"m\" {{ source = \"../m\" }}\n");
+    let blocks = format!(
+        "{AUDIT}variable \"v\" {{ default = 1 }}\nmodule \"m\" {{ source = \"../m\" }}\n{USES_V}"
+    );
     let original = format!("#- m/main.tf\n{LOGS}{}", stack("a", S3, &blocks));
     let formatted = blocks.replace("{ ", "{ # why\n  ").replace(" }", "\n}");
     check(
@@ -189,6 +191,73 @@ fn an_unedited_copy_is_quiet() {
         ],
         WARNINGS,
     );
+}
+
+/// Two directories with the same blocks, each with its own `c.yaml`.
+fn copies(blocks: &str, [first, second]: [&str; 2]) -> String {
+    let locals = "locals { c = yamldecode(file(\"${path.module}/c.yaml\")) }\n";
+    let (a, b) = (stack("a", S3, blocks), stack("b", S3, blocks));
+    format!("{a}{locals}#- a/c.yaml\n{first}\n{b}{locals}#- b/c.yaml\n{second}\n")
+}
+
+#[test]
+fn a_copy_can_differ_only_in_a_data_file() {
+    let each = "resource \"terraform_data\" \"x\" { for_each = local.c }\n";
+    let state = "#- a/terraform.tfstate\nterraform_data.x[\"one\"]\n";
+    check(&[&copies(each, ["one: 1", "two: 1"]), state], B_DESTROYS);
+    check(&[&copies(each, ["one: 1", "two: 1"])], WARNINGS);
+    check(&[&copies(each, ["one: 1", "one: 2"]), state], "");
+    for blocks in [
+        "resource \"terraform_data\" \"x\" { input = { a = [local.c.x, uuid()] } }\n",
+        "resource \"aws_instance\" \"x\" {\nroot_block_device { iops = local.c.x }\n}\n",
+        "module \"remote\" {\nsource = \"a/b/c\"\nx = local.c.x\n}\n",
+        "provider \"aws\" { region = local.c.x }\n",
+    ] {
+        let blocks = format!("{AUDIT}{blocks}");
+        check(&[&copies(&blocks, ["x: 1", "x: 2"])], WARNINGS);
+        check(&[&copies(&blocks, ["x: 1", "x: 1\nunused: 2"])], "");
+    }
+}
+
+#[test]
+fn a_copy_can_differ_only_in_the_name_of_its_directory() {
+    let named = AUDIT.replace("= \"audit\"", "= basename(abspath(path.module))");
+    let both = stack("a", S3, &named) + &stack("b", S3, &named);
+    check(&[&both], WARNINGS);
+    check(&[&both, &STATE.replace(":::audit", ":::a")], B_DESTROYS);
+    check(&[&stack("a", S3, &named), &stack("x/a", S3, &named)], "");
+}
+
+#[test]
+fn only_used_locals_and_variables_count() {
+    let blocks =
+        "variable \"v\" { default = 1 }\nlocals {\nid = \"1-${uuid()}\"\nv = local.id\n}\n";
+    let both = |used: &str| {
+        let edited = blocks.replace('1', "2");
+        stack("a", S3, blocks) + used + &stack("b", S3, &edited) + used
+    };
+    let more = "locals { more = 1 }\n#- b/terraform.tfvars\nv = 3\n";
+    check(&[&both(AUDIT), more, STATE], "");
+    check(&[&both(USES_V)], WARNINGS);
+    check(&[&both(&USES_V.replace("var.", "local."))], WARNINGS);
+}
+
+#[test]
+fn a_saved_data_file_updates_the_finding() {
+    let blocks = "resource \"terraform_data\" \"x\" { input = local.c }\n";
+    let fixture = Fixture::new(&copies(blocks, ["1", "1"]));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let editor = Settings::default();
+    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+    let (data, main) = (fixture.path("b/c.yaml"), fixture.path("a/main.tf"));
+    for (text, count) in [("22", 1), ("1", 0)] {
+        std::fs::write(&data, text).unwrap();
+        workspace.reload_paths(&[data.clone()].into());
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        findings.update_single_stack(&snapshot, &diff, &editor);
+        findings.update_cross_stack(&snapshot);
+        assert_eq!(findings.by_file().in_file(&main).count(), count, "{text}");
+    }
 }
 
 #[test]
@@ -283,8 +352,13 @@ fn a_directory_that_is_made_for_workspaces_needs_a_default_state() {
     let prefixed = pair(&S3.replace("key =", "workspace_key_prefix = \"p\"\nkey ="));
     check(&[&prefixed], "");
     check(&[&prefixed, STATE], B_DESTROYS);
-    let reference = "locals { stage = terraform.workspace }\n";
+    let unused = "locals { stage = terraform.workspace }\n";
+    let reference = &format!("{unused}output \"stage\" {{ value = local.stage }}\n");
     check(&[&pair(S3), reference, STATE], "");
+    let text = "output \"help\" { value = \"terraform.workspace\" }\n";
+    for no_reference in [unused, text, "# terraform.workspace\n"] {
+        check(&[&pair(S3), no_reference, STATE], B_DESTROYS);
+    }
     let cloud = "cloud {\norganization = \"Shop\"\nworkspaces { name = \"w\" }\n}";
     check(&[&pair(cloud), reference], WARNINGS);
 }
