@@ -10,7 +10,8 @@ use crate::engine::claims::{Harm, Usage, harm};
 use crate::engine::plan::{Stack, plan_stack};
 use crate::identity::{Address, Mode};
 use crate::inputs::project::{
-    CheckoutPosition, RootEvidence, StackId, StateAddress, WrittenStates,
+    CheckoutPosition, RootEvidence, SameState, SameStateReason, StackId, StateAddress,
+    WrittenStates,
 };
 use crate::inputs::terragrunt::UnitGap;
 
@@ -98,7 +99,12 @@ impl Snapshot {
         second: &StateWriter,
     ) -> Option<[StateConflict; 2]> {
         let stacks = [first.stack, second.stack];
-        if first.stack.directory == second.stack.directory || !have_one_backend(stacks) {
+        let [own, other] = stacks.map(|stack| &self.claims.facts(stack.id).state);
+        let is_one_state = matches!(
+            own.compare(other),
+            SameState::Same | SameState::MayBeSame(SameStateReason::Address)
+        );
+        if !is_one_state || first.stack.directory == second.stack.directory {
             return None;
         }
         let mut shared = first.addresses(second).to_vec();
@@ -172,14 +178,6 @@ impl<'a> StateWriter<'a> {
 /// Orders the copies of one state. The state in a real plan has no serial, but is current.
 fn state_version(stack: &Stack) -> Option<(bool, Option<u64>)> {
     Some((stack.plan.is_some(), stack.state.as_ref()?.file.serial))
-}
-
-/// Whether equal addresses mean one state. The lineages decide, if both are known.
-fn have_one_backend(stacks: [&Arc<Stack>; 2]) -> bool {
-    match stacks.map(|stack| stack.stored_state()?.lineage()) {
-        [Some(first), Some(second)] => first == second,
-        _ => !stacks.iter().any(|it| it.may_have_partial_backend()),
-    }
 }
 
 fn kept_resources(stack: &Stack) -> impl Iterator<Item = &Address> {

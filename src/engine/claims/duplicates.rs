@@ -189,10 +189,9 @@ fn may_repeat(new: &Claimant, other: &Claimant) -> bool {
     let claim = OtherClaim {
         has_same_address: new.object.address == other.object.address,
         is_recorded: other.role.presence != StatePresence::New,
+        is_declared: !new.role.has_provider_id,
     };
-    let (state, other_state) = (&new.stack.state, &other.stack.state);
-    new.role.has_provider_id && state.may_be_applied_as(other_state, claim)
-        || state.is_unfetched_checkout_of(other_state)
+    new.stack.state.may_repeat(&other.stack.state, claim)
 }
 
 /// One claim for each address. A deposed and a current object at one address count once.

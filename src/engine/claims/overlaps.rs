@@ -250,10 +250,9 @@ impl<'a> KeyUser<'a> {
             // Facts have no address for a use, so this assumes the case without a finding.
             has_same_address: true,
             is_recorded: !other.used.is_new(),
+            is_declared: false,
         };
-        let (state, other) = (&self.stack.state, &other.stack.state);
-        self.used.is_new()
-            && (state.may_be_applied_as(other, claim) || state.is_unfetched_checkout_of(other))
+        self.used.is_new() && self.stack.state.may_repeat(&other.stack.state, claim)
     }
 
     fn has_id(&self) -> bool {

@@ -50,8 +50,9 @@ pub use loading::schemas::{
 pub(crate) use loading::unread::UnreadPath;
 pub(crate) use states::given_plans::GivenPlan;
 pub(crate) use states::published_states::PublishedRows;
-pub(crate) use states::same_state::CheckoutPosition;
-pub(crate) use states::same_state::{OtherClaim, StateIdentity};
+pub(crate) use states::same_state::{
+    CheckoutPosition, OtherClaim, SameState, SameStateReason, StateIdentity,
+};
 pub(crate) use states::state_address::AddressGap;
 pub use states::state_address::StateAddress;
 pub(crate) use states::state_files::{local_state_path, workspace_dir};

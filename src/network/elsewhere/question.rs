@@ -9,8 +9,10 @@ use rayon::prelude::*;
 
 use crate::engine::analysis::{Analyzer, Snapshot};
 use crate::engine::claims::{IndexSubject, OtherStack, OtherStacks, OtherUse};
-use crate::inputs::project::{PublishedRows, StackDefinition, StackId, StateIdentity, Workspace};
-use crate::inputs::published::{IndexKey, IndexRow, IndexStack, IndexUsage};
+use crate::inputs::project::{
+    PublishedRows, SameState, SameStateReason, StackDefinition, StackId, StateIdentity, Workspace,
+};
+use crate::inputs::published::{IndexKey, IndexRow, IndexUsage};
 use crate::network::organization_index::{IndexAnswers, IndexQuery};
 
 use super::{IndexedCheckout, is_comparable};
@@ -169,7 +171,7 @@ impl IndexQuestion {
         let stacks = self.uses_by_state(answers).into_values().map(|uses| {
             let stack = &uses[0].row.stack;
             let id = StackId::elsewhere(&stack.describe(), stack.state_key.0.as_fields().0);
-            let state = StateIdentity::elsewhere(id, stack.state_key, self.may_be_own(stack));
+            let state = StateIdentity::elsewhere(id, stack.state_key, self.compare(&uses[0].row));
             let answered = |state: &[Box<str>]| outputs.get(state).map_or(&[][..], Vec::as_slice);
             (id, OtherStack::new(state, id, uses, answered))
         });
@@ -185,14 +187,7 @@ impl IndexQuestion {
     /// The uses of each state that is not one of this workspace. No list is empty.
     fn uses_by_state(&self, answers: &IndexAnswers) -> BTreeMap<IndexKey, Vec<OtherUse>> {
         let mut states: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        let mut own = self.own_states.clone();
         for (subject, row) in self.answered_rows(answers) {
-            // After a directory is moved or a repository renamed, only the backend is the same.
-            let has_own_backend = self.own_backends.contains(&row.key)
-                && matches!(row.details.usage, IndexUsage::WritesState { .. });
-            if has_own_backend || self.own_stacks.contains_key(&row.stack.stack_key) {
-                own.insert(row.stack.state_key);
-            }
             states
                 .entry(row.stack.state_key)
                 .or_default()
@@ -201,7 +196,10 @@ impl IndexQuestion {
                     row: Arc::new(row.clone()),
                 });
         }
-        states.retain(|state, _| !own.contains(state));
+        states.retain(|_, uses| {
+            uses.iter()
+                .all(|it| self.compare(&it.row) != SameState::Same)
+        });
         // A renamed or mirrored repository has one state under two names. The latest one counts.
         for uses in states.values_mut() {
             let stacks = uses.iter().map(|used| &used.row.stack);
@@ -211,12 +209,28 @@ impl IndexQuestion {
         states
     }
 
-    /// Whether a stack without a state may be the published one, in a fork or in another directory.
-    fn may_be_own(&self, stack: &IndexStack) -> bool {
+    /// Compares the state of a published row with those of this workspace. The index has only keys,
+    /// so there is no [`StateIdentity`] to compare yet.
+    fn compare(&self, row: &IndexRow) -> SameState {
+        let stack = &row.stack;
+        // After a directory is moved or a repository renamed, only the backend is the same.
+        let has_own_backend = self.own_backends.contains(&row.key)
+            && matches!(row.details.usage, IndexUsage::WritesState { .. });
         let name = stack.name.as_deref();
-        self.repository.is_none()
+        if has_own_backend
+            || self.own_states.contains(&stack.state_key)
+            || self.own_stacks.contains_key(&stack.stack_key)
+        {
+            SameState::Same
+        } else if self.repository.is_none()
             || stack.repository.as_deref() == self.repository.as_deref()
             || name.is_some_and(|name| self.stateless_names.contains(name))
+        {
+            // A stack without a state may be the published one, in a fork or in another directory.
+            SameState::MayBeSame(SameStateReason::StateOnly)
+        } else {
+            SameState::Different
+        }
     }
 }
 

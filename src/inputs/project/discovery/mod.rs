@@ -10,5 +10,6 @@ pub(super) mod stack_id;
 pub(super) mod stack_input;
 pub(super) mod stack_origin;
 pub(super) mod stack_trees;
+mod state_copies;
 pub(super) mod tool;
 pub(super) mod tree;

@@ -1,7 +1,5 @@
 //! Decides whether two stacks have, or may have, the same state.
 
-use std::cmp::Reverse;
-use std::collections::HashMap;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
 use std::sync::Arc;
@@ -11,10 +9,36 @@ use serde::{Deserialize, Serialize};
 
 use crate::inputs::config::BackendConfig;
 use crate::inputs::github::paths::find_repository_root;
+use crate::inputs::project::{StackId, StackInput, StackOrigin, StateAddress};
 use crate::inputs::published::IndexKey;
 
-use crate::inputs::project::discovery::discover::FoundStack;
-use crate::inputs::project::{StackId, StackInput, StackOrigin, StateAddress};
+/// The result of [`StateIdentity::compare`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum SameState {
+    Same,
+    MayBeSame(SameStateReason),
+    Different,
+}
+
+/// Why a stack may have the state of another one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum SameStateReason {
+    /// Both write to one address, and their lineages do not differ.
+    Address,
+    /// Their backends name one state, but `init` may get other arguments.
+    Backend,
+    /// The other stack has no configuration here. Its state may be a download of this stack's state,
+    /// or that state under an earlier name.
+    StateOnly,
+    /// It is the `default` workspace of the other stack's directory, and may be unused.
+    DefaultWorkspace,
+    /// The state in its directory may belong to its backend file.
+    BackendFile,
+    /// The other stack calls it as a module, and Terraform ignores the backend of a called module.
+    CalledModule,
+    /// It is the other stack's directory in a git worktree or a clone below the root.
+    Checkout,
+}
 
 /// The properties of a stack that show which state it has.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -28,6 +52,7 @@ pub(crate) struct StateIdentity {
     /// The address by which Terragrunt units read it.
     pub(crate) unit_address: Option<StateAddress>,
     backend: Option<BackendDigest>,
+    may_have_partial_backend: bool,
     /// The file with the state, or with its inventory. `None` without a state.
     file: Option<Arc<Path>>,
     lineage: Option<Box<str>>,
@@ -79,6 +104,8 @@ pub(crate) enum StateKey<'a> {
 pub(crate) struct OtherClaim {
     pub(crate) has_same_address: bool,
     pub(crate) is_recorded: bool,
+    /// Whether a tag declares the id of the new resource.
+    pub(crate) is_declared: bool,
 }
 
 impl StateIdentity {
@@ -96,6 +123,7 @@ impl StateIdentity {
             workspace_pattern: stack.workspace_pattern(),
             unit_address: stack.unit_address(),
             backend: stack.backend.as_deref().map(BackendDigest::new),
+            may_have_partial_backend: stack.may_have_partial_backend(),
             file: state.map(|state| state.path.clone()),
             lineage: state.and_then(|state| state.file.lineage.clone()),
             is_applied: stack.records().len() > 0 || stack.plan.is_some(),
@@ -104,9 +132,9 @@ impl StateIdentity {
         }
     }
 
-    /// The state of a stack of another repository. `may_be_own` if a stack of this workspace may be
-    /// that stack under another name.
-    pub(crate) fn elsewhere(stack: StackId, state: IndexKey, may_be_own: bool) -> Self {
+    /// The state of a stack of another repository. `own` is its relation to the stacks of this
+    /// workspace.
+    pub(crate) fn elsewhere(stack: StackId, state: IndexKey, own: SameState) -> Self {
         let name: Box<str> = state.to_string().into();
         let path: Arc<Path> = Path::new(&*name).into();
         Self {
@@ -117,11 +145,12 @@ impl StateIdentity {
             workspace_pattern: None,
             unit_address: None,
             backend: None,
+            may_have_partial_backend: false,
             file: Some(path),
             lineage: None,
             is_applied: true,
             modules: Box::default(),
-            origin: if may_be_own {
+            origin: if own != SameState::Different {
                 StackOrigin::StateOnly(name)
             } else {
                 let block = Box::default();
@@ -159,96 +188,77 @@ impl StateIdentity {
         self.stack == other.stack || self.key() == other.key()
     }
 
-    /// Whether this is a second checkout of the other stack, whose state was not fetched.
-    pub(crate) fn is_unfetched_checkout_of(&self, other: &Self) -> bool {
-        self.file.is_none()
-            && (other.file.is_some() || other.stack < self.stack)
-            && self.workspace == other.workspace
-            && self
-                .backend
-                .is_some_and(|backend| backend.has_remote_location)
-            && (self.backend == other.backend
-                || self.address.is_some() && self.address == other.address)
+    /// Decides whether this stack has the state of another one. A reason can hold in only one
+    /// direction.
+    pub(crate) fn compare(&self, other: &Self) -> SameState {
+        if self.is_same(other) {
+            return SameState::Same;
+        }
+        let reason = self.compare_backends(other);
+        let reason = reason.or_else(|| self.compare_origins(other));
+        reason.map_or(SameState::Different, SameState::MayBeSame)
     }
 
-    /// Whether a stack without recorded rows may be the other stack under another name, or a part of
-    /// it. Its predicted object is then not a second claim.
-    pub(crate) fn may_be_applied_as(&self, other: &Self, claim: OtherClaim) -> bool {
+    fn compare_backends(&self, other: &Self) -> Option<SameStateReason> {
+        let has_one_address = self.address.is_some() && self.address == other.address;
+        let has_one_backend = self.backend.is_some_and(|it| it.has_remote_location)
+            && (self.backend, &self.workspace) == (other.backend, &other.workspace);
+        let is_partial = self.may_have_partial_backend || other.may_have_partial_backend;
+        match [self, other].map(|it| it.lineage.as_deref().filter(|it| !it.is_empty())) {
+            [Some(own), Some(other)] => {
+                (own == other && has_one_address).then_some(SameStateReason::Address)
+            }
+            _ if has_one_address && !is_partial => Some(SameStateReason::Address),
+            _ => (has_one_address || has_one_backend).then_some(SameStateReason::Backend),
+        }
+    }
+
+    /// Finds a reason why a stack without recorded rows may be the other one under another name, or
+    /// a part of it.
+    fn compare_origins(&self, other: &Self) -> Option<SameStateReason> {
         if self.is_applied {
+            None
+        } else if other.modules.is_empty() {
+            (self.file.is_none() && self.backend.is_some() && !other.origin.is_external())
+                .then_some(SameStateReason::StateOnly)
+        } else if self.directory == other.directory && self.origin.suffix().is_none() {
+            Some(SameStateReason::DefaultWorkspace)
+        } else if self.directory == other.directory {
+            (self.origin.is_backend_file() && other.origin.suffix().is_none())
+                .then_some(SameStateReason::BackendFile)
+        } else if other.modules.contains(&self.directory) && self.unit_address.is_none() {
+            Some(SameStateReason::CalledModule)
+        } else {
+            self.is_checkout_of(other)
+                .then_some(SameStateReason::Checkout)
+        }
+    }
+
+    /// A partial backend has no address, so only git shows that two directories are one stack.
+    fn is_checkout_of(&self, other: &Self) -> bool {
+        (self.file.is_none() && self.address.is_none())
+            && (self.backend.is_some() && self.backend == other.backend)
+            && Path::new(self.stack.name()).ends_with(other.stack.name())
+            && CheckoutPosition::find(&self.directory)
+                .is_version_of(&CheckoutPosition::find(&other.directory))
+    }
+
+    /// Whether a new resource of this stack may be the resource of the other stack. It is then no
+    /// second claim.
+    pub(crate) fn may_repeat(&self, other: &Self, claim: OtherClaim) -> bool {
+        let SameState::MayBeSame(reason) = self.compare(other) else {
             return false;
+        };
+        match reason {
+            // Of two stacks without a state, the first counts.
+            SameStateReason::Address | SameStateReason::Backend => {
+                self.file.is_none() && (other.file.is_some() || other.stack < self.stack)
+            }
+            _ if claim.is_declared => false,
+            SameStateReason::StateOnly | SameStateReason::Checkout => claim.has_same_address,
+            SameStateReason::BackendFile => claim.is_recorded,
+            SameStateReason::DefaultWorkspace | SameStateReason::CalledModule => true,
         }
-        if other.modules.is_empty() {
-            // A downloaded copy of the remote state, or its inventory from before the directory was
-            // renamed. An external stack is neither.
-            return self.file.is_none()
-                && self.backend.is_some()
-                && !other.origin.is_external()
-                && claim.has_same_address;
-        }
-        if self.directory == other.directory {
-            // An unused `default` workspace, or a state that belongs to one of the backend files.
-            return self.origin.suffix().is_none()
-                || self.origin.is_backend_file()
-                    && other.origin.suffix().is_none()
-                    && claim.is_recorded;
-        }
-        // Terraform ignores the backend of a called module.
-        let is_called = other.modules.contains(&self.directory) && self.unit_address.is_none();
-        // In a git worktree below the root, a partial backend does not show that the state is the same.
-        let is_checkout = self.file.is_none()
-            && self.address.is_none()
-            && self
-                .backend
-                .is_some_and(|backend| !backend.has_remote_location)
-            && self.backend == other.backend
-            && Path::new(self.stack.name()).ends_with(other.stack.name());
-        is_called || is_checkout && claim.has_same_address
-    }
-}
-
-/// Removes each stack whose state is only a copy or an earlier version of another stack's state.
-/// With both, all its resources would be duplicates.
-pub(crate) fn remove_copies(stacks: &mut Vec<FoundStack>) {
-    let mut by_lineage: HashMap<&str, Vec<_>> = HashMap::new();
-    for (position, stack) in stacks.iter().enumerate() {
-        if let Some(state) = &stack.state
-            && let Some(lineage) = state.lineage()
-        {
-            // Of two equal versions, the first counts as newer.
-            let version = (state.file.serial, Reverse(position));
-            by_lineage
-                .entry(lineage)
-                .or_default()
-                .push((stack, version));
-        }
-    }
-    let mut is_copy = vec![false; stacks.len()];
-    for versions in by_lineage.values() {
-        for (stack, version @ (_, Reverse(position))) in versions {
-            let mut others = versions.iter();
-            is_copy[*position] =
-                others.any(|(other, theirs)| is_copy_of(stack, other, version < theirs));
-        }
-    }
-    let mut is_copy = is_copy.into_iter();
-    stacks.retain(|_| is_copy.next() == Some(false));
-}
-
-/// Decides between two stacks whose states have one lineage. A copied directory stays a stack,
-/// because the user can apply it.
-fn is_copy_of(stack: &FoundStack, other: &FoundStack, is_older: bool) -> bool {
-    use StackOrigin::{BackendFile, External, StateOnly};
-    let is_beside = stack.directory == other.directory;
-    match (&stack.origin, &other.origin) {
-        (External { .. }, External { .. }) => is_older,
-        (External { .. }, _) => true,
-        (_, External { .. }) | (BackendFile { .. }, _) => false,
-        // A backup, a download, or the inventory of a directory that was renamed.
-        _ if stack.module.is_none() && other.module.is_some() => true,
-        (StateOnly(_), StateOnly(_)) => is_beside && is_older,
-        // Adding or renaming a backend file renames its stack, and leaves the old inventory.
-        (StateOnly(_), _) | (_, BackendFile { .. }) => is_beside,
-        _ => false,
     }
 }
 
@@ -284,3 +294,6 @@ fn is_linked_worktree(root: &Path) -> bool {
     crate::base::files::read_text(&root.join(".git"))
         .is_ok_and(|it| it.rsplit('/').nth(1) == Some("worktrees"))
 }
+
+#[cfg(test)]
+mod tests;

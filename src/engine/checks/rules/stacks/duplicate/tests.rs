@@ -459,7 +459,7 @@ fn a_stack_is_no_duplicate_of_itself() {
             "#- a/terraform.tfstate\n{empty}\n#- a/terraform.tfstate.d/prod/terraform.tfstate\n{BUCKET}"
         ),
         format!("#- caller/main.tf\n{BACKEND}module 'a' {{\n  source = '../a'\n}}"),
-        format!("#- worktree/a/main.tf\n{main}"),
+        format!("#- worktree/a/main.tf\n{main}#- worktree/.git\ngitdir: ../.git/worktrees/w"),
     ] {
         check(&format!("#- a/main.tf\n{main}{more}\n").replace('\'', "\""));
     }
