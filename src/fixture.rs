@@ -18,6 +18,7 @@
 //! A `main.tf` with a `provider` block and no resources gets a lock file, so that it is a stack.
 
 mod elsewhere;
+mod noise;
 mod wording;
 
 use std::path::Path;
@@ -36,6 +37,8 @@ use crate::inputs::settings::Settings;
 use crate::language::eval::Location;
 use crate::network::elsewhere::IndexFacts;
 use crate::views::ide;
+
+use noise::Noise;
 
 /// Two stacks that use the module `m`.
 pub(crate) const TWO_STACKS: &str = r#"
@@ -102,15 +105,20 @@ fn has_only_providers(file: &str) -> bool {
 
 impl Fixture {
     pub(crate) fn new(text: &str) -> Self {
-        Self::with_line_endings(text, LineEndings::Plain)
+        Self::write(text, LineEndings::Plain, None)
     }
 
     /// Writes the files like some editors on Windows.
     pub(crate) fn windows(text: &str) -> Self {
-        Self::with_line_endings(text, LineEndings::Windows)
+        Self::write(text, LineEndings::Windows, None)
     }
 
-    fn with_line_endings(text: &str, lines: LineEndings) -> Self {
+    /// Like [`Self::windows`], with comments and unused locals that must change no finding.
+    pub(crate) fn noisy(text: &str) -> Self {
+        Self::write(text, LineEndings::Windows, Some(Noise::new(text)))
+    }
+
+    fn write(text: &str, lines: LineEndings, mut noise: Option<Noise>) -> Self {
         let mut fixture = Self {
             directory: tempfile::tempdir().unwrap(),
             other_repository: OnceLock::new(),
@@ -157,6 +165,9 @@ impl Fixture {
             .collect();
         let lock_files = lock_files.iter().map(|path| (path.as_str(), String::new()));
         for (path, mut file) in lock_files.chain(files) {
+            if let Some(noise) = &mut noise {
+                noise.add_to(path, &mut file);
+            }
             let endings = [
                 ".tf",
                 ".tofu",
@@ -343,7 +354,7 @@ pub(crate) fn check_identities(table: &str) {
     }
 }
 
-/// Checks that a workspace has exactly the marked findings, with both kinds of line endings.
+/// Checks that a workspace has exactly the marked findings, also as a [noisy](Fixture::noisy) fixture.
 #[track_caller]
 pub(crate) fn check(text: &str) {
     check_with(&json!({}), text);
@@ -355,7 +366,7 @@ pub(crate) fn check_with(editor: &Value, text: &str) {
     let (editor, problems) = Settings::of_editor(editor);
     assert!(problems.is_empty(), "{problems:#?}");
     assert_findings(Fixture::new(text), &editor, |_| true);
-    assert_findings(Fixture::windows(text), &editor, |_| true);
+    assert_findings(Fixture::noisy(text), &editor, |_| true);
 }
 
 /// Like [`check`], but accepts syntax errors that are not marked.

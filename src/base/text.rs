@@ -5,10 +5,12 @@ mod file_encoding;
 mod lists;
 pub mod nearest;
 
+use std::borrow::Cow;
 use std::hash::{Hash, Hasher};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use line_index::{LineCol, LineIndex, TextSize, WideEncoding, WideLineCol};
+use regex::{Captures, Regex};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use change::TextChange;
@@ -357,6 +359,18 @@ pub(crate) fn is_control_character(c: char) -> bool {
     c.is_control() || matches!(c, '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}')
 }
 
+/// Replaces the `#` comments of YAML or a shell script with spaces, so that a search skips them.
+pub(crate) fn without_hash_comments(text: &str) -> Cow<'_, str> {
+    static QUOTED_OR_COMMENT: LazyLock<Regex> = LazyLock::new(|| {
+        let pattern = r#"(?m)"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|(?:^|[ \t])#[^\r\n]*"#;
+        Regex::new(pattern).expect("the pattern is valid")
+    });
+    QUOTED_OR_COMMENT.replace_all(text, |found: &Captures| match &found[0] {
+        quoted if quoted.starts_with(['"', '\'']) => quoted.to_owned(),
+        comment => " ".repeat(comment.len()),
+    })
+}
+
 /// Adds a full stop, unless the text is a question or has one.
 pub(crate) fn end_sentence(mut text: String) -> String {
     if !text.ends_with(['.', '?']) {
@@ -380,6 +394,13 @@ mod tests {
     fn control_characters_are_escaped() {
         let shown = escape_control_characters("a\u{1b}[31mb\u{202E}c\u{2066}d\n é日");
         assert_eq!(shown, r"a\u{1b}[31mb\u{202e}c\u{2066}d\n é日");
+    }
+
+    #[test]
+    fn a_hash_starts_a_comment_only_outside_of_words_and_quotes() {
+        let code = "echo ${#a} 'b # c' \"d \\\" # e\" it's";
+        let text = format!("# é\r\n{code} # f");
+        assert_eq!(without_hash_comments(&text), format!("    \r\n{code}    "));
     }
 
     #[test]

@@ -159,11 +159,9 @@ fn applied_blocks(module: &Module) -> impl Iterator<Item = &MergedBlock> {
 
 /// The hashes of the texts that decide the resources. They show differences in unknown values.
 fn hash_blocks(file: &ConfigFile, used: &UsedNames) -> Vec<u64> {
-    let comments = file.syntax().into_iter().flat_map(|it| it.comments());
-    let sources = file.blocks().filter_map(|it| local_source(file, &it));
-    let mut code = file.source().text().as_bytes().to_vec();
-    for ignored in comments.map(|it| it.span).chain(sources) {
-        code[ignored.range()].fill(b' ');
+    let mut code = file.code().into_bytes();
+    for source in file.blocks().filter_map(|it| local_source(file, &it)) {
+        code[source.range()].fill(b' ');
     }
     let mut hashes = Vec::new();
     let mut add = |name: &str, span: Span| {

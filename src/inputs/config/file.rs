@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 use smallvec::SmallVec;
 
 use crate::base::cache::{Cache, Digest};
-use crate::base::text::{Source, Span};
+use crate::base::text::{Source, Span, without_hash_comments};
 use crate::identity::comment::{IgnoreDirective, parse_directives};
 use crate::language::syntax::{
     self, BlockId, Body, CommentPosition, EntryRef, Expression, JsonBlock, SyntaxError,
@@ -195,6 +195,19 @@ impl ConfigFile {
             Content::Native(syntax) => syntax.source(),
             Content::Json(source, _) | Content::Yaml(source, _) => source,
         }
+    }
+
+    /// The text with spaces in place of its comments.
+    pub(crate) fn code(&self) -> String {
+        let text = self.source().text();
+        let Some(syntax) = self.syntax() else {
+            return without_hash_comments(text).into_owned();
+        };
+        let mut code = text.to_owned();
+        for comment in syntax.comments() {
+            code.replace_range(comment.span.range(), &" ".repeat(comment.span.len()));
+        }
+        code
     }
 
     /// The text split into blocks. `None` for JSON and YAML.

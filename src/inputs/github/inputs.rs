@@ -259,7 +259,7 @@ impl GithubRepository {
         let Some(settings) = self.settings.as_ref().filter(|it| it.has_errors()) else {
             return false;
         };
-        let text = settings.file.source().text();
+        let text = settings.file.code();
         let words = text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_');
         let mentions = words.filter(|word| word.eq_ignore_ascii_case(name)).count();
         let scopes = self

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::base::text::{Source, Span};
+use crate::base::text::{Source, Span, without_hash_comments};
 use crate::language::syntax::Expression;
 
 use super::InputValue;
@@ -129,6 +129,7 @@ impl EarlierSteps {
     }
 
     pub(super) fn add_script(&mut self, script: &str) {
+        let script = &*without_hash_comments(script);
         let mut lines = lines_writing_github_env(script).into_iter();
         while let Some(line) = lines.next() {
             let echoes = Vec::from_iter(ECHO_TO_GITHUB_ENV.captures_iter(line));
@@ -152,6 +153,7 @@ impl EarlierSteps {
         let action = step.get("uses").and_then(Expression::literal);
         self.may_set_any |= action.is_some_and(|(name, _)| EXPORTING_ACTION.is_match(name));
         if let Some(inputs) = step.get("with").map(|it| source.slice(it.span)) {
+            let inputs = &*without_hash_comments(inputs);
             self.may_set_any |= EXPORTED_CONTEXT.is_match(inputs);
             self.add_terraform_names(inputs);
         }
@@ -171,7 +173,7 @@ impl EarlierSteps {
 /// The lines that name `GITHUB_ENV`. For `{ … } >> $GITHUB_ENV`, the lines between the braces.
 fn lines_writing_github_env(script: &str) -> Vec<&str> {
     let lines = script.lines().map(str::trim);
-    let lines = Vec::from_iter(lines.filter(|line| !line.is_empty() && !line.starts_with('#')));
+    let lines = Vec::from_iter(lines.filter(|line| !line.is_empty()));
     let mut writing = Vec::new();
     for (index, line) in lines.iter().enumerate() {
         if line.contains("GITHUB_ENV") {

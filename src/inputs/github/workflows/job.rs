@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use crate::base::limits::Limit;
-use crate::base::text::Source;
+use crate::base::text::{Source, without_hash_comments};
 use crate::language::syntax::Expression;
 
 use super::directory::{CommandDirectory, StepCheckout, join};
@@ -199,7 +199,8 @@ impl<'a> JobRun<'a> {
             let directory = self.working_directory(step, &variables);
             let mut effects = scripts.follow_script(&script, directory, &checkouts);
             // the expression is the path of `GITHUB_ENV`
-            effects.variables.may_set_any |= ENV_FILE.is_match(self.source.slice(run.span));
+            let code = without_hash_comments(self.source.slice(run.span));
+            effects.variables.may_set_any |= ENV_FILE.is_match(&code);
             calls.generated_files.extend(&earlier.generated_files);
             calls.generated_files.extend(&effects.generated_files);
             for call in find_terraform_calls(&script) {

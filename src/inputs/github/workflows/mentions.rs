@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::base::text::Source;
+use crate::base::text::{Source, without_hash_comments};
 use crate::language::syntax::Expression;
 
 static ENVIRONMENT_NAME: LazyLock<Regex> =
@@ -41,6 +41,7 @@ pub(crate) struct MentionedInputs {
 
 impl MentionedInputs {
     pub(super) fn find_in_text(text: &str) -> Self {
+        let text = &*without_hash_comments(text);
         let selections = [
             "TF_WORKSPACE",
             "workspace select",
@@ -83,7 +84,7 @@ impl MentionedInputs {
             {
                 inputs.add_action_input(
                     source.slice(entry.key.span()),
-                    source.slice(entry.value.span),
+                    &without_hash_comments(source.slice(entry.value.span)),
                 );
             }
         }
@@ -176,6 +177,19 @@ aws_s3_bucket.old arn=arn:aws:s3:::files
                 );
             }
         }
+    }
+
+    #[test]
+    fn a_comment_sets_no_variable() {
+        for steps in [
+            "run: ./apply.sh # -var n=x TF_VAR_n",
+            "run: |\n    # TF_VAR_n=x -var-file=x.json\n    tofu -chdir=a apply",
+            "run: echo # >> $GITHUB_ENV > a/x.auto.tfvars\n- run: tofu -chdir=a apply",
+            "uses: acme/apply@v1\n  with:\n    variables: |\n      a = 1 # n = 2",
+        ] {
+            assert!(has_duplicate(steps, "#- apply.sh\n# -var n=x\n"), "{steps}");
+        }
+        assert!(!has_duplicate("run: ./apply.sh -var 'a=b #' -var n=x", ""));
     }
 
     #[test]

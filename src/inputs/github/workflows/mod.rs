@@ -20,6 +20,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::base::limits::Limit;
+use crate::base::text::without_hash_comments;
 use crate::inputs::config::ConfigFile;
 
 use super::scope::SettingScope;
@@ -130,7 +131,8 @@ impl Workflow {
     pub fn read(file: &Arc<ConfigFile>, repository: &Path) -> Self {
         let (root, source) = (file.yaml().expect("a workflow is YAML"), file.source());
         let triggers = root.get("on").map(|triggers| source.slice(triggers.span));
-        let is_reusable = triggers.is_some_and(|it| it.contains("workflow_call"));
+        let is_reusable =
+            triggers.is_some_and(|it| without_hash_comments(it).contains("workflow_call"));
         let mut scripts = ScriptReader::new(repository);
         let mut applies = job::find_applies(root, source, &mut scripts);
         let mut mentioned = MentionedInputs::find(root, source);

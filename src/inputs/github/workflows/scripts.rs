@@ -9,7 +9,7 @@ use regex::{Captures, NoExpand, Regex};
 
 use crate::base::files;
 use crate::base::limits::Limit;
-use crate::base::text::Source;
+use crate::base::text::{Source, without_hash_comments};
 use crate::language::syntax::{Expression, parse_yaml};
 
 use super::UnknownSource;
@@ -234,8 +234,8 @@ fn locate(directory: &CommandDirectory, path: &str, checkouts: &[StepCheckout]) 
 
 /// Finds the `.tfvars` files that a text names outside of `-var-file`. The text may create them.
 pub(super) fn find_generated_files(text: &str) -> BTreeSet<UnknownSource> {
-    text.lines()
-        .filter(|line| !line.trim_start().starts_with('#'))
+    without_hash_comments(text)
+        .lines()
         .filter(|line| line.contains(".tfvars") && !line.contains("-var-file"))
         .map(|line| {
             if line.contains(".auto.tfvars") || line.contains("terraform.tfvars") {

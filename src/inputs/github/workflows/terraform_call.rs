@@ -5,6 +5,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use crate::base::text::without_hash_comments;
+
 use super::shell::{UNKNOWN, split_commands};
 
 /// Options of `plan` and `apply` whose value can be the next word.
@@ -81,11 +83,8 @@ pub(super) fn find_terraform_calls(script: &str) -> Vec<TerraformCall> {
     if !script.contains("terraform") && !script.contains("tofu") {
         return Vec::new();
     }
-    let written = Vec::from_iter(
-        WRITTEN_NAME
-            .captures_iter(script)
-            .map(|it| it[1].to_owned()),
-    );
+    let code = without_hash_comments(script);
+    let written = Vec::from_iter(WRITTEN_NAME.captures_iter(&code).map(|it| it[1].to_owned()));
     let assigned = written
         .iter()
         .filter_map(|name| name.strip_prefix("TF_VAR_"));
@@ -95,7 +94,7 @@ pub(super) fn find_terraform_calls(script: &str) -> Vec<TerraformCall> {
         may_set_any: written
             .iter()
             .any(|name| OPTION_VARIABLES.contains(&&**name)),
-        may_export_any: COMPUTED_NAME.is_match(script),
+        may_export_any: COMPUTED_NAME.is_match(&code),
         may_change_entries: written.iter().any(|name| name == "TF_WORKSPACE"),
     };
     let mut directory_changes = Vec::new();

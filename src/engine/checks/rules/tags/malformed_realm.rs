@@ -251,7 +251,7 @@ fn strictest_scheme(snapshot: &Snapshot, location: &Location) -> Option<&'static
     // If no stack evaluates the realm, the keys in its block decide.
     strictest.or_else(|| {
         let block = snapshot.block_at(location)?;
-        let text = block.file.source().slice(block.block().span);
+        let text = &block.file.code()[block.block().span.range()];
         snapshot
             .registry
             .tag_schemes()

@@ -35,7 +35,10 @@ fn inventory(name: &str, lineage: &str) -> String {
 }
 
 fn findings(text: &str) -> Vec<Finding> {
-    let mut findings = checks::run(&Fixture::new(text).snapshot(), &Settings::default());
+    let run = |fixture: Fixture| checks::run(&fixture.snapshot(), &Settings::default());
+    let (mut findings, noisy) = (run(Fixture::new(text)), run(Fixture::noisy(text)));
+    let messages = |findings: &[Finding]| Vec::from_iter(findings.iter().map(Finding::message));
+    assert_eq!(messages(&noisy), messages(&findings), "{text}");
     assert!(findings.iter().all(|it| it.code != "syntax"), "{text}");
     findings.retain(|it| it.code == "shared-state");
     findings
