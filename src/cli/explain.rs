@@ -72,20 +72,21 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
     let snapshot = &loaded.snapshot;
     let redaction = Redaction::new(snapshot).map_err(|it| it.to_string())?;
     super::warn_unreadable_states(snapshot);
-    let output = match find_resources(snapshot, subject, &directory, stack) {
-        Ok(found) => arguments.render_resources(snapshot, &found),
-        Err(message) if stack.is_some() => return arguments.fail(&redaction.apply(message)),
-        Err(message) => match &find_stacks(snapshot, subject, &directory)[..] {
-            [] => {
-                if let Some(code) = arguments.print_users(index)? {
-                    return Ok(code);
+    let output =
+        match find_resources(snapshot, subject, &directory, stack).map_err(|it| it.to_string()) {
+            Ok(found) => arguments.render_resources(snapshot, &found),
+            Err(message) if stack.is_some() => return arguments.fail(&redaction.apply(message)),
+            Err(message) => match &find_stacks(snapshot, subject, &directory)[..] {
+                [] => {
+                    if let Some(code) = arguments.print_users(index)? {
+                        return Ok(code);
+                    }
+                    let message = suggest_name(snapshot, subject).unwrap_or(message);
+                    return arguments.fail(&redaction.apply(message));
                 }
-                let message = suggest_name(snapshot, subject).unwrap_or(message);
-                return arguments.fail(&redaction.apply(message));
-            }
-            stacks => arguments.render_stacks(snapshot, stacks),
-        },
-    };
+                stacks => arguments.render_stacks(snapshot, stacks),
+            },
+        };
     super::print_as(arguments.syntax(), &redaction.apply(output))?;
     Ok(ExitCode::SUCCESS)
 }

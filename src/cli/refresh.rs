@@ -99,7 +99,8 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
             stacks: which,
             workspaces,
         },
-    )?;
+    )
+    .map_err(|it| it.to_string())?;
     if targets.is_empty() {
         super::print(if arguments.changed {
             "nothing to refresh: the cached states of all remote stacks are newer than their \

@@ -39,7 +39,7 @@ async fn run_command(session: Arc<Session>, params: ExecuteCommandParams) -> Res
         graph::COMMAND => graph::execute(session, parse(argument)?).await,
         state_fetch::REFRESH_COMMAND => {
             let result = state_fetch::execute_refresh(session, argument, token).await;
-            result.map_err(Error::invalid_params)
+            result.map_err(|error| Error::invalid_params(error.to_string()))
         }
         state_fetch::STATUS_COMMAND => Ok(state_fetch::execute_status(session).await),
         web_links::COMMAND => web_links::execute(session, parse(argument)?),

@@ -14,6 +14,7 @@ use tower_lsp::ls_types::{Position, Uri};
 use crate::base::text::Encoding;
 use crate::views::report::{Explanation, find_resources, render_text};
 
+use super::command_error::CommandError;
 use super::notice::notice_text;
 use super::run_blocking;
 use super::session::Session;
@@ -33,7 +34,7 @@ pub(super) async fn execute(session: Arc<Session>, params: ExplainParams) -> Res
     let view = session.view().await;
     let response = run_blocking(move || {
         let result = explain(&session, &view, &params);
-        Some(result.unwrap_or_else(|reason| json!({ "why": notice_text(&reason) })))
+        Some(result.unwrap_or_else(|reason| json!({ "why": notice_text(&reason.to_string()) })))
     });
     Ok(response.await.unwrap_or_default())
 }
@@ -42,11 +43,10 @@ fn explain(
     session: &Session,
     view: &AnalysisView,
     params: &ExplainParams,
-) -> std::result::Result<Value, String> {
+) -> std::result::Result<Value, CommandError> {
     match params {
         ExplainParams::Cursor { uri, position } => {
-            let file = OpenFile::new(session, view, uri)
-                .ok_or("this file does not belong to an open workspace")?;
+            let file = OpenFile::new(session, view, uri).ok_or(CommandError::ForeignFile)?;
             let at = file
                 .source
                 .position(file.offset(*position), Encoding::Utf32);
@@ -62,14 +62,15 @@ fn explain(
                     Err(error) => _ = first_error.get_or_insert(error),
                 }
             }
-            Err(first_error.unwrap_or_else(|| "no workspace is open".to_owned()))
+            Err(first_error.unwrap_or(CommandError::NoWorkspace))
         }
     }
 }
 
-/// # Errors
-/// If no resource matches the subject.
-fn explain_subject(workspace: &WorkspaceView, subject: &str) -> std::result::Result<Value, String> {
+fn explain_subject(
+    workspace: &WorkspaceView,
+    subject: &str,
+) -> std::result::Result<Value, CommandError> {
     let snapshot = &workspace.snapshot;
     let found = find_resources(snapshot, subject, &snapshot.root, None)?;
     let findings: Vec<_> = workspace.findings.all().cloned().collect();

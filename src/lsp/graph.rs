@@ -17,6 +17,7 @@ use crate::engine::analysis::Snapshot;
 use crate::views::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
 
 use super::actions::hash_text;
+use super::command_error::CommandError;
 use super::notice::show_notice;
 use super::session::Session;
 use super::uri::{path_of, uri_of};
@@ -59,10 +60,10 @@ pub(super) async fn execute(session: Arc<Session>, params: ShowGraphParams) -> R
         Some(snapshot.and_then(|it| render_graph(it, &selection, params.format, params.open)))
     };
     let result = run_blocking(render).await;
-    let result = result.unwrap_or_else(|| Err("the server is shutting down".to_owned()));
-    let response = result.map_err(|message| Error {
+    let result = result.unwrap_or(Err(CommandError::ShuttingDown));
+    let response = result.map_err(|error| Error {
         code: ErrorCode::ServerError(REQUEST_FAILED),
-        message: message.into(),
+        message: error.to_string().into(),
         data: None,
     })?;
     if let Some(path) = response["path"].as_str() {
@@ -75,20 +76,20 @@ pub(super) async fn execute(session: Arc<Session>, params: ShowGraphParams) -> R
 fn select_snapshot<'a>(
     view: &'a AnalysisView,
     uri: Option<&Uri>,
-) -> std::result::Result<&'a Snapshot, String> {
+) -> std::result::Result<&'a Snapshot, CommandError> {
     let Some(uri) = uri else {
         let with_stacks = view
             .snapshots()
             .find(|snapshot| !snapshot.stacks.is_empty());
         let snapshot = with_stacks.or_else(|| view.snapshots().next());
-        return snapshot.ok_or_else(|| "no workspace is open".to_owned());
+        return snapshot.ok_or(CommandError::NoWorkspace);
     };
     let path = path_of(uri).unwrap_or_default();
     let containing = view
         .snapshots()
         .filter(|snapshot| path.starts_with(&snapshot.root));
     let innermost = containing.max_by_key(|snapshot| snapshot.root.components().count());
-    innermost.ok_or_else(|| format!("{} is in no open workspace", uri.as_str()))
+    innermost.ok_or_else(|| CommandError::ForeignUri(uri.as_str().into()))
 }
 
 fn render_graph(
@@ -96,16 +97,16 @@ fn render_graph(
     selection: &Selection,
     format: GraphFormat,
     open: bool,
-) -> std::result::Result<Value, String> {
-    let graph = Graph::new(snapshot, selection).map_err(|error| error.to_string())?;
+) -> std::result::Result<Value, CommandError> {
+    let graph = Graph::new(snapshot, selection)?;
     let text = graph.render(format, DEFAULT_LINKS);
     if !open {
         return Ok(json!({ "format": format, "text": text }));
     }
-    let directory = help_pages::cache_directory().ok_or("there is no cache directory")?;
+    let directory = help_pages::cache_directory().ok_or(CommandError::NoCacheDirectory)?;
     let name = format!("graph-{}.{}", hash_text(&snapshot.root), format.extension());
     let path = help_pages::write_file(&directory, &name, &text)
-        .map_err(|error| format!("{name} could not be written: {error}"))?;
+        .map_err(|error| CommandError::Write(name, error))?;
     Ok(json!({ "path": path }))
 }
 

@@ -15,6 +15,7 @@ mod call_hierarchy;
 mod capabilities;
 mod code_lens;
 mod codec;
+mod command_error;
 mod commands;
 mod convert;
 mod decorations;
@@ -87,16 +88,14 @@ pub fn replay(file: &Path, longest_pause: Duration) -> ExitCode {
 }
 
 /// Runs to the end. The exit code is 2 if the server cannot start.
-fn run_in_runtime(future: impl Future<Output = std::result::Result<ExitCode, String>>) -> ExitCode {
+fn run_in_runtime(future: impl Future<Output = std::io::Result<ExitCode>>) -> ExitCode {
     let runtime = tokio::runtime::Runtime::new();
-    let result = runtime
-        .map_err(|error| error.to_string())
-        .and_then(|runtime| {
-            let exit_code = runtime.block_on(future);
-            // a blocking read of standard input must not keep the process alive
-            runtime.shutdown_background();
-            exit_code
-        });
+    let result = runtime.and_then(|runtime| {
+        let exit_code = runtime.block_on(future);
+        // a blocking read of standard input must not keep the process alive
+        runtime.shutdown_background();
+        exit_code
+    });
     result.unwrap_or_else(|error| {
         _ = writeln!(std::io::stderr(), "error: {error}");
         ExitCode::from(2)

@@ -20,13 +20,15 @@ const QUIET_PERIOD: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// If the file is no recording.
-pub(super) async fn replay(file: &Path, longest_pause: Duration) -> Result<(), String> {
-    let text =
-        std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))?;
+pub(super) async fn replay(file: &Path, longest_pause: Duration) -> io::Result<()> {
+    let text = std::fs::read_to_string(file)
+        .map_err(|error| io::Error::other(format!("{}: {error}", file.display())))?;
     let lines = text.lines().enumerate().map(|(at, line)| {
         serde_json::from_str(line).map_err(|error| {
             let (file, line) = (file.display(), at + 1);
-            format!("{file}: line {line} was not written by `--record`: {error}")
+            io::Error::other(format!(
+                "{file}: line {line} was not written by `--record`: {error}"
+            ))
         })
     });
     let recorded = lines.collect::<Result<Vec<RecordedMessage>, _>>()?;

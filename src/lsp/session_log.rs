@@ -6,7 +6,7 @@
 
 use std::fmt;
 use std::fs::File;
-use std::io::Write as _;
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -58,7 +58,7 @@ pub(super) struct SessionLog {
 impl SessionLog {
     /// # Errors
     /// If a file cannot be created.
-    pub(super) fn new(options: &LogOptions) -> Result<Self, String> {
+    pub(super) fn new(options: &LogOptions) -> io::Result<Self> {
         let create = |path: &Option<PathBuf>| path.as_deref().map(create_file).transpose();
         let log = Self {
             start: Instant::now(),
@@ -160,13 +160,13 @@ impl SessionLog {
 }
 
 /// Only the user can read a new file, because a recording has the texts of open documents.
-fn create_file(path: &Path) -> Result<Mutex<File>, String> {
+fn create_file(path: &Path) -> io::Result<Mutex<File>> {
     let mut options = File::options();
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     let file = options.write(true).create(true).truncate(true).open(path);
     file.map(Mutex::new)
-        .map_err(|error| format!("{}: {error}", path.display()))
+        .map_err(|error| io::Error::other(format!("{}: {error}", path.display())))
 }
 
 /// Ignores errors, because a full disk must not end the session.

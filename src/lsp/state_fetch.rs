@@ -22,6 +22,7 @@ use crate::network::fetch::{
     CancelToken, FetchOutcome, FetchProgress, FetchRun, FetchSummary, stack_states_json,
 };
 
+use super::command_error::CommandError;
 use super::file_watcher::FileChanges;
 use super::notice::show_notice;
 use super::session::Session;
@@ -38,9 +39,6 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How often the server checks whether a regular fetch is due.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
-
-const NOT_TRUSTED: &str =
-    "this workspace is not trusted, so gantrycd-ls does not run programs in it";
 
 type RunningFetches = Vec<(ProgressToken, CancelToken)>;
 
@@ -127,10 +125,10 @@ pub(super) async fn execute_refresh(
     session: Arc<Session>,
     argument: Value,
     token: Option<ProgressToken>,
-) -> Result<Value, String> {
+) -> Result<Value, CommandError> {
     let request = FetchRequest::from_argument(&argument)?;
     if !session.state_fetcher.is_trusted() {
-        return Err(NOT_TRUSTED.to_owned());
+        return Err(CommandError::NotTrusted);
     }
     let cancel = session.state_fetcher.shutdown.child_token();
     // ends the fetch if the client cancels the command
@@ -142,7 +140,7 @@ pub(super) async fn execute_refresh(
         session.show_summary(&summary).await;
         Ok(summary_json(&summary))
     });
-    task.await.map_err(|error| error.to_string())?
+    task.await?
 }
 
 /// Executes `gantrycd.status`.

@@ -49,7 +49,8 @@ impl<'a> Checkout<'a> {
         &self,
         run: impl FnOnce(&mut GithubClient) -> Result<T, String>,
     ) -> Result<T, String> {
-        let connection = GithubConnection::find(&self.root, self.repository)?;
+        let connection =
+            GithubConnection::find(&self.root, self.repository).map_err(|it| it.to_string())?;
         let is_checked_out = connection.is_checked_out;
         let path = GithubCache::path(&self.workspace_root);
         let mut client = GithubClient::new(connection, GithubCache::read(&path), |wait| {

@@ -137,7 +137,7 @@ fn select_stacks(
             found.extend(stacks().filter(|stack| stack.directory.starts_with(&path)));
         }
         if found.is_empty() {
-            let glob = compile_glob(&text)?;
+            let glob = compile_glob(&text).map_err(|it| it.to_string())?;
             found.extend(stacks().filter(|stack| glob.is_match(&*stack.name)));
         }
         if found.is_empty() {

@@ -46,15 +46,14 @@ pub fn parse_glob(text: &str) -> Result<globset::Glob, globset::Error> {
     GlobBuilder::new(text).literal_separator(true).build()
 }
 
+/// A glob for the names of stacks is not valid.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{} is not a valid glob: {}", .0.glob().unwrap_or_default(), .0.kind())]
+pub struct InvalidGlob(#[from] globset::Error);
+
 /// Parses a glob that selects stacks by name.
-///
-/// # Errors
-/// If the glob is not valid, with a message for the user.
-pub fn compile_glob(text: &str) -> Result<GlobMatcher, String> {
-    match parse_glob(text) {
-        Ok(glob) => Ok(glob.compile_matcher()),
-        Err(error) => Err(format!("{text} is not a valid glob: {}", error.kind())),
-    }
+pub fn compile_glob(text: &str) -> Result<GlobMatcher, InvalidGlob> {
+    Ok(parse_glob(text)?.compile_matcher())
 }
 
 /// Whether a glob can match a path relative to the workspace root.

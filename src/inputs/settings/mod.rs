@@ -19,7 +19,7 @@ use serde::Deserialize;
 
 use crate::language::eval::{Location, ValueEntry};
 
-pub use globs::{Globs, compile_glob};
+pub use globs::{Globs, InvalidGlob, compile_glob};
 pub use stack_blocks::{StackBlocks, StackSettings};
 pub(crate) use stack_blocks::{StackName, label_directory};
 pub(crate) use validate::find_unknown;

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::Settings;
+use crate::lsp::command_error::CommandError;
 use crate::lsp::view::AnalysisView;
 use crate::network::fetch::{
     FetchTarget, StackFilter, TargetSelection, WorkspaceFilter, select_targets,
@@ -28,9 +29,7 @@ impl FetchRequest {
         }
     }
 
-    /// # Errors
-    /// If the argument is invalid.
-    pub(super) fn from_argument(argument: &Value) -> Result<Self, String> {
+    pub(super) fn from_argument(argument: &Value) -> Result<Self, CommandError> {
         let names = |value: &Value| -> Option<Vec<String>> {
             let names = value.as_array()?.iter();
             names.map(|name| Some(name.as_str()?.to_owned())).collect()
@@ -39,15 +38,13 @@ impl FetchRequest {
             Value::Null => StackFilter::All,
             Value::String(all) if all == "all" => StackFilter::All,
             Value::String(changed) if changed == "changed" => StackFilter::Changed,
-            other => StackFilter::Named(
-                names(other).ok_or("`stacks` must be \"all\", \"changed\" or a list of names")?,
-            ),
+            other => StackFilter::Named(names(other).ok_or(CommandError::InvalidStacks)?),
         };
         let workspaces = match &argument["workspaces"] {
             Value::Null => None,
             Value::String(all) if all == "all" => Some(WorkspaceFilter::All),
             other => Some(WorkspaceFilter::Named(
-                names(other).ok_or("`workspaces` must be \"all\" or a list of names")?,
+                names(other).ok_or(CommandError::InvalidWorkspaces)?,
             )),
         };
         Ok(Self {
@@ -61,7 +58,10 @@ impl FetchRequest {
     ///
     /// # Errors
     /// If no workspace has a named stack.
-    pub(super) fn targets(&self, view: &AnalysisView) -> Result<Vec<WorkspaceTargets>, String> {
+    pub(super) fn targets(
+        &self,
+        view: &AnalysisView,
+    ) -> Result<Vec<WorkspaceTargets>, CommandError> {
         let mut workspace_targets = Vec::new();
         let mut last_error = None;
         for snapshot in view.snapshots() {
@@ -81,7 +81,7 @@ impl FetchRequest {
             }
         }
         match last_error {
-            Some(error) if workspace_targets.is_empty() => Err(error),
+            Some(error) if workspace_targets.is_empty() => Err(error.into()),
             _ => Ok(workspace_targets),
         }
     }

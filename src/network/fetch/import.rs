@@ -24,7 +24,7 @@ pub fn import_state(
         .iter()
         .find(|name| find_target(snapshot, name).is_ok());
     let target = find_target(snapshot, stack.or(names.first()).map_or("", |name| name))
-        .map_err(|message| FetchFailure::new(FailureKind::NoWorkspace, message))?;
+        .map_err(|error| FetchFailure::new(FailureKind::NoWorkspace, error.to_string()))?;
     let name = file.map_or("standard input".to_owned(), |path| {
         path.display().to_string()
     });

@@ -26,7 +26,9 @@ pub use pull::FetchOutcome;
 pub use run::{FetchProgress, FetchRun, FetchSummary};
 pub use status::stack_states_json;
 pub(crate) use store::write_private;
-pub use targets::{FetchTarget, StackFilter, TargetSelection, WorkspaceFilter, select_targets};
+pub use targets::{
+    FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, select_targets,
+};
 /// Cancels a fetch. All programs that it has started end.
 pub use tokio_util::sync::CancellationToken as CancelToken;
 pub(crate) use tool::{find_program, program_output};

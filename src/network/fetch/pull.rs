@@ -182,7 +182,7 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
     let mut result = fetch_state(&context, &target, deadline).await;
     match result.outcome {
         FetchOutcome::NoState => {
-            result.add_note(discard_cached_state(&context, &target, context.force).err());
+            result.add_note(discard_cached_state(&context, &target, context.force));
         }
         FetchOutcome::Fetched { .. } if may_read_schemas(&target) => {
             // the providers are installed in the stack's own directory
@@ -192,7 +192,9 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
             };
             match context.schemas.cache_schemas(&context, &target).await {
                 Ok(paths) => result.cached_schemas = paths,
-                Err(note) => result.add_note(Some(note)),
+                Err(error) => result.add_note(Some(format!(
+                    "the schemas of its providers could not be read: {error}"
+                ))),
             }
         }
         _ => {}
@@ -208,22 +210,24 @@ fn may_read_schemas(target: &FetchTarget) -> bool {
     is_own && target.stack.unit.is_none()
 }
 
-/// Deletes the inventory of a stack whose backend has no state, but only with `force`. The error
-/// says why it stays.
+/// Deletes the inventory of a stack whose backend has no state, but only with `force`. Returns a
+/// note if it stays.
 pub(super) fn discard_cached_state(
     context: &FetchContext,
     target: &FetchTarget,
     force: bool,
-) -> Result<(), String> {
+) -> Option<String> {
     let name = &target.name;
     let path = store::inventory_path(&context.snapshot.root, name);
     if !path.exists() {
-        Ok(())
+        None
     } else if force {
-        std::fs::remove_file(path)
-            .map_err(|error| format!("the cached state of {name} could not be deleted: {error}"))
+        let error = std::fs::remove_file(path).err()?;
+        Some(format!(
+            "the cached state of {name} could not be deleted: {error}"
+        ))
     } else {
-        Err(format!(
+        Some(format!(
             "the cached state of {name} still counts: to delete it, use `--force`"
         ))
     }

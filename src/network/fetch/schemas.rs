@@ -18,13 +18,29 @@ use crate::inputs::project::{
 };
 
 use super::command::{StdoutReader, ToolCommand};
-use super::pull::{FetchContext, FetchOutcome, run_stack_tool};
+use super::pull::{FetchContext, FetchFailure, FetchOutcome, run_stack_tool};
 use super::store;
 use super::targets::FetchTarget;
 
 /// Provider versions whose schemas are being read or are cached.
 #[derive(Default)]
 pub(super) struct RequestedSchemas(Mutex<HashSet<LockedProvider>>);
+
+/// Why the schemas of a stack were not cached.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SchemaError {
+    #[error("{0}")]
+    Tool(FetchFailure),
+    /// The message does not quote the output, which could have a secret.
+    #[error("the output is no schema (line {}, column {})", .0.line(), .0.column())]
+    NoSchema(serde_json::Error),
+    #[error("there is none of {0}")]
+    MissingProvider(String),
+    #[error("the name of a provider is invalid")]
+    InvalidName,
+    #[error(transparent)]
+    Write(#[from] std::io::Error),
+}
 
 /// The output of `providers schema -json`.
 #[derive(Deserialize)]
@@ -88,14 +104,11 @@ impl PrintedResource {
 impl RequestedSchemas {
     /// Caches the missing schemas of a stack's providers, if gantrycd has rules for the provider.
     /// Returns the paths of the new files.
-    ///
-    /// # Errors
-    /// If the schemas cannot be read or written, with a message for the user.
     pub(super) async fn cache_schemas(
         &self,
         context: &FetchContext,
         target: &FetchTarget,
-    ) -> Result<Vec<PathBuf>, String> {
+    ) -> Result<Vec<PathBuf>, SchemaError> {
         let missing = self.missing_versions(context, target);
         if missing.is_empty() {
             return Ok(Vec::new());
@@ -105,13 +118,12 @@ impl RequestedSchemas {
         let output = run_stack_tool(context, target, ToolCommand::Schemas, deadline, read).await;
         let written = match output {
             Ok((_, schemas)) => schemas.and_then(|it| write_schemas(context, &missing, it)),
-            Err(FetchOutcome::Failed(failure)) => Err(failure.to_string()),
+            Err(FetchOutcome::Failed(failure)) => Err(SchemaError::Tool(failure)),
             Err(_) => return Ok(Vec::new()),
         };
-        written.map_err(|error| {
+        written.inspect_err(|_| {
             // lets another stack try, because it may have these providers installed
             self.0.lock().retain(|version| !missing.contains(version));
-            format!("the schemas of its providers could not be read: {error}")
         })
     }
 
@@ -139,24 +151,20 @@ impl RequestedSchemas {
     }
 }
 
-/// The error has the position of a problem but not the text there, which could be a secret.
-fn parse_schemas(stdout: impl Read) -> Result<PrintedSchemas, String> {
-    serde_json::from_reader(BufReader::new(stdout)).map_err(|error| {
-        let (line, column) = (error.line(), error.column());
-        format!("the output is no schema (line {line}, column {column})")
-    })
+fn parse_schemas(stdout: impl Read) -> Result<PrintedSchemas, SchemaError> {
+    serde_json::from_reader(BufReader::new(stdout)).map_err(SchemaError::NoSchema)
 }
 
 fn write_schemas(
     context: &FetchContext,
     versions: &[LockedProvider],
     mut printed: PrintedSchemas,
-) -> Result<Vec<PathBuf>, String> {
+) -> Result<Vec<PathBuf>, SchemaError> {
     let mut paths = Vec::new();
     let root = &context.snapshot.root;
     for version in versions {
         let Some(provider) = printed.provider_schemas.remove(&*version.provider) else {
-            return Err(format!("there is none of {}", version.provider));
+            return Err(SchemaError::MissingProvider(version.provider.to_string()));
         };
         let resources = provider.resource_schemas.into_iter();
         let schema = ProviderSchema {
@@ -170,13 +178,10 @@ fn write_schemas(
                 })
                 .collect(),
         };
-        let path = version
-            .schema_path(root)
-            .ok_or("the name of a provider is invalid")?;
+        let path = version.schema_path(root).ok_or(SchemaError::InvalidName)?;
         store::write_private(root, &path, |file| {
             Ok(serde_json::to_writer(file, &schema)?)
-        })
-        .map_err(|error| error.to_string())?;
+        })?;
         paths.push(path);
     }
     Ok(paths)
@@ -218,7 +223,7 @@ mod tests {
     fn errors_do_not_quote_the_output() {
         let error = parse_schemas(&b"{\"provider_schemas\": \"not-for-you\"}"[..]).err();
         let expected = "the output is no schema (line 1, column 34)";
-        assert_eq!(error.as_deref(), Some(expected));
+        assert_eq!(error.unwrap().to_string(), expected);
         assert!(parse_schemas(&b"{}"[..]).is_ok());
     }
 }

@@ -11,7 +11,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::plan::Stack;
 use crate::inputs::config::BackendConfig;
 use crate::inputs::project::{DEFAULT_WORKSPACE, StackOrigin, is_editable, normalize, relative};
-use crate::inputs::settings::{StackName, StateSettings, Tool, compile_glob};
+use crate::inputs::settings::{InvalidGlob, StackName, StateSettings, Tool, compile_glob};
 use crate::inputs::state::StateFormat;
 use crate::views::report::suggest_stacks_in;
 
@@ -105,15 +105,23 @@ impl FetchTarget {
     }
 }
 
+/// Why a name or a glob selects no stack.
+#[derive(Debug, thiserror::Error)]
+pub enum TargetError {
+    #[error(transparent)]
+    InvalidGlob(#[from] InvalidGlob),
+    #[error("{0} has no configuration, so its backend is not known")]
+    NoConfiguration(String),
+    #[error("no stack of this workspace is called {name}: {hint}")]
+    UnknownStack { name: String, hint: String },
+}
+
 /// The selected stacks, sorted by name.
-///
-/// # Errors
-/// If a name or glob matches no stack, with a message for the user.
 pub fn select_targets(
     snapshot: &Snapshot,
     settings: &StateSettings,
     selection: &TargetSelection,
-) -> Result<Vec<FetchTarget>, String> {
+) -> Result<Vec<FetchTarget>, TargetError> {
     let remote = snapshot.stacks.plan_all().filter(|stack| is_remote(stack));
     let selected: Vec<FetchTarget> = match &selection.stacks {
         StackFilter::All => remote.map(target).collect(),
@@ -170,9 +178,7 @@ pub fn select_targets(
     Ok(targets)
 }
 
-/// # Errors
-/// If there is no stack with this name, with a message for the user.
-pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget, String> {
+pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget, TargetError> {
     let stack = snapshot
         .stacks
         .plan_all()
@@ -180,10 +186,10 @@ pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget
     let target = stack.map(target);
     target
         .or_else(|| target_in_new_workspace(snapshot, name))
-        .ok_or_else(|| unknown_stack_message(snapshot, name))
+        .ok_or_else(|| unknown_stack(snapshot, name))
 }
 
-fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>, String> {
+fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>, TargetError> {
     let name = name.trim_end_matches('/');
     if let Some(stack) = snapshot
         .stacks
@@ -192,9 +198,7 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
     {
         return match &stack.tree {
             Some(_) => Ok(vec![target(stack)]),
-            None => Err(format!(
-                "{name} has no configuration, so its backend is not known"
-            )),
+            None => Err(TargetError::NoConfiguration(name.to_owned())),
         };
     }
     let path = normalize(&snapshot.root.join(name));
@@ -215,7 +219,7 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
     if targets.is_empty() {
         let target = find_target(snapshot, name)?;
         if target.stack.origin.is_backend_file() {
-            return Err(unknown_stack_message(snapshot, name));
+            return Err(unknown_stack(snapshot, name));
         }
         return Ok(vec![target]);
     }
@@ -243,7 +247,7 @@ fn find_in_directory<'a>(snapshot: &'a Snapshot, directory: &str) -> Option<&'a 
     stacks.find(|stack| stack.origin.directory() == Some(directory))
 }
 
-fn unknown_stack_message(snapshot: &Snapshot, name: &str) -> String {
+fn unknown_stack(snapshot: &Snapshot, name: &str) -> TargetError {
     let names = snapshot.stacks.plan_all().map(|stack| &*stack.name);
     let nearest = names
         .map(|other| (strsim::damerau_levenshtein(other, name), other))
@@ -252,7 +256,8 @@ fn unknown_stack_message(snapshot: &Snapshot, name: &str) -> String {
         Some((..=2, nearest)) => format!("did you mean {nearest}?"),
         _ => "`gantrycd-ls status` lists them".to_owned(),
     });
-    format!("no stack of this workspace is called {name}: {hint}")
+    let name = name.to_owned();
+    TargetError::UnknownStack { name, hint }
 }
 
 fn target(stack: &Arc<Stack>) -> FetchTarget {

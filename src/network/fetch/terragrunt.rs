@@ -95,10 +95,7 @@ async fn pull_once(
     deadline: Instant,
 ) -> Result<Option<State>, FetchOutcome> {
     let output = run(context, target, PULL, deadline).await?;
-    find_state(&output).map_err(|problem| {
-        let message = format!("`terragrunt state pull` printed no state: {problem}");
-        FetchFailure::new(FailureKind::Unreadable, message).into()
-    })
+    Ok(find_state(&output)?)
 }
 
 /// The Terraform workspaces of a unit. Hooks can print other lines.
@@ -183,7 +180,7 @@ fn check_version(output: &str) -> Result<(), FetchFailure> {
 }
 
 /// Finds the JSON object with a `lineage` among everything that hooks and `run_cmd` print.
-fn find_state(output: &[u8]) -> Result<Option<State>, String> {
+fn find_state(output: &[u8]) -> Result<Option<State>, FetchFailure> {
     #[derive(Deserialize)]
     struct Candidate {
         lineage: Option<serde::de::IgnoredAny>,
@@ -203,14 +200,18 @@ fn find_state(output: &[u8]) -> Result<Option<State>, String> {
         position += found + length;
     }
     states.dedup();
+    let fail = |problem: &str| {
+        let message = format!("`terragrunt state pull` printed no state: {problem}");
+        Err(FetchFailure::new(FailureKind::Unreadable, message))
+    };
     match states[..] {
         [] if memmem::find(output, b"\"lineage\"").is_none() => Ok(None),
-        [] => Err("it is incomplete or damaged".to_owned()),
+        [] => fail("it is incomplete or damaged"),
         [state] => match state::read(state) {
             Ok(state) => Ok(Some(state)),
             Err(ReadError::Empty) => Ok(None),
-            Err(ReadError::Problem(problem)) => Err(problem.to_string()),
+            Err(ReadError::Problem(problem)) => fail(&problem.to_string()),
         },
-        _ => Err("the output has several different states instead of one".to_owned()),
+        _ => fail("the output has several different states instead of one"),
     }
 }

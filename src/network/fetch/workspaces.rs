@@ -162,9 +162,11 @@ pub(super) fn discard_missing_default(
         _ => false,
     };
     let is_copy = is_same_state(first) || own.any(|result| is_same_state(result));
-    if let Err(note) = discard_cached_state(context, default, is_copy || context.force) {
-        first.add_note(Some(note));
-    }
+    first.add_note(discard_cached_state(
+        context,
+        default,
+        is_copy || context.force,
+    ));
 }
 
 /// The user's `TF_WORKSPACE`, unless several directories would get the same state from it.

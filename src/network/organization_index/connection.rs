@@ -183,7 +183,7 @@ async fn connect(server: &IndexServer) -> Result<(Client, SocketTask), IndexErro
         config.password(password);
     }
     if server.uses_tls {
-        let tls = tls_connector(server).map_err(|it| IndexError::Unreachable(it.into()))?;
+        let tls = tls_connector(server)?;
         let (client, socket) = config.ssl_mode(SslMode::Require).connect(tls).await?;
         Ok((client, SocketTask(tokio::spawn(socket))))
     } else {
@@ -193,14 +193,14 @@ async fn connect(server: &IndexServer) -> Result<(Client, SocketTask), IndexErro
 }
 
 /// Checks the certificate and its host name against the roots of the system and of `sslrootcert`.
-fn tls_connector(server: &IndexServer) -> Result<MakeRustlsConnect, String> {
+fn tls_connector(server: &IndexServer) -> Result<MakeRustlsConnect, IndexError> {
     let roots = server.root_certificates.as_ref().map(|path| {
         let roots: Result<Vec<_>, _> = CertificateDer::pem_file_iter(path)?.collect();
         roots
     });
-    let roots = roots
-        .transpose()
-        .map_err(|error| format!("cannot read the file of `sslrootcert`: {error}"))?;
+    let roots = roots.transpose().map_err(|error| {
+        IndexError::Unreachable(format!("cannot read the file of `sslrootcert`: {error}").into())
+    })?;
     #[allow(
         deprecated,
         reason = "the alternative to ring takes minutes to compile"
@@ -215,5 +215,5 @@ fn tls_connector(server: &IndexServer) -> Result<MakeRustlsConnect, String> {
     };
     config()
         .map(MakeRustlsConnect::new)
-        .map_err(|error| error.to_string())
+        .map_err(|error| IndexError::Unreachable(error.to_string().into()))
 }

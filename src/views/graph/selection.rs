@@ -1,14 +1,13 @@
 //! Selects a part of a workspace's graph.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use globset::GlobMatcher;
 
 use crate::engine::analysis::Snapshot;
 use crate::identity::Realm;
 use crate::inputs::project::StackId;
-use crate::inputs::settings::compile_glob;
+use crate::inputs::settings::{InvalidGlob, compile_glob};
 
 /// The default of `depth`.
 pub const DEFAULT_DEPTH: usize = 1;
@@ -27,24 +26,14 @@ pub struct Selection {
 }
 
 /// Why nothing can be selected.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum SelectionError {
-    /// With a message for the user.
-    InvalidGlob(String),
-    /// No stack matches this glob.
+    #[error(transparent)]
+    InvalidGlob(#[from] InvalidGlob),
+    #[error("no stack is called {0}")]
     NoStack(String),
-    /// No object is in this realm, recorded or planned.
+    #[error("nothing is in a realm {0:?}")]
     NoRealm(String),
-}
-
-impl fmt::Display for SelectionError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            SelectionError::InvalidGlob(message) => f.write_str(message),
-            SelectionError::NoStack(glob) => write!(f, "no stack is called {glob}"),
-            SelectionError::NoRealm(realm) => write!(f, "nothing is in a realm {realm:?}"),
-        }
-    }
 }
 
 impl Selection {
@@ -59,9 +48,7 @@ impl Selection {
     ) -> Result<Self, SelectionError> {
         let stacks = stacks.iter().map(|text| compile_glob(text));
         Ok(Self {
-            stacks: stacks
-                .collect::<Result<_, _>>()
-                .map_err(SelectionError::InvalidGlob)?,
+            stacks: stacks.collect::<Result<_, _>>()?,
             depth,
             realm: realm.map(Into::into),
             has_neighbours: false,

@@ -123,7 +123,8 @@ fn a_glob_without_a_match_is_an_error() {
     assert_eq!(error.to_string(), "no stack is called live/*");
     let error = Selection::new(&["[".to_owned()], 1, None).unwrap_err();
     let expected = "[ is not a valid glob: unclosed character class; missing ']'";
-    assert_eq!(error, SelectionError::InvalidGlob(expected.to_owned()));
+    assert!(matches!(error, SelectionError::InvalidGlob(_)));
+    assert_eq!(error.to_string(), expected);
 }
 
 #[test]

@@ -29,7 +29,7 @@ pub use phrases::{
 };
 pub(crate) use phrases::{describe_gap, suggest_stacks_in};
 pub use pipeline_log::{OutputSyntax, escape_output};
-pub use query::{QueryKind, Relation, ResourceMatch, ResourceMatches, find_resources};
+pub use query::{QueryError, QueryKind, Relation, ResourceMatch, ResourceMatches, find_resources};
 pub use related::{
     OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_rows,
 };

@@ -91,26 +91,47 @@ pub struct ResourceMatch {
 /// The maximum number of resources to explain. Further matches are only counted.
 const MAX_MATCHES: usize = 10;
 
+/// Why a query finds no resource.
+#[derive(Debug, thiserror::Error)]
+pub enum QueryError {
+    #[error("there is no stack {0}")]
+    NoStack(String),
+    #[error("there is no stack {0}; did you mean {1}?")]
+    MisspeltStack(String, String),
+    #[error("{0} is not in this workspace")]
+    UnknownFile(String),
+    #[error("lines and columns count from 1")]
+    ZeroPosition,
+    #[error("{0} has {1} lines")]
+    BeyondFile(Box<str>, u32),
+    #[error("there is no block at {0}")]
+    NoBlock(String),
+    #[error("{0} is in a `{1}` block; only resources can be explained")]
+    OtherBlock(String, String),
+    #[error("no stack uses the block at {0}")]
+    UnusedBlock(String),
+    /// The message names the most similar address or identity.
+    #[error("{0}")]
+    NotFound(String),
+}
+
 /// Finds resources by `ADDRESS`, `STACK/ADDRESS`, `FILE:LINE`, `FILE:LINE:COLUMN` (both from 1), an
 /// ARN, the id of an identity tag, or `ID in realm REALM`. An address without a key matches all
 /// instances. A file is relative to `directory` or to the workspace root. With `stack`, only the
 /// stack with this name is searched.
-///
-/// # Errors
-/// Nothing was found. The message names the most similar address or identity.
 pub fn find_resources(
     snapshot: &Snapshot,
     text: &str,
     directory: &Path,
     stack: Option<&str>,
-) -> Result<ResourceMatches, String> {
+) -> Result<ResourceMatches, QueryError> {
     if let Some(wanted) = stack
         && snapshot.stack_id(wanted).is_none()
     {
         let names = snapshot.stacks.iter_lazy().map(|it| it.name.to_string());
         return Err(match find_nearest(wanted, None, names) {
-            Some((name, _)) => format!("there is no stack {wanted}; did you mean {name}?"),
-            None => format!("there is no stack {wanted}"),
+            Some((name, _)) => QueryError::MisspeltStack(wanted.into(), name),
+            None => QueryError::NoStack(wanted.into()),
         });
     }
     let query = ResourceQuery {
@@ -137,13 +158,13 @@ struct ResourceQuery<'a> {
 }
 
 impl<'a> ResourceQuery<'a> {
-    fn run(&self) -> Result<(QueryKind, Vec<ResourceMatch>), String> {
+    fn run(&self) -> Result<(QueryKind, Vec<ResourceMatch>), QueryError> {
         if let Some((file, line, column)) = parse_file_line(self.text) {
             if let Some(file) = self.find_file(file) {
                 return Ok((QueryKind::Location, self.find_at_line(file, line, column)?));
             }
             if crate::inputs::config::is_configuration(file_name(file)) {
-                return Err(format!("{file} is not in this workspace"));
+                return Err(QueryError::UnknownFile(file.into()));
             }
         }
         let by_address = self.find_by_address();
@@ -155,7 +176,7 @@ impl<'a> ResourceQuery<'a> {
             return Ok((QueryKind::Identity, by_identity));
         }
         let stacks = self.stacks().map(|(_, it)| it);
-        Err(not_found_message(self.text, stacks))
+        Err(QueryError::NotFound(not_found_message(self.text, stacks)))
     }
 
     /// The stacks to search.
@@ -275,15 +296,15 @@ impl<'a> ResourceQuery<'a> {
         file: &'a ConfigFile,
         line: u32,
         column: Option<u32>,
-    ) -> Result<Vec<ResourceMatch>, String> {
+    ) -> Result<Vec<ResourceMatch>, QueryError> {
         let source = file.source();
         let at = |line, character| source.offset(Position { line, character }, Encoding::Utf32);
         let name = self.snapshot.relative(&file.path);
         if line == 0 || column == Some(0) {
-            return Err("lines and columns count from 1".to_owned());
+            return Err(QueryError::ZeroPosition);
         }
         if line > source.line_count() {
-            return Err(format!("{name} has {} lines", source.line_count()));
+            return Err(QueryError::BeyondFile(name, source.line_count()));
         }
         let line_span: Span = (at(line - 1, 0)..at(line - 1, u32::MAX)).into();
         let touches = |span: Span| span.start <= line_span.end && line_span.start <= span.end;
@@ -298,20 +319,16 @@ impl<'a> ResourceQuery<'a> {
         });
         let location = format!("{name}:{line}");
         let Some(block) = block else {
-            return Err(format!("there is no block at {location}"));
+            return Err(QueryError::NoBlock(location));
         };
         let found = match block.keyword {
             "resource" | "data" => self.find_by_block(file, &block),
             "module" => self.find_by_module_call(file, &block),
             "moved" | "removed" | "import" => self.find_by_refactoring(file, &block),
-            keyword => {
-                return Err(format!(
-                    "{location} is in a `{keyword}` block; only resources can be explained"
-                ));
-            }
+            keyword => return Err(QueryError::OtherBlock(location, keyword.into())),
         };
         if found.is_empty() {
-            return Err(format!("no stack uses the block at {location}"));
+            return Err(QueryError::UnusedBlock(location));
         }
         Ok(found)
     }

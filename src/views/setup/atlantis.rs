@@ -1,6 +1,7 @@
 //! Reads the projects of `atlantis.yaml`:
 //! <https://www.runatlantis.io/docs/repo-level-atlantis-yaml.html>.
 
+use std::io;
 use std::path::Path;
 
 use crate::base::text::Source;
@@ -41,11 +42,11 @@ pub(super) fn read_runs(root: &Path, proposal: &mut Proposal) -> Vec<PipelineRun
     }
 }
 
-fn read_settings(path: &Path) -> Result<Expression, String> {
-    let text = crate::base::files::read_text(path).map_err(|it| it.to_string())?;
+fn read_settings(path: &Path) -> io::Result<Expression> {
+    let text = crate::base::files::read_text(path)?;
     match parse_yaml(&Source::new(&text)) {
         (settings, None) => Ok(settings),
-        (_, Some(error)) => Err(error.to_string()),
+        (_, Some(error)) => Err(io::Error::other(error.to_string())),
     }
 }
 

@@ -12,14 +12,12 @@ use crate::inputs::project::{
 };
 use crate::views::report::describe_gap;
 
+use super::FileQuestion;
 use super::file_pattern::{is_literal, path_from, steps, wildcard_patterns, words};
 use super::repository::{Repository, StackDirectory, ValueFile};
 
 /// A variable file can have only arguments of a backend. These words in its path tell them apart.
 const BACKEND_WORDS: &[&str] = &["backend", "backends", "remote", "state", "tfstate"];
-
-const WITH_WORKSPACES: &str = "A pipeline combines backend files with Terraform workspaces, which no \
-                               setting describes. Use `import-state`";
 
 /// The backend files of one directory.
 #[derive(Default)]
@@ -42,7 +40,7 @@ struct FileSet {
 type FilesByName = BTreeMap<String, PathBuf>;
 
 /// The choice for each of the directories, or the question that remains.
-pub(super) fn choose(repository: &Repository) -> Vec<Result<BackendChoice, String>> {
+pub(super) fn choose(repository: &Repository) -> Vec<Result<BackendChoice, FileQuestion>> {
     let directories = &repository.directories;
     let found: Vec<_> = directories
         .iter()
@@ -155,7 +153,7 @@ impl BackendChoice {
 fn find_file_sets(
     repository: &Repository,
     directory: &StackDirectory,
-) -> Result<Vec<FileSet>, String> {
+) -> Result<Vec<FileSet>, FileQuestion> {
     let block = directory.block(repository.snapshot);
     let has_files = directory
         .stacks
@@ -187,10 +185,8 @@ fn find_file_sets(
         search.find_arguments(missing)?
     };
     match directory.stack.address_gap() {
-        Some(gap) if sets.is_empty() && !backend.is_cloud() => Err(format!(
-            "{}, and no backend file fits. Set `backend_files`, initialise the directory yourself, or \
-             use `import-state`",
-            describe_gap("The backend", &gap)
+        Some(gap) if sets.is_empty() && !backend.is_cloud() => Err(FileQuestion::NoBackendFile(
+            describe_gap("The backend", &gap),
         )),
         _ => Ok(sets),
     }
@@ -204,7 +200,7 @@ struct BackendSearch<'a> {
 
 impl<'a> BackendSearch<'a> {
     /// `None` if no pipeline passes a backend file.
-    fn follow_pipelines(&self) -> Result<Option<Vec<FileSet>>, String> {
+    fn follow_pipelines(&self) -> Result<Option<Vec<FileSet>>, FileQuestion> {
         let runs = self
             .directory
             .runs
@@ -215,7 +211,7 @@ impl<'a> BackendSearch<'a> {
             return Ok(None);
         };
         if lists.len() > 1 && runs.clone().any(|run| run.workspace != DEFAULT_WORKSPACE) {
-            return Err(WITH_WORKSPACES.to_owned());
+            return Err(FileQuestion::BackendFilesWithWorkspaces);
         }
         if lists.iter().any(|files| files.len() != count) {
             return Err(self.ask_about(lists.into_iter().flatten().map(|it| &**it).collect()));
@@ -237,7 +233,7 @@ impl<'a> BackendSearch<'a> {
     }
 
     /// Files can also replace the arguments of a complete block.
-    fn find_overrides(&self) -> Result<Vec<FileSet>, String> {
+    fn find_overrides(&self) -> Result<Vec<FileSet>, FileQuestion> {
         let files = self
             .files_at(self.directory.path)
             .filter(|it| self.has_backend_name(it));
@@ -248,7 +244,7 @@ impl<'a> BackendSearch<'a> {
         Ok(vec![self.file_set(&files, &BTreeSet::new())?])
     }
 
-    fn find_arguments(&self, mut missing: Vec<&str>) -> Result<Vec<FileSet>, String> {
+    fn find_arguments(&self, mut missing: Vec<&str>) -> Result<Vec<FileSet>, FileQuestion> {
         let mut sets = Vec::new();
         while let Some(argument) = missing.pop() {
             let files = self.find_nearest(argument)?;
@@ -263,7 +259,7 @@ impl<'a> BackendSearch<'a> {
     }
 
     /// The nearest files that may give this directory an argument.
-    fn find_nearest(&self, argument: &str) -> Result<Vec<&'a ValueFile>, String> {
+    fn find_nearest(&self, argument: &str) -> Result<Vec<&'a ValueFile>, FileQuestion> {
         let with_argument = |home: &Path| {
             let files = self
                 .files_at(home)
@@ -310,7 +306,10 @@ impl<'a> BackendSearch<'a> {
 
     /// Keeps one shared file if the names of the files are those of directories: `live/prod/net`
     /// gets `prod.hcl`, but not `dev.hcl`.
-    fn select_by_path(&self, mut files: Vec<&'a ValueFile>) -> Result<Vec<&'a ValueFile>, String> {
+    fn select_by_path(
+        &self,
+        mut files: Vec<&'a ValueFile>,
+    ) -> Result<Vec<&'a ValueFile>, FileQuestion> {
         let paths: BTreeSet<_> = files.iter().map(|it| &*it.path).collect();
         let set = self.file_set(&paths, &BTreeSet::new())?;
         let by_name = set.patterns.iter().max_by_key(|(pattern, _)| pattern.len());
@@ -350,7 +349,7 @@ impl<'a> BackendSearch<'a> {
         &self,
         files: &BTreeSet<&Path>,
         optional: &BTreeSet<&Path>,
-    ) -> Result<FileSet, String> {
+    ) -> Result<FileSet, FileQuestion> {
         let (root, directory) = (&self.repository.snapshot.root, self.directory.path);
         let first = files
             .first()
@@ -370,11 +369,8 @@ impl<'a> BackendSearch<'a> {
         Ok(FileSet { first, patterns })
     }
 
-    fn ask_about(&self, files: BTreeSet<&Path>) -> String {
+    fn ask_about(&self, files: BTreeSet<&Path>) -> FileQuestion {
         let names = files.iter().map(|it| path_from(self.directory.path, it));
-        format!(
-            "It is not clear which of these backend files belong together: {}. Set `backend_files`",
-            join_names(names, ", ")
-        )
+        FileQuestion::MixedBackendFiles(join_names(names, ", "))
     }
 }

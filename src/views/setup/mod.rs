@@ -58,6 +58,31 @@ struct NewSettings {
     var_files: Vec<String>,
 }
 
+/// A choice of files that only the user can make.
+#[derive(Clone, Debug, thiserror::Error)]
+enum FileQuestion {
+    #[error(
+        "It is not clear which of these backend files belong together: {0}. Set `backend_files`"
+    )]
+    MixedBackendFiles(String),
+    #[error(
+        "{0}, and no backend file fits. Set `backend_files`, initialise the directory yourself, or \
+         use `import-state`"
+    )]
+    NoBackendFile(String),
+    #[error(
+        "A pipeline combines backend files with Terraform workspaces, which no setting describes. \
+         Use `import-state`"
+    )]
+    BackendFilesWithWorkspaces,
+    #[error("It is not clear which stacks get these variable files: {0}. Set `var_files`")]
+    UnassignedVariableFiles(String),
+    #[error(
+        "It is not clear which stacks get the variable files of each pipeline. Set `var_files`"
+    )]
+    DifferentVariableFiles,
+}
+
 impl Proposal {
     /// Reads all small files of the workspace.
     pub(crate) fn new(snapshot: &Snapshot) -> Self {
@@ -177,9 +202,9 @@ impl Proposal {
             .or_default()
     }
 
-    fn ask(&mut self, question: String, subject: &str) {
+    fn ask(&mut self, question: impl ToString, subject: &str) {
         self.questions
-            .entry(question)
+            .entry(question.to_string())
             .or_default()
             .insert(subject.to_owned());
     }

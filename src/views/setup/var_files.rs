@@ -9,6 +9,7 @@ use std::path::Path;
 use crate::base::text::join_names;
 use crate::inputs::project::{DEFAULT_WORKSPACE, find_pattern_matches, is_loaded_automatically};
 
+use super::FileQuestion;
 use super::backend_files::BackendChoice;
 use super::file_pattern::{is_literal, path_from, steps, with_wildcard};
 use super::pipelines::PipelineRun;
@@ -19,9 +20,6 @@ const COMMON_NAMES: &[&str] = &[
     "all", "base", "common", "defaults", "global", "globals", "shared",
 ];
 
-const DIFFERENT_FILES: &str =
-    "It is not clear which stacks get the variable files of each pipeline. Set `var_files`";
-
 /// The value for `var_files`, by the end of the label: empty, `@NAME` or `@*`.
 type VarFileLists = BTreeMap<String, Vec<String>>;
 
@@ -30,7 +28,7 @@ pub(super) fn choose(
     repository: &Repository,
     directory: &StackDirectory,
     backend: &BackendChoice,
-) -> Result<VarFileLists, String> {
+) -> Result<VarFileLists, FileQuestion> {
     let block = directory.block(repository.snapshot);
     let search = VariableSearch {
         repository,
@@ -62,7 +60,7 @@ struct VariableSearch<'a> {
 }
 
 impl VariableSearch<'_> {
-    fn follow_pipelines(&self) -> Result<VarFileLists, String> {
+    fn follow_pipelines(&self) -> Result<VarFileLists, FileQuestion> {
         let mut by_name: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for run in &self.directory.runs {
             let files: Vec<_> = run.var_files.iter().map(|it| self.path_to(it)).collect();
@@ -70,7 +68,7 @@ impl VariableSearch<'_> {
                 .stack_name(run)
                 .map(|it| by_name.entry(it).or_insert_with(|| files.clone()));
             if known.is_none_or(|known| *known != files) || !files.iter().all(|it| is_literal(it)) {
-                return Err(DIFFERENT_FILES.to_owned());
+                return Err(FileQuestion::DifferentVariableFiles);
             }
         }
         let mut lists = VarFileLists::from_iter(by_name.remove("").map(|it| (String::new(), it)));
@@ -116,7 +114,7 @@ impl VariableSearch<'_> {
         fitting.next().map(|(name, _)| name.as_str())
     }
 
-    fn find_by_name(&self) -> Result<Vec<String>, String> {
+    fn find_by_name(&self) -> Result<Vec<String>, FileQuestion> {
         let mut chosen = BTreeSet::new();
         let mut unclear = BTreeSet::new();
         let mut of_other_environments = BTreeSet::new();
@@ -145,10 +143,8 @@ impl VariableSearch<'_> {
         }
         unclear.retain(|it| !of_other_environments.contains(*it));
         if !unclear.is_empty() {
-            return Err(format!(
-                "It is not clear which stacks get these variable files: {}. Set `var_files`",
-                join_names(unclear.iter().map(|it| self.path_to(it)), ", ")
-            ));
+            let names = join_names(unclear.iter().map(|it| self.path_to(it)), ", ");
+            return Err(FileQuestion::UnassignedVariableFiles(names));
         }
         let backend_files = BTreeSet::from_iter(self.backend_patterns());
         Ok(chosen

@@ -19,12 +19,27 @@ use super::tree::read_tree;
 use super::values::constant_text;
 use super::{SettingPath, SettingsFile};
 
+/// Why a settings file cannot be updated.
+#[derive(Debug, thiserror::Error)]
+pub enum UpdateError {
+    #[error("it has YAML aliases, so one edit could change several settings")]
+    Aliases,
+    #[error("the result has an error: {0}")]
+    InvalidResult(String),
+    #[error("the change of `{0}` would delete a comment")]
+    DeletesComment(SettingPath),
+    #[error("the layout at `{0}` is not supported")]
+    UnsupportedLayout(SettingPath),
+    #[error("the change of `{0}` would also change a multi-line text beside it")]
+    ChangesNeighbour(SettingPath),
+}
+
 impl SettingsFile {
     /// The text with the exported settings. With `prune`, it lacks the environments and variables
     /// that are not exported.
-    pub fn updated_text(&self, exported: &Value, prune: bool) -> Result<String, String> {
+    pub fn updated_text(&self, exported: &Value, prune: bool) -> Result<String, UpdateError> {
         if has_alias(&self.tree) {
-            return Err("it has YAML aliases, so one edit could change several settings".into());
+            return Err(UpdateError::Aliases);
         }
         let mut file = self.file.clone();
         let mut edited = HashSet::new();
@@ -36,24 +51,21 @@ impl SettingsFile {
             let tree = read_tree(&file);
             let Some((path, edit)) = finder.in_object(&root, &tree, exported) else {
                 return match Self::read(&file).problems.first() {
-                    Some(problem) => Err(format!("the result has an error: {}", problem.message())),
+                    Some(problem) => Err(UpdateError::InvalidResult(problem.message())),
                     None => Ok(text),
                 };
             };
-            let (span, new) =
-                edit.ok_or(format!("the change of `{path}` would delete a comment"))?;
+            let (span, new) = edit.ok_or_else(|| UpdateError::DeletesComment(path.clone()))?;
             text.replace_range(span.range(), &new);
             file = Arc::new(ConfigFile::parse(file.path.clone(), Source::new(&text)));
             if !file.syntax_errors().is_empty() || !edited.insert(path.clone()) {
-                return Err(format!("the layout at `{path}` is not supported"));
+                return Err(UpdateError::UnsupportedLayout(path));
             }
             if file
                 .yaml()
                 .is_some_and(|new| !has_same_texts_around(span, &tree, new))
             {
-                return Err(format!(
-                    "the change of `{path}` would also change a multi-line text beside it"
-                ));
+                return Err(UpdateError::ChangesNeighbour(path));
             }
         }
     }

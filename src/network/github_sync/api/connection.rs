@@ -20,6 +20,25 @@ pub struct GithubConnection {
     pub(super) token_source: &'static str,
 }
 
+/// Why no request can be sent.
+#[derive(Debug, thiserror::Error)]
+pub enum ConnectionError {
+    #[error("the Git remote `origin` names no repository. Pass `--repo OWNER/NAME`.")]
+    NoRepository,
+    #[error("the name of the repository is not valid. Pass `--repo OWNER/NAME`.")]
+    InvalidRepository,
+    #[error("the address of GitHub's API is not valid. Correct GITHUB_API_URL.")]
+    InvalidApi,
+    #[error("GITHUB_API_URL would send the token without encryption. Use `https://`.")]
+    Unencrypted,
+    #[error("there is no token for {host}. Set {variable}, or run `gh auth login`.{hint}")]
+    NoToken {
+        host: String,
+        variable: &'static str,
+        hint: &'static str,
+    },
+}
+
 /// The inputs of a connection.
 struct ConnectionSources<'a> {
     /// Reads an environment variable.
@@ -30,7 +49,7 @@ struct ConnectionSources<'a> {
 
 impl GithubConnection {
     /// The connection for the Git repository in `directory`. `repository` is the value of `--repo`.
-    pub fn find(directory: &Path, repository: Option<&str>) -> Result<Self, String> {
+    pub fn find(directory: &Path, repository: Option<&str>) -> Result<Self, ConnectionError> {
         let non_empty = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
         let run = |program: &str, arguments: &[&str]| program_output(directory, program, arguments);
         let variable = &|name: &str| non_empty(&std::env::var(name).ok()?);
@@ -48,7 +67,7 @@ impl GithubConnection {
 }
 
 impl ConnectionSources<'_> {
-    fn connect(&self, repository: Option<&str>) -> Result<GithubConnection, String> {
+    fn connect(&self, repository: Option<&str>) -> Result<GithubConnection, ConnectionError> {
         let origin = (self.run)("git", &["remote", "get-url", "origin"]);
         let (origin_host, origin_repository) = origin.as_deref().and_then(parse_remote).unzip();
         let from_variable = (self.variable)("GITHUB_REPOSITORY");
@@ -57,11 +76,9 @@ impl ConnectionSources<'_> {
             .map(str::to_owned)
             .or(from_variable)
             .or(origin_repository)
-            .ok_or("the Git remote `origin` names no repository. Pass `--repo OWNER/NAME`.")?;
+            .ok_or(ConnectionError::NoRepository)?;
         if !is_repository_name(&repository) {
-            return Err(
-                "the name of the repository is not valid. Pass `--repo OWNER/NAME`.".into(),
-            );
+            return Err(ConnectionError::InvalidRepository);
         }
         let chosen_api = (self.variable)("GITHUB_API_URL");
         let api = parse_api_address(&match (&chosen_api, origin_host) {
@@ -97,7 +114,11 @@ impl ConnectionSources<'_> {
 
     /// The token and its source. A remote can name any host, so a token for github.com goes to
     /// another host only if the user chose that host.
-    fn find_token(&self, api: &Uri, is_chosen: bool) -> Result<(String, &'static str), String> {
+    fn find_token(
+        &self,
+        api: &Uri,
+        is_chosen: bool,
+    ) -> Result<(String, &'static str), ConnectionError> {
         let host = api.authority().map_or("", |it| it.as_str());
         let cloud_host = host.strip_prefix("api.").filter(|it| is_github_cloud(it));
         let names = if is_chosen || cloud_host.is_some() {
@@ -112,14 +133,17 @@ impl ConnectionSources<'_> {
             Some((token, "gh auth token"))
         };
         let token = names.into_iter().find_map(from_variable).or_else(from_gh);
-        let [name, _] = names;
-        let mut error =
-            format!("there is no token for {host}. Set {name}, or run `gh auth login`.");
-        if !is_chosen && cloud_host.is_none() {
-            error += " If this host is not a GitHub Enterprise Server, set GITHUB_API_URL to \
-                      https://api.github.com.";
-        }
-        token.ok_or(error)
+        let hint = if is_chosen || cloud_host.is_some() {
+            ""
+        } else {
+            " If this host is not a GitHub Enterprise Server, set GITHUB_API_URL to \
+             https://api.github.com."
+        };
+        token.ok_or_else(|| ConnectionError::NoToken {
+            host: host.to_owned(),
+            variable: names[0],
+            hint,
+        })
     }
 }
 
@@ -182,16 +206,14 @@ fn parse_host(text: &str) -> Option<String> {
     })
 }
 
-fn parse_api_address(address: &str) -> Result<Uri, String> {
+fn parse_api_address(address: &str) -> Result<Uri, ConnectionError> {
     let api = address
         .parse::<Uri>()
         .ok()
         .filter(|_| !address.contains('@'));
-    let api = api.ok_or("the address of GitHub's API is not valid. Correct GITHUB_API_URL.")?;
+    let api = api.ok_or(ConnectionError::InvalidApi)?;
     if !is_confidential(&api) {
-        return Err(
-            "GITHUB_API_URL would send the token without encryption. Use `https://`.".into(),
-        );
+        return Err(ConnectionError::Unencrypted);
     }
     Ok(api)
 }
@@ -214,7 +236,7 @@ mod tests {
         };
         match (ConnectionSources { variable, run }).connect(variable("--repo").as_deref()) {
             Ok(found) => format!("{} {} {}", found.repository, found.api, found.token),
-            Err(error) => error,
+            Err(error) => error.to_string(),
         }
     }
 
