@@ -14,7 +14,7 @@ use crate::base::text::escape_control_characters;
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::{Stack, find_read_files};
 use crate::inputs::project::{
-    WORKSPACE_FILE, is_module_file, local_directories, may_set_variables, normalize,
+    WORKSPACE_FILE, is_module_file, list_all_files, local_directories, may_set_variables, normalize,
 };
 use crate::views::report::json::FORMAT_VERSION;
 use crate::views::setup::{OutsideFile, Proposal};
@@ -25,7 +25,7 @@ use super::refresh::DirectoryArgs;
 /// Arguments of `affected`.
 #[derive(clap::Args)]
 pub(super) struct AffectedArgs {
-    /// Files that were changed, added or deleted
+    /// Files that were changed, added or deleted. A directory stands for all files in it
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
     /// The output format
@@ -42,7 +42,12 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .files
         .iter()
         .map(|file| resolve_directories(&current.join(file)));
-    let files: BTreeSet<_> = files.collect();
+    let mut files: BTreeSet<_> = files.collect();
+    if files.iter().any(|path| path.is_dir()) {
+        let mut all = list_all_files(&snapshot.root, snapshot.settings());
+        all.retain(|file| file.ancestors().any(|it| files.contains(it)));
+        files.extend(all);
+    }
     let uses = snapshot
         .stacks
         .par_plan_all()
@@ -114,6 +119,7 @@ fn used_files<'a>(
     let read_files = LazyCell::new(|| find_read_files(stack));
     let is_used = |path: &PathBuf| {
         is_module_file(path) && path.parent().is_some_and(is_module)
+            || is_module(path)
             || stack.is_passed(path)
             || stack
                 .unit

@@ -14,6 +14,7 @@ use crate::engine::checks::{Edit, Finding, Fix, FixLister};
 use crate::inputs::project::is_editable;
 
 use super::LoadedWorkspace;
+use super::check::is_in_paths;
 
 /// Fixes whose edits touch each other are applied one after the other, in at most this many passes.
 const MAX_PASSES: usize = 10;
@@ -32,16 +33,17 @@ pub(super) struct AppliedFixes {
     pub(super) errors: Vec<String>,
 }
 
-/// Applies the safe fixes of the findings until none is left.
+/// Applies the safe fixes of the findings in `paths` until none is left.
 pub(super) fn apply(
     mut read: LoadedWorkspace,
+    paths: &[PathBuf],
     find: impl Fn(&LoadedWorkspace) -> Vec<Finding>,
 ) -> AppliedFixes {
     let mut findings = find(&read);
     let (mut changes, mut errors) = (Vec::new(), Vec::new());
     let mut refused = BTreeSet::new();
     for _ in 0..MAX_PASSES {
-        let batches = batches(&read.snapshot, &findings, &refused);
+        let batches = batches(&read.snapshot, &findings, paths, &refused);
         if batches.is_empty() {
             break;
         }
@@ -101,7 +103,12 @@ impl Batch {
 }
 
 /// Selects the fixes for one pass.
-fn batches(snapshot: &Snapshot, findings: &[Finding], refused: &BTreeSet<PathBuf>) -> Vec<Batch> {
+fn batches(
+    snapshot: &Snapshot,
+    findings: &[Finding],
+    paths: &[PathBuf],
+    refused: &BTreeSet<PathBuf>,
+) -> Vec<Batch> {
     let mut batches = Vec::new();
     let mut real = HashMap::new();
     let mut lister = FixLister::new(snapshot);
@@ -109,10 +116,9 @@ fn batches(snapshot: &Snapshot, findings: &[Finding], refused: &BTreeSet<PathBuf
         |finding: &&Finding| finding.code == "workspace-file" && has_safe_fix(snapshot, finding);
     // fixes the settings first, because they decide which other findings exist
     let settings_first = refused.is_empty() && findings.iter().any(|it| is_settings_fix(&it));
-    for finding in findings
-        .iter()
-        .filter(|finding| !settings_first || is_settings_fix(finding))
-    {
+    for finding in findings.iter().filter(|it| {
+        is_settings_fix(it) || !settings_first && is_in_paths(paths, &it.location.path)
+    }) {
         let mut fixes = lister.fixes(finding).into_iter();
         let Some(fix) = fixes.find(|it| it.is_safe) else {
             continue;
@@ -340,7 +346,7 @@ mod tests {
                 findings.truncate(1);
                 findings
             };
-            let applied = apply(read(&fixture), one_at_a_time);
+            let applied = apply(read(&fixture), &[fixture.path("")], one_at_a_time);
             assert_eq!(applied.errors, [""; 0]);
             assert_eq!(applied.changes.len(), near_misses - left);
             let text = fs::read_to_string(fixture.path("a.tf")).unwrap();
@@ -355,7 +361,7 @@ mod tests {
         let read = read(&fixture);
         let changed = format!("# new\n{NEAR_MISS}");
         fs::write(fixture.path("a.tf"), &changed).unwrap();
-        let applied = apply(read, find_all);
+        let applied = apply(read, &[fixture.path("")], find_all);
         assert_eq!(
             applied.errors,
             ["a.tf: not fixed: the file has changed since it was read"]
@@ -376,7 +382,7 @@ mod tests {
         let fixture = Fixture::new(&format!("#- a.tf\n{NEAR_MISS}"));
         let read = read(&fixture);
         fs::remove_file(fixture.path("a.tf")).unwrap();
-        let applied = apply(read, find_all);
+        let applied = apply(read, &[fixture.path("")], find_all);
         assert_eq!(applied.errors.len(), 1);
         assert!(
             applied.errors[0].starts_with("a.tf: "),

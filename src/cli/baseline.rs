@@ -1,18 +1,22 @@
-//! Baselines: the fingerprints of known findings, so that `check` reports only new ones.
+//! Baselines: the known findings, so that `check` reports only new ones.
 
-use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+mod fingerprint;
+mod parties;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 use crate::base::files;
-use crate::base::text::with_unix_line_ends;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::claims::Harm;
+use crate::engine::checks::{Finding, MAX_RELATED};
+use crate::engine::claims::{ConflictSubject, Harm};
+
+use fingerprint::FingerprintForm;
+pub(super) use fingerprint::{fingerprints, with_harm};
+use parties::AcceptedParties;
 
 const VERSION: u32 = 2;
 const VERSION_WITHOUT_HARM: u32 = 1;
@@ -26,6 +30,9 @@ pub(super) struct Baseline {
     /// The accepted harm of each fingerprint that has one.
     #[serde(default)]
     harm: BTreeMap<String, Harm>,
+    /// Decides about findings with harm. An older release did not write it.
+    #[serde(default)]
+    conflicts: Option<AcceptedParties>,
 }
 
 impl Baseline {
@@ -34,11 +41,14 @@ impl Baseline {
         let harm = fingerprints
             .iter()
             .zip(findings)
-            .filter_map(|(fingerprint, finding)| Some((fingerprint.clone(), finding.harm?)));
+            .filter_map(|(fingerprint, finding)| Some((fingerprint.clone(), finding.harm()?)));
+        let mut conflicts = AcceptedParties::default();
+        findings.iter().for_each(|it| conflicts.add(snapshot, it));
         Self {
             version: VERSION,
             harm: harm.collect(),
             fingerprints: fingerprints.into_iter().collect(),
+            conflicts: Some(conflicts),
         }
     }
 
@@ -67,17 +77,22 @@ impl Baseline {
         write().map_err(|error| format!("cannot write the baseline {}: {error}", path.display()))
     }
 
-    /// Removes the findings that the baseline accepts.
-    pub(super) fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) {
-        let current = fingerprints(snapshot, findings);
-        // Version 0.1 hashed Windows line ends without converting them.
-        let older = fingerprints_with(snapshot, findings, |text| text.into());
-        let mut fingerprints = current.into_iter().zip(older);
+    /// Removes the findings that the baseline accepts. Returns whether one of them may have victims
+    /// that are new, because the baseline is too old to tell.
+    pub(super) fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) -> bool {
+        let forms = FingerprintForm::ALL.map(|form| form.fingerprints(snapshot, findings));
+        let (mut position, mut is_uncertain) = (0, false);
         findings.retain(|finding| {
-            fingerprints.next().is_some_and(|(current, older)| {
-                !self.accepts(&current, finding.harm) && !self.accepts(&older, finding.harm)
-            })
+            let mut fingerprints = forms.iter().map(|form| &form[position]);
+            let conflicts = self.conflicts.as_ref();
+            let is_known = conflicts
+                .and_then(|conflicts| conflicts.accepts(snapshot, finding))
+                .unwrap_or_else(|| fingerprints.any(|it| self.accepts(it, finding.harm())));
+            is_uncertain |= is_known && conflicts.is_none() && has_unhashed_victims(finding);
+            position += 1;
+            !is_known
         });
+        is_uncertain
     }
 
     /// Whether the finding is known, and its harm is not new.
@@ -94,68 +109,11 @@ impl Baseline {
     }
 }
 
-/// The [`fingerprint`] of each finding.
-pub(super) fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
-    fingerprints_with(snapshot, findings, with_unix_line_ends)
-}
-
-/// A fingerprint that changes with the harm, so that a known duplicate does not hide its destruction.
-pub(super) fn with_harm(fingerprint: &str, finding: &Finding) -> String {
-    let harm = finding.harm.map_or("none", Harm::as_str);
-    format!("{fingerprint}:{harm}")
-}
-
-/// Prepares the underlined text of a finding for the hash.
-type Normalize = fn(&str) -> Cow<'_, str>;
-
-fn fingerprints_with(
-    snapshot: &Snapshot,
-    findings: &[Finding],
-    normalize: Normalize,
-) -> Vec<String> {
-    let mut seen = HashMap::new();
-    let findings = findings.iter();
-    findings
-        .map(|it| fingerprint(snapshot, it, normalize, &mut seen))
-        .collect()
-}
-
-/// Identifies a finding across commits: a hash of code, relative path, stack, address and underlined
-/// text. Lines and messages are left out, because they change with other parts of the code. Equal
-/// findings are numbered.
-fn fingerprint(
-    snapshot: &Snapshot,
-    finding: &Finding,
-    normalize: Normalize,
-    seen: &mut HashMap<[u8; 32], usize>,
-) -> String {
-    let source = snapshot.source(&finding.location.path);
-    let path = snapshot.relative(&finding.location.path);
-    let mut hash = Sha256::new();
-    // A further reader or victim has no finding of its own, but it is new harm.
-    let here = finding.related.iter();
-    let here = here.map(|reader| snapshot.relative(&reader.location.path));
-    let elsewhere = finding.elsewhere.iter();
-    let readers: Vec<_> = here
-        .chain(elsewhere.map(|reader| reader.stack.stack_key.to_string().into()))
-        .filter(|_| finding.harm == Some(Harm::Breaks) || finding.lists_victims)
-        .collect();
-    let underlined = normalize(source.map_or("", |it| it.slice(finding.location.span)));
-    let parts = [
-        finding.code,
-        &path,
-        finding.stack.as_deref().unwrap_or_default(),
-        finding.address.as_deref().unwrap_or_default(),
-        &underlined,
-    ];
-    for part in parts.into_iter().chain(readers.iter().map(|path| &**path)) {
-        // the lengths keep different lists of parts apart
-        hash.update((part.len() as u64).to_le_bytes());
-        hash.update(part);
-    }
-    let hash: [u8; 32] = hash.finalize().into();
-    let count = seen.entry(hash).or_default();
-    *count += 1;
-    let hex: String = hash[..16].iter().map(|it| format!("{it:02x}")).collect();
-    format!("{hex}:{count}")
+/// Whether a finding can gain a victim and keep its fingerprint.
+fn has_unhashed_victims(finding: &Finding) -> bool {
+    let conflict = finding.conflict.as_ref().filter(|_| finding.is_cause());
+    conflict.is_some_and(|conflict| match conflict.subject {
+        ConflictSubject::State => conflict.victims.len() > 1,
+        _ => conflict.victims.len() > MAX_RELATED,
+    })
 }

@@ -1,5 +1,7 @@
 //! `check`: finds problems and prints them in one of several formats.
 
+mod selection;
+
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -15,15 +17,18 @@ use crate::engine::checks::{self, Finding, Severity};
 use super::baseline::Baseline;
 use super::coverage::{require_inventories, require_states};
 use super::index::lookup::{IndexLookup, is_checked};
-use super::output::{self, CheckFormat, CheckReport, OutputOptions, ReportFile};
-use super::plans::{PlanOptions, is_harm_of_plan};
+use super::output::{self, CheckFormat, CheckReport, OutputOptions, ProblemCounts, ReportFile};
+use super::plans::PlanOptions;
 use super::{LoadedWorkspace, apply};
+use selection::PathSelection;
+pub(super) use selection::is_in_paths;
 
 /// Arguments of `check`.
 #[derive(clap::Args)]
 pub(super) struct CheckArgs {
     /// Files and directories of one workspace, which is everything below the nearest gantrycd.hcl or
-    /// .git. The whole workspace is checked, but only problems in these paths are reported
+    /// .git. The whole workspace is checked, but only the problems of these paths and of their
+    /// stacks are reported
     #[arg(value_name = "PATH", default_value = ".")]
     paths: Vec<PathBuf>,
     /// The output format
@@ -115,26 +120,10 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         .as_deref()
         .map(Baseline::read)
         .transpose()?;
-    let duration = Cell::new(Duration::ZERO);
+    let selection = Cell::new(SelectionResult::default());
     let find = |read: &LoadedWorkspace| {
-        let (start, snapshot) = (Instant::now(), &read.snapshot);
-        let mut findings = read.find_all();
-        if let Some(baseline) = &baseline {
-            baseline.remove_known(snapshot, &mut findings);
-        }
-        findings.retain(|finding| {
-            let matches = |code: &String| code == finding.code;
-            // a mistake in gantrycd.hcl affects all paths
-            let is_settings_error = finding.code == "workspace-file";
-            (is_settings_error
-                || is_harm_of_plan(snapshot, finding)
-                || parts
-                    .iter()
-                    .any(|part| finding.location.path.starts_with(part)))
-                && (arguments.only.is_empty() || arguments.only.iter().any(matches))
-                && !arguments.exclude.iter().any(matches)
-        });
-        duration.set(start.elapsed());
+        let (findings, result) = arguments.select_findings(read, &parts, baseline.as_ref());
+        selection.set(result);
         findings
     };
     let index = IndexLookup::start(arguments.require_index)?;
@@ -142,12 +131,12 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
     // The findings of other stacks are not printed, but the check needs their states.
     super::warn_unreadable_states_if(&read.snapshot, |stack| {
-        !parts.iter().any(|part| stack.directory.starts_with(part))
+        !is_in_paths(&parts, &stack.directory)
     });
     let mut has_write_errors = false;
     let mut findings = None;
     if arguments.fix {
-        let applied = apply::apply(read, find);
+        let applied = apply::apply(read, &parts, find);
         for change in applied.changes.iter().filter(|_| !arguments.quiet) {
             super::print_message(format!("fixed: {change}"));
         }
@@ -162,9 +151,16 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         index.add_to(&mut read, |stack| is_checked(stack, &parts))?;
     }
     let findings = findings.unwrap_or_else(|| find(&read));
-    read.stats.add_phase("checks", duration.get());
+    let selection = selection.get();
+    if selection.may_hide_victims {
+        super::print_message(
+            "warning: an older gantrycd-ls wrote the baseline, so it may hide further victims of \
+             known harm. Write it again with --write-baseline",
+        );
+    }
+    read.stats.add_phase("checks", selection.duration);
     let start_of_output = Instant::now();
-    arguments.write_reports(&CheckReport::new(&read, &findings))?;
+    arguments.write_reports(&CheckReport::new(&read, &findings, selection.outside_paths))?;
     read.stats
         .add_phase("fixes and output", start_of_output.elapsed());
     let start_of_saving = Instant::now();
@@ -201,16 +197,47 @@ fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String
     let findings = read.find_all();
     Baseline::new(&read.snapshot, &findings).write(file)?;
     if !arguments.quiet {
-        let problems = count_noun(
-            CheckReport::new(&read, &findings).problem_count(),
-            "problem",
-        );
+        let problems = count_noun(ProblemCounts::new(&findings).total(), "problem");
         super::print_message(format!("wrote {problems} to {}", file.display()));
     }
     Ok(ExitCode::SUCCESS)
 }
 
+/// Facts about the findings that `check` leaves out.
+#[derive(Clone, Copy, Default)]
+struct SelectionResult {
+    outside_paths: ProblemCounts,
+    /// See [`Baseline::remove_known`].
+    may_hide_victims: bool,
+    duration: Duration,
+}
+
 impl CheckArgs {
+    /// Runs the checks, and returns the findings to report.
+    fn select_findings(
+        &self,
+        read: &LoadedWorkspace,
+        paths: &[PathBuf],
+        baseline: Option<&Baseline>,
+    ) -> (Vec<Finding>, SelectionResult) {
+        let (start, snapshot) = (Instant::now(), &read.snapshot);
+        let mut findings = read.find_all();
+        let may_hide_victims = baseline.is_some_and(|it| it.remove_known(snapshot, &mut findings));
+        findings.retain(|finding| {
+            let matches = |code: &String| code == finding.code;
+            (self.only.is_empty() || self.only.iter().any(matches))
+                && !self.exclude.iter().any(matches)
+        });
+        let selection = PathSelection::new(snapshot, paths);
+        let outside = Vec::from_iter(findings.extract_if(.., |it| !selection.contains(it)));
+        let result = SelectionResult {
+            outside_paths: ProblemCounts::without_reported(outside, &findings),
+            may_hide_victims,
+            duration: start.elapsed(),
+        };
+        (findings, result)
+    }
+
     fn write_reports(&self, report: &CheckReport) -> Result<(), String> {
         let options = self.output_options();
         output::print(report, &options)?;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::base::text::escape_control_characters;
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{DuplicateGroup, RowRef, StackDependency};
+use crate::engine::claims::{Duplicate, RowRef, StackDependency};
 use crate::engine::plan::Stack;
 use crate::inputs::state::{merge_objects, resource_json, resource_order};
 use crate::views::report::json::{
@@ -34,9 +34,9 @@ fn export_json(snapshot: &Snapshot) -> Value {
     let duplicates = recorded_duplicates(snapshot).map(|group| {
         let claims = group.recorded.rows.iter();
         json!({
-            "cloud_identity_id": *group.id,
-            "cloud_identity_realm": group.realm.as_ref().map(|it| it.as_str()),
-            "type": *group.resource_type,
+            "cloud_identity_id": *group.key.id,
+            "cloud_identity_realm": group.key.realm.as_ref().map(|it| it.as_str()),
+            "type": *group.key.resource_type,
             "across_stacks": group.recorded.across_stacks,
             "claims": claims.map(|it| row_name_json(snapshot, *it)).collect::<Vec<_>>(),
         })
@@ -75,7 +75,7 @@ fn stack_json(snapshot: &Snapshot, stack: &Stack) -> Value {
     })
 }
 
-fn recorded_duplicates(snapshot: &Snapshot) -> impl Iterator<Item = &DuplicateGroup> {
+fn recorded_duplicates(snapshot: &Snapshot) -> impl Iterator<Item = &Duplicate> {
     let groups = snapshot.duplicates();
     groups.filter(|it| it.recorded.are_several())
 }
@@ -106,7 +106,11 @@ fn render_text(snapshot: &Snapshot) -> String {
     for group in recorded_duplicates(snapshot) {
         let claimants = group.recorded.rows.iter();
         let claimants: Vec<_> = claimants.map(|it| row_name(snapshot, *it)).collect();
-        write_line(format!("duplicate {}: {}", group.id, claimants.join(", ")));
+        write_line(format!(
+            "duplicate {}: {}",
+            group.key.id,
+            claimants.join(", ")
+        ));
     }
     for dependency in exported_dependencies(snapshot) {
         write_line(describe_dependency(snapshot, dependency));

@@ -14,8 +14,7 @@ pub(super) use redaction::{Redaction, remove_sensitive_fixes};
 use super::LoadedWorkspace;
 use crate::base::text::nearest::nearest;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::Finding;
-use crate::engine::claims::Harm;
+
 use crate::engine::plan::is_needed_argument;
 use crate::inputs::project::{GivenPlan, normalize};
 use crate::inputs::state::saved_plan::{PlanFileError, read_plan};
@@ -198,24 +197,4 @@ fn check_attached(snapshot: &Snapshot, plan: &Arc<GivenPlan>) -> Result<(), Plan
     Err(PlanOptionError::UnknownStack(
         suggestion.unwrap_or_default(),
     ))
-}
-
-/// Whether a passed plan does the harm of a finding. Its block can be in a module outside of the
-/// checked paths, and the check must still fail.
-pub(super) fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
-    if !finding.is_cause || finding.harm <= Some(Harm::Overwrites) {
-        return false;
-    }
-    // Stacks that share a module also share one finding there.
-    let nodes = snapshot
-        .file(&finding.location.path)
-        .map_or(&[][..], |file| snapshot.nodes_of_file(file));
-    let stacks = finding
-        .source_stacks
-        .iter()
-        .map(|id| snapshot.stacks.lazy(*id));
-    stacks.filter(|stack| stack.plan.is_some()).any(|stack| {
-        finding.stack.as_ref() == Some(&stack.name)
-            || nodes.iter().any(|node| node.stack == stack.id)
-    })
 }

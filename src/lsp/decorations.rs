@@ -54,8 +54,7 @@ impl UnsentChanges {
         let mut groups = diff.shared.iter().filter_map(SharedKey::object);
         StaleDecorations {
             lenses: diff.dependencies_changed
-                || groups
-                    .any(|group| before.duplicate_group(group) != after.duplicate_group(group))
+                || groups.any(|group| before.duplicate(group) != after.duplicate(group))
                 || diff.shared.iter().any(|key| match key {
                     SharedKey::Overlap(key) => {
                         before.claims.overlaps_of_key(*key) != after.claims.overlaps_of_key(*key)

@@ -5,6 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::engine::checks::{Finding, Severity};
+use crate::engine::claims::Harm;
+use crate::views::report::{harmful_findings, summarise_harms};
 
 use super::open_workspaces::AnalysisResult;
 use super::view::AnalysisView;
@@ -16,6 +18,10 @@ pub(super) struct FindingTotals {
     by_file: HashMap<Arc<Path>, FindingCounts>,
     /// The messages for files that editors do not show, such as states.
     unshown: HashMap<Arc<Path>, Vec<String>>,
+    /// The harm that each file causes, with its title. Few files cause any.
+    harms: HashMap<Arc<Path>, Vec<(Harm, String)>>,
+    /// Whether the last update changed `harms`.
+    pub(super) has_new_harm: bool,
 }
 
 /// The numbers of errors and warnings that an editor shows.
@@ -28,8 +34,12 @@ pub(super) struct FindingCounts {
 impl FindingTotals {
     pub(super) fn update(&mut self, result: &AnalysisResult) {
         let view = &result.view;
+        self.has_new_harm = false;
         if result.all_files_changed || view.workspaces.is_empty() {
-            *self = Self::default();
+            *self = Self {
+                has_new_harm: !self.harms.is_empty(),
+                ..Self::default()
+            };
             for (path, _) in view.workspaces.iter().flat_map(|it| it.findings.files()) {
                 self.update_file(view, path);
             }
@@ -46,6 +56,10 @@ impl FindingTotals {
         self.unshown.values().flatten().cloned().collect()
     }
 
+    pub(super) fn harm_summary(&self) -> Option<String> {
+        summarise_harms(self.harms.values().flatten().map(|(harm, _)| *harm))
+    }
+
     fn update_file(&mut self, view: &AnalysisView, path: &Arc<Path>) {
         let (mut new, mut messages) = (FindingCounts::default(), Vec::new());
         for workspace in &view.workspaces {
@@ -58,6 +72,16 @@ impl FindingTotals {
             } else if !workspace.snapshot.unread_paths.contains_key(path) {
                 messages.extend(findings.map(Finding::message));
             }
+        }
+        let findings = view
+            .workspaces
+            .iter()
+            .flat_map(|it| it.findings.in_file(path));
+        let harms = harmful_findings(findings).into_iter();
+        let harms = Vec::from_iter(harms.filter_map(|it| Some((it.harm()?, it.title.clone()))));
+        self.has_new_harm |= self.harms.remove(path).unwrap_or_default() != harms;
+        if !harms.is_empty() {
+            self.harms.insert(path.clone(), harms);
         }
         let old = self.by_file.insert(path.clone(), new).unwrap_or_default();
         self.counts.errors = self.counts.errors + new.errors - old.errors;

@@ -90,9 +90,7 @@ impl Publisher {
         if let Some(warnings) = &result.warnings {
             log_new(session, &mut self.logged_warnings, warnings.clone());
         }
-        self.status
-            .report(session, result, self.totals.counts)
-            .await;
+        self.status.report(session, result, &self.totals).await;
     }
 
     async fn publish_diagnostics(

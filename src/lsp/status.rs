@@ -5,7 +5,7 @@ use std::time::UNIX_EPOCH;
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types::notification::Notification;
 
-use super::finding_totals::FindingCounts;
+use super::finding_totals::FindingTotals;
 use super::open_workspaces::AnalysisResult;
 use super::organization_index::IndexStatus;
 use super::session::Session;
@@ -22,6 +22,9 @@ impl Notification for StatusNotification {
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize, Debug)]
 #[serde(rename_all = "camelCase")]
 struct WorkspaceStatus {
+    /// The harm of the next applies in words, such as `2 destructions`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    harm: Option<String>,
     stacks: usize,
     duplicates: usize,
     /// When the oldest cached state was written, in seconds since 1970.
@@ -50,15 +53,16 @@ impl StatusReporter {
         &mut self,
         session: &Session,
         result: &AnalysisResult,
-        counts: FindingCounts,
+        totals: &FindingTotals,
     ) {
         if !session.capabilities().shows_status {
             return;
         }
-        self.tree_revision += u64::from(result.stacks_changed);
+        self.tree_revision += u64::from(result.stacks_changed || totals.has_new_harm);
         let status = WorkspaceStatus {
-            errors: counts.errors,
-            warnings: counts.warnings,
+            harm: totals.harm_summary(),
+            errors: totals.counts.errors,
+            warnings: totals.counts.warnings,
             index: session.index.status(),
             ..WorkspaceStatus::new(&result.view, self.tree_revision)
         };

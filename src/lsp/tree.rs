@@ -15,7 +15,7 @@ use crate::views::ide::tree::{TreeNode, children};
 
 use super::convert::location;
 use super::session::Session;
-use super::view::AnalysisView;
+use super::view::{AnalysisView, WorkspaceView};
 
 pub(super) const METHOD: &str = "gantrycd/tree";
 
@@ -47,14 +47,14 @@ pub(super) fn items(
     parent: Option<&WorkspaceTreeNode>,
 ) -> Vec<Value> {
     if let Some(parent) = parent {
-        let mut snapshots = view.snapshots();
-        let snapshot = snapshots.find(|snapshot| *snapshot.root == *parent.root);
-        return snapshot.map_or(Vec::new(), |snapshot| {
-            child_items(session, snapshot, parent.node.as_ref())
+        let mut workspaces = view.workspaces.iter();
+        let workspace = workspaces.find(|it| *it.snapshot.root == *parent.root);
+        return workspace.map_or(Vec::new(), |it| {
+            child_items(session, it, parent.node.as_ref())
         });
     }
     match &view.workspaces[..] {
-        [workspace] => child_items(session, &workspace.snapshot, None),
+        [workspace] => child_items(session, workspace, None),
         _ => view.snapshots().map(workspace_item).collect(),
     }
 }
@@ -74,20 +74,23 @@ fn workspace_item(snapshot: &Snapshot) -> Value {
     })
 }
 
-fn child_items(session: &Session, snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<Value> {
-    let items = children(snapshot, node).into_iter().map(|line| {
-        let shown_at = line.location;
-        json!({
-            "location": shown_at.and_then(|it| location(session, snapshot, &it)),
-            "hasChildren": line.node.is_some(),
-            "id": line.node.and_then(|node| node_id(snapshot, Some(node))),
-            "label": escape_control_characters(&line.label),
-            "description": escape_control_characters(&line.description),
-            "tooltip": line.tooltip,
-            "kind": line.kind,
-            "isOpen": line.is_open,
-        })
-    });
+fn child_items(session: &Session, view: &WorkspaceView, node: Option<&TreeNode>) -> Vec<Value> {
+    let snapshot = &view.snapshot;
+    let items = children(snapshot, &view.findings, node)
+        .into_iter()
+        .map(|line| {
+            let shown_at = line.location;
+            json!({
+                "location": shown_at.and_then(|it| location(session, snapshot, &it)),
+                "hasChildren": line.node.is_some(),
+                "id": line.node.and_then(|node| node_id(snapshot, Some(node))),
+                "label": escape_control_characters(&line.label),
+                "description": escape_control_characters(&line.description),
+                "tooltip": line.tooltip,
+                "kind": line.kind,
+                "isOpen": line.is_open,
+            })
+        });
     items.collect()
 }
 

@@ -82,6 +82,7 @@ fn workspace() -> Example {
     const SUBNET: &str = "arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-1";
     const LB: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
     const LOGS: &str = "arn:aws:s3:::logs";
+    const DATA: &str = "arn:aws:s3:::data";
     const A: &str = "arn:aws:sqs:eu-west-1:111122223333:a";
     const B: &str = "arn:aws:sqs:eu-west-1:111122223333:b";
     let workspace = Example::empty();
@@ -103,6 +104,9 @@ fn workspace() -> Example {
         &[("aws_sqs_queue.q", B)],
         &[("aws_sqs_queue.r", A)],
     );
+    write_stack(&workspace, "loss/a", &[("aws_s3_bucket.x", DATA)], &[]);
+    write_stack(&workspace, "loss/b", &[("aws_s3_bucket.x", DATA)], &[]);
+    workspace.write("loss/a/main.tf", "provider \"aws\" {}\n");
     write_stack(&workspace, "Alone", &[], &[]);
     let odd = "odd \"<img src=x onerror=alert(1)>&amp; {{script}}";
     write_stack(&workspace, odd, &[], &[]);

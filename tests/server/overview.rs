@@ -113,6 +113,31 @@ fn edits_and_changed_files_update_the_status() {
 }
 
 #[test]
+fn the_status_and_the_tree_name_the_harm_first() {
+    let (_example, mut client) = start(status_capabilities());
+    wait_for_status(&mut client, |it| it["errors"] == 5);
+    client.open(LEGACY);
+    client.edit(LEGACY, 2, &[([3, 0, 10, 0], "")]);
+    wait_for_status(&mut client, |it| it["harm"] == "1 destruction");
+    let first = &request_tree(&mut client, None)[0];
+    assert_eq!(
+        [&first["kind"], &first["description"]],
+        ["harms", "1 destruction"]
+    );
+    let harm = &request_tree(&mut client, Some(&first["id"]))[0];
+    assert_eq!(
+        harm["label"],
+        "The next apply destroys a bucket of live/account"
+    );
+    assert_eq!(harm["description"], "live/legacy");
+
+    let forget = "removed {\n  from = aws_s3_bucket.customer_uploads\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    client.edit(LEGACY, 3, &[([3, 0, 3, 0], forget)]);
+    wait_for_status(&mut client, |it| it.get("harm").is_none());
+    assert_eq!(request_tree(&mut client, None)[0]["kind"], "duplicates");
+}
+
+#[test]
 fn files_without_a_meaning_do_not_update_the_status() {
     let (example, mut client) = start(status_capabilities());
     wait_for_status(&mut client, |it| it["errors"] == 5);

@@ -4,6 +4,8 @@ import { type Location, NotificationType, RequestType } from 'vscode-languagecli
 
 /** Numbers about the whole workspace. */
 export interface Status {
+  /** The harm of the next applies in words, such as `2 destructions`. Absent if there is none. */
+  harm?: string;
   stacks: number;
   /** Objects that several resources claim. */
   duplicates: number;

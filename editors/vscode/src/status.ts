@@ -1,4 +1,4 @@
-// The status bar item: number of stacks and duplicates, and the age of the oldest state.
+// The status bar item: harm, the number of stacks and duplicates, and the age of the oldest state.
 
 import * as vscode from 'vscode';
 
@@ -60,6 +60,9 @@ export function formatText(state: ServerState, status: Status | undefined, now: 
     return '$(loading~spin) gantrycd';
   }
   const parts = [`${status.loading ? '$(loading~spin)' : '$(layers)'} ${count(status.stacks, 'stack')}`];
+  if (status.harm !== undefined) {
+    parts.unshift(`$(error) next apply: ${status.harm}`);
+  }
   if (status.duplicates > 0) {
     parts.push(`$(copy) ${count(status.duplicates, 'duplicate')}`);
   }
@@ -83,6 +86,9 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
   }
   const lines = [state.is === 'running' ? `**gantrycd** ${state.version}` : '**gantrycd** is starting'];
   if (status !== undefined) {
+    if (status.harm !== undefined) {
+      lines.push(`next apply: ${status.harm}`);
+    }
     lines.push(
       `${count(status.stacks, 'stack')}${status.loading ? ', still reading' : ''}`,
       count(status.duplicates, 'duplicate'),

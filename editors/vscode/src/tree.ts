@@ -17,6 +17,8 @@ export interface Node {
 
 const ICONS: Record<string, [icon: string, color?: string]> = {
   workspace: ['root-folder'],
+  harms: ['error', 'list.errorForeground'],
+  harm: ['error', 'list.errorForeground'],
   duplicates: ['copy'],
   duplicate: ['copy', 'list.errorForeground'],
   'ending-duplicate': ['copy', 'list.deemphasizedForeground'],

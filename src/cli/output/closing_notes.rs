@@ -32,6 +32,13 @@ pub(super) fn render(report: &CheckReport) -> String {
             count_noun(count, "state")
         );
     }
+    if !report.summary.outside_paths.is_empty() {
+        notes += &format!(
+            "Outside of the checked paths: {}. To see them, run `gantrycd-ls check` at the root of \
+             the workspace.\n",
+            report.summary.outside_paths
+        );
+    }
     notes += &describe_units(report.snapshot);
     let (subject, pronoun) = match report.encrypted_files {
         0 => return notes,

@@ -1,7 +1,12 @@
 //! Joins the findings about one object, so that the output reports and counts the object once.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
+use std::fmt;
 use std::hash::Hash;
+
+use serde::Serialize;
+
+use crate::base::text::count_noun;
 
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::ObjectKey;
@@ -15,12 +20,12 @@ pub(super) struct FindingGroup<'a> {
 }
 
 fn rank(finding: &Finding) -> impl Ord {
-    (finding.severity, finding.harm, finding.is_cause)
+    (finding.severity, finding.harm(), finding.is_cause())
 }
 
 /// The duplicate of an object in another repository is a problem of its own.
 fn object_key(finding: &Finding) -> Option<(&ObjectKey, bool)> {
-    Some((finding.object.as_ref()?, finding.elsewhere.is_empty()))
+    Some((finding.object()?, finding.elsewhere.is_empty()))
 }
 
 /// Groups findings by object.
@@ -66,9 +71,61 @@ fn group_by<'a, Key: Eq + Hash>(
     problems
 }
 
-pub(super) fn count_problems(problems: &[FindingGroup], severity: Severity) -> usize {
-    problems
-        .iter()
-        .filter(|it| it.main.severity == severity)
-        .count()
+/// The number of problems of each severity.
+#[derive(Clone, Copy, Default, Serialize)]
+pub(in crate::cli) struct ProblemCounts {
+    pub(super) errors: usize,
+    notes: usize,
+    pub(super) warnings: usize,
+}
+
+impl ProblemCounts {
+    pub(in crate::cli) fn new(findings: &[Finding]) -> Self {
+        Self::from_groups(&group_findings(findings))
+    }
+
+    /// Leaves out the duplicates that `reported` has a finding for.
+    pub(in crate::cli) fn without_reported(
+        mut findings: Vec<Finding>,
+        reported: &[Finding],
+    ) -> Self {
+        if findings.is_empty() {
+            return Self::default();
+        }
+        let objects: HashSet<_> = reported.iter().filter_map(object_key).collect();
+        findings.retain(|it| object_key(it).is_none_or(|key| !objects.contains(&key)));
+        Self::from_groups(&group_findings_and_cycles(&findings))
+    }
+
+    pub(super) fn from_groups(problems: &[FindingGroup]) -> Self {
+        let mut counts = Self::default();
+        for problem in problems {
+            *match problem.main.severity {
+                Severity::Error => &mut counts.errors,
+                Severity::Warning => &mut counts.warnings,
+                Severity::Information | Severity::Hint => &mut counts.notes,
+            } += 1;
+        }
+        counts
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.total() == 0
+    }
+
+    pub(in crate::cli) fn total(self) -> usize {
+        self.errors + self.warnings + self.notes
+    }
+}
+
+impl fmt::Display for ProblemCounts {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        let errors = count_noun(self.errors, "error");
+        let warnings = count_noun(self.warnings, "warning");
+        write!(
+            f,
+            "{errors}, {warnings}, {}",
+            count_noun(self.notes, "note")
+        )
+    }
 }

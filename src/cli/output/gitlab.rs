@@ -34,7 +34,7 @@ pub(super) fn issues(report: &CheckReport) -> Value {
 
 fn severity(finding: &Finding) -> &'static str {
     match finding.severity {
-        Severity::Error if finding.harm > Some(Harm::Overwrites) => "blocker",
+        Severity::Error if finding.harm() > Some(Harm::Overwrites) => "blocker",
         Severity::Error => "major",
         Severity::Warning => "minor",
         Severity::Information | Severity::Hint => "info",

@@ -113,12 +113,12 @@ impl<'a> JsonFinding<'a> {
             code: finding.code,
             elsewhere: finding.elsewhere.iter().map(|row| row.to_json()).collect(),
             fixes: fixes.iter().map(|it| JsonFix::new(snapshot, it)).collect(),
-            harm: finding.harm,
+            harm: finding.harm(),
             message: finding.message(),
             location: JsonLocation::new(snapshot, &finding.location),
             related: related.collect(),
             severity: finding.severity.as_str(),
-            stack: finding.stack.as_deref(),
+            stack: finding.stack_name(),
             title: &finding.title,
         }
     }

@@ -35,7 +35,7 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
         paths: RepositoryPaths::new(report.snapshot),
     };
     let mut problems = group_findings_and_cycles(report.findings);
-    problems.sort_by_key(|problem| Reverse((problem.main.harm, problem.main.severity)));
+    problems.sort_by_key(|problem| Reverse((problem.main.harm(), problem.main.severity)));
     let harms = find_harms(report.findings);
     let start = format!(
         "## gantrycd-ls: {}\n\n{}{}",
@@ -51,18 +51,24 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
 }
 
 /// Each harm of each stack, the worst first, with the stacks that cause it.
-type Harms<'a> = BTreeMap<(Reverse<Harm>, StackId), BTreeSet<&'a str>>;
+type Harms = BTreeMap<(Reverse<Harm>, StackId), BTreeSet<StackId>>;
 
-fn find_harms(findings: &[Finding]) -> Harms<'_> {
+fn find_harms(findings: &[Finding]) -> Harms {
     let mut harms = Harms::new();
     for finding in findings {
-        let Some(harm) = finding.harm else { continue };
-        let cause = finding.stack.as_deref().filter(|_| finding.is_cause);
-        for stack in &*finding.harmed_stacks {
-            harms
-                .entry((Reverse(harm), *stack))
-                .or_default()
-                .extend(cause);
+        let Some((harm, conflict)) = finding.harm().zip(finding.conflict.as_ref()) else {
+            continue;
+        };
+        // Each cause has a finding. That of a victim names only the first.
+        let causes = match &finding.parties[..] {
+            _ if conflict.is_mutual() => &[],
+            _ if !finding.is_cause() => &conflict.causes[..1],
+            [only] => std::slice::from_ref(only),
+            _ => &conflict.causes[..],
+        };
+        for victim in conflict.victim_stacks() {
+            let known = harms.entry((Reverse(harm), victim)).or_default();
+            known.extend(causes.iter().map(|cause| cause.stack));
         }
     }
     harms
@@ -71,6 +77,9 @@ fn find_harms(findings: &[Finding]) -> Harms<'_> {
 fn headline(report: &CheckReport, harms: &Harms, problems: &[FindingGroup]) -> String {
     let stacks: BTreeSet<_> = harms.keys().map(|(_, stack)| stack).collect();
     match (stacks.len(), problems.len()) {
+        (0, 0) if !report.summary.outside_paths.is_empty() => {
+            "no problems in the checked paths".to_owned()
+        }
         (0, 0) => match report.summary.stacks_without_state {
             0 => "no problems found".to_owned(),
             count => format!(
@@ -116,7 +125,7 @@ struct SummaryPage<'a> {
 impl SummaryPage<'_> {
     fn harm_table(&self, harms: &Harms) -> String {
         let rows = harms.iter().map(|((Reverse(harm), stack), causes)| {
-            let causes = match join_names(causes.iter().map(|name| self.code(name)), ", ") {
+            let causes = match join_names(causes.iter().map(|it| self.code(it.name())), ", ") {
                 names if names.is_empty() => "another stack".to_owned(),
                 names => names,
             };

@@ -23,6 +23,7 @@ use crate::views::report::{OutputSyntax, escape_output};
 
 use super::plans::Redaction;
 
+pub(super) use finding_group::ProblemCounts;
 pub(super) use report::CheckReport;
 pub(super) use report_file::ReportFile;
 

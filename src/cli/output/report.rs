@@ -7,9 +7,9 @@ use crate::cli::coverage::find_unpredicted_units;
 use crate::cli::index::lookup::IndexSummary;
 use crate::cli::plans::remove_sensitive_fixes;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, Fix, Severity, list_fixes};
+use crate::engine::checks::{Finding, Fix, list_fixes};
 
-use super::finding_group::{FindingGroup, count_problems, group_findings};
+use super::finding_group::{FindingGroup, ProblemCounts, group_findings};
 
 /// The result of a check.
 pub(in crate::cli) struct CheckReport<'a> {
@@ -23,13 +23,21 @@ pub(in crate::cli) struct CheckReport<'a> {
 }
 
 impl<'a> CheckReport<'a> {
-    pub(in crate::cli) fn new(workspace: &'a LoadedWorkspace, findings: &'a [Finding]) -> Self {
+    pub(in crate::cli) fn new(
+        workspace: &'a LoadedWorkspace,
+        findings: &'a [Finding],
+        outside_paths: ProblemCounts,
+    ) -> Self {
         let problems = group_findings(findings);
         Self {
             workspace,
             snapshot: &workspace.snapshot,
             findings,
-            summary: CheckSummary::new(workspace, &problems),
+            summary: CheckSummary::new(
+                workspace,
+                ProblemCounts::from_groups(&problems),
+                outside_paths,
+            ),
             problems,
             encrypted_files: workspace.encrypted_files,
         }
@@ -43,10 +51,6 @@ impl<'a> CheckReport<'a> {
             remove_sensitive_fixes(self.snapshot, finding, fixes);
         }
         all
-    }
-
-    pub(in crate::cli) fn problem_count(&self) -> usize {
-        self.problems.len()
     }
 }
 
@@ -63,11 +67,13 @@ pub(super) struct CheckSummary {
     pub(super) unread_stack_files: usize,
     pub(super) errors: usize,
     pub(super) warnings: usize,
+    #[serde(skip_serializing_if = "ProblemCounts::is_empty")]
+    pub(super) outside_paths: ProblemCounts,
     pub(super) index: IndexSummary,
 }
 
 impl CheckSummary {
-    fn new(read: &LoadedWorkspace, problems: &[FindingGroup]) -> Self {
+    fn new(read: &LoadedWorkspace, problems: ProblemCounts, outside_paths: ProblemCounts) -> Self {
         let stacks = || read.snapshot.stacks.iter_lazy();
         Self {
             stacks: stacks().len(),
@@ -81,8 +87,9 @@ impl CheckSummary {
             rows_not_compared: stacks().map(|it| it.outline.rows_not_compared).sum(),
             units_not_predicted: find_unpredicted_units(&read.snapshot).count(),
             unread_stack_files: read.snapshot.unread_stack_files().len(),
-            errors: count_problems(problems, Severity::Error),
-            warnings: count_problems(problems, Severity::Warning),
+            errors: problems.errors,
+            warnings: problems.warnings,
+            outside_paths,
             index: read.index,
         }
     }

@@ -98,7 +98,7 @@ fn level(severity: Severity) -> &'static str {
 
 fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint: &str) -> Value {
     let mut location = json!({ "physicalLocation": physical_location(paths, &finding.location) });
-    if let Some(stack) = &finding.stack {
+    if let Some(stack) = finding.stack_name() {
         location["logicalLocations"] = json!([match &finding.address {
             Some(address) => json!({
                 "name": address,
@@ -130,7 +130,7 @@ fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint
             FINGERPRINT: fingerprint,
             FINGERPRINT_WITH_HARM: with_harm(fingerprint, finding),
         },
-        "properties": { "harm": finding.harm, "title": finding.title },
+        "properties": { "harm": finding.harm(), "title": finding.title },
     })
 }
 

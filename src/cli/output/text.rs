@@ -11,7 +11,7 @@ use crate::engine::checks::Severity;
 use crate::language::eval::Location;
 
 use super::excerpt::Excerpt;
-use super::finding_group::{FindingGroup, count_problems, group_findings_and_cycles};
+use super::finding_group::{FindingGroup, ProblemCounts, group_findings_and_cycles};
 use super::report::CheckReport;
 
 /// The output shows at most this many locations of one object, and counts the rest.
@@ -43,9 +43,6 @@ pub(super) fn render_summary(checked: &CheckReport) -> String {
 
 pub(super) fn summary_line(checked: &CheckReport, problems: &[FindingGroup]) -> String {
     let summary = &checked.summary;
-    let [errors, warnings] =
-        [Severity::Error, Severity::Warning].map(|it| count_problems(problems, it));
-    let others = problems.len() - errors - warnings;
     // a stack without a state has no duplicates, so it would look clean without this note
     let stateless = match summary.stacks_without_state {
         0 => String::new(),
@@ -56,10 +53,8 @@ pub(super) fn summary_line(checked: &CheckReport, problems: &[FindingGroup]) -> 
         count => format!("; {} could not be compared", count_noun(count, "resource")),
     };
     format!(
-        "{}, {}, {} in {} ({}, {}{stateless}){not_compared}\n",
-        count_noun(errors, "error"),
-        count_noun(warnings, "warning"),
-        count_noun(others, "note"),
+        "{} in {} ({}, {}{stateless}){not_compared}\n",
+        ProblemCounts::from_groups(problems),
         count_noun(summary.stacks, "stack"),
         count_noun(summary.files, "file"),
         count_noun(summary.rows, "resource"),
@@ -162,11 +157,11 @@ fn problem_locations<'a>(snapshot: &'a Snapshot, problem: &FindingGroup) -> Stac
     let findings = findings.map(|finding| (finding.location.clone(), BTreeSet::new()));
     let mut locations: BTreeMap<_, _> = findings.collect();
     // a claim has no finding if it has no block, or is outside of the reported paths
-    let object = problem.main.object.as_ref();
-    let duplicate = object.and_then(|it| snapshot.duplicate_group(it));
+    let object = problem.main.object();
+    let duplicate = object.and_then(|it| snapshot.duplicate(it));
     // If each claim has its finding, no stack needs a plan to find the locations.
     let duplicate = duplicate.filter(|group| {
-        !group.causes.is_empty()
+        group.one_sided_conflicts().next().is_some()
             || group.claimants().rows.len() != locations.len()
             || locations
                 .keys()

@@ -57,10 +57,7 @@ pub(in crate::cli) fn remove_sensitive_fixes(
     finding: &Finding,
     fixes: &mut Vec<Fix>,
 ) {
-    let stacks = finding
-        .source_stacks
-        .iter()
-        .map(|id| snapshot.stacks.lazy(*id));
+    let stacks = finding.source_stacks().map(|id| snapshot.stacks.lazy(id));
     for name in sensitive_names(stacks) {
         fixes.retain(|fix| {
             !fix.edits

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::engine::claims::{ClaimIndex, IndexSubject, OtherStacks, RowOrStack, RowRef};
+use crate::engine::claims::{ClaimIndex, Conflict, IndexSubject, OtherStacks, RowOrStack, RowRef};
 use crate::inputs::project::{RowId, StackId};
 use crate::inputs::published::IndexRow;
 
@@ -59,6 +59,13 @@ impl Snapshot {
     /// The index of the workspace, then that for other repositories.
     pub(crate) fn claim_indexes(&self) -> impl Iterator<Item = &ClaimIndex> {
         [&self.claims].into_iter().chain(self.claims_elsewhere())
+    }
+
+    /// The index that a conflict comes from.
+    pub(crate) fn claims_of(&self, conflict: &Conflict) -> &ClaimIndex {
+        let is_between = |_: &_| conflict.parties().any(|party| party.stack.is_elsewhere());
+        let elsewhere = self.claims_elsewhere().filter(is_between);
+        elsewhere.unwrap_or(&self.claims)
     }
 
     /// `None` for a row of the workspace.
@@ -118,8 +125,12 @@ impl Snapshot {
         self.elsewhere.as_ref()?.others.outdated_by.as_deref()
     }
 
-    /// `aws_s3_bucket.logs of live/web`, also for a row of another repository.
-    pub(crate) fn describe_row(&self, row: RowRef) -> String {
+    /// `aws_s3_bucket.logs of live/web`, also for a row of another repository. A stack has its name.
+    pub(crate) fn describe_party(&self, party: impl Into<RowOrStack>) -> String {
+        let party = party.into();
+        let Some(row) = party.row() else {
+            return party.stack.to_string();
+        };
         match self.row_elsewhere(row) {
             Some(published) => published.describe(),
             None => format!("{} of {}", self.address(row), row.stack),

@@ -2,6 +2,7 @@
 //! edit, and the difference between two of them.
 
 mod configuration_digest;
+mod conflicts;
 mod deleted_blocks;
 mod diff;
 mod elsewhere;
@@ -20,6 +21,6 @@ mod update;
 pub use diff::SnapshotDiff;
 pub(crate) use preview::Preview;
 pub use snapshot::{ModuleNodeRef, Snapshot};
-pub(crate) use state_conflicts::StateConflict;
+
 pub use tag_destination::TagDestination;
 pub use update::{Analyzer, MAX_ACTIVE_STACKS, analyze};

@@ -9,7 +9,7 @@ use rustc_hash::FxBuildHasher;
 
 use crate::base::text::{Source, Span};
 use crate::engine::claims::{
-    ClaimIndex, DuplicateGroup, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
+    ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
 };
 use crate::engine::plan::{
     DataFiles, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows,
@@ -75,7 +75,7 @@ impl Snapshot {
     }
 
     /// Objects that are claimed at more than one address, sorted by id.
-    pub fn duplicates(&self) -> impl Iterator<Item = &DuplicateGroup> {
+    pub fn duplicates(&self) -> impl Iterator<Item = &Duplicate> {
         self.claims.duplicates.values().map(|it| &**it)
     }
 
@@ -83,7 +83,7 @@ impl Snapshot {
         self.claims.duplicates.len()
     }
 
-    pub(crate) fn duplicate_group(&self, key: &ObjectKey) -> Option<&DuplicateGroup> {
+    pub(crate) fn duplicate(&self, key: &ObjectKey) -> Option<&Duplicate> {
         self.claims.duplicates.get(key).map(|it| &**it)
     }
 
@@ -446,15 +446,11 @@ impl Snapshot {
 
     /// The duplicate that a row belongs to. If its recorded and its planned object both are
     /// duplicates, returns the one with the greater key.
-    pub fn duplicate_of(&self, row: RowRef) -> Option<&DuplicateGroup> {
-        let keys = self.claims.object_keys(row);
-        let groups = keys.filter_map(|key| Some((self.duplicate_group(&key)?, key)));
-        let with_row = groups.filter(|(group, _)| {
-            let mut claims = group.recorded.rows.iter().chain(&group.planned.rows);
-            claims.any(|claim| *claim == row)
-        });
-        let last = with_row.max_by(|(_, a), (_, b)| a.cmp(b));
-        last.map(|(group, _)| group)
+    pub fn duplicate_of(&self, row: RowRef) -> Option<&Duplicate> {
+        let groups = self.claims.duplicates_of_row(row).map(|(group, _)| group);
+        let with_row =
+            groups.filter(|it| it.recorded.rows.contains(&row) || it.planned.rows.contains(&row));
+        with_row.max_by_key(|group| &group.key)
     }
 
     /// The location to show for a row: the header of its block. For an installed module, which the

@@ -2,11 +2,12 @@
 
 use std::cell::OnceCell;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
 
-use crate::engine::claims::{Harm, Usage, harm};
+use crate::engine::claims::{Conflict, ConflictSubject, Harm, Timing, Usage, Victim, harm};
 use crate::engine::plan::{Stack, plan_stack};
 use crate::identity::{Address, Mode};
 use crate::inputs::project::{
@@ -22,13 +23,8 @@ use super::configuration_digest::ConfigurationDigest;
 /// pairs are not compared, because that would take quadratic time.
 const MAX_CONFLICTING_WRITERS: usize = 8;
 
-/// One stack writes the state of another configuration. Each pair has a conflict in both directions.
-pub(crate) struct StateConflict {
-    pub(crate) stack: StackId,
-    pub(crate) other: StackId,
-    /// The recorded resources that the next apply of `stack` destroys, and that `other` keeps.
-    pub(crate) destroyed: Vec<Address>,
-}
+/// The stacks whose state one stack writes, each with the resources that it keeps and loses.
+type Losses = BTreeMap<StackId, Vec<Address>>;
 
 /// A stack that may write the state at its address.
 struct StateWriter<'a> {
@@ -39,8 +35,8 @@ struct StateWriter<'a> {
 }
 
 impl Snapshot {
-    /// The conflicts between the owners of a state, sorted by stack.
-    pub(crate) fn state_conflicts(&self, address: &StateAddress) -> Vec<StateConflict> {
+    /// The conflicts between the owners of a state, sorted by cause and then the worst first.
+    pub(super) fn state_conflicts(&self, address: &StateAddress) -> Vec<Conflict> {
         let owners = self.claims.states.owners(address);
         if owners.len() < 2 || matches!(address, StateAddress::Unit(_)) {
             return Vec::new();
@@ -52,25 +48,29 @@ impl Snapshot {
             // The newest copies of the state prove the most harm.
             writers.sort_by_key(|writer| Reverse(state_version(writer.stack)));
         }
-        let mut conflicts = Vec::new();
+        let mut losses: BTreeMap<StackId, Losses> = BTreeMap::new();
         let mut conflicting = 0;
         for (position, first) in writers.iter().enumerate() {
-            let known = conflicts.len();
+            let mut conflicts_with_all = true;
             for second in &writers[position + 1..] {
-                conflicts.extend(
-                    self.compare_writers(address, first, second)
-                        .into_iter()
-                        .flatten(),
-                );
+                let Some([by_first, by_second]) = self.compare_writers(address, first, second)
+                else {
+                    conflicts_with_all = false;
+                    continue;
+                };
+                let (a, b) = (first.stack.id, second.stack.id);
+                losses.entry(a).or_default().insert(b, by_first);
+                losses.entry(b).or_default().insert(a, by_second);
             }
-            conflicting +=
-                usize::from(conflicts.len() - known == 2 * (writers.len() - position - 1));
+            conflicting += usize::from(conflicts_with_all);
             if conflicting == MAX_CONFLICTING_WRITERS {
                 break;
             }
         }
-        conflicts.sort_by_key(|it| (it.stack, it.other));
-        conflicts
+        let conflicts = losses
+            .iter()
+            .flat_map(|(stack, it)| conflicts_of(*stack, it));
+        conflicts.collect()
     }
 
     /// Whether a stack is more than a template, a folder of shared files or a called module.
@@ -92,12 +92,13 @@ impl Snapshot {
         })
     }
 
+    /// The resources of the other stack that each destroys. `None` if the two have no conflict.
     fn compare_writers(
         &self,
         address: &StateAddress,
         first: &StateWriter,
         second: &StateWriter,
-    ) -> Option<[StateConflict; 2]> {
+    ) -> Option<[Vec<Address>; 2]> {
         let stacks = [first.stack, second.stack];
         let [own, other] = stacks.map(|stack| &self.claims.facts(stack.id).state);
         let is_one_state = matches!(
@@ -116,15 +117,10 @@ impl Snapshot {
         let newest = stacks.into_iter().max_by_key(|it| state_version(it));
         let newest = newest.filter(|it| it.state.is_some() && shared.contains(address));
         let planned = newest.map(|newest| stacks.map(|it| self.plan_with_state_of(it, newest)));
-        let conflicts = [(0, 1), (1, 0)].map(|(own, other)| StateConflict {
-            stack: stacks[own].id,
-            other: stacks[other].id,
-            destroyed: planned
-                .as_ref()
-                .map_or_else(Vec::new, |it| find_destroyed(&it[own], &it[other])),
-        });
-        let destroys = conflicts.iter().any(|it| !it.destroyed.is_empty());
-        (destroys || first.digest().differs_from(second.digest())).then_some(conflicts)
+        let destroyed = planned.map(|[a, b]| [find_destroyed(&a, &b), find_destroyed(&b, &a)]);
+        let destroyed = destroyed.unwrap_or_default();
+        let destroys = destroyed.iter().any(|it| !it.is_empty());
+        (destroys || first.digest().differs_from(second.digest())).then_some(destroyed)
     }
 
     /// The stack after it has loaded the shared state.
@@ -173,6 +169,29 @@ impl<'a> StateWriter<'a> {
         matches!(self.written, WrittenStates::AnyWorkspace)
             && kept_resources(self.stack).next().is_some()
     }
+}
+
+/// A stack overwrites the state of all other writers, and may destroy resources of some.
+fn conflicts_of(stack: StackId, losses: &Losses) -> impl Iterator<Item = Conflict> + use<> {
+    let destroyed = losses.iter().flat_map(|(other, addresses)| {
+        addresses.iter().map(|address| Victim {
+            part: Some(address.to_string().into()),
+            ..Victim::new(*other, false)
+        })
+    });
+    let overwritten = losses.keys().map(|other| Victim::new(*other, false));
+    let by_harm: [(Harm, Arc<[Victim]>); 2] = [
+        (Harm::Destroys, destroyed.collect()),
+        (Harm::Overwrites, overwritten.collect()),
+    ];
+    let by_harm = by_harm.into_iter().filter(|(_, it)| !it.is_empty());
+    by_harm.map(move |(harm, victims)| Conflict {
+        subject: ConflictSubject::State,
+        causes: [stack.into()].into(),
+        harm: Some(harm),
+        victims,
+        timing: Timing::Always,
+    })
 }
 
 /// Orders the copies of one state. The state in a real plan has no serial, but is current.

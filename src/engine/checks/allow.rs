@@ -9,8 +9,8 @@ use crate::inputs::config::ALLOW;
 use crate::language::eval::Location;
 
 use super::fixes::indent_before;
-use super::rules::stacks::same_slot;
-use super::{Edit, Finding, Fix, MAX_RELATED};
+
+use super::{Edit, Finding, Fix};
 
 impl Finding {
     /// Whether a comment hides the finding.
@@ -20,19 +20,20 @@ impl Finding {
             return false;
         }
         self.is_allowed_at(snapshot, &self.location)
-            || self.readers().is_some_and(|mut readers| {
-                readers.all(|reader| self.is_allowed_at(snapshot, reader))
+            || self.victim_locations().is_some_and(|mut victims| {
+                victims.all(|victim| self.is_allowed_at(snapshot, victim))
             })
     }
 
     fn is_loss_of_shared_object(&self) -> bool {
-        let is_shared = self.object.is_some() || self.code == same_slot::CHECK.code;
-        is_shared && self.harm.is_some_and(Harm::is_loss)
+        let conflict = self.conflict.as_ref();
+        conflict
+            .is_some_and(|it| it.is_about_managed_object() && it.harm.is_some_and(Harm::is_loss))
     }
 
     /// Whether comments in other files can hide the finding.
     pub(super) fn may_be_allowed_elsewhere(&self) -> bool {
-        self.readers().is_some()
+        self.victim_locations().is_some()
     }
 
     fn is_allowed_at(&self, snapshot: &Snapshot, location: &Location) -> bool {
@@ -40,20 +41,27 @@ impl Finding {
         file.is_some_and(|file| file.allows(self.code, location.span.start))
     }
 
-    /// The readers or resources that an apply harms, if the finding lists all of them.
-    fn readers(&self) -> Option<impl Iterator<Item = &Location>> {
-        let has_all = (1..MAX_RELATED).contains(&self.related.len());
-        ((self.harm == Some(Harm::Breaks) || self.lists_victims) && self.is_cause && has_all)
-            .then(|| self.related.iter().map(|related| &related.location))
+    /// The readers or resources that an apply harms, if all of them can have a comment.
+    fn victim_locations(&self) -> Option<impl Iterator<Item = &Location>> {
+        let victims = self.listed_victims().filter(|_| self.is_cause())?;
+        let locations = victims.iter().map(|victim| victim.location.as_ref());
+        let has_all = locations.clone().all(|location| location.is_some());
+        has_all.then(|| locations.flatten())
     }
 
     /// Whether the location only stands in for a block that was deleted.
     fn lacks_block(&self, snapshot: &Snapshot) -> bool {
-        let stack = self.stack.as_ref().and_then(|name| snapshot.stack_id(name));
-        let stack = stack.map(|stack| snapshot.stacks.lazy(stack));
+        let stack = self
+            .stack()
+            .and_then(|stack| snapshot.stacks.get_lazy(stack));
         self.location.span.range().is_empty()
             || stack.and_then(|stack| stack.backend_location()).as_ref() == Some(&self.location)
     }
+}
+
+/// For checks that attach their other fix to the finding.
+pub(super) fn allow_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    allow_fix(snapshot, finding).into_iter().collect()
 }
 
 /// Adds the comment that hides a finding. A check lists it after its real fixes.
@@ -62,14 +70,14 @@ impl Finding {
 /// later deletion.
 pub(super) fn allow_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let code = finding.code;
-    let user = match finding.harm {
+    let user = match finding.harm() {
         _ if finding.is_loss_of_shared_object() => return None,
         Some(Harm::Breaks) => Some("reader"),
-        _ => finding.lists_victims.then_some("resource"),
+        _ => finding.listed_victims().map(|_| "resource"),
     };
     let (locations, title) = if let Some(user) = user.filter(|_| finding.lacks_block(snapshot)) {
         (
-            finding.readers()?.collect(),
+            finding.victim_locations()?.collect(),
             format!("Allow {code} with a comment at each {user}"),
         )
     } else {

@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::base::text::end_sentence;
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{Harm, ObjectKey, RowRef};
+use crate::engine::claims::{Conflict, RowOrStack, RowRef};
 use crate::inputs::project::StackId;
 use crate::inputs::published::IndexRow;
 use crate::language::eval::Location;
@@ -49,14 +49,8 @@ pub struct Finding {
     pub code: CheckCode,
     /// How serious it is.
     pub severity: Severity,
-    /// The result of the next apply for another stack.
-    pub(crate) harm: Option<Harm>,
-    /// Whether `stack` does the harm. Among the findings of one object, this one is shown first.
-    pub(crate) is_cause: bool,
-    /// Whether the related locations are the resources that the apply harms.
-    pub(crate) lists_victims: bool,
-    /// The stacks that suffer the harm.
-    pub(crate) harmed_stacks: Arc<[StackId]>,
+    /// The harm between stacks that it reports.
+    pub(crate) conflict: Option<Arc<Conflict>>,
     /// The problem, with the harm and the other stack first. At most 60 characters without names.
     pub title: String,
     /// Describes the underlined text.
@@ -67,12 +61,11 @@ pub struct Finding {
     pub(crate) help: Option<String>,
     /// The text to underline.
     pub location: Location,
-    /// The stack with the problem; of several, the first by name.
-    pub stack: Option<Box<str>>,
+    /// The rows or stacks with the problem. Several stacks can share a block; the texts speak about
+    /// the first.
+    pub(crate) parties: Vec<RowOrStack>,
     /// The address of the resource with the problem; of several, the first.
     pub address: Option<String>,
-    /// The object of a duplicate. All findings with the same object are one problem.
-    pub object: Option<ObjectKey>,
     /// The sorted stacks that depend on each other. Text output joins the findings of one cycle.
     pub(crate) cycle: Option<Arc<[StackId]>>,
     /// Other locations that explain the problem.
@@ -80,8 +73,8 @@ pub struct Finding {
     /// The resources of other repositories that explain the problem.
     #[serde(skip)]
     pub(crate) elsewhere: Box<[Arc<IndexRow>]>,
-    /// The stacks whose states prove the problem.
-    pub(crate) source_stacks: Vec<StackId>,
+    /// The stacks whose states prove the problem, besides the parties of its conflict.
+    pub(super) further_sources: Vec<StackId>,
     /// Whether the underlined text has no effect, so that editors may fade it.
     pub is_unnecessary: bool,
     /// Whether the severity comes from the settings.
@@ -133,22 +126,19 @@ impl Check {
         Finding {
             code: self.code,
             severity: self.severity,
-            harm: None,
-            is_cause: false,
-            lists_victims: false,
-            harmed_stacks: Arc::default(),
+            conflict: None,
             title: title.into(),
             label: None,
             notes: Vec::new(),
             help: None,
             location,
-            stack: None,
+            parties: Vec::new(),
             address: None,
-            object: None,
+
             cycle: None,
             related: Vec::new(),
             elsewhere: Box::default(),
-            source_stacks: Vec::new(),
+            further_sources: Vec::new(),
             is_unnecessary: false,
             has_custom_severity: false,
             fix_data: FixData::None,
@@ -196,9 +186,18 @@ impl Finding {
         fixes.map(|it| it.with_stack_count(snapshot)).collect()
     }
 
-    /// The title, if an edit does more harm than a plain duplicate. Editors show it above the code.
-    pub(crate) fn headline(&self) -> Option<&str> {
-        (self.is_cause || self.harm > Some(Harm::Overwrites)).then_some(&self.title)
+    /// The stack with the problem; of several, the first.
+    pub(crate) fn stack(&self) -> Option<StackId> {
+        Some(self.parties.first()?.stack)
+    }
+
+    pub fn stack_name(&self) -> Option<&'static str> {
+        self.stack().map(StackId::name)
+    }
+
+    /// Whether it repeats the finding of a symbolic link in the file behind it.
+    pub(crate) fn is_copy(&self) -> bool {
+        self.link.is_some()
     }
 
     /// The severity in an editor.
@@ -209,11 +208,6 @@ impl Finding {
             }
             _ => self.severity,
         }
-    }
-
-    pub(super) fn with_harm(mut self, harm: impl Into<Option<Harm>>) -> Self {
-        self.harm = harm.into();
-        self
     }
 
     pub(super) fn with_severity(mut self, severity: Severity) -> Self {
@@ -253,7 +247,7 @@ impl Finding {
 
     /// Adds the stack and the address of a row.
     pub(super) fn with_row(mut self, snapshot: &Snapshot, row: RowRef) -> Self {
-        self.stack = Some(snapshot.stack(row).name.clone());
+        self.parties = vec![row.into()];
         self.address = Some(snapshot.address(row).to_string());
         self
     }

@@ -44,7 +44,7 @@ impl<'a> FindingCache<'a> {
         let codes = Vec::from_iter(enabled_checks(&settings).map(|check| check.code));
         let mut parts: FxHashMap<StackId, Vec<Option<Digest>>> = FxHashMap::default();
         let mut shared = FxHashMap::default();
-        for (key, digest, stacks) in snapshot.claims.conflicts() {
+        for (key, digest, stacks) in snapshot.claims.digests() {
             let members = stacks
                 .iter()
                 .map(|id| snapshot.stacks.get_lazy(*id)?.digest);
@@ -103,15 +103,16 @@ impl<'a> FindingCache<'a> {
         builder.add(("fixes", self.workspace, self.realms, file));
         for finding in findings {
             let scope = &Check::by_code(finding.code)?.scope;
+            let conflict = finding.conflict.as_ref();
             if !matches!(scope, CheckScope::Stack(_) | CheckScope::StackOrFile(..))
-                && finding.object.is_none()
-                && !finding.lists_victims
+                && finding.object().is_none()
+                && conflict.is_none_or(|it| it.relation().is_none())
             {
                 return None;
             }
             builder.add(postcard::to_allocvec(finding).ok()?);
-            if let Some(name) = &finding.stack {
-                builder.add((*self.neighbourhoods.get(&self.snapshot.stack_id(name)?)?)?);
+            if let Some(stack) = finding.stack() {
+                builder.add((*self.neighbourhoods.get(&stack)?)?);
             }
             for related in &finding.related {
                 let file = self.snapshot.file(&related.location.path);

@@ -53,6 +53,17 @@ impl Findings {
         findings
     }
 
+    /// Checks only the objects, keys and states for which a stack is to blame.
+    pub(crate) fn for_caused_harm(snapshot: &Snapshot) -> Self {
+        let mut findings = Self::empty(snapshot, &Settings::default());
+        let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
+        let mut keys = BTreeSet::from_iter(keys);
+        keys.retain(|key| snapshot.conflicts(key).iter().any(|it| !it.is_mutual()));
+        findings.check_shared(snapshot, Vec::from_iter(keys), None);
+        findings.store.commit(snapshot);
+        findings
+    }
+
     /// Checks only the edited file and the planned stack.
     pub(super) fn for_preview(preview: &Preview, editor: &Settings) -> Self {
         let snapshot = &preview.snapshot;
@@ -199,7 +210,7 @@ impl Findings {
     ) {
         let is_bulk_change = stacks.len() > MAX_ACTIVE_STACKS;
         let check_stack = |stack: StackId| {
-            let mut findings = StackFindings::new(Some(stack.name()));
+            let mut findings = StackFindings::new(Some(stack));
             let Some(planned) = snapshot.stacks.get(stack) else {
                 return findings;
             };
@@ -248,13 +259,14 @@ impl Findings {
         cache: Option<&FindingCache>,
     ) {
         let check_key = |key: SharedKey| {
-            let group = key.object().and_then(|key| snapshot.duplicate_group(key));
-            let run = |check: &Check| match (&check.scope, group) {
-                (CheckScope::Duplicate(run), Some(group)) => run(snapshot, group),
-                (CheckScope::Shared(run), _) => run(snapshot, &key),
-                _ => Vec::new(),
+            let run_all = || {
+                let conflicts = snapshot.conflicts(&key);
+                let findings = self.checks.iter().flat_map(|check| match check.scope {
+                    CheckScope::Conflicts(run) => run(snapshot, &conflicts),
+                    _ => Vec::new(),
+                });
+                findings.collect()
             };
-            let run_all = || self.checks.iter().copied().flat_map(run).collect();
             let findings = cached(cache, |it| it.shared_key(&key), run_all);
             let findings = self.apply_settings(snapshot, findings);
             (FindingSource::Shared(key), findings)

@@ -4,7 +4,7 @@
 //! checks, and update their findings after an edit.
 
 mod allow;
-mod elsewhere;
+mod conflict;
 mod finding;
 mod finding_cache;
 mod finding_store;
@@ -24,7 +24,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-pub(crate) use elsewhere::published_age;
+pub(crate) use conflict::published_age;
 pub use finding::{Finding, RelatedLocation, Severity};
 pub(crate) use finding_cache::FindingCache;
 pub use finding_store::FindingsByFile;
@@ -39,7 +39,7 @@ pub(crate) use settings::has_settings_errors;
 pub use state_age::format_age;
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{DuplicateGroup, SharedKey};
+use crate::engine::claims::Conflict;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::StackId;
 use crate::inputs::settings::Settings;
@@ -71,10 +71,9 @@ enum CheckScope {
         fn(&Snapshot, StackId, &mut StackFindings),
         fn(&Snapshot, &ConfigFile) -> Vec<Finding>,
     ),
-    /// One group of duplicates.
-    Duplicate(fn(&Snapshot, &DuplicateGroup) -> Vec<Finding>),
-    /// The users of one object or state. It runs again if one of their stacks was planned again.
-    Shared(fn(&Snapshot, &SharedKey) -> Vec<Finding>),
+    /// The conflicts about one object, key or state. It runs again if one of their stacks was planned
+    /// again.
+    Conflicts(fn(&Snapshot, &[Conflict]) -> Vec<Finding>),
     /// All stacks together.
     Workspace(fn(&Snapshot) -> Vec<Finding>),
 }
@@ -84,7 +83,7 @@ impl Check {
     pub(crate) fn is_cross_stack(&self) -> bool {
         matches!(
             self.scope,
-            CheckScope::Duplicate(_) | CheckScope::Shared(_) | CheckScope::Workspace(_)
+            CheckScope::Conflicts(_) | CheckScope::Workspace(_)
         )
     }
 
@@ -141,7 +140,19 @@ pub fn dedup_symlinks(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
             shown.clone_from(path);
         }
     }
-    findings.retain(|finding| paths.get(&key(finding)) == Some(&finding.location.path));
+    let is_repeated = |finding: &mut Finding| paths[&key(finding)] != finding.location.path;
+    // The finding that stays also stands for the stacks of the others.
+    let mut parties: HashMap<_, Vec<_>> = HashMap::new();
+    for repeated in findings.extract_if(.., is_repeated) {
+        parties
+            .entry(key(&repeated))
+            .or_default()
+            .extend(repeated.parties);
+    }
+    for finding in findings.iter_mut().filter(|it| !it.parties.is_empty()) {
+        let others = parties.remove(&key(finding));
+        finding.parties.extend(others.into_iter().flatten());
+    }
 }
 
 /// For checks without quick fixes, and for those with a prepared fix.
@@ -150,13 +161,15 @@ fn no_fixes(_: &Snapshot, _: &Finding) -> Vec<Fix> {
 }
 
 /// More related locations than these are only counted.
-const MAX_RELATED: usize = 20;
+pub(crate) const MAX_RELATED: usize = 20;
 
-/// Keeps the first related locations. The last one says how many are left out.
-fn limit_related(mut related: Vec<RelatedLocation>) -> Vec<RelatedLocation> {
-    let omitted = related.len().saturating_sub(MAX_RELATED);
-    related.truncate(MAX_RELATED);
-    append_omitted_count(&mut related, omitted);
+/// The related locations for the first items. The last one says how many are left out.
+fn limit_related<T>(
+    mut items: impl Iterator<Item = T>,
+    locate: impl Fn(T) -> RelatedLocation,
+) -> Vec<RelatedLocation> {
+    let mut related: Vec<_> = items.by_ref().take(MAX_RELATED).map(locate).collect();
+    append_omitted_count(&mut related, items.count());
     related
 }
 

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
+use crate::engine::claims::RowOrStack;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
@@ -71,15 +72,15 @@ pub(super) struct StackFindings {
     /// The check that is running.
     #[serde(skip)]
     pub(super) code: CheckCode,
-    stack_name: Option<Box<str>>,
+    stack: Option<StackId>,
     verdicts: HashMap<FindingKey, Verdict>,
 }
 
 impl StackFindings {
-    pub(super) fn new(stack_name: Option<&str>) -> Self {
+    pub(super) fn new(stack: Option<StackId>) -> Self {
         Self {
             code: "",
-            stack_name: stack_name.map(Into::into),
+            stack,
             verdicts: HashMap::new(),
         }
     }
@@ -130,7 +131,9 @@ impl StackFindings {
     }
 
     fn add(&mut self, mut finding: Finding, subject: Option<Location>, resources: usize) {
-        finding.stack = finding.stack.or_else(|| self.stack_name.clone());
+        if finding.parties.is_empty() {
+            finding.parties.extend(self.stack.map(RowOrStack::from));
+        }
         let key = self.key(finding.location.clone(), subject);
         match self.verdicts.entry(key).or_insert(Verdict::Harmless) {
             Verdict::Problem(first, count) => {
@@ -182,10 +185,13 @@ impl StackFindings {
 }
 
 impl Finding {
-    /// Adds the related locations of the same finding in another stack or resource.
+    /// Adds the stack and the related locations of the same finding in another stack or resource.
     fn merge(&mut self, other: &Finding) {
         self.related.extend(other.related.iter().cloned());
-        self.source_stacks.extend(&other.source_stacks);
+        self.further_sources.extend(&other.further_sources);
+        if other.stack() != self.stack() {
+            self.parties.extend(&other.parties);
+        }
     }
 }
 
@@ -284,7 +290,7 @@ impl MergedFindings {
         let mut seen = HashSet::new();
         let related = merged.related.into_iter();
         let distinct = related.filter(|related| seen.insert(related.location.clone()));
-        merged.related = limit_related(distinct.collect());
+        merged.related = limit_related(distinct, |related| related);
         Some(merged)
     }
 }

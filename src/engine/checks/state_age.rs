@@ -1,5 +1,6 @@
 //! Adds the age of old cached states to the findings that depend on them.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
 use crate::base::text::join_briefly;
@@ -29,14 +30,12 @@ pub(super) fn append_state_age(
     settings: &StateSettings,
     finding: &mut Finding,
 ) {
-    if settings.max_age_days.is_none() || finding.source_stacks.is_empty() {
+    if settings.max_age_days.is_none() {
         return;
     }
     let now = SystemTime::now();
-    finding.source_stacks.sort_unstable();
-    finding.source_stacks.dedup();
-    let stacks = finding.source_stacks.iter();
-    let stacks = stacks.map(|id| snapshot.stacks.lazy(*id));
+    let stacks = BTreeSet::from_iter(finding.source_stacks());
+    let stacks = stacks.into_iter().map(|id| snapshot.stacks.lazy(id));
     let old: Vec<_> = stacks
         .filter(|stack| settings.is_old(stack, now).is_some())
         .collect();

@@ -122,8 +122,7 @@ impl ClaimIndex {
             }
         }
         for read in &stack.state_reads {
-            let on_state =
-                |stack| dependency(read.row, RowOrStack { stack, row: None }, read.timing);
+            let on_state = |stack| dependency(read.row, RowOrStack::from(stack), read.timing);
             for &owner in self.states.owners(&read.state) {
                 add((&read.address, None), on_state(owner));
             }
@@ -141,10 +140,10 @@ impl ClaimIndex {
         }
         let declared = stack.declared_dependencies.iter();
         let owners: BTreeSet<_> = declared.flat_map(|it| self.states.owners(it)).collect();
-        let whole = |stack| RowOrStack { stack, row: None };
+
         let declared = owners.into_iter().map(|owner| StackDependency {
-            reader: whole(reader),
-            owner: whole(*owner),
+            reader: reader.into(),
+            owner: (*owner).into(),
             timing: Timing::Always,
             reads_unfetched_workspace: false,
         });

@@ -1,37 +1,27 @@
 //! Finds objects that are claimed at more than one address.
 
 use std::cmp::Reverse;
-use std::collections::HashMap;
-
-use arcstr::ArcStr;
+use std::collections::{HashMap, HashSet};
 
 use crate::engine::plan::Action;
-use crate::identity::Realm;
 use crate::inputs::project::OtherClaim;
 
 use super::facts::StatePresence;
 use super::object_uses::Claimant;
-use super::{Harm, ObjectKey, RowRef, Timing};
+use super::{Conflict, ConflictSubject, Harm, ObjectKey, RowRef, Timing, Victim};
 
 /// An object that is claimed at more than one address, recorded or planned.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct DuplicateGroup {
-    /// The id of the object.
-    pub id: ArcStr,
-    pub realm: Option<Realm>,
-    pub resource_type: ArcStr,
+pub struct Duplicate {
+    pub key: ObjectKey,
     /// The claims in the states.
     pub recorded: Claimants,
     /// The claims after the next apply of all stacks.
     pub planned: Claimants,
     /// The claims on the object that exists now: the recorded ones, and those of `import` blocks.
     existing: Claimants,
-    /// The worst harm of any next apply. `None` if the applies certainly end the duplicate.
-    pub harm: Option<Harm>,
-    /// The rows whose next apply does more harm than to overwrite settings, the worst first.
-    pub(crate) causes: Vec<(RowRef, Harm)>,
-    /// The rows that have or import the existing object, and still need it after their next apply.
-    pub(crate) keepers: Vec<RowRef>,
+    /// One for each harm, the worst first. Never empty.
+    pub(crate) conflicts: Vec<Conflict>,
 }
 
 /// The claims on one object at one time.
@@ -43,7 +33,7 @@ pub struct Claimants {
     pub across_stacks: bool,
 }
 
-impl DuplicateGroup {
+impl Duplicate {
     /// The rows of all claims. A row can occur several times.
     pub(super) fn all_rows(&self) -> impl Iterator<Item = &RowRef> {
         let claimants = [&self.recorded, &self.planned, &self.existing];
@@ -72,55 +62,67 @@ impl DuplicateGroup {
             );
         }
         causes.sort_by_key(|(_, harm)| Reverse(*harm));
-        let keepers = existing.iter().filter(|claim| claim.role.needs_object);
-        let keepers: Vec<_> = keepers.map(Claimant::row).collect();
-        // A row that leaves with an unknown action may destroy the object. That resolves nothing.
-        let may_destroy = recorded.iter().any(|claim| {
-            claim.role.action == Action::Unknown
-                && !claim.object.timing.is_planned()
-                && !claim.role.changes_identity
-        });
-        let is_unresolved = planned.len() > 1 || may_destroy && !keepers.is_empty();
+        // An object that one stack imports and another destroys has two claims between the applies.
+        let is_recorded = recorded.len() > 1;
+        let timing = Timing::new(is_recorded, planned.len() > 1 || !is_recorded);
+        let search = DuplicateSearch {
+            key,
+            timing,
+            recorded: &recorded,
+            planned: &planned,
+            keepers: existing.iter().copied().filter(needs_object).collect(),
+            causes,
+        };
         Some(Self {
-            id: key.id.clone(),
-            realm: key.realm.clone(),
-            resource_type: key.resource_type.clone(),
+            key: key.clone(),
+            conflicts: search.conflicts(),
             recorded: Claimants::new(&recorded),
             planned: Claimants::new(&planned),
             existing: Claimants::new(&existing),
-            harm: causes
-                .first()
-                .map(|(_, harm)| *harm)
-                .or(is_unresolved.then_some(Harm::Overwrites)),
-            causes,
-            keepers,
         })
+    }
+
+    /// The worst harm of any next apply. `None` if the applies certainly end the duplicate.
+    pub fn harm(&self) -> Option<Harm> {
+        self.conflicts[0].harm
     }
 
     /// Whether an apply destroys or renames the object, although another row needs it.
     pub(crate) fn is_loss(&self) -> bool {
-        self.harm.is_some_and(Harm::is_loss)
+        self.harm().is_some_and(Harm::is_loss)
     }
 
-    /// The harm of one row's next apply, if that row is among the causes.
-    pub(crate) fn harm_by(&self, row: RowRef) -> Option<Harm> {
-        let (_, harm) = self.causes.iter().find(|(cause, _)| *cause == row)?;
-        Some(*harm)
+    /// Whether the next applies end the duplicate, and no stack loses the object.
+    pub(crate) fn is_resolved(&self) -> bool {
+        self.conflicts[0].is_resolved()
     }
 
-    pub fn key(&self) -> ObjectKey {
-        ObjectKey {
-            id: self.id.clone(),
-            realm: self.realm.clone(),
-            resource_type: self.resource_type.clone(),
-        }
+    /// The conflicts in which a row does more than to overwrite settings.
+    pub(crate) fn one_sided_conflicts(&self) -> impl Iterator<Item = &Conflict> {
+        self.conflicts.iter().filter(|it| !it.is_mutual())
     }
 
-    /// When the duplicate exists.
+    /// The one-sided conflict that a row causes.
+    pub(crate) fn caused_by(&self, row: RowRef) -> Option<&Conflict> {
+        let mut conflicts = self.one_sided_conflicts();
+        conflicts.find(|conflict| conflict.causes.contains(&row.into()))
+    }
+
+    /// The conflict that concerns a row most.
+    pub(crate) fn conflict_of(&self, row: RowRef) -> &Conflict {
+        let mutual = || self.conflicts.last().filter(|it| it.is_mutual());
+        let conflict = self.caused_by(row).or_else(mutual);
+        conflict.unwrap_or(&self.conflicts[0])
+    }
+
+    /// When the object has several claims. A destruction ends them too: see [`Self::is_resolved`].
     pub(crate) fn timing(&self) -> Timing {
-        // An object that one stack imports and another destroys has two claims between the applies.
-        let is_recorded = self.recorded.are_several();
-        Timing::new(is_recorded, self.planned.are_several() || !is_recorded)
+        self.conflicts[0].timing
+    }
+
+    /// The timing for users, who would take "until the next apply" for the end of the problem.
+    pub(crate) fn shown_timing(&self) -> Timing {
+        self.timing().unless_harmful(!self.is_resolved())
     }
 
     /// The claims that a finding names.
@@ -131,6 +133,82 @@ impl DuplicateGroup {
             Timing::Always | Timing::AfterApply => &self.planned,
         }
     }
+}
+
+/// The claims on one object, from which its conflicts follow.
+struct DuplicateSearch<'a> {
+    key: &'a ObjectKey,
+    timing: Timing,
+    recorded: &'a [Claimant<'a>],
+    planned: &'a [Claimant<'a>],
+    /// The rows that have or import the existing object, and still need it after their next apply.
+    keepers: Vec<Claimant<'a>>,
+    /// The rows whose next apply does more harm than to overwrite settings, the worst first.
+    causes: Vec<(RowRef, Harm)>,
+}
+
+impl DuplicateSearch<'_> {
+    fn conflicts(&self) -> Vec<Conflict> {
+        let blamed: HashSet<_> = self.causes.iter().map(|(row, _)| *row).collect();
+        let is_blameless = |claim: &Claimant| !blamed.contains(&claim.row());
+        let claims = match self.timing {
+            Timing::UntilApply => self.recorded,
+            Timing::Always | Timing::AfterApply => self.planned,
+        };
+        let by_harm = self.causes.chunk_by(|a, b| a.1 == b.1);
+        let mut conflicts = Vec::from_iter(by_harm.map(|causes| {
+            let (harm, keepers) = (causes[0].1, self.keepers.iter().copied());
+            let victims = match causes {
+                [(only, _)] if harm.is_loss() => keepers.filter(|it| it.row() != *only).collect(),
+                _ if harm.is_loss() => keepers.collect(),
+                _ => keepers.filter(is_blameless).collect(),
+            };
+            self.conflict(causes.iter().map(|it| it.0), Some(harm), victims, claims)
+        }));
+        // A further stack that creates the object changes nothing for those that share it already.
+        let concerns_all = (self.causes.first())
+            .is_some_and(|(_, harm)| harm.is_loss() || self.timing == Timing::AfterApply);
+        let others: Vec<_> = claims.iter().copied().filter(is_blameless).collect();
+        if !concerns_all && !others.is_empty() {
+            let harm = self.is_unresolved().then_some(Harm::Overwrites);
+            let victims = others.iter().copied().filter(needs_object).collect();
+            conflicts.push(self.conflict(others.iter().map(Claimant::row), harm, victims, claims));
+        }
+        conflicts
+    }
+
+    fn is_unresolved(&self) -> bool {
+        // A row that leaves with an unknown action may destroy the object. That resolves nothing.
+        let may_destroy = self.recorded.iter().any(|claim| {
+            claim.role.action == Action::Unknown
+                && !claim.object.timing.is_planned()
+                && !claim.role.changes_identity
+        });
+        self.planned.len() > 1 || may_destroy && !self.keepers.is_empty()
+    }
+
+    /// Without `victims`, all claims are harmed.
+    fn conflict(
+        &self,
+        causes: impl Iterator<Item = RowRef>,
+        harm: Option<Harm>,
+        victims: Vec<Claimant>,
+        all: &[Claimant],
+    ) -> Conflict {
+        let victim = |it: &Claimant| Victim::new(it.row(), !it.object.timing.is_recorded());
+        let victims = if victims.is_empty() { all } else { &victims };
+        Conflict {
+            subject: ConflictSubject::Duplicate(self.key.clone()),
+            causes: causes.map(Into::into).collect(),
+            harm,
+            victims: victims.iter().map(victim).collect(),
+            timing: self.timing,
+        }
+    }
+}
+
+fn needs_object(claim: &Claimant) -> bool {
+    claim.role.needs_object
 }
 
 impl Claimants {

@@ -6,7 +6,7 @@ use imbl::{OrdMap, OrdSet};
 
 use crate::identity::ParentObject;
 
-use super::{ClaimIndex, DuplicateGroup, ObjectKey, RowRef};
+use super::{ClaimIndex, Duplicate, ObjectKey, RowRef};
 
 pub(super) type Families = OrdMap<ParentObject, Family>;
 
@@ -51,33 +51,35 @@ impl ClaimIndex {
     }
 
     /// The settings that the finding of a duplicate lists.
-    pub(crate) fn listed_settings(&self, parent: &DuplicateGroup) -> Vec<&DuplicateGroup> {
+    pub(crate) fn listed_settings(&self, parent: &Duplicate) -> Vec<&Duplicate> {
         let family = self
             .family(parent)
-            .filter(|family| family.parents.contains(&parent.key()));
+            .filter(|family| family.parents.contains(&parent.key));
         let settings = family.into_iter().flat_map(|it| &it.settings);
         let settings = settings.map(|key| &*self.duplicates[key]);
         settings.filter(|setting| lists(parent, setting)).collect()
     }
 
     /// Whether the finding of another duplicate lists this one as a setting.
-    pub(crate) fn is_listed_setting(&self, setting: &DuplicateGroup) -> bool {
+    pub(crate) fn is_listed_setting(&self, setting: &Duplicate) -> bool {
         let family = self
             .family(setting)
-            .filter(|family| family.settings.contains(&setting.key()));
+            .filter(|family| family.settings.contains(&setting.key));
         let mut parents = family.into_iter().flat_map(|it| &it.parents);
         parents.any(|key| lists(&self.duplicates[key], setting))
     }
 
-    fn family(&self, group: &DuplicateGroup) -> Option<&Family> {
-        self.families
-            .get(&ParentObject::for_claim(&group.resource_type, &group.id)?)
+    fn family(&self, group: &Duplicate) -> Option<&Family> {
+        self.families.get(&ParentObject::for_claim(
+            &group.key.resource_type,
+            &group.key.id,
+        )?)
     }
 }
 
 /// Whether the finding of an object can replace that of its setting: the same stacks manage both, and
 /// the next apply treats them alike. A setting that the apply destroys needs its own error and fix.
-fn lists(parent: &DuplicateGroup, setting: &DuplicateGroup) -> bool {
+fn lists(parent: &Duplicate, setting: &Duplicate) -> bool {
     let stacks = |rows: &[RowRef]| BTreeSet::from_iter(rows.iter().map(|it| it.stack));
     parent.timing() == setting.timing()
         && stacks(&parent.claimants().rows) == stacks(&setting.claimants().rows)

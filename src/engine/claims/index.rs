@@ -18,7 +18,7 @@ use super::families::Families;
 use super::object_uses::ObjectUses;
 use super::state_owners::StateUsers;
 use super::table::{ClaimEntry, ClaimTable, SortedEntries, object_hash};
-use super::{DuplicateGroup, ObjectKey, Overlap, SharedKey, StackDependency, StackFacts};
+use super::{Conflict, Duplicate, ObjectKey, SharedKey, StackDependency, StackFacts};
 
 /// Fewer objects are not worth another thread.
 const OBJECTS_PER_TASK: usize = 64;
@@ -30,9 +30,9 @@ pub(crate) struct ClaimIndex {
     pub(super) entries: ClaimTable,
     /// Like `entries`, for the keys of slots, lists and parents.
     pub(super) key_entries: ClaimTable,
-    pub(crate) overlaps: OrdMap<OverlapKey, Arc<[Overlap]>>,
+    pub(crate) overlaps: OrdMap<OverlapKey, Arc<[Conflict]>>,
     pub(crate) states: StateUsers,
-    pub(crate) duplicates: OrdMap<ObjectKey, Arc<DuplicateGroup>>,
+    pub(crate) duplicates: OrdMap<ObjectKey, Arc<Duplicate>>,
     pub(super) families: Families,
     /// The objects that an apply destroys, replaces or renames.
     pub(crate) removed_objects: OrdSet<ObjectKey>,
@@ -178,7 +178,7 @@ impl ClaimIndex {
     fn examine_object(&self, key: &ObjectKey) -> ObjectUpdate {
         let ObjectUses { managers, readers } = self.object_uses(key);
         ObjectUpdate {
-            duplicate: DuplicateGroup::new(key, &managers).map(Arc::new),
+            duplicate: Duplicate::new(key, &managers).map(Arc::new),
             is_removed: managers.iter().any(|it| removes_object(it.object)),
             readers: readers.iter().map(|reader| reader.stack.id).collect(),
         }
@@ -230,7 +230,7 @@ fn removes_object(object: &ObjectUse) -> bool {
 
 /// The new results for one object.
 struct ObjectUpdate {
-    duplicate: Option<Arc<DuplicateGroup>>,
+    duplicate: Option<Arc<Duplicate>>,
     is_removed: bool,
     readers: Vec<StackId>,
 }
@@ -320,8 +320,11 @@ data.aws_s3_bucket.x arn=arn:aws:s3:::logs
         assert_eq!(index.duplicates, snapshot.claims.duplicates);
         assert!(index.dependencies().eq(snapshot.dependencies()));
         let (key, group) = index.duplicates.get_min().unwrap();
-        assert_eq!(group.harm, Some(Harm::Destroys));
-        assert_eq!(index.removals(key)[0].broken_readers[0].stack.name(), "d");
+        assert_eq!(group.harm(), Some(Harm::Destroys));
+        assert_eq!(
+            index.broken_readers(key, &[])[0].victim_stacks()[0].name(),
+            "d"
+        );
 
         index.update(vec![(StackId::new("b"), None)]);
         assert!(index.duplicates.is_empty() && index.removed_objects.is_empty());

@@ -16,7 +16,7 @@ pub struct RowRef {
 }
 
 /// A row, or a whole stack.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct RowOrStack {
     pub stack: StackId,
     pub(super) row: Option<RowId>,
@@ -34,6 +34,12 @@ impl From<RowRef> for RowOrStack {
     fn from(RowRef { stack, row }: RowRef) -> Self {
         let row = Some(row);
         Self { stack, row }
+    }
+}
+
+impl From<StackId> for RowOrStack {
+    fn from(stack: StackId) -> Self {
+        Self { stack, row: None }
     }
 }
 

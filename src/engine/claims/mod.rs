@@ -2,10 +2,11 @@
 //!
 //! [`StackFacts`] has everything that this comparison knows about one stack. [`ClaimIndex`] joins
 //! the facts of all stacks by object, by key and by state. [`harm()`] decides the result of one stack's
-//! change for another stack's use.
+//! change for another stack's use. Each search returns a [`Conflict`] for each harm that it finds.
 
-mod conflicts;
+mod conflict;
 mod dependencies;
+mod digests;
 mod duplicates;
 mod facts;
 mod families;
@@ -23,8 +24,9 @@ mod stored_uses;
 mod table;
 mod timing;
 
+pub(crate) use conflict::{Conflict, ConflictSubject, Victim};
 pub use dependencies::StackDependency;
-pub use duplicates::{Claimants, DuplicateGroup};
+pub use duplicates::{Claimants, Duplicate};
 pub(crate) use facts::StackFacts;
 pub use harm::Harm;
 pub(crate) use harm::{Usage, harm};
@@ -32,7 +34,7 @@ pub(crate) use index::ClaimIndex;
 pub use keys::{ObjectKey, RowOrStack, RowRef, SharedKey};
 pub use object_uses::IdentityMatches;
 pub(crate) use outputs::MissingOutput;
-pub use overlaps::Overlap;
+
 pub(crate) use published::{IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedUse};
-pub(crate) use readers::ObjectRemoval;
+
 pub use timing::Timing;

@@ -1,8 +1,10 @@
 //! Collects the uses of one object from the facts of all stacks.
 
+use crate::identity::Address;
+
 use super::facts::{Manager, ObjectReader, ObjectUse, UseRole};
 use super::table::{ClaimEntry, object_hash};
-use super::{ClaimIndex, Harm, ObjectKey, RowRef, StackFacts, Usage, harm};
+use super::{ClaimIndex, Duplicate, Harm, ObjectKey, RowRef, StackFacts, Timing, Usage, harm};
 
 /// The rows that use one object, each list sorted by stack and row.
 #[derive(Default)]
@@ -129,6 +131,21 @@ impl ClaimIndex {
             }
         }
         matches
+    }
+
+    /// The address of a row. `None` if the row uses no object.
+    pub(crate) fn address(&self, row: RowRef) -> Option<&Address> {
+        Some(&self.facts(row.stack).uses_of_row(row.row).first()?.address)
+    }
+
+    /// The duplicates of the objects that a row manages, each with the time at which it does.
+    pub(crate) fn duplicates_of_row(
+        &self,
+        row: RowRef,
+    ) -> impl Iterator<Item = (&Duplicate, Timing)> {
+        let uses = self.facts(row.stack).uses_of_row(row.row).iter();
+        let claims = uses.filter(|object| matches!(object.role, UseRole::Manager(_)));
+        claims.filter_map(|object| Some((&**self.duplicates.get(&object.key())?, object.timing)))
     }
 
     /// The objects that a row uses, recorded and planned.

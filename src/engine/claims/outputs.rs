@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::engine::plan::Stack;
 use crate::inputs::project::{StackId, StateAddress};
 
-use super::{ClaimIndex, Harm, Usage, harm};
+use super::{ClaimIndex, Conflict, ConflictSubject, Timing, Usage, Victim, harm};
 
 /// A stack reads an output of another stack's state.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -22,20 +22,19 @@ pub(super) struct OutputUse {
 }
 
 /// An output that other stacks need, and that its state lacks after the owner's next apply.
-pub(crate) struct MissingOutput<'a> {
-    pub state: &'a StateAddress,
-    pub name: &'a str,
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct MissingOutput {
+    pub state: Arc<StateAddress>,
+    pub name: ArcStr,
     pub owner: StackId,
-    /// Sorted. Empty only in the result of [`ClaimIndex::find_missing_output`].
-    pub readers: Vec<StackId>,
-    /// `None` unless the output is recorded, so that the next apply removes it.
-    pub harm: Option<Harm>,
+    /// Whether the state has the output now, so that the next apply removes it.
+    pub is_recorded: bool,
 }
 
-impl MissingOutput<'_> {
+impl MissingOutput {
     /// The command that certainly fails for the readers. A unit may have a mock for `plan` alone.
     pub(crate) fn failing_command(&self) -> &'static str {
-        match self.state {
+        match *self.state {
             StateAddress::Unit(_) => "apply",
             _ => "plan",
         }
@@ -57,57 +56,44 @@ pub(super) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
 
 impl ClaimIndex {
     /// The missing outputs of each owner of a state, sorted by owner and name.
-    pub(crate) fn missing_outputs<'a>(&'a self, state: &'a StateAddress) -> Vec<MissingOutput<'a>> {
-        let mut missing = Vec::new();
+    pub(crate) fn missing_outputs(&self, state: &StateAddress) -> Vec<Conflict> {
+        let mut conflicts = Vec::new();
         for &owner in self.states.owners(state) {
             let outputs = &self.facts(owner).outputs;
-            let mut readers: BTreeMap<&str, Vec<StackId>> = BTreeMap::new();
+            let mut readers: BTreeMap<_, Vec<Victim>> = BTreeMap::new();
             for (reader, used) in self.uses_of_outputs(state) {
                 let is_mocked =
                     used.is_mocked_without_outputs && outputs.planned().next().is_none();
                 let is_required = used.is_required && !is_mocked && self.compares(owner, reader);
                 if is_required && outputs.will_lack(&used.name) && *used.state == *state {
-                    readers.entry(&used.name).or_default().push(reader);
+                    let victims = readers.entry((&used.name, &used.state)).or_default();
+                    victims.push(Victim::new(reader, false));
                 }
             }
-            missing.extend(readers.into_iter().map(|(name, readers)| MissingOutput {
-                readers,
-                ..self.describe_missing(state, name, owner)
+            conflicts.extend(readers.into_iter().map(|((name, state), victims)| {
+                let usage = Usage::Reads {
+                    may_find_successor: false,
+                };
+                // Nothing is known about the next apply in another repository.
+                let action = outputs.actions.get(name.as_str());
+                let harm = action
+                    .filter(|_| !owner.is_elsewhere())
+                    .and_then(|it| harm(*it, usage));
+                Conflict {
+                    subject: ConflictSubject::Output(MissingOutput {
+                        state: state.clone(),
+                        name: name.clone(),
+                        owner,
+                        is_recorded: harm.is_some(),
+                    }),
+                    causes: [owner.into()].into(),
+                    harm,
+                    victims: victims.into(),
+                    timing: Timing::AfterApply,
+                }
             }));
         }
-        missing
-    }
-
-    /// Finds an owner of the state that will lack the output `name`. The result lists no readers.
-    pub(crate) fn find_missing_output<'a>(
-        &self,
-        state: &'a StateAddress,
-        name: &'a str,
-    ) -> Option<MissingOutput<'a>> {
-        let mut owners = self.states.owners(state).iter();
-        let owner = owners.find(|owner| self.facts(**owner).outputs.will_lack(name))?;
-        Some(self.describe_missing(state, name, *owner))
-    }
-
-    fn describe_missing<'a>(
-        &self,
-        state: &'a StateAddress,
-        name: &'a str,
-        owner: StackId,
-    ) -> MissingOutput<'a> {
-        let usage = Usage::Reads {
-            may_find_successor: false,
-        };
-        // Nothing is known about the next apply in another repository.
-        let action = self.facts(owner).outputs.actions.get(name);
-        let action = action.filter(|_| !owner.is_elsewhere());
-        MissingOutput {
-            state,
-            name,
-            owner,
-            readers: Vec::new(),
-            harm: action.and_then(|action| harm(*action, usage)),
-        }
+        conflicts
     }
 
     /// The stacks that read each output of a state, also with a fallback.

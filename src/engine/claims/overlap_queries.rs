@@ -6,21 +6,22 @@ use crate::engine::plan::{OverlapUse, overlap_uses_of_row};
 use crate::identity::overlap::{OverlapKey, OverlapRelation, OverlapRole};
 
 use super::overlaps::KeyUser;
-use super::{ClaimIndex, Overlap, RowRef};
+use super::{ClaimIndex, Conflict, Harm, RowRef};
 
 impl ClaimIndex {
     /// The overlaps that have a finding of their own.
-    pub(crate) fn reported_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = Overlap> {
+    pub(crate) fn reported_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = Conflict> {
         let unlisted = self.distinct_overlaps(key).filter(|it| !self.is_listed(it));
         unlisted.cloned().filter_map(|mut overlap| {
-            let cause = overlap.cause.stack;
-            overlap.others.retain(|row| self.compares(cause, row.stack));
-            (!overlap.others.is_empty()).then_some(overlap)
+            let (cause, victims) = (overlap.causes[0].stack, overlap.victims.iter());
+            let compared = victims.filter(|victim| self.compares(cause, victim.party.stack));
+            overlap.victims = compared.cloned().collect();
+            (!overlap.victims.is_empty()).then_some(overlap)
         })
     }
 
     /// All overlaps, in no useful order.
-    pub(crate) fn all_overlaps(&self) -> impl Iterator<Item = &Overlap> {
+    pub(crate) fn all_overlaps(&self) -> impl Iterator<Item = &Conflict> {
         self.overlaps
             .keys()
             .flat_map(|key| self.distinct_overlaps(*key))
@@ -30,10 +31,10 @@ impl ClaimIndex {
     pub(crate) fn overlapping_rows(&self, row: RowRef) -> Vec<RowRef> {
         let mut rows = Vec::new();
         for overlap in self.overlaps_with_keys_of(row) {
-            if overlap.cause == row {
-                rows.extend(&overlap.others);
-            } else if overlap.others.binary_search(&row).is_ok() {
-                rows.push(overlap.cause);
+            if overlap.causing_row() == Some(row) {
+                rows.extend(overlap.victim_rows());
+            } else if overlap.has_victim(row) {
+                rows.extend(overlap.causing_row());
             }
         }
         rows
@@ -51,49 +52,54 @@ impl ClaimIndex {
     }
 
     /// The slots that a row harms.
-    pub(crate) fn slot_overlaps(&self, row: RowRef) -> impl Iterator<Item = &Overlap> {
+    pub(crate) fn slot_overlaps(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
         self.overlaps_with_keys_of(row).filter(move |overlap| {
-            overlap.cause == row && overlap.relation() == OverlapRelation::Slot
+            overlap.causing_row() == Some(row) && overlap.relation() == Some(OverlapRelation::Slot)
         })
     }
 
     /// Whether the finding of a duplicate lists this overlap as one of its settings: all its stacks
     /// also manage the parent. A setting that the apply destroys needs its own error.
-    pub(crate) fn is_listed(&self, overlap: &Overlap) -> bool {
+    pub(crate) fn is_listed(&self, overlap: &Conflict) -> bool {
+        let Some(cause) = overlap.causing_row() else {
+            return false;
+        };
         let has_shared_parent = |content: &OverlapUse| {
             let users = self.key_users(content.key);
             let parents: Vec<KeyUser> = users
                 .filter(|user| user.used.role() == OverlapRole::Parent && user.used.stays())
                 .collect();
-            let mut own = parents
-                .iter()
-                .filter(|it| it.stack.id == overlap.cause.stack);
+            let mut own = parents.iter().filter(|it| it.stack.id == cause.stack);
             own.any(|own| {
-                overlap.others.iter().all(|other| {
+                overlap.victim_rows().all(|other| {
                     let mut parents = parents.iter();
                     parents.any(|it| it.stack.id == other.stack && it.has_identity_of(own))
                 })
             })
         };
-        overlap.relation() == OverlapRelation::Slot
-            && !overlap.harm.is_loss()
+        overlap.relation() == Some(OverlapRelation::Slot)
+            && !overlap.harm.is_some_and(Harm::is_loss)
             && self
-                .uses_with_role(overlap.cause, OverlapRole::Content)
+                .uses_with_role(cause, OverlapRole::Content)
                 .any(has_shared_parent)
     }
 
     /// Leaves out an overlap that the same rows also have through a smaller key.
-    fn distinct_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = &Overlap> {
+    fn distinct_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = &Conflict> {
         self.overlaps_of_key(key).iter().filter(move |overlap| {
-            !self.overlaps_with_keys_of(overlap.cause).any(|other| {
-                other.used.key < key
-                    && (other.cause, other.used.rule) == (overlap.cause, overlap.used.rule)
-                    && (other.harm, &other.others) == (overlap.harm, &overlap.others)
+            let rule = overlap.overlap_use().map(|used| used.rule);
+            let causes = overlap.causing_row().into_iter();
+            let mut others = causes.flat_map(|cause| self.overlaps_with_keys_of(cause));
+            !others.any(|other| {
+                let used = other.overlap_use();
+                used.is_some_and(|used| used.key < key && Some(used.rule) == rule)
+                    && (&other.causes, other.harm) == (&overlap.causes, overlap.harm)
+                    && other.victim_rows().eq(overlap.victim_rows())
             })
         })
     }
 
-    fn overlaps_with_keys_of(&self, row: RowRef) -> impl Iterator<Item = &Overlap> {
+    fn overlaps_with_keys_of(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
         let uses = self.overlap_uses(row).iter();
         uses.flat_map(|used| self.overlaps_of_key(used.key))
     }

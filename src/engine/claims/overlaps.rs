@@ -5,41 +5,20 @@ use std::collections::BTreeSet;
 use rayon::prelude::*;
 
 use crate::engine::plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
-use crate::identity::overlap::{OverlapEffect, OverlapKey, OverlapRelation, OverlapRole};
+use crate::identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
 use crate::inputs::project::OtherClaim;
 
 use super::index::FactsChange;
 use super::table::{ClaimEntry, SortedEntries};
-use super::{ClaimIndex, Harm, RowRef, StackFacts, Usage, harm};
-
-/// The next apply of one resource harms resources of other stacks.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct Overlap {
-    pub(crate) cause: RowRef,
-    /// The use by which it does so.
-    pub(crate) used: OverlapUse,
-    pub(crate) harm: Harm,
-    /// Sorted, and never empty.
-    pub(crate) others: Vec<RowRef>,
-    /// Whether a row in `others` already uses the key in its state.
-    pub(crate) meets_recorded_use: bool,
-}
+use super::{
+    ClaimIndex, Conflict, ConflictSubject, Harm, RowRef, StackFacts, Timing, Usage, Victim, harm,
+};
 
 /// One use of a key, with its stack.
 #[derive(Clone, Copy)]
 pub(super) struct KeyUser<'a> {
     pub(super) stack: &'a StackFacts,
     pub(super) used: &'a OverlapUse,
-}
-
-impl Overlap {
-    pub(crate) fn relation(&self) -> OverlapRelation {
-        self.used.role().relation()
-    }
-
-    pub(crate) fn rows(&self) -> impl Iterator<Item = RowRef> {
-        [self.cause].into_iter().chain(self.others.iter().copied())
-    }
 }
 
 impl ClaimIndex {
@@ -89,7 +68,7 @@ impl ClaimIndex {
         entries.first().map(|it| it.stack) != entries.last().map(|it| it.stack)
     }
 
-    pub(crate) fn overlaps_of_key(&self, key: OverlapKey) -> &[Overlap] {
+    pub(crate) fn overlaps_of_key(&self, key: OverlapKey) -> &[Conflict] {
         self.overlaps.get(&key).map_or(&[], |overlaps| overlaps)
     }
 
@@ -104,7 +83,7 @@ impl ClaimIndex {
         })
     }
 
-    fn find_overlaps(&self, key: OverlapKey) -> Vec<Overlap> {
+    fn find_overlaps(&self, key: OverlapKey) -> Vec<Conflict> {
         let users: Vec<_> = self.key_users(key).collect();
         let causes = users.iter().filter_map(|cause| match cause.used.role() {
             OverlapRole::Slot => cause.slot_overlap(&users),
@@ -133,7 +112,7 @@ impl<'a> KeyUser<'a> {
         }
     }
 
-    fn slot_overlap(&self, users: &[Self]) -> Option<Overlap> {
+    fn slot_overlap(&self, users: &[Self]) -> Option<Conflict> {
         let (action, effect) = (self.used.action, self.used.effect);
         let is_loss = action == Action::Destroy;
         // A stack that fills the slot again has no certain order for the two steps.
@@ -160,7 +139,7 @@ impl<'a> KeyUser<'a> {
         self.overlap(harm, others)
     }
 
-    fn list_overlap(&self, users: &[Self]) -> Option<Overlap> {
+    fn list_overlap(&self, users: &[Self]) -> Option<Conflict> {
         if self.used.action == Action::Destroy && self.starts_again(users) {
             return None;
         }
@@ -173,7 +152,7 @@ impl<'a> KeyUser<'a> {
         self.overlap(Harm::Destroys, others)
     }
 
-    fn parent_overlap(&self, users: &[Self]) -> Option<Overlap> {
+    fn parent_overlap(&self, users: &[Self]) -> Option<Conflict> {
         if !matches!(self.used.action, Action::Destroy | Action::Replace) {
             return None;
         }
@@ -196,30 +175,33 @@ impl<'a> KeyUser<'a> {
         let may_refuse = has_content(OverlapEffect::DeletesOrFails);
         let is_refused = has_content(OverlapEffect::Fails)
             || may_refuse && self.used.effect == OverlapEffect::Fails;
-        let mut overlap = self.overlap(
-            if is_refused {
-                Harm::Fails
-            } else {
-                Harm::Destroys
-            },
-            contents,
-        )?;
+        let harm = if is_refused {
+            Harm::Fails
+        } else {
+            Harm::Destroys
+        };
+        let mut conflict = self.overlap(harm, contents)?;
         if may_refuse && self.used.rule().protected_by.is_none() {
-            overlap.used.effect = OverlapEffect::DeletesOrFails;
+            conflict.subject = ConflictSubject::Overlap(OverlapUse {
+                effect: OverlapEffect::DeletesOrFails,
+                ..self.used.clone()
+            });
         }
-        Some(overlap)
+        Some(conflict)
     }
 
-    fn overlap(&self, harm: Harm, others: impl Iterator<Item = Self>) -> Option<Overlap> {
+    fn overlap(&self, harm: Harm, others: impl Iterator<Item = Self>) -> Option<Conflict> {
         let others: Vec<_> = others.collect();
-        let mut rows: Vec<_> = others.iter().map(Self::row).collect();
-        rows.dedup();
-        (!rows.is_empty()).then(|| Overlap {
-            cause: self.row(),
-            used: self.used.clone(),
-            harm,
-            others: rows,
-            meets_recorded_use: others.iter().any(|other| !other.used.is_new()),
+        let by_row = others.chunk_by(|a, b| a.row() == b.row());
+        let victims =
+            by_row.map(|uses| Victim::new(uses[0].row(), uses.iter().all(|it| it.used.is_new())));
+        let is_recorded = !self.used.is_new() && others.iter().any(|it| !it.used.is_new());
+        (!others.is_empty()).then(|| Conflict {
+            subject: ConflictSubject::Overlap(self.used.clone()),
+            causes: [self.row().into()].into(),
+            harm: Some(harm),
+            victims: victims.collect(),
+            timing: Timing::new(is_recorded, true),
         })
     }
 

@@ -1,76 +1,63 @@
-//! Finds the data sources that no longer find their object after another stack's apply.
+//! Finds the stacks that no longer find an object after another stack's apply.
 
+use super::object_uses::Claimant;
+use super::{
+    ClaimIndex, Conflict, ConflictSubject, Harm, ObjectKey, StackDependency, Timing, Usage, Victim,
+    harm,
+};
 use crate::engine::plan::Action;
-use crate::inputs::project::StackId;
-
-use super::object_uses::{Claimant, ObjectUses};
-use super::{ClaimIndex, ObjectKey, RowRef, Usage, harm};
-
-/// The next apply of one row destroys, replaces or renames an object.
-pub(crate) struct ObjectRemoval<'a> {
-    index: &'a ClaimIndex,
-    owner: Claimant<'a>,
-    /// Whether some apply creates an object with the same identity.
-    is_created_again: bool,
-    /// The data sources that then find no object.
-    pub(crate) broken_readers: Vec<RowRef>,
-}
 
 impl ClaimIndex {
-    /// The removals of one object.
-    pub(crate) fn removals(&self, key: &ObjectKey) -> Vec<ObjectRemoval<'_>> {
+    /// One conflict for each row whose next apply takes the object away from other stacks.
+    /// `arguments` are the arguments that have its id.
+    pub(crate) fn broken_readers(&self, key: &ObjectKey, arguments: &[Victim]) -> Vec<Conflict> {
         let uses = self.object_uses(key);
-        let owners = uses
-            .managers
-            .iter()
-            .filter(|owner| owner.role.action.removes_object());
-        owners
-            .map(|owner| ObjectRemoval::new(self, *owner, &uses))
-            .collect()
-    }
-}
-
-impl<'a> ObjectRemoval<'a> {
-    fn new(index: &'a ClaimIndex, owner: Claimant<'a>, uses: &ObjectUses) -> Self {
         let is_created_again = uses.managers.iter().any(|manager| {
             manager.object.timing.is_planned()
                 && manager.role.has_provider_id
                 && matches!(manager.role.action, Action::Create | Action::Replace)
         });
-        let mut removal = Self {
-            index,
-            owner,
-            is_created_again,
-            broken_readers: Vec::new(),
-        };
-        for reader in &uses.readers {
-            if let Some(name) = &reader.role.name
-                && removal.breaks(reader.stack.id, name)
-            {
-                removal.broken_readers.push(reader.row());
-            }
-        }
-        removal
-    }
-
-    pub(crate) fn row(&self) -> RowRef {
-        self.owner.row()
-    }
-
-    /// Whether another stack that asks for the object by this name or id finds none after the apply.
-    pub(crate) fn breaks(&self, reader: StackId, wanted: &str) -> bool {
-        let Claimant {
-            stack,
-            object,
-            role,
-        } = self.owner;
-        let may_find_successor = self.is_created_again
-            || stack.successors.iter().any(|successor| {
-                successor.resource_type == object.address.resource_type
-                    && successor.name.may_match(wanted)
+        let owners = uses.managers.iter();
+        let owners = owners.filter(|owner| owner.role.action.removes_object() && !is_created_again);
+        let conflicts = owners.filter_map(|owner| {
+            let readers = uses.readers.iter().filter_map(|reader| {
+                let victim = Victim::new(reader.row(), !reader.object.timing.is_recorded());
+                Some((victim, reader.role.name.as_ref()?))
             });
-        self.index.compares(stack.id, reader)
-            && !self.index.facts(reader).state.is_same(&stack.state)
-            && harm(role.action, Usage::Reads { may_find_successor }).is_some()
+            let victims: Vec<_> = readers
+                .chain(arguments.iter().map(|victim| (victim.clone(), &key.id)))
+                .filter(|(victim, wanted)| self.breaks(owner, victim, wanted))
+                .map(|(victim, _)| victim)
+                .collect();
+            (!victims.is_empty()).then(|| Conflict {
+                subject: ConflictSubject::ReadObject(key.clone()),
+                causes: [owner.row().into()].into(),
+                harm: Some(Harm::Breaks),
+                victims: victims.into(),
+                timing: Timing::AfterApply,
+            })
+        });
+        conflicts.collect()
+    }
+
+    /// Whether the next apply of the owner ends a dependency by removing the object.
+    pub(crate) fn is_broken(&self, dependency: &StackDependency) -> bool {
+        let owner = dependency.owner.row();
+        let owner = owner.filter(|_| dependency.timing == Timing::UntilApply);
+        let keys = owner.into_iter().flat_map(|owner| self.object_keys(owner));
+        let mut conflicts = keys.flat_map(|key| self.broken_readers(&key, &[]));
+        conflicts.any(|conflict| conflict.parties().any(|party| party == dependency.reader))
+    }
+
+    /// Whether a stack that asks for the object by this name or id finds none after the apply.
+    fn breaks(&self, owner: &Claimant, victim: &Victim, wanted: &str) -> bool {
+        let may_find_successor = owner.stack.successors.iter().any(|successor| {
+            successor.resource_type == owner.object.address.resource_type
+                && successor.name.may_match(wanted)
+        });
+        let reader = victim.party.stack;
+        self.compares(owner.stack.id, reader)
+            && !self.facts(reader).state.is_same(&owner.stack.state)
+            && harm(owner.role.action, Usage::Reads { may_find_successor }).is_some()
     }
 }

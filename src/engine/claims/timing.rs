@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 /// When a use, a duplicate or a dependency exists.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timing {
     /// Now, and after the next apply.
     Always,
-    /// Only until the next apply, which resolves it.
+    /// Only until the next apply, which ends it.
     UntilApply,
     /// Only after the next apply, which creates it.
     AfterApply,
@@ -29,6 +29,14 @@ impl Timing {
             self.is_recorded() || other.is_recorded(),
             self.is_planned() || other.is_planned(),
         )
+    }
+
+    /// A relation that ends with harm is not resolved, so users see it as lasting.
+    pub(crate) fn unless_harmful(self, is_harmful: bool) -> Self {
+        match self {
+            Timing::UntilApply if is_harmful => Timing::Always,
+            timing => timing,
+        }
     }
 
     pub fn is_recorded(self) -> bool {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::base::text::{count_noun, escape_control_characters};
+use crate::base::text::escape_control_characters;
 use crate::views::report::{OutputSyntax, escape_output};
 
 use super::{Graph, timing_name};
@@ -29,7 +29,7 @@ pub(super) fn render(graph: &Graph) -> String {
             );
             continue;
         }
-        let (claims, style) = (count_noun(node.claims, "claim"), cycle_style(node.cycle));
+        let (claims, style) = (graph.caption(at), cycle_style(node.cycle));
         _ = writeln!(out, "  {id} [label=\"{label}\\n{claims}\"{style}]");
     }
     for dependency in &graph.dependencies {
@@ -53,9 +53,9 @@ pub(super) fn render(graph: &Graph) -> String {
     for line in &graph.duplicate_lines {
         let objects = line.duplicates.iter().map(|index| {
             let group = graph.duplicates[*index];
-            let realm = group.realm.as_ref().map(|realm| format!(" in {realm}"));
-            let (realm, timing) = (realm.unwrap_or_default(), timing_name(group.timing()));
-            format!("{}{realm}, {timing}", group.id)
+            let realm = group.key.realm.as_ref().map(|realm| format!(" in {realm}"));
+            let (realm, timing) = (realm.unwrap_or_default(), timing_name(group.shown_timing()));
+            format!("{}{realm}, {timing}", group.key.id)
         });
         let objects = objects.chain(line.overlaps.iter().map(|it| graph.describe_overlap(*it)));
         let [a, b] = line.stacks.map(|stack| quote(graph.name(stack)));

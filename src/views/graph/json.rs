@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::engine::claims::{DuplicateGroup, RowOrStack, RowRef};
+use crate::engine::checks::Finding;
+use crate::engine::claims::{Duplicate, RowOrStack};
 use crate::inputs::state::merge_objects;
 use crate::views::report::MissingOwner;
 use crate::views::report::json::{
@@ -32,7 +33,8 @@ pub(super) fn graph_json(graph: &Graph) -> Value {
     };
     json!({
         "version": FORMAT_VERSION,
-        "stacks": stacks.collect::<Vec<_>>(),
+        "harms": Vec::from_iter(graph.harms.iter().map(|it| harm_json(graph, it))),
+    "stacks": stacks.collect::<Vec<_>>(),
         "dependencies": dependencies.collect::<Vec<_>>(),
         "duplicates": duplicates.collect::<Vec<_>>(),
         "duplicate_lines": Vec::from_iter(lines.into_iter().map(line_json)),
@@ -51,6 +53,18 @@ pub(super) fn document_json(graph: &Graph) -> Value {
         graph_json(graph),
         json!({ "readers_without_owner": readers }),
     ])
+}
+
+fn harm_json(graph: &Graph, finding: &Finding) -> Value {
+    let victims = finding.conflict.iter().flat_map(|it| it.victim_stacks());
+    json!({
+        "harm": finding.harm(),
+        "title": finding.title,
+        "stack": finding.stack_name(),
+        "address": finding.address,
+        "source": location_json(graph.snapshot, &finding.location),
+        "victims": Vec::from_iter(victims.map(|it| node_id(graph.snapshot, it).name())),
+    })
 }
 
 fn reader_json(graph: &Graph, reader: &UnownedReader) -> Value {
@@ -86,7 +100,7 @@ fn stack_json(graph: &Graph, at: usize) -> Value {
 fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
     let objects = dependency.reads.iter().map(|read| {
         let fields = json!({
-            "when": timing_name(read.timing),
+            "when": timing_name(read.timing.unless_harmful(graph.claims.is_broken(read))),
             "reader": row_json(graph, read.reader),
             "owner": row_json(graph, read.owner),
         });
@@ -119,19 +133,21 @@ fn row_json(graph: &Graph, row: impl Into<RowOrStack>) -> Value {
     merge_objects([fields, url.unwrap_or_default()])
 }
 
-pub(super) fn stack_and_row_json(graph: &Graph, row: RowRef) -> Value {
+pub(super) fn stack_and_row_json(graph: &Graph, row: impl Into<RowOrStack>) -> Value {
+    let row = row.into();
     let stack = json!({ "stack": node_id(graph.snapshot, row.stack).name() });
     merge_objects([stack, row_json(graph, row)])
 }
 
-fn duplicate_json(graph: &Graph, group: &DuplicateGroup) -> Value {
+fn duplicate_json(graph: &Graph, group: &Duplicate) -> Value {
     let claims = group.claimants().rows.iter();
     let claims = claims.map(|claim| stack_and_row_json(graph, *claim));
     json!({
-        "cloud_identity_id": *group.id,
-        "cloud_identity_realm": group.realm.as_ref().map(|realm| realm.as_str()),
-        "type": *group.resource_type,
-        "when": timing_name(group.timing()),
+        "cloud_identity_id": *group.key.id,
+        "cloud_identity_realm": group.key.realm.as_ref().map(|realm| realm.as_str()),
+        "type": *group.key.resource_type,
+        "when": timing_name(group.shown_timing()),
+
         "claims": claims.collect::<Vec<_>>(),
     })
 }

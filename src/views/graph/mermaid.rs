@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::base::text::{count_noun, escape_control_characters};
+use crate::base::text::escape_control_characters;
 
 use super::Graph;
 
@@ -23,7 +23,7 @@ pub(super) fn render(graph: &Graph) -> String {
             );
             continue;
         }
-        let claims = count_noun(node.claims, "claim");
+        let claims = graph.caption(at);
         let class = node.cycle.map_or("", |_| ":::cycle");
         _ = writeln!(out, "  n{at}[\"{name}<br>{claims}\"]{class}");
     }

@@ -18,9 +18,10 @@ pub use page::DEFAULT_LINKS;
 pub use selection::{DEFAULT_DEPTH, Selection, SelectionError};
 use serde::{Deserialize, Serialize};
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks;
-use crate::engine::claims::{DuplicateGroup, Overlap, StackDependency, Timing};
+use crate::engine::checks::{self, Finding, Findings};
+use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, StackDependency, Timing};
 use crate::engine::plan::Stack;
 use crate::inputs::project::StackId;
 use crate::views::report;
@@ -62,14 +63,17 @@ const MAX_FULLY_JOINED: usize = 6;
 /// graph.
 pub struct Graph<'a> {
     snapshot: &'a Snapshot,
+    claims: &'a ClaimIndex,
+    /// The harm that the next applies do to the stacks or that they do, the worst first.
+    pub harms: Vec<Finding>,
     /// Sorted by name.
     pub stacks: Vec<GraphNode>,
     /// Sorted by reader and owner.
     pub dependencies: Vec<GraphDependency>,
     /// Objects that several of the stacks manage, sorted by id.
-    pub duplicates: Vec<&'a DuplicateGroup>,
+    pub duplicates: Vec<&'a Duplicate>,
     /// Sorted by their cause.
-    pub overlaps: Vec<&'a Overlap>,
+    pub overlaps: Vec<&'a Conflict>,
     /// The pairs of stacks with duplicates, sorted, and then those with only overlaps, sorted.
     pub duplicate_lines: Vec<DuplicateLine>,
     /// The cycles that contain one of the stacks, each with the names of all its stacks.
@@ -140,7 +144,7 @@ impl<'a> Graph<'a> {
             }
         }
         let groups = claims.duplicates.values().map(|it| &**it).filter(|group| {
-            group.claimants().across_stacks && selection.includes_realm(group.realm.as_ref())
+            group.claimants().across_stacks && selection.includes_realm(group.key.realm.as_ref())
         });
         let groups: Vec<_> = groups.map(|group| (group, member_stacks(group))).collect();
         let overlaps = overlaps::find_overlaps(snapshot, claims, selection);
@@ -157,6 +161,8 @@ impl<'a> Graph<'a> {
 
         let mut graph = Self {
             snapshot,
+            claims,
+            harms: Vec::new(),
             left_out,
             stacks: selected
                 .iter()
@@ -171,6 +177,7 @@ impl<'a> Graph<'a> {
         graph.add_dependencies(reads);
         graph.add_duplicates(groups);
         graph.add_overlaps(overlaps);
+        graph.add_harms();
         for cycle in dependency_cycles(snapshot) {
             graph.mark_cycle(&cycle);
         }
@@ -217,7 +224,7 @@ impl<'a> Graph<'a> {
         }
     }
 
-    fn add_duplicates(&mut self, groups: Vec<(&'a DuplicateGroup, Vec<StackId>)>) {
+    fn add_duplicates(&mut self, groups: Vec<(&'a Duplicate, Vec<StackId>)>) {
         let mut lines: BTreeMap<[usize; 2], Vec<usize>> = BTreeMap::new();
         for (group, stacks) in groups {
             let mut stacks: Vec<_> = stacks.iter().filter_map(|it| self.position(*it)).collect();
@@ -238,6 +245,31 @@ impl<'a> Graph<'a> {
             overlaps: Vec::new(),
         });
         self.duplicate_lines = lines.collect();
+    }
+
+    fn add_harms(&mut self) {
+        let findings = Findings::for_caused_harm(self.snapshot);
+        let harmful = report::harmful_findings(findings.by_file().all()).into_iter();
+        let shown = harmful.filter(|finding| {
+            let mut parties = finding.conflict.iter().flat_map(|it| it.parties());
+            parties.any(|party| self.position(party.stack).is_some())
+        });
+        self.harms = shown.cloned().collect();
+    }
+
+    /// The harm that a stack does, by its index in [`Graph::stacks`].
+    fn harms_by(&self, at: usize) -> impl Iterator<Item = &Finding> {
+        let stack = Some(self.stacks[at].stack);
+        self.harms.iter().filter(move |it| it.stack() == stack)
+    }
+
+    /// The harm that a stack does, then the number of its claims.
+    fn caption(&self, at: usize) -> String {
+        let claims = count_noun(self.stacks[at].claims, "claim");
+        match report::summarise_harms(self.harms_by(at).filter_map(Finding::harm)) {
+            Some(harm) => format!("next apply: {harm}; {claims}"),
+            None => claims,
+        }
     }
 
     fn mark_cycle(&mut self, cycle: &[StackId]) {
@@ -303,7 +335,7 @@ fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<StackId>> {
 }
 
 /// The stacks that claim a duplicate, sorted.
-fn member_stacks(group: &DuplicateGroup) -> Vec<StackId> {
+fn member_stacks(group: &Duplicate) -> Vec<StackId> {
     let rows = group.claimants().rows.iter();
     let mut stacks: Vec<_> = rows.map(|row| row.stack).collect();
     stacks.sort_unstable();

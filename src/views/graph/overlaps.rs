@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{ClaimIndex, Overlap, RowRef};
+use crate::engine::claims::{ClaimIndex, Conflict};
 use crate::inputs::project::StackId;
 
 use super::json::stack_and_row_json;
@@ -17,10 +17,10 @@ pub(super) fn find_overlaps<'a>(
     snapshot: &Snapshot,
     claims: &'a ClaimIndex,
     selection: &Selection,
-) -> Vec<&'a Overlap> {
-    let is_in_realm = |overlap: &&Overlap| {
+) -> Vec<&'a Conflict> {
+    let is_in_realm = |overlap: &&Conflict| {
         let stack = overlap
-            .rows()
+            .parties()
             .find_map(|row| snapshot.stacks.get(row.stack));
         stack.is_some_and(|stack| {
             let mut realms = stack.realms.iter();
@@ -28,13 +28,19 @@ pub(super) fn find_overlaps<'a>(
         })
     };
     let mut overlaps: Vec<_> = claims.all_overlaps().filter(is_in_realm).collect();
-    overlaps.sort_by_key(|overlap| (overlap.cause, overlap.relation().as_str(), &overlap.others));
+    overlaps.sort_by_cached_key(|it| {
+        (
+            it.causes[0],
+            relation_name(it),
+            Vec::from_iter(it.victim_rows()),
+        )
+    });
     overlaps
 }
 
 /// The stacks of an overlap, sorted.
-pub(super) fn overlap_stacks(overlap: &Overlap) -> Vec<StackId> {
-    let mut stacks: Vec<_> = overlap.rows().map(|row| row.stack).collect();
+pub(super) fn overlap_stacks(overlap: &Conflict) -> Vec<StackId> {
+    let mut stacks: Vec<_> = overlap.parties().map(|row| row.stack).collect();
     stacks.sort_unstable();
     stacks.dedup();
     stacks
@@ -42,10 +48,10 @@ pub(super) fn overlap_stacks(overlap: &Overlap) -> Vec<StackId> {
 
 impl<'a> Graph<'a> {
     /// Joins the cause of each overlap with the other stacks. New lines follow those with duplicates.
-    pub(super) fn add_overlaps(&mut self, overlaps: Vec<&'a Overlap>) {
+    pub(super) fn add_overlaps(&mut self, overlaps: Vec<&'a Conflict>) {
         let mut lines: BTreeMap<[usize; 2], Vec<usize>> = BTreeMap::new();
         for overlap in overlaps {
-            let Some(cause) = self.position(overlap.cause.stack) else {
+            let Some(cause) = self.position(overlap.causes[0].stack) else {
                 continue;
             };
             let stacks = overlap_stacks(overlap).into_iter();
@@ -72,12 +78,12 @@ impl<'a> Graph<'a> {
     /// `slot of aws_s3_bucket_policy.logs in live/web`
     pub(super) fn describe_overlap(&self, index: usize) -> String {
         let overlap = self.overlaps[index];
-        let (relation, address) = (
-            overlap.relation().as_str(),
-            self.snapshot.address_text(overlap.cause),
-        );
+        let relation = relation_name(overlap);
+        let address = overlap
+            .causing_row()
+            .and_then(|row| self.snapshot.address_text(row));
         let address = address.as_deref().unwrap_or("a resource");
-        format!("{relation} of {address} in {}", overlap.cause.stack)
+        format!("{relation} of {address} in {}", overlap.causes[0].stack)
     }
 }
 
@@ -93,12 +99,18 @@ impl DuplicateLine {
     }
 }
 
-pub(super) fn overlap_json(graph: &Graph, overlap: &Overlap) -> Value {
-    let row = |row: RowRef| stack_and_row_json(graph, row);
+fn relation_name(overlap: &Conflict) -> &'static str {
+    overlap.relation().map_or("", |relation| relation.as_str())
+}
+
+pub(super) fn overlap_json(graph: &Graph, overlap: &Conflict) -> Value {
+    let others = overlap
+        .victim_rows()
+        .map(|row| stack_and_row_json(graph, row));
     json!({
-        "relation": overlap.relation().as_str(),
+        "relation": relation_name(overlap),
         "harm": overlap.harm,
-        "cause": row(overlap.cause),
-        "others": overlap.others.iter().copied().map(row).collect::<Vec<_>>(),
+        "cause": stack_and_row_json(graph, overlap.causes[0]),
+        "others": Vec::from_iter(others),
     })
 }

@@ -5,7 +5,8 @@
 use std::fmt::Write;
 
 use crate::base::text::{count_noun, escape_control_characters};
-use crate::engine::claims::Timing;
+use crate::engine::checks::Finding;
+use crate::views::report::summarise_harms;
 use crate::views::report::{OutputSyntax, escape_output};
 
 use super::layout::{BOX_HEIGHT, Layout, Point, Route, split_name};
@@ -50,7 +51,12 @@ pub(super) fn summary(graph: &Graph) -> String {
         .iter()
         .filter(|it| !it.duplicates.is_empty());
     let pairs = count_noun(with_duplicates.count(), "pair");
-    let mut text = format!("{stacks}, {dependencies}, {pairs} with the same objects");
+    let harm = summarise_harms(graph.harms.iter().filter_map(Finding::harm));
+    let mut text = harm.map_or_else(String::new, |harm| format!("Next apply: {harm}. "));
+    _ = write!(
+        text,
+        "{stacks}, {dependencies}, {pairs} with the same objects"
+    );
     if !graph.overlaps.is_empty() {
         _ = write!(text, ", {}", count_noun(graph.overlaps.len(), "overlap"));
     }
@@ -130,8 +136,7 @@ fn draw_dependency(
 
 fn draw_duplicate(out: &mut String, graph: &Graph, at: usize, line: &DuplicateLine, route: &Route) {
     let mut groups = line.duplicates.iter().map(|index| graph.duplicates[*index]);
-    let is_ending =
-        line.overlaps.is_empty() && groups.all(|group| group.timing() == Timing::UntilApply);
+    let is_ending = line.overlaps.is_empty() && groups.all(|group| group.is_resolved());
     let class = if is_ending {
         "duplicate until-applied"
     } else {
@@ -159,10 +164,11 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
         Some(stack) if stack.unreadable.is_empty() => "",
         Some(_) => " unread",
     };
+    let harms = graph.harms_by(at).next().map_or("", |_| " harms");
     let (width, Point { x, y }) = (layout.box_width, layout.stacks[at]);
     _ = write!(
         out,
-        "<g class=\"stack{cycle}{kind}\" data-at=\"{at}\" transform=\"translate({x:.1} {y:.1})\">\
+        "<g class=\"stack{cycle}{kind}{harms}\" data-at=\"{at}\" transform=\"translate({x:.1} {y:.1})\">\
          <title>{}</title><rect width=\"{width:.1}\" height=\"{BOX_HEIGHT}\" rx=\"5\"/>",
         escape(name)
     );

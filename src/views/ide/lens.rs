@@ -9,8 +9,7 @@ use crate::engine::claims::RowRef;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::StackId;
 use crate::views::report::{
-    ReadStates, RelatedRow, RowRelation, block_relations_elsewhere, lasting_relations,
-    timing_prefix,
+    ReadStates, RelatedRow, RowRelation, block_relations_elsewhere, related_rows, timing_prefix,
 };
 
 use super::target::{NavigationTarget, targets};
@@ -91,7 +90,7 @@ fn count_stacks(
         return output_readers::count_stacks(snapshot, file, name);
     }
     let own = snapshot.rows_of(file, block.id);
-    let related = lasting_relations(snapshot, &own).into_iter();
+    let related = related_rows(snapshot, &own).into_iter();
     let stacks = related
         .filter(|it| it.relation == relation)
         .map(|it| it.row.stack);
@@ -130,7 +129,7 @@ fn lens_within_workspace(
 
 /// The related rows of a block, for each relation that it has: readers first.
 fn rows_by_relation(snapshot: &Snapshot, own: &[RowRef]) -> Vec<(RowRelation, Vec<RelatedRow>)> {
-    let related = lasting_relations(snapshot, own);
+    let related = related_rows(snapshot, own);
     let is_own = |related: &RelatedRow| {
         own.iter()
             .any(|own| snapshot.is_same_address(*own, related.row))
@@ -155,8 +154,10 @@ fn title(
     relation: RowRelation,
     related: &[RelatedRow],
 ) -> String {
-    let timing = related[0].timing;
-    let has_one_timing = related.iter().all(|related| related.timing == timing);
+    let timing = related[0].shown_timing();
+    let has_one_timing = related
+        .iter()
+        .all(|related| related.shown_timing() == timing);
     let timing = if has_one_timing {
         timing_prefix(timing)
     } else {

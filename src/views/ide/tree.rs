@@ -1,4 +1,4 @@
-//! The workspace as a tree: duplicates, stacks, their resources, and the dependencies between them.
+//! The workspace as a tree: harm, duplicates, stacks, their resources, and the dependencies between them.
 //!
 //! Nothing is stored: the children of a node are computed from the snapshot when a user opens it.
 //! Long lists come in pages.
@@ -13,15 +13,17 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{DuplicateGroup, ObjectKey, RowRef};
+use crate::engine::checks::FindingsByFile;
+use crate::engine::claims::{Duplicate, ObjectKey, RowRef};
 use crate::engine::plan::ResolvedRow;
 use crate::identity::{Mode, Realm};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
+use crate::views::report::harmful_findings;
 
 use item::{
     line_of_claimant, line_of_dependency, line_of_directory, line_of_duplicate, line_of_duplicates,
-    line_of_list, line_of_neighbour, line_of_page, line_of_row,
+    line_of_harm, line_of_harms, line_of_list, line_of_neighbour, line_of_page, line_of_row,
 };
 
 /// A longer list is split into pages of this length.
@@ -31,6 +33,8 @@ pub const PAGE_SIZE: usize = 200;
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, Debug)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum TreeNode {
+    /// The harm of all next applies.
+    Harms,
     /// All duplicates.
     Duplicates,
     /// The resources that claim one object.
@@ -92,6 +96,10 @@ pub struct TreeLine {
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Debug)]
 #[serde(rename_all = "kebab-case")]
 pub enum TreeLineKind {
+    /// The list of harm.
+    Harms,
+    /// A change that harms another stack.
+    Harm,
     /// A list of duplicates.
     Duplicates,
     /// An object that several resources claim.
@@ -123,16 +131,23 @@ pub enum TreeLineKind {
 }
 
 /// The children of a node, or the top of the tree. A node that does not exist any more has none.
-pub fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
+pub fn children(
+    snapshot: &Snapshot,
+    findings: &FindingsByFile,
+    node: Option<&TreeNode>,
+) -> Vec<TreeLine> {
     let Some(node) = node else {
         let stacks = line_of_directory(snapshot.stacks.len(), "");
-        return vec![line_of_duplicates(snapshot), stacks];
+        let harms = line_of_harms(&harmful_findings(findings.all())).into_iter();
+        return harms
+            .chain([line_of_duplicates(snapshot), stacks])
+            .collect();
     };
     if let TreeNode::Page(list, from) = node {
-        let lines = lines_below(snapshot, list).unwrap_or_default();
+        let lines = lines_below(snapshot, findings, list).unwrap_or_default();
         return lines.into_iter().skip(*from).take(PAGE_SIZE).collect();
     }
-    let lines = lines_below(snapshot, node).unwrap_or_default();
+    let lines = lines_below(snapshot, findings, node).unwrap_or_default();
     if lines.len() <= PAGE_SIZE {
         return lines;
     }
@@ -143,12 +158,20 @@ pub fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
 }
 
 /// All lines below a node. `None` if the node does not exist any more.
-fn lines_below(snapshot: &Snapshot, node: &TreeNode) -> Option<Vec<TreeLine>> {
+fn lines_below(
+    snapshot: &Snapshot,
+    findings: &FindingsByFile,
+    node: &TreeNode,
+) -> Option<Vec<TreeLine>> {
     let rows = |name, is_included| -> Option<Vec<TreeLine>> {
         let rows = managed_rows(snapshot, snapshot.stack_id(name)?, is_included);
         Some(rows.map(|row| line_of_row(snapshot, row)).collect())
     };
     Some(match node {
+        TreeNode::Harms => {
+            let harmful = harmful_findings(findings.all());
+            harmful.into_iter().map(line_of_harm).collect()
+        }
         TreeNode::Duplicates => {
             let groups = snapshot.duplicates();
             groups.map(|it| line_of_duplicate(snapshot, it)).collect()
@@ -159,7 +182,7 @@ fn lines_below(snapshot: &Snapshot, node: &TreeNode) -> Option<Vec<TreeLine>> {
             resource_type,
         } => {
             let realm = realm.as_ref().map(|it| Realm::parse(it));
-            let group = snapshot.duplicate_group(&ObjectKey {
+            let group = snapshot.duplicate(&ObjectKey {
                 id: id.as_str().into(),
                 realm: realm.transpose().ok()?,
                 resource_type: resource_type.as_str().into(),
@@ -252,13 +275,10 @@ fn has_no_claim(row: &ResolvedRow) -> bool {
 }
 
 /// The duplicates of a stack, sorted.
-fn duplicates_of_stack(
-    snapshot: &Snapshot,
-    stack: StackId,
-) -> BTreeMap<ObjectKey, &DuplicateGroup> {
+fn duplicates_of_stack(snapshot: &Snapshot, stack: StackId) -> BTreeMap<ObjectKey, &Duplicate> {
     let groups =
         managed_rows(snapshot, stack, has_claim).filter_map(|it| snapshot.duplicate_of(it));
-    groups.map(|group| (group.key(), group)).collect()
+    groups.map(|group| (group.key.clone(), group)).collect()
 }
 
 /// The stacks that a stack reads from, with the number of dependencies.

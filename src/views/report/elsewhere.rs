@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{ClaimIndex, IndexSubject, RowRef};
+use crate::engine::claims::{IndexSubject, RowRef};
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::NodeId;
 use crate::inputs::published::IndexRow;
 
 use super::RowRelation;
+use super::related::related_rows_in;
 
 /// A resource of another repository, and its relation to a resource of the workspace.
 pub(crate) struct RelationElsewhere {
@@ -22,10 +23,8 @@ pub(crate) fn relations_elsewhere(snapshot: &Snapshot, own: &[RowRef]) -> Vec<Re
     let Some(claims) = snapshot.claims_elsewhere() else {
         return Vec::new();
     };
-    let related = own
-        .iter()
-        .flat_map(|row| related_rows(snapshot, claims, *row));
-    published_rows(snapshot, related.collect())
+    let related = related_rows_in(snapshot, claims, own).into_iter();
+    published_rows(snapshot, related.map(|it| (it.relation, it.row)).collect())
 }
 
 /// The relations of a `resource`, `data` or `output` block.
@@ -54,30 +53,6 @@ pub(crate) fn block_relations_elsewhere(
         snapshot,
         readers.map(|row| (RowRelation::Reader, row)).collect(),
     )
-}
-
-/// Includes the rows of the workspace.
-fn related_rows(
-    snapshot: &Snapshot,
-    claims: &ClaimIndex,
-    row: RowRef,
-) -> Vec<(RowRelation, RowRef)> {
-    let groups = claims
-        .object_keys(row)
-        .filter_map(|key| claims.duplicates.get(&key));
-    let claimants = groups.map(|group| &group.claimants().rows);
-    let claimants = claimants.filter(|rows| rows.contains(&row)).flatten();
-    let claimants = claimants.map(|claimant| (RowRelation::Claimant, *claimant));
-    let overlapping = claims.overlapping_rows(row).into_iter();
-    let readers = claims.dependencies_on(row).into_iter();
-    let dependencies = claims.dependencies_of(row.stack).iter();
-    let owners = dependencies.filter(|it| it.reader.row() == Some(row));
-    let owners = owners.filter_map(|it| snapshot.published_target(it.owner));
-    claimants
-        .chain(overlapping.map(|other| (RowRelation::Overlapping, other)))
-        .chain(readers.filter_map(|it| Some((RowRelation::Reader, it.reader.row()?))))
-        .chain(owners.map(|owner| (RowRelation::Owner, owner)))
-        .collect()
 }
 
 fn published_rows(

@@ -198,10 +198,7 @@ impl<'a> Explanation<'a> {
     /// Whether a finding names this resource, or is in its block or at one of its tags. A duplicate
     /// concerns only the rows that take part in it.
     fn is_affected_by(&self, snapshot: &Snapshot, finding: &Finding) -> bool {
-        let named_stack = finding
-            .stack
-            .as_deref()
-            .and_then(|it| snapshot.stack_id(it));
+        let named_stack = finding.stack().filter(|it| snapshot.claims.has_stack(*it));
         let is_named = |stack: StackId, address: &Address| {
             named_stack.is_some_and(|it| snapshot.is_same_state(it, stack))
                 && finding.address.as_ref() == Some(&address.to_string())

@@ -7,8 +7,8 @@
 mod elsewhere;
 mod explanation;
 mod explanation_json;
+mod harms;
 pub mod json;
-mod lasting;
 pub mod markdown;
 mod missing_owner;
 mod phrases;
@@ -22,7 +22,7 @@ mod text;
 pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
 pub use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
 pub use explanation_json::explanation_json;
-pub(crate) use lasting::lasting_relations;
+pub(crate) use harms::{harmful_findings, summarise_harms};
 pub(crate) use missing_owner::MissingOwner;
 pub use phrases::{
     Markup, describe_dependency, describe_state, name_in_stack, row_name, timing_prefix,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::text::join_names;
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{DuplicateGroup, ObjectKey, RowOrStack, RowRef, Timing};
+use crate::engine::claims::{ClaimIndex, Duplicate, RowOrStack, RowRef, Timing};
 use crate::engine::plan::OutputSource;
 use crate::identity::{Identity, Mode};
 
@@ -21,6 +21,15 @@ pub struct RelatedRow {
     pub relation: RowRelation,
     /// When the relation holds.
     pub timing: Timing,
+    /// Whether an apply ends the relation with harm.
+    ends_with_harm: bool,
+}
+
+impl RelatedRow {
+    /// The timing for users: see [`Timing::unless_harmful`].
+    pub fn shown_timing(&self) -> Timing {
+        self.timing.unless_harmful(self.ends_with_harm)
+    }
 }
 
 /// How a related row uses the object of another row.
@@ -53,55 +62,64 @@ impl RowRelation {
 
 /// The rows that claim, read or own the objects of `own`. A row occurs once for each relation.
 pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
+    related_rows_in(snapshot, &snapshot.claims, own)
+}
+
+/// Like [`related_rows`], also for the index with other repositories.
+pub(super) fn related_rows_in(
+    snapshot: &Snapshot,
+    claims: &ClaimIndex,
+    own: &[RowRef],
+) -> Vec<RelatedRow> {
     let mut related: Vec<RelatedRow> = Vec::new();
     let mut known = HashMap::new();
-    let mut add = |row, relation, timing: Timing| {
+    let mut add = |row, relation, timing: Timing, ends_with_harm| {
         let index = *known.entry((row, relation)).or_insert(related.len());
         match related.get_mut(index) {
-            Some(found) => found.timing = found.timing.or(timing),
+            Some(found) => {
+                found.timing = found.timing.or(timing);
+                found.ends_with_harm |= ends_with_harm;
+            }
             None => related.push(RelatedRow {
                 row,
                 relation,
                 timing,
+                ends_with_harm,
             }),
         }
     };
-    for at in own {
-        let row = snapshot.row(*at);
-        let group = |identity: &Identity| {
-            snapshot.duplicate_group(&ObjectKey {
-                id: identity.id.clone(),
-                realm: identity.realm.clone(),
-                resource_type: snapshot.address(*at).resource_type.clone(),
-            })
-        };
-        let recorded = row.recorded_claim().and_then(group);
-        let planned = row.planned_claim().and_then(group);
-        // If one row destroys what another imports, they claim it at different times.
-        let is_handover =
-            |group: &&DuplicateGroup| group.is_loss() && !group.recorded.are_several();
-        let before = recorded.into_iter().chain(planned.filter(is_handover));
-        let after = recorded.filter(is_handover).into_iter().chain(planned);
-        let before = before.flat_map(|it| &it.recorded.rows);
-        let after = after.flat_map(|it| &it.planned.rows);
-        let claimants = before.map(|row| (row, Timing::UntilApply));
-        for (claimant, timing) in claimants.chain(after.map(|row| (row, Timing::AfterApply))) {
-            if !snapshot.is_same_address(*claimant, *at) {
-                add(*claimant, RowRelation::Claimant, timing);
+    for &at in own {
+        for (group, own_timing) in claims.duplicates_of_row(at) {
+            let ends_with_harm = group.shown_timing() != group.timing() || group.is_loss();
+            for (claimant, timing) in other_claims(group, own_timing) {
+                if claimant.stack.is_elsewhere() || !snapshot.is_same_address(claimant, at) {
+                    add(claimant, RowRelation::Claimant, timing, ends_with_harm);
+                }
             }
         }
-        for other in snapshot.claims.overlapping_rows(*at) {
-            add(other, RowRelation::Overlapping, Timing::Always);
+        for other in claims.overlapping_rows(at) {
+            add(other, RowRelation::Overlapping, Timing::Always, false);
         }
-        for dependency in snapshot.dependencies_on(*at) {
-            if let Some(reader) = dependency.reader.row() {
-                add(reader, RowRelation::Reader, dependency.timing);
+        for read in claims.dependencies_on(at) {
+            if let Some(reader) = read.reader.row() {
+                add(
+                    reader,
+                    RowRelation::Reader,
+                    read.timing,
+                    claims.is_broken(&read),
+                );
             }
         }
-        if snapshot.address(*at).mode == Mode::Data {
-            for dependency in snapshot.dependencies_of_rows(&[*at]) {
-                if let Some(owner) = dependency.owner.row() {
-                    add(owner, RowRelation::Owner, dependency.timing);
+        if snapshot.address(at).mode == Mode::Data {
+            let reads = claims.dependencies_of(at.stack).iter();
+            for read in reads.filter(|read| read.reader.row() == Some(at)) {
+                if let Some(owner) = snapshot.published_target(read.owner) {
+                    add(
+                        owner,
+                        RowRelation::Owner,
+                        read.timing,
+                        claims.is_broken(read),
+                    );
                 }
             }
         }
@@ -109,12 +127,24 @@ pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
     related
 }
 
+/// The claims that a row meets, if it claims the object at the time `own`.
+fn other_claims(group: &Duplicate, own: Timing) -> impl Iterator<Item = (RowRef, Timing)> {
+    // If one row destroys what another imports, they claim it at different times.
+    let is_handover = group.is_loss() && !group.recorded.are_several();
+    let lists = [
+        (&group.recorded, Timing::UntilApply, own.is_recorded()),
+        (&group.planned, Timing::AfterApply, own.is_planned()),
+    ];
+    let met = lists.into_iter().filter(move |it| it.2 || is_handover);
+    met.flat_map(|(claims, timing, _)| claims.rows.iter().map(move |row| (*row, timing)))
+}
+
 /// Groups related rows by their phrase, such as `after the next apply: read by`.
 pub fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<RowRef>)> {
     let mut groups: BTreeMap<_, Vec<RowRef>> = BTreeMap::new();
     for resource in related {
         let group = groups
-            .entry((resource.relation, resource.timing))
+            .entry((resource.relation, resource.shown_timing()))
             .or_default();
         group.push(resource.row);
     }

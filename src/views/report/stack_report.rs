@@ -32,22 +32,17 @@ impl<'a> StackReport<'a> {
         };
         let (own, others): (Vec<_>, Vec<_>) = findings
             .iter()
-            .partition(|finding| finding.stack.as_ref() == Some(&stack.name));
+            .partition(|finding| finding.stack() == Some(stack.id));
         let is_related = |finding: &&Finding| {
-            // Stacks that share a block also share the finding of a duplicate or of an overlap.
-            let is_shared = finding.object.is_some() || finding.lists_victims;
-            finding.harmed_stacks.contains(&stack.id)
-                || is_shared && finding.source_stacks.contains(&stack.id)
+            let harmful = finding.conflict.iter().filter(|_| finding.harm().is_some());
+            let victims = harmful.flat_map(|it| it.victims.iter().map(|victim| &victim.party));
+            let mut parties = finding.parties.iter().chain(victims);
+            parties.any(|party| party.stack == stack.id)
         };
         let mut findings = own;
         findings.extend(others.into_iter().filter(is_related));
         let mut objects = HashSet::new();
-        findings.retain(|finding| {
-            finding
-                .object
-                .as_ref()
-                .is_none_or(|key| objects.insert(key))
-        });
+        findings.retain(|finding| finding.object().is_none_or(|key| objects.insert(key)));
         Self {
             stack,
             reads: select(|read| (read.reader, read.owner)),
@@ -74,7 +69,7 @@ impl<'a> StackReport<'a> {
             let fields = json!({
                 "code": finding.code,
                 "severity": finding.severity.as_str(),
-                "harm": finding.harm,
+                "harm": finding.harm(),
                 "message": finding.message(),
             });
             merge_objects([fields, location_json(snapshot, &finding.location)])

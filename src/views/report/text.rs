@@ -12,7 +12,6 @@ use crate::engine::claims::RowRef;
 use crate::identity::{Mode, NoIdentity, Realm};
 use crate::language::eval::Location;
 
-use super::lasting::extend_harmful_ends;
 use super::{
     Explanation, IdentityStatus, Markup, QueryKind, Relation, ResourceMatches, RowRelation,
     group_by_phrase, row_name,
@@ -262,10 +261,7 @@ impl ReportPrinter<'_> {
             return;
         }
         self.write_heading("  Others");
-        let own = explanation.report.as_ref().map(|report| report.row);
-        let related =
-            extend_harmful_ends(self.snapshot, own.as_slice(), explanation.related.clone());
-        for (phrase, rows) in group_by_phrase(&related) {
+        for (phrase, rows) in group_by_phrase(&explanation.related) {
             self.write_rows(&phrase, &rows, |printer, row| printer.describe_row(*row));
         }
         if has_no_owner {

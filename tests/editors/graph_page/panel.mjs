@@ -42,6 +42,13 @@ await scenario(async (page) => {
   assert.deepEqual(await highlighted(page), ['shared/a', 'shared/b']);
   assert.equal(await page.locator('.duplicate.near').count(), 1);
 
+  // harm comes first, and resolves nothing
+  assert.match(await page.locator('#summary').textContent(), /^Next apply: 1 destruction\./);
+  await stack(page, 'loss/b').click();
+  const loss = await panelText(page);
+  assert.match(loss, /Harm\s+The next apply destroys a bucket of loss\/b\s+loss\/a aws_s3_bucket.x\s+Manages/i);
+  assert.ok(!loss.includes('resolved'), loss);
+
   await stack(page, 'ring/a').click();
   assert.match(await panelText(page), /On a cycle, which has no order: ring\/a, ring\/b/);
 

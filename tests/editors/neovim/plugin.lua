@@ -37,6 +37,15 @@ editor.run(function()
     return age
   end, '8 stacks, 2 duplicates', 'the status')
 
+  -- the status names harm first
+  editor.open('live/legacy/main.tf')
+  vim.api.nvim_buf_set_text(0, 4, 12, 4, 12, { 'new-' })
+  local function harm() return gantrycd.status():match('^(.-),') end
+  editor.becomes(harm, 'next apply: 1 destruction', 'the harm')
+  vim.cmd.edit({ bang = true })
+  editor.becomes(harm, '8 stacks', 'the status without harm')
+  editor.open(DATA)
+
   -- code lenses appear, and open the owner
   editor.becomes(function() return #lenses() end, 2, 'the lenses')
   editor.go(1, 0)

@@ -33,6 +33,9 @@ function M.status()
     return 'gantrycd: reading'
   end
   local parts = { count(status.stacks, 'stack') }
+  if status.harm then
+    table.insert(parts, 1, 'next apply: ' .. status.harm)
+  end
   if status.duplicates > 0 then
     table.insert(parts, count(status.duplicates, 'duplicate'))
   end

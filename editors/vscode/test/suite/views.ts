@@ -36,6 +36,18 @@ export const views: Test[] = [
     },
   ],
   [
+    'the status bar and the tree name the harm first',
+    async () => {
+      const { status } = extension();
+      const editor = await open('live/legacy/main.tf');
+      await editor.edit(edit => edit.insert(new vscode.Position(4, 12), 'new-'));
+      await waitUntil('the harm', () => status.text.startsWith('$(error) next apply: 1 destruction  $(layers)'));
+      await findNode('Next apply', 'The next apply destroys a bucket of live/account');
+      await vscode.commands.executeCommand('workbench.action.revertAndCloseActiveEditor');
+      await waitUntil('the end of the harm', () => status.text.startsWith('$(layers)'));
+    },
+  ],
+  [
     'the status bar leaves out zeros, and warns if the server has stopped',
     async () => {
       const running = { is: 'running', version: '0.1.0' } as const;

@@ -90,7 +90,7 @@ fn shared_settings(snapshot: &Snapshot, parent: RowRef) -> impl Iterator<Item = 
     contents.filter(|&row| {
         let is_duplicate = snapshot
             .duplicate_of(row)
-            .is_some_and(|it| it.harm_by(row).is_some());
+            .is_some_and(|it| it.caused_by(row).is_some());
         snapshot.row(row).change.action == Action::Destroy
             && (is_duplicate || snapshot.claims.slot_overlaps(row).next().is_some())
     })

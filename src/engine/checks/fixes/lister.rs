@@ -42,7 +42,7 @@ impl<'a> FixLister<'a> {
 
     /// Like [`Finding::fixes`], but without large fixes that an earlier finding had.
     pub(crate) fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
-        let group = finding.duplicate_group(self.snapshot);
+        let group = finding.duplicate(self.snapshot);
         // The fixes of a loss are specific to one object. Those of other duplicates depend only on
         // the block.
         if group.is_none_or(|group| group.is_loss()) {

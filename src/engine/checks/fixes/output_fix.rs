@@ -13,15 +13,10 @@ use crate::language::eval::Location;
 
 use super::{Edit, Fix};
 
-/// The address of an output in findings.
-pub(in crate::engine::checks) fn output_address(output: &MissingOutput) -> String {
-    format!("output.{}", output.name)
-}
-
 /// The line of an open file at which the user deleted or renamed the output.
 fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
     let root = snapshot.stacks.get(output.owner)?.module()?;
-    snapshot.deleted_block_location(&root.directory, &["output", output.name])
+    snapshot.deleted_block_location(&root.directory, &["output", &output.name])
 }
 
 /// The location of the user's edit in an open file: the header of the renamed output, or else the line
@@ -54,18 +49,18 @@ pub(in crate::engine::checks) fn find_new_name<'a>(
             .copied()
             .find(|name| header.label() == Some(name))
     });
-    if output.harm.is_none() {
+    if !output.is_recorded {
         // The next block also takes the place of a deleted one. If it has readers, it is not new.
         return in_place.filter(|name| {
             !snapshot
                 .claims
-                .output_readers(output.state)
+                .output_readers(&output.state)
                 .contains_key(name)
         });
     }
     match names[..] {
         [only] => Some(only),
-        _ => in_place.or_else(|| Some(nearest(output.name, names)?.word)),
+        _ => in_place.or_else(|| Some(nearest(&output.name, names)?.word)),
     }
 }
 
@@ -75,7 +70,7 @@ pub(in crate::engine::checks) fn suggest_name<'a>(
     output: &MissingOutput,
 ) -> Option<&'a str> {
     let planned = snapshot.stacks.get(output.owner)?.outputs.planned();
-    find_new_name(snapshot, output).or_else(|| Some(nearest(output.name, planned)?.word))
+    find_new_name(snapshot, output).or_else(|| Some(nearest(&output.name, planned)?.word))
 }
 
 /// The fixes of a finding about a broken reader.
@@ -86,14 +81,10 @@ pub(in crate::engine::checks) fn reader_fixes(snapshot: &Snapshot, finding: &Fin
 
 /// The fix of a finding about an output, in its owner or in a reader.
 fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
-    let stack = &snapshot.stacks[snapshot.stack_id(finding.stack.as_ref()?)?];
+    let output = finding.conflict.as_ref()?.missing_output()?;
+    let stack = snapshot.stacks.get(finding.stack()?)?;
     let read = stack.reads_at(&finding.location).first();
-    let state = read
-        .map(|read| &*read.state)
-        .or(stack.state_address.as_ref());
-    let name = finding.address.as_ref()?.strip_prefix("output.")?;
-    let output = snapshot.claims.find_missing_output(state?, name)?;
-    rename_fix(snapshot, &output).or_else(|| spelling_fix(snapshot, &output, read?))
+    rename_fix(snapshot, output).or_else(|| spelling_fix(snapshot, output, read?))
 }
 
 fn spelling_fix(snapshot: &Snapshot, output: &MissingOutput, read: &OutputRead) -> Option<Fix> {
@@ -107,11 +98,11 @@ fn spelling_fix(snapshot: &Snapshot, output: &MissingOutput, read: &OutputRead) 
 
 fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
     let name = find_new_name(snapshot, output)?;
-    let readers = snapshot.claims.states.readers(output.state).iter();
+    let readers = snapshot.claims.states.readers(&output.state).iter();
     let reads = readers
         .map(|reader| &snapshot.stacks[*reader])
-        .filter(|reader| reader.state_address.as_ref() != Some(output.state))
-        .flat_map(|reader| reader.reads_of_output(output.state, output.name));
+        .filter(|reader| reader.state_address.as_ref() != Some(&*output.state))
+        .flat_map(|reader| reader.reads_of_output(&output.state, &output.name));
     let locations: BTreeSet<_> = reads.map(|read| &read.location).collect();
     // Several readers may link to one file.
     let edited: BTreeSet<_> = locations

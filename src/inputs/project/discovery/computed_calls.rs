@@ -15,7 +15,7 @@ use crate::inputs::project::{InputVariables, ModuleNode, StackInput, Workspace};
 
 /// The module that a call asks for.
 #[derive(Default)]
-pub(super) struct ModuleRequest {
+pub(crate) struct ModuleRequest {
     /// `None` if it is missing or unknown.
     pub(crate) source: Option<ArcStr>,
     pub(crate) version: Option<ArcStr>,

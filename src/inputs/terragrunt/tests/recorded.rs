@@ -123,7 +123,7 @@ fn compare_case(case: &Path, comparison: &mut Comparison) {
             stacks.remove(name);
             let findings = crate::engine::checks::run(&snapshot, &Default::default());
             assert!(
-                !findings.iter().any(|it| it.stack.as_deref() == Some(name)),
+                !findings.iter().any(|it| it.stack_name() == Some(name)),
                 "{path}"
             );
             continue;

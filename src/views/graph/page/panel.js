@@ -155,6 +155,11 @@ const details = (stack) => {
   const section = (title, items) => {
     if (items.length) parts.push(element('h3', {}, title), ...items);
   };
+  const harms = graph.harms.filter((harm) => [harm.stack, ...harm.victims].includes(it.name));
+  section('Harm', harms.length ? [list(harms, (harm) => [
+    element('div', { class: 'shared' }, harm.title),
+    element('div', {}, other(harm.stack), ' ', link(harm.address ?? harm.source.path, harm.source)),
+  ])] : []);
   section(
     `Reads from ${counted(owners.length, 'stack')}`,
     owners.flatMap((at) => dependency(at, 'owner')),

@@ -7,7 +7,7 @@ use crate::identity::{Declaration, IdOrigin, IdSource, Identity, Realm, Section,
 use crate::language::eval::Location;
 use crate::views::report::markdown::{code, prose, table_cell};
 use crate::views::report::{
-    IdentityStatus, Markup, ResourceReport, describe_state, group_by_phrase, lasting_relations,
+    IdentityStatus, Markup, ResourceReport, describe_state, group_by_phrase, related_rows,
 };
 
 use super::HoverPrinter;
@@ -117,7 +117,7 @@ impl HoverPrinter<'_> {
 
     /// The rows that claim, read or own the same object, in one line for each relation.
     fn related_lines(&self, report: &ResourceReport) -> Vec<String> {
-        let related = group_by_phrase(&lasting_relations(self.snapshot, &[report.row]));
+        let related = group_by_phrase(&related_rows(self.snapshot, &[report.row]));
         let mut lines: Vec<_> = related
             .iter()
             .map(|(phrase, rows)| format!("{} {}", capitalize(phrase), self.row_links(rows)))

@@ -2,17 +2,36 @@
 
 use crate::base::text::{count_noun, join_names};
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{DuplicateGroup, RowRef, StackDependency, Timing};
+use crate::engine::checks::Finding;
+use crate::engine::claims::{Duplicate, RowRef, StackDependency};
 use crate::inputs::project::StackInput;
 use crate::views::report::{
     Markup, ResourceReport, describe_dependency, describe_state, name_in_stack, row_name,
-    timing_prefix,
+    summarise_harms, timing_prefix,
 };
 
 use super::{TreeLine, TreeLineKind, TreeNode};
 
-/// A longer list of duplicates is closed at first.
+/// A longer list of duplicates or of harm is closed at first.
 const MAX_OPEN: usize = 10;
+
+/// The list of all harm. `None` if no apply does any.
+pub(super) fn line_of_harms(findings: &[&Finding]) -> Option<TreeLine> {
+    Some(TreeLine {
+        description: summarise_harms(findings.iter().filter_map(|it| it.harm()))?,
+        is_open: findings.len() <= MAX_OPEN,
+        ..TreeLine::new(TreeLineKind::Harms, "Next apply", Some(TreeNode::Harms))
+    })
+}
+
+pub(super) fn line_of_harm(finding: &Finding) -> TreeLine {
+    TreeLine {
+        description: finding.stack_name().unwrap_or_default().to_owned(),
+        tooltip: finding.multiline_message(),
+        location: Some(finding.location.clone()),
+        ..TreeLine::new(TreeLineKind::Harm, &finding.title, None)
+    }
+}
 
 /// The list of all duplicates.
 pub(super) fn line_of_duplicates(snapshot: &Snapshot) -> TreeLine {
@@ -97,33 +116,29 @@ pub(super) fn line_of_page(list: &TreeNode, from: usize, lines: &[TreeLine]) -> 
     }
 }
 
-pub(super) fn line_of_duplicate(snapshot: &Snapshot, group: &DuplicateGroup) -> TreeLine {
+pub(super) fn line_of_duplicate(snapshot: &Snapshot, group: &Duplicate) -> TreeLine {
     let rows = group.claimants().rows.iter();
-    let timing = match group.timing() {
-        // An apply that destroys the object does not resolve the duplicate.
-        Timing::UntilApply if group.harm.is_some() => Timing::Always,
-        timing => timing,
-    };
-    let kind = if timing == Timing::UntilApply {
+    let timing = group.shown_timing();
+    let kind = if group.is_resolved() {
         TreeLineKind::EndingDuplicate
     } else {
         TreeLineKind::Duplicate
     };
-    let realm = group.realm.as_ref();
+    let realm = group.key.realm.as_ref();
     let in_realm = realm
         .map(|it| format!(" in realm {it}"))
         .unwrap_or_default();
-    let identity = format!("{}{in_realm}", group.id);
-    let resource_type = group.resource_type.to_string();
+    let identity = format!("{}{in_realm}", group.key.id);
+    let resource_type = group.key.resource_type.to_string();
     let names = join_names(rows.map(|it| row_name(snapshot, *it)), "\n");
     TreeLine {
         description: format!("{}{identity}", timing_prefix(timing)),
         tooltip: [&*identity, &resource_type, &names].join("\n"),
         ..TreeLine::new(
             kind,
-            &group.resource_type,
+            &group.key.resource_type,
             Some(TreeNode::Duplicate {
-                id: group.id.to_string(),
+                id: group.key.id.to_string(),
                 realm: realm.map(|realm| realm.as_str().to_owned()),
                 resource_type,
             }),

@@ -373,3 +373,8 @@ fn the_list_of_stacks_plans_no_cached_stack() {
     children(&snapshot, Some(&TreeNode::Others("a".to_owned())));
     assert_eq!(planned(), 1);
 }
+
+/// The children of a node, if the workspace has no findings.
+fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
+    super::children(snapshot, &FindingsByFile::default(), node)
+}

@@ -128,7 +128,7 @@ resource "aws_iam_group_policy_attachment" "aws_iam_policy__group" {
 }
 
 resource "aws_security_group_rule" "aws_security_group" {
-  security_group_id = aws_security_group.aws_security_group.id
+  security_group_id = aws_security_group.aws_security_group.key.id
   type              = "ingress"
   protocol          = "tcp"
   from_port         = 1
@@ -137,7 +137,7 @@ resource "aws_security_group_rule" "aws_security_group" {
 }
 
 resource "aws_vpc_security_group_ingress_rule" "aws_security_group" {
-  security_group_id = aws_security_group.aws_security_group.id
+  security_group_id = aws_security_group.aws_security_group.key.id
   ip_protocol       = "tcp"
   from_port         = 2
   to_port           = 2
@@ -145,7 +145,7 @@ resource "aws_vpc_security_group_ingress_rule" "aws_security_group" {
 }
 
 resource "aws_vpc_security_group_egress_rule" "aws_security_group" {
-  security_group_id = aws_security_group.aws_security_group.id
+  security_group_id = aws_security_group.aws_security_group.key.id
   ip_protocol       = "tcp"
   from_port         = 2
   to_port           = 2
@@ -177,7 +177,7 @@ resource "aws_subnet" "aws_vpc__subnet" {
 }
 
 resource "aws_security_group" "aws_vpc__security_group" {
-  vpc_id = aws_vpc.aws_vpc__security_group.id
+  vpc_id = aws_vpc.aws_vpc__security_group.key.id
 }
 
 resource "aws_route_table" "aws_vpc__route_table" {

@@ -69,7 +69,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
                 .with_help("you can remove the comment")
                 .with_row(snapshot, row);
             finding.is_unnecessary = true;
-            finding.source_stacks = vec![stack];
+            finding.further_sources = vec![stack];
             findings.report(finding);
         }
     }

@@ -51,20 +51,23 @@ pub(super) mod outputs;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::output_fix::reader_fixes;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::SharedKey;
+use crate::engine::claims::{Conflict, ConflictSubject};
 
 pub(crate) const CHECK: Check = Check {
     code: "breaks-reader",
     page: include_str!("../../../../../docs/checks/breaks-reader.md"),
     severity: Severity::Error,
-    scope: CheckScope::Shared(check),
+    scope: CheckScope::Conflicts(check),
     fixes: reader_fixes,
 };
 
-fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
-    match key {
-        SharedKey::Object(object) => objects::check(snapshot, object),
-        SharedKey::Overlap(_) => Vec::new(),
-        SharedKey::State(state) => outputs::check(snapshot, state),
-    }
+fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
+    let findings = conflicts.iter().filter_map(|it| match &it.subject {
+        ConflictSubject::ReadObject(object) => objects::finding(snapshot, it, object),
+        ConflictSubject::Output(output) if output.is_recorded => {
+            outputs::finding(snapshot, it, output)
+        }
+        _ => None,
+    });
+    findings.collect()
 }

@@ -285,8 +285,8 @@ fn finding(
     finding.related = related.collect();
     let omitted = steps.len().saturating_sub(MAX_RELATED);
     append_omitted_count(&mut finding.related, omitted);
-    finding.source_stacks = return_path.unwrap_or_else(|| vec![dependency.owner.stack, reader]);
-    finding.stack = Some(name(reader).into());
+    finding.further_sources = return_path.unwrap_or_else(|| vec![dependency.owner.stack, reader]);
+    finding.parties = vec![dependency.reader];
     finding.address = Some(snapshot.reader_name(dependency));
     finding
 }

@@ -39,6 +39,7 @@
 //! }
 //! ```
 
+use crate::engine::checks::allow::allow_fixes;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::Harm;
 use crate::identity::overlap::{OverlapEffect, OverlapRelation};
@@ -49,45 +50,41 @@ pub(crate) const CHECK: Check = Check {
     code: "destroys-parent",
     page: include_str!("../../../../../docs/checks/destroys-parent.md"),
     severity: Severity::Error,
-    scope: CheckScope::Shared(|snapshot, key| {
-        overlap::findings(snapshot, key, OverlapRelation::Parent, finding)
+    scope: CheckScope::Conflicts(|snapshot, conflicts| {
+        overlap::findings(snapshot, conflicts, OverlapRelation::Parent, finding)
     }),
-    fixes: overlap::fixes,
+    fixes: allow_fixes,
 };
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
-    let (overlap, noun) = (wording.overlap, wording.noun());
+    let (used, noun) = (wording.used, wording.noun());
     let (_, stacks) = wording.stack_names();
-    let contents = match overlap.others.len() {
+    let contents = match wording.conflict.victims.len() {
         1 => "a resource".to_owned(),
         count => format!("{count} resources"),
     };
-    let title = match overlap.harm {
+    let title = match wording.conflict.harm? {
         Harm::Fails => format!("The next apply fails because of {contents} in {stacks}"),
         _ => format!("The next apply destroys {contents} of {stacks}"),
     };
-    let setting = overlap
-        .used
+    let setting = used
         .rule()
         .protected_by
         .and_then(|path| path.rsplit('.').next());
-    let result = match (overlap.harm, setting) {
+    let result = match (wording.conflict.harm?, setting) {
         (Harm::Fails, Some(setting)) => {
             format!("`{setting}` is on, so the provider refuses to delete the {noun}")
         }
         (Harm::Fails, None) => format!("the {noun} cannot be deleted while it is in use"),
-        (_, Some(setting)) if overlap.used.effect != OverlapEffect::Deletes => {
+        (_, Some(setting)) if used.effect != OverlapEffect::Deletes => {
             format!("the contents are deleted with it, unless `{setting}` makes the apply fail")
         }
-        _ if overlap.used.effect == OverlapEffect::DeletesOrFails => {
+        _ if used.effect == OverlapEffect::DeletesOrFails => {
             "the contents are deleted with it, or the apply fails".to_owned()
         }
         _ => "the contents are deleted with it".to_owned(),
     };
-    let key = wording
-        .key()
-        .map(|key| format!(" with {key}"))
-        .unwrap_or_default();
+    let key = wording.key_after("with");
     let finding = wording
         .finding(&CHECK, title, &format!("is in the {noun}"))
         .with_note(format!("the {noun}{key} contains {}", wording.row_names()))

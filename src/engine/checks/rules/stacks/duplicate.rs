@@ -4,20 +4,15 @@
 mod tests;
 mod wording;
 
-use std::collections::{BTreeMap, HashSet};
-use std::sync::Arc;
+use std::collections::BTreeMap;
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::elsewhere::ProblemOrigin;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
-use crate::engine::checks::{
-    Check, Finding, Fix, MAX_RELATED, RelatedLocation, append_omitted_count,
-};
-use crate::engine::claims::{ClaimIndex, DuplicateGroup, Harm, RowRef, Timing};
+use crate::engine::checks::{Check, Finding, Fix, RelatedLocation, limit_related};
+use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
 use crate::engine::plan::{Action, ResolvedRow};
 use crate::identity::Identity;
-use crate::inputs::project::StackId;
 use crate::inputs::settings::Tool;
 use crate::language::eval::Location;
 
@@ -32,6 +27,12 @@ pub(super) struct DuplicateTexts {
     pub(crate) help: &'static str,
 }
 
+/// The duplicate that some conflicts are about.
+pub(super) fn find<'a>(index: &'a ClaimIndex, conflicts: &[Conflict]) -> Option<&'a Duplicate> {
+    let key = conflicts.iter().find_map(Conflict::duplicate_key)?;
+    index.duplicates.get(key).map(|group| &**group)
+}
+
 /// Reports one finding at every block of the group. The other blocks are its related locations.
 ///
 /// A row without a block is shown at its state file, but only has a finding there if no row of the
@@ -39,7 +40,7 @@ pub(super) struct DuplicateTexts {
 pub(crate) fn findings(
     snapshot: &Snapshot,
     index: &ClaimIndex,
-    group: &DuplicateGroup,
+    group: &Duplicate,
     check: &Check,
     texts: &DuplicateTexts,
 ) -> Vec<Finding> {
@@ -54,27 +55,16 @@ pub(crate) fn findings(
         .iter()
         .map(|it| Claim::new(snapshot, group, *it))
         .collect();
-    let mut claims_by_location: BTreeMap<&Location, &Claim> = BTreeMap::new();
-    for claim in claims.iter().filter(|claim| claim.has_block) {
-        if let Some(location) = &claim.location {
-            let shown = claims_by_location.entry(location).or_insert(claim);
-            // The harm of one claim must not hide behind another claim of the same block.
-            if claim.harm > shown.harm && (group.is_loss() || group.timing() == Timing::Always) {
-                *shown = claim;
-            }
-        }
-    }
-    if let Some(first) = claims.first().filter(|_| claims_by_location.is_empty()) {
-        claims_by_location.extend(first.location.iter().map(|location| (location, first)));
-    }
-    let located_count = claims.iter().filter(|it| it.location.is_some()).count();
     let uninstalled = describe_uninstalled_module(snapshot, &here);
-    let harmed_stacks = find_harmed_stacks(group);
-    let to_finding = |(location, claim): (&Location, &Claim)| {
+    let to_finding = |(location, own): (&Location, Vec<&Claim>)| {
+        let claim = own[0];
         let others = || claims.iter().filter(|other| other.row != claim.row);
         let names = match elsewhere.len() {
             0 => join_briefly(claims.len() - 1, others().map(|it| it.describe(snapshot))),
-            count => join_briefly(count, elsewhere.iter().map(|it| snapshot.describe_row(*it))),
+            count => join_briefly(
+                count,
+                elsewhere.iter().map(|it| snapshot.describe_party(*it)),
+            ),
         };
         let facts = format!(
             "{} {} {names}: {}",
@@ -82,9 +72,11 @@ pub(crate) fn findings(
             texts.relation,
             describe_object(group)
         );
+        let conflict = group.conflict_of(claim.row);
         let wording = DuplicateWording {
             snapshot,
             group,
+            conflict,
             check,
             texts,
             row: claim.row,
@@ -95,60 +87,75 @@ pub(crate) fn findings(
             .with_notes(&settings)
             .with_notes(&uninstalled);
         finding.notes.insert(0, facts);
-        // Large groups have thousands of claims: format only those that are shown.
         let declaration = related_block(snapshot, claim.row, location);
-        let related_count = located_count - 1 + usize::from(declaration.is_some());
-        let others = others().filter_map(|it| it.related_location(snapshot, group, location));
-        let related = declaration.into_iter().chain(others);
-        finding.related = related.take(MAX_RELATED).collect();
-        append_omitted_count(
-            &mut finding.related,
-            related_count.saturating_sub(MAX_RELATED),
-        );
-        finding.source_stacks = rows.iter().map(|it| it.stack).collect();
-        finding.source_stacks.dedup();
-        finding.harmed_stacks = harmed_stacks.clone();
-        finding.object = Some(group.key());
-        let is_planned = finding.is_cause || !group.recorded.rows.contains(&claim.row);
-        let origin = ProblemOrigin::planned_if(is_planned);
-        finding.with_row(snapshot, claim.row).with_rows_elsewhere(
-            snapshot,
-            elsewhere.iter().copied(),
-            origin,
-        )
+        let located = others().filter_map(|other| Some((other, other.location.as_ref()?)));
+        let related = declaration
+            .iter()
+            .map(|block| (claim, block))
+            .chain(located);
+        // Large groups have thousands of claims: format only those that are shown.
+        finding.related = limit_related(related, |(other, at)| {
+            let message = if other.row == claim.row {
+                format!("{} is declared here", snapshot.address(claim.row))
+            } else {
+                other.describe_use(snapshot, group, location)
+            };
+            RelatedLocation::new(message, at.clone())
+        });
+        let causes = group.one_sided_conflicts().flat_map(|it| it.causes.iter());
+        finding.further_sources = causes.map(|cause| cause.stack).collect();
+        let parties = own.iter().map(|claim| claim.row.into());
+        finding.with_conflict(snapshot, conflict, parties.collect())
     };
-    claims_by_location.into_iter().map(to_finding).collect()
+    let blocks = claims_by_block(group, &claims);
+    blocks.into_iter().map(to_finding).collect()
 }
 
-/// The stacks that need the object and do not cause the harm. Without such a stack, all are harmed.
-fn find_harmed_stacks(group: &DuplicateGroup) -> Arc<[StackId]> {
-    let causes: HashSet<_> = group.causes.iter().map(|(row, _)| row).collect();
-    let keepers = group.keepers.iter().filter(|row| !causes.contains(row));
-    let mut stacks: Vec<_> = keepers.map(|row| row.stack).collect();
-    if stacks.is_empty() {
-        stacks.extend(group.claimants().rows.iter().map(|row| row.stack));
+/// The claims that each finding stands for, starting with the one that it describes. The first
+/// finding also stands for the claims without a block.
+fn claims_by_block<'a>(
+    group: &Duplicate,
+    claims: &'a [Claim],
+) -> BTreeMap<&'a Location, Vec<&'a Claim>> {
+    let mut blocks: BTreeMap<&Location, Vec<&Claim>> = BTreeMap::new();
+    let has_blocks = claims.iter().any(|claim| claim.has_block);
+    let mut others = Vec::new();
+    for (position, claim) in claims.iter().enumerate() {
+        let is_shown = claim.has_block || !has_blocks && position == 0;
+        let Some(location) = claim.location.as_ref().filter(|_| is_shown) else {
+            others.push(claim);
+            continue;
+        };
+        let own = blocks.entry(location).or_default();
+        own.push(claim);
+        // The harm of one claim must not hide behind another claim of the same block.
+        if claim.harm > own[0].harm && (group.is_loss() || group.timing() == Timing::Always) {
+            own.rotate_right(1);
+        }
     }
-    stacks.dedup();
-    stacks.into()
+    if let Some(first) = blocks.values_mut().next() {
+        first.extend(others);
+    }
+    blocks
 }
 
 /// Whether all claims change to the same realm. The duplicate in that realm then has the findings.
-fn is_reported_in_planned_realm(snapshot: &Snapshot, group: &DuplicateGroup) -> bool {
-    group.harm.is_none() && have_one_identity(snapshot, group, ResolvedRow::planned_claim)
+fn is_reported_in_planned_realm(snapshot: &Snapshot, group: &Duplicate) -> bool {
+    group.is_resolved() && have_one_identity(snapshot, group, ResolvedRow::planned_claim)
 }
 
 /// Whether `identity` gives the id of the group, in one realm, for all its rows.
 fn have_one_identity(
     snapshot: &Snapshot,
-    group: &DuplicateGroup,
+    group: &Duplicate,
     identity: fn(&ResolvedRow) -> Option<&Identity>,
 ) -> bool {
     let mut realms = group.claimants().rows.iter().map(|row| {
         if row.stack.is_elsewhere() {
-            return Some(&group.realm);
+            return Some(&group.key.realm);
         }
         let identity = identity(snapshot.row(*row))?;
-        (identity.id == group.id).then_some(&identity.realm)
+        (identity.id == group.key.id).then_some(&identity.realm)
     });
     realms
         .next()
@@ -163,15 +170,12 @@ pub(crate) fn fixes(
     finding: &Finding,
     usual: impl FnOnce() -> Vec<Fix>,
 ) -> Vec<Fix> {
-    let group = finding.duplicate_group(snapshot);
+    let group = finding.duplicate(snapshot);
     let Some(group) = group.filter(|group| group.is_loss()) else {
         return usual();
     };
-    let mut fixes: Vec<_> = group
-        .causes
-        .iter()
-        .filter_map(|(row, _)| keep_fix(snapshot, *row))
-        .collect();
+    let causes = group.conflicts.iter().flat_map(|it| it.causes.iter());
+    let mut fixes = Vec::from_iter(causes.filter_map(|it| keep_fix(snapshot, it.row()?)));
     fixes.dedup_by(|a, b| a.edits == b.edits);
     fixes
 }
@@ -186,8 +190,8 @@ struct Claim {
 }
 
 impl Claim {
-    fn new(snapshot: &Snapshot, group: &DuplicateGroup, row: RowRef) -> Self {
-        let harm = group.harm_by(row);
+    fn new(snapshot: &Snapshot, group: &Duplicate, row: RowRef) -> Self {
+        let harm = group.caused_by(row).and_then(|conflict| conflict.harm);
         // The user who deleted the block must see that this harms another stack.
         let block = if group.claimants().across_stacks && harm.is_some() {
             snapshot.change_location(row)
@@ -208,18 +212,9 @@ impl Claim {
         format!("{} of {stack}", describe_address(snapshot, self.row))
     }
 
-    fn related_location(
-        &self,
-        snapshot: &Snapshot,
-        group: &DuplicateGroup,
-        finding_location: &Location,
-    ) -> Option<RelatedLocation> {
-        let location = self.location.clone()?;
+    fn describe_use(&self, snapshot: &Snapshot, group: &Duplicate, finding: &Location) -> String {
         if self.harm.is_some_and(Harm::is_loss) {
-            return Some(RelatedLocation::new(
-                describe_change(snapshot, self.row),
-                location,
-            ));
+            return describe_change(snapshot, self.row);
         }
         let claim = self.describe(snapshot);
         let verb = match snapshot.row(self.row).change.action {
@@ -227,15 +222,12 @@ impl Claim {
             _ if group.recorded.rows.contains(&self.row) => "manages",
             _ => "will manage",
         };
-        let block = if location == *finding_location {
+        let block = if self.location.as_ref() == Some(finding) {
             " from the same block"
         } else {
             ""
         };
-        Some(RelatedLocation {
-            message: format!("{claim} {verb} the same object{block}"),
-            location,
-        })
+        format!("{claim} {verb} the same object{block}")
     }
 }
 
@@ -266,14 +258,10 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<S
 }
 
 /// A note with the settings of the object that are duplicates too.
-fn describe_settings(
-    snapshot: &Snapshot,
-    index: &ClaimIndex,
-    group: &DuplicateGroup,
-) -> Option<String> {
+fn describe_settings(snapshot: &Snapshot, index: &ClaimIndex, group: &Duplicate) -> Option<String> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for setting in index.listed_settings(group) {
-        *counts.entry(&setting.resource_type).or_default() += 1;
+        *counts.entry(&setting.key.resource_type).or_default() += 1;
     }
     for setting in listed_slots(index, group) {
         *counts
@@ -294,7 +282,7 @@ fn describe_settings(
 }
 
 /// The object's overlapping settings without an identity, from the stack that has the most.
-fn listed_slots(claims: &ClaimIndex, group: &DuplicateGroup) -> Vec<RowRef> {
+fn listed_slots(claims: &ClaimIndex, group: &Duplicate) -> Vec<RowRef> {
     if claims.overlaps.is_empty() {
         return Vec::new();
     }
@@ -307,12 +295,12 @@ fn listed_slots(claims: &ClaimIndex, group: &DuplicateGroup) -> Vec<RowRef> {
 }
 
 /// The id, the type and the realm of the object.
-fn describe_object(group: &DuplicateGroup) -> String {
-    let realm = match &group.realm {
+fn describe_object(group: &Duplicate) -> String {
+    let realm = match &group.key.realm {
         Some(realm) => format!("realm {realm}"),
         None => "no realm".to_owned(),
     };
-    format!("{} ({}, {realm})", group.id, group.resource_type)
+    format!("{} ({}, {realm})", group.key.id, group.key.resource_type)
 }
 
 /// The block of the resource, if the finding is at a module call instead.
@@ -320,12 +308,7 @@ fn related_block(
     snapshot: &Snapshot,
     row: RowRef,
     finding_location: &Location,
-) -> Option<RelatedLocation> {
-    let resource_id = snapshot.row(row).resource_id?;
-    let resource = snapshot.stack(row).resource(resource_id);
-    let location = resource.base().header_location();
-    (location != *finding_location).then(|| RelatedLocation {
-        message: format!("{} is declared here", snapshot.address(row)),
-        location,
-    })
+) -> Option<Location> {
+    let resource = snapshot.stack(row).resource(snapshot.row(row).resource_id?);
+    Some(resource.base().header_location()).filter(|block| block != finding_location)
 }

@@ -44,7 +44,7 @@
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::SharedKey;
+use crate::engine::claims::Conflict;
 
 use super::{duplicate, duplicate_identity};
 
@@ -52,28 +52,19 @@ pub(crate) const CHECK: Check = Check {
     code: "duplicate-elsewhere",
     page: include_str!("../../../../../docs/checks/duplicate-elsewhere.md"),
     severity: Severity::Warning,
-    scope: CheckScope::Shared(check),
+    scope: CheckScope::Conflicts(check),
     fixes: duplicate_identity::CHECK.fixes,
 };
 
-fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
-    let Some((claims, object)) = snapshot.claims_elsewhere().zip(key.object()) else {
+fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
+    let claims = snapshot.claims_elsewhere();
+    let Some((claims, group)) = claims.and_then(|it| Some((it, duplicate::find(it, conflicts)?)))
+    else {
         return Vec::new();
     };
-    let Some(group) = claims.duplicates.get(object) else {
-        return Vec::new();
-    };
-    let others = if group.is_loss() {
-        &group.keepers
-    } else {
-        &group.claimants().rows
-    };
-    if !others.iter().any(|row| row.stack.is_elsewhere()) {
-        return Vec::new();
-    }
     let texts = &duplicate_identity::TEXTS;
     let mut findings = duplicate::findings(snapshot, claims, group, &CHECK, texts);
     // `duplicate-identity` warns the other stacks of this workspace of a loss.
-    findings.retain(|finding| finding.is_cause || !group.is_loss());
+    findings.retain(|it| !it.elsewhere.is_empty() && (it.is_cause() || !group.is_loss()));
     findings
 }

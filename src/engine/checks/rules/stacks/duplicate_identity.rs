@@ -60,7 +60,7 @@
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::{self, read_fix, tag_fix};
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
-use crate::engine::claims::DuplicateGroup;
+use crate::engine::claims::Conflict;
 
 use super::duplicate;
 
@@ -68,7 +68,7 @@ pub(crate) const CHECK: Check = Check {
     code: "duplicate-identity",
     page: include_str!("../../../../../docs/checks/duplicate-identity.md"),
     severity: Severity::Error,
-    scope: CheckScope::Duplicate(check),
+    scope: CheckScope::Conflicts(check),
     fixes,
 };
 
@@ -78,10 +78,11 @@ pub(super) const TEXTS: duplicate::DuplicateTexts = duplicate::DuplicateTexts {
     help: "replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
 };
 
-fn check(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<Finding> {
-    if !group.claimants().across_stacks {
+fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
+    let group = duplicate::find(&snapshot.claims, conflicts);
+    let Some(group) = group.filter(|group| group.claimants().across_stacks) else {
         return Vec::new();
-    }
+    };
     duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &TEXTS)
 }
 

@@ -39,7 +39,7 @@
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::{self, tag_fix};
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
-use crate::engine::claims::DuplicateGroup;
+use crate::engine::claims::Conflict;
 
 use super::duplicate;
 
@@ -47,14 +47,15 @@ pub(crate) const CHECK: Check = Check {
     code: "duplicate-in-stack",
     page: include_str!("../../../../../docs/checks/duplicate-in-stack.md"),
     severity: Severity::Warning,
-    scope: CheckScope::Duplicate(check),
+    scope: CheckScope::Conflicts(check),
     fixes,
 };
 
-fn check(snapshot: &Snapshot, group: &DuplicateGroup) -> Vec<Finding> {
-    if group.claimants().across_stacks {
+fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
+    let group = duplicate::find(&snapshot.claims, conflicts);
+    let Some(group) = group.filter(|group| !group.claimants().across_stacks) else {
         return Vec::new();
-    }
+    };
     let texts = duplicate::DuplicateTexts {
         relation: "is the same object as",
         consequence: "gantrycd cannot tell which of them manages it",

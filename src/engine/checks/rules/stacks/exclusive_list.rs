@@ -50,10 +50,11 @@
 //! ```
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::elsewhere::ProblemOrigin;
+use crate::engine::checks::allow::allow_fixes;
+
 use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::{Overlap, RowRef, SharedKey};
+use crate::engine::claims::{Conflict, RowRef};
 use crate::engine::plan::object_noun;
 use crate::identity::TagScheme;
 use crate::identity::overlap::OverlapRelation;
@@ -65,61 +66,55 @@ pub(crate) const CHECK: Check = Check {
     code: "exclusive-list",
     page: include_str!("../../../../../docs/checks/exclusive-list.md"),
     severity: Severity::Error,
-    scope: CheckScope::Shared(check),
-    fixes: overlap::fixes,
+    scope: CheckScope::Conflicts(check),
+    fixes: allow_fixes,
 };
 
-fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
-    let mut findings = overlap::findings(snapshot, key, OverlapRelation::List, finding);
-    if snapshot.claims_elsewhere().is_some() {
-        let overlaps = overlap::reported_overlaps(snapshot, key, OverlapRelation::List);
-        for overlap in overlaps.iter().filter(|it| it.cause.stack.is_elsewhere()) {
-            let children = overlap.others.iter();
-            findings.extend(children.filter_map(|row| child_finding(snapshot, overlap, *row)));
+fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
+    let mut findings = overlap::findings(snapshot, conflicts, OverlapRelation::List, finding);
+    for conflict in conflicts {
+        if conflict.relation() == Some(OverlapRelation::List)
+            && conflict.causes[0].stack.is_elsewhere()
+        {
+            let children = conflict.victim_rows();
+            findings.extend(children.filter_map(|row| child_finding(snapshot, conflict, row)));
         }
     }
     findings
 }
 
 /// The list is in another repository, so the finding is at the child.
-fn child_finding(snapshot: &Snapshot, overlap: &Overlap, child: RowRef) -> Option<Finding> {
-    let (list, rule) = (overlap.cause, overlap.used.rule());
+fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Option<Finding> {
+    let (list, rule) = (conflict.causes[0], conflict.overlap_use()?.rule());
     let address = snapshot.address(child);
     let noun = rule
         .noun
         .unwrap_or_else(|| object_noun(&address.resource_type));
     let title = format!("Each apply of {} removes this {noun}", list.stack);
-    let origin = ProblemOrigin::planned_if(snapshot.stack(child).record(child.row).is_none());
-    let mut finding = CHECK
+    let finding = CHECK
         .finding(snapshot.location(child)?, title)
-        .with_harm(overlap.harm)
-        .with_row(snapshot, child)
         .with_note(format!(
             "`{}` of {} owns each {noun}, and lacks {address}",
             rule.list?,
-            snapshot.describe_row(list)
+            snapshot.describe_party(list)
         ))
         .with_help(format!("add the {noun} to that list instead"));
-    finding.harmed_stacks = [child.stack].into();
-    Some(finding.with_rows_elsewhere(snapshot, [list], origin))
+    Some(finding.with_conflict(snapshot, conflict, vec![child.into()]))
 }
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
-    let (overlap, noun) = (wording.overlap, wording.noun());
+    let (used, noun) = (wording.used, wording.noun());
     let (_, stacks) = wording.stack_names();
-    let apply = if overlap.meets_recorded_use {
+    let apply = if wording.has_recorded_victim() {
         "The next apply"
     } else {
         "A later apply"
     };
     let title = format!("{apply} removes {} of {stacks}", with_article(noun));
     let finding = wording.finding(&CHECK, title, &format!("manages {}", with_article(noun)));
-    let object = wording
-        .key()
-        .map(|key| format!(" for {key}"))
-        .unwrap_or_default();
+    let object = wording.key_after("for");
     if wording.is_removal() {
-        let help = describe_keep_fix(wording.snapshot, overlap.cause);
+        let help = describe_keep_fix(wording.snapshot, wording.cause);
         let note = format!(
             "destroying this resource removes each {noun}{object}, including {}",
             wording.row_names()
@@ -128,9 +123,9 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             help.unwrap_or("undo the change, or first remove the resource with a `removed` block"),
         ));
     }
-    let scheme = TagScheme::for_type(&wording.snapshot.address(overlap.cause).resource_type);
-    let list = overlap.used.rule().list?;
-    let (list, help) = match overlap.used.rule.child_types().next() {
+    let scheme = TagScheme::for_type(&wording.snapshot.address(wording.cause).resource_type);
+    let list = used.rule().list?;
+    let (list, help) = match used.rule.child_types().next() {
         _ if scheme.all == Some(list) => (
             scheme.own,
             "add the key to `ignore_tags` of the provider".to_owned(),

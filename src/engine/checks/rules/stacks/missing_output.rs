@@ -54,53 +54,41 @@
 
 use std::collections::BTreeMap;
 
+use crate::base::text::join_first;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::elsewhere::ProblemOrigin;
-use crate::engine::checks::fixes::output_fix::{
-    edit_location, output_address, reader_fixes, suggest_name,
-};
+use crate::engine::checks::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::{ClaimIndex, IndexSubject, MissingOutput, SharedKey};
-use crate::inputs::project::{StackId, StateAddress};
+use crate::engine::claims::{ClaimIndex, Conflict, MissingOutput, RowOrStack};
 use crate::language::eval::Location;
 
-use super::breaks_reader::outputs::{name_stacks, owner_finding};
+use super::breaks_reader::outputs::owner_finding;
 
 pub(crate) const CHECK: Check = Check {
     code: "missing-output",
     page: include_str!("../../../../../docs/checks/missing-output.md"),
     severity: Severity::Warning,
-    scope: CheckScope::Shared(check),
+    scope: CheckScope::Conflicts(check),
     fixes: reader_fixes,
 };
 
-fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
-    let SharedKey::State(state) = key else {
-        return Vec::new();
-    };
-    let indexes = snapshot.claim_indexes();
-    let findings = indexes.flat_map(|claims| check_state(snapshot, claims, state));
-    findings.collect()
-}
-
-fn check_state(snapshot: &Snapshot, claims: &ClaimIndex, state: &StateAddress) -> Vec<Finding> {
-    let owners = claims.states.owners(state);
+fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for output in &claims.missing_outputs(state) {
+    for conflict in conflicts {
+        let Some(output) = conflict.missing_output() else {
+            continue;
+        };
+        let claims = snapshot.claims_of(conflict);
+        let owners = claims.states.owners(&output.state);
         // If several directories write the state, one declaration may be enough.
-        if !owners
-            .iter()
-            .all(|owner| claims.facts(*owner).outputs.will_lack(output.name))
-        {
+        let mut all = owners.iter().map(|owner| &claims.facts(*owner).outputs);
+        if !all.all(|outputs| outputs.will_lack(&output.name)) {
             continue;
         }
         if output.owner == owners[0] {
-            findings.extend(reader_findings(snapshot, claims, output));
+            findings.extend(reader_findings(snapshot, claims, conflict, output));
         }
-        if output.harm.is_none()
-            && let Some(line) = edit_location(snapshot, output)
-        {
-            findings.push(owner_finding(&CHECK, snapshot, output, line));
+        if let Some(line) = edit_location(snapshot, output).filter(|_| !output.is_recorded) {
+            findings.push(owner_finding(&CHECK, snapshot, conflict, output, line));
         }
     }
     findings
@@ -109,15 +97,16 @@ fn check_state(snapshot: &Snapshot, claims: &ClaimIndex, state: &StateAddress) -
 fn reader_findings(
     snapshot: &Snapshot,
     claims: &ClaimIndex,
+    conflict: &Conflict,
     output: &MissingOutput,
 ) -> Vec<Finding> {
-    let (owner, name) = (output.owner, output.name);
-    let title = match output.harm {
-        Some(_) => format!("The next apply of {owner} removes the output {name}"),
-        None => format!("{owner} declares no output {name}"),
+    let (owner, name) = (output.owner, &output.name);
+    let title = if output.is_recorded {
+        format!("The next apply of {owner} removes the output {name}")
+    } else {
+        format!("{owner} declares no output {name}")
     };
-    let outputs = &claims.facts(output.owner).outputs;
-    let timing = if outputs.are_recorded && output.harm.is_none() {
+    let timing = if claims.facts(owner).outputs.are_recorded && !output.is_recorded {
         String::new()
     } else {
         format!(" once {owner} is applied")
@@ -126,21 +115,15 @@ fn reader_findings(
         Some(similar) => format!("did you mean {similar}?"),
         None => format!("declare the output in {owner}, or read another one"),
     };
-    let state = IndexSubject::state(output.state);
-    let backend = state.and_then(|state| snapshot.use_elsewhere(owner, &state));
-    let locations = readers_by_location(snapshot, output).into_iter();
-    let findings = locations.map(|(location, readers)| Finding {
-        stack: Some(snapshot.stacks[readers[0]].name.clone()),
-        address: Some(output_address(output)),
-        ..CHECK
+    let locations = readers_by_location(snapshot, conflict, output).into_iter();
+    let findings = locations.map(|(location, readers)| {
+        let names = join_first(1, readers.len(), readers.iter().map(|it| it.stack));
+        let command = output.failing_command();
+        CHECK
             .finding(location.clone(), &title)
-            .with_label(format!(
-                "each {} of {} fails here{timing}",
-                output.failing_command(),
-                name_stacks(&readers)
-            ))
+            .with_label(format!("each {command} of {names} fails here{timing}"))
             .with_help(&help)
-            .with_rows_elsewhere(snapshot, backend, ProblemOrigin::Planned)
+            .with_conflict(snapshot, conflict, readers)
     });
     findings.collect()
 }
@@ -148,11 +131,13 @@ fn reader_findings(
 /// Stacks that share a module read the output at the same location.
 fn readers_by_location<'a>(
     snapshot: &'a Snapshot,
+    conflict: &Conflict,
     output: &'a MissingOutput,
-) -> BTreeMap<&'a Location, Vec<StackId>> {
+) -> BTreeMap<&'a Location, Vec<RowOrStack>> {
     let mut readers: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for &reader in output.readers.iter().filter(|id| !id.is_elsewhere()) {
-        let reads = snapshot.stacks[reader].reads_of_output(output.state, output.name);
+    let parties = conflict.victims.iter().map(|victim| victim.party);
+    for reader in parties.filter(|party| !party.stack.is_elsewhere()) {
+        let reads = snapshot.stacks[reader.stack].reads_of_output(&output.state, &output.name);
         for read in reads.filter(|read| read.is_required) {
             let stacks = readers.entry(&read.location).or_default();
             if stacks.last() != Some(&reader) {

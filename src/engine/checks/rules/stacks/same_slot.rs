@@ -43,6 +43,7 @@
 //! }
 //! ```
 
+use crate::engine::checks::allow::allow_fixes;
 use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::Harm;
@@ -52,30 +53,30 @@ use crate::identity::overlap::{OverlapEffect, OverlapRelation};
 use super::harm_wording::with_article;
 use super::overlap::{self, OverlapWording};
 
-pub(in crate::engine::checks) const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     code: "same-slot",
     page: include_str!("../../../../../docs/checks/same-slot.md"),
     severity: Severity::Error,
-    scope: CheckScope::Shared(|snapshot, key| {
-        overlap::findings(snapshot, key, OverlapRelation::Slot, finding)
+    scope: CheckScope::Conflicts(|snapshot, conflicts| {
+        overlap::findings(snapshot, conflicts, OverlapRelation::Slot, finding)
     }),
-    fixes: overlap::fixes,
+    fixes: allow_fixes,
 };
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
-    let (overlap, noun) = (wording.overlap, wording.noun());
-    let verb = if overlap.meets_recorded_use {
+    let (used, noun) = (wording.used, wording.noun());
+    let verb = if wording.has_recorded_victim() {
         "manages it"
     } else {
         "creates it too"
     };
-    let mut finding = wording
-        .finding(&CHECK, title(wording), verb)
+    let finding = wording
+        .finding(&CHECK, title(wording, wording.conflict.harm?), verb)
         .with_note(describe_slot(wording));
-    finding.is_cause = overlap.harm != Harm::Overwrites;
-    Some(match overlap.used.action {
+
+    Some(match used.action {
         Action::Destroy => {
-            let help = describe_keep_fix(wording.snapshot, overlap.cause);
+            let help = describe_keep_fix(wording.snapshot, wording.cause);
             wording.with_removal(finding).with_help(help.unwrap_or(
                 "undo the change, or first remove the resource from one state with a `removed` block",
             ))
@@ -84,7 +85,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             "to move the object, replace its old block by a `removed` block with `destroy = false`",
         ),
         Action::Create => finding
-            .with_notes((overlap.used.effect == OverlapEffect::AdoptsIfEqual).then(|| {
+            .with_notes((used.effect == OverlapEffect::AdoptsIfEqual).then(|| {
                 format!("the apply takes over this {noun}, or fails if its settings differ")
             }))
             .with_help(format!("manage the {noun} in only one stack, or use another one")),
@@ -96,15 +97,15 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     })
 }
 
-fn title(wording: &OverlapWording) -> String {
-    let (overlap, noun) = (wording.overlap, wording.noun());
+fn title(wording: &OverlapWording, harm: Harm) -> String {
+    let noun = wording.noun();
     let (count, stacks) = wording.stack_names();
     let (has, manages) = if count == 1 {
         ("has", "manages")
     } else {
         ("have", "manage")
     };
-    match (overlap.harm, overlap.meets_recorded_use) {
+    match (harm, wording.has_recorded_victim()) {
         (Harm::Destroys, _) => {
             format!("The next apply destroys {} of {stacks}", with_article(noun))
         }
@@ -120,21 +121,21 @@ fn title(wording: &OverlapWording) -> String {
 
 /// `only one policy exists for bucket "logs", and aws_s3_bucket_policy.logs of live/a is for the same one`
 fn describe_slot(wording: &OverlapWording) -> String {
-    let scope = match wording.overlap.used.rule().scope {
+    let scope = match wording.used.rule().scope {
         Some("region") => " in an account and region",
         Some("account") => " in an account",
         _ => "",
     };
-    let verb = if wording.overlap.others.len() == 1 {
+    let verb = if wording.conflict.victims.len() == 1 {
         "is"
     } else {
         "are"
     };
-    let key = wording.key().map(|key| format!(" for {key}"));
+
     format!(
         "only one {} exists{}{scope}, and {} {verb} for the same one",
         wording.noun(),
-        key.unwrap_or_default(),
+        wording.key_after("for"),
         wording.row_names()
     )
 }

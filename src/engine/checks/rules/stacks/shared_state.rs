@@ -63,110 +63,86 @@
 use std::collections::HashMap;
 
 use crate::base::text::{count_noun, join_first};
-use crate::engine::analysis::{Snapshot, StateConflict};
-use crate::engine::checks::allow::allow_fix;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::allow::allow_fixes;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
-use crate::engine::claims::{Harm, SharedKey};
+use crate::engine::claims::{Conflict, ConflictSubject};
 use crate::engine::plan::Stack;
-use crate::inputs::project::locating_arguments;
+use crate::inputs::project::{StackId, locating_arguments};
 use crate::language::eval::Location;
 
 pub(crate) const CHECK: Check = Check {
     code: "shared-state",
     page: include_str!("../../../../../docs/checks/shared-state.md"),
     severity: Severity::Error,
-    scope: CheckScope::Shared(check),
-    fixes: |snapshot, finding| Vec::from_iter(allow_fix(snapshot, finding)),
+    scope: CheckScope::Conflicts(check),
+    fixes: allow_fixes,
 };
 
-fn check(snapshot: &Snapshot, key: &SharedKey) -> Vec<Finding> {
-    let SharedKey::State(address) = key else {
-        return Vec::new();
-    };
-    let conflicts = snapshot.state_conflicts(address);
-    let mut destructive = HashMap::new();
-    for conflict in conflicts.iter().filter(|it| !it.destroyed.is_empty()) {
-        destructive.entry(conflict.other).or_insert(conflict);
+/// One finding for each stack, about the worst conflict that it causes or suffers.
+fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
+    let conflicts = conflicts.iter();
+    let (overwrites, destructions): (Vec<_>, Vec<_>) = conflicts
+        .filter(|conflict| conflict.subject == ConflictSubject::State)
+        .partition(|conflict| conflict.is_mutual());
+    let causes = destructions.iter().map(|it| (it.causes[0].stack, *it));
+    let mut worst = HashMap::<_, _>::from_iter(causes);
+    for conflict in &destructions {
+        for stack in conflict.victim_stacks() {
+            worst.entry(stack).or_insert(conflict);
+        }
     }
-    let by_stack: Vec<_> = conflicts.chunk_by(|a, b| a.stack == b.stack).collect();
-    let findings = by_stack.iter().filter_map(|own| {
-        let suffered = destructive.get(&own[0].stack).copied();
-        report_stack(snapshot, own, suffered, by_stack.len())
+    let findings = overwrites.iter().filter_map(|own| {
+        let id = own.causes[0].stack;
+        let conflict = worst.get(&id).unwrap_or(own);
+        let count = overwrites.len();
+        let total = (own.victims.len() > 1).then(|| format!("{count} stacks write it in total"));
+        let finding = describe(snapshot, id, conflict)?.with_notes(total);
+        Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
     });
     findings.collect()
 }
 
-/// One finding for the conflicts of one stack. It names the worst of them. `suffered` is a conflict
-/// that destroys resources of this stack.
-fn report_stack<'a>(
-    snapshot: &Snapshot,
-    own: &'a [StateConflict],
-    suffered: Option<&'a StateConflict>,
-    writers: usize,
-) -> Option<Finding> {
-    let id = own[0].stack;
-    let worst = own
-        .iter()
-        .chain(suffered)
-        .find(|it| !it.destroyed.is_empty());
-    let worst = worst.unwrap_or(&own[0]);
-    let other = if worst.stack == id {
-        worst.other
-    } else {
-        worst.stack
+fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Finding> {
+    let cause = conflict.causes[0].stack;
+    let (other, victim) = match conflict.victims[0].party.stack {
+        first if cause == id => (first, first),
+        _ => (cause, id),
     };
-    let (stack, other) = (&snapshot.stacks[id], &snapshot.stacks[other]);
-    let mut finding = describe_harm(stack, other, worst)?
-        .with_label(format!(
-            "{} and {} write this state",
-            stack.name, other.name
-        ))
-        .with_related(
-            format!("{} has the same state", other.name),
-            locate_address(other)?,
-        )
-        .with_notes(describe_backend_files(snapshot, stack))
-        .with_notes((own.len() > 1).then(|| format!("{writers} stacks write it in total")))
-        .with_help(describe_remedy(stack));
-    finding.stack = Some(stack.name.clone());
-    Some(finding)
-}
-
-fn describe_harm(stack: &Stack, other: &Stack, conflict: &StateConflict) -> Option<Finding> {
+    let stack = &snapshot.stacks[id];
     let location = locate_address(stack)?;
-    if conflict.destroyed.is_empty() {
-        let mut finding = CHECK
+    let finding = if conflict.is_mutual() {
+        CHECK
             .finding(
                 location,
-                format!("Each apply overwrites the state of {}", other.name),
+                format!("Each apply overwrites the state of {other}"),
             )
             .with_severity(Severity::Warning)
-            .with_harm(Harm::Overwrites)
             .with_note(
                 "the configurations differ, and each apply destroys what it does not declare",
-            );
-        finding.harmed_stacks = [stack.id, other.id].into();
-        return Some(finding);
-    }
-    let is_cause = conflict.stack == stack.id;
-    let count = conflict.destroyed.len();
-    let resources = count_noun(count, "resource");
-    let title = if is_cause {
-        format!("The next apply destroys {resources} of {}", other.name)
+            )
     } else {
-        format!(
-            "The next apply of {} destroys {resources} of this stack",
-            other.name
-        )
+        let destroyed = conflict
+            .victims
+            .iter()
+            .filter(|it| it.party.stack == victim);
+        let destroyed = Vec::from_iter(destroyed.filter_map(|it| it.part.as_ref()));
+        let resources = count_noun(destroyed.len(), "resource");
+        let title = if cause == id {
+            format!("The next apply destroys {resources} of {other}")
+        } else {
+            format!("The next apply of {other} destroys {resources} of this stack")
+        };
+        let destroyed = join_first(1, destroyed.len(), destroyed);
+        let note = format!("{cause} destroys {destroyed}");
+        CHECK.finding(location, title).with_note(note)
     };
-    let destroyed = join_first(1, count, &conflict.destroyed);
-    let mut finding = CHECK
-        .finding(location, title)
-        .with_harm(Harm::Destroys)
-        .with_note(format!("{} destroys {destroyed}", conflict.stack));
-    finding.is_cause = is_cause;
-    finding.harmed_stacks = [if is_cause { other.id } else { stack.id }].into();
-    finding.source_stacks = vec![stack.id, other.id];
+    let other_location = locate_address(&snapshot.stacks[other])?;
+    let finding = finding
+        .with_label(format!("{id} and {other} write this state"))
+        .with_related(format!("{other} has the same state"), other_location)
+        .with_notes(describe_backend_files(snapshot, stack))
+        .with_help(describe_remedy(stack));
     Some(finding)
 }
 

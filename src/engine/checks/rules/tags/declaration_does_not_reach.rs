@@ -205,7 +205,7 @@ fn finding(snapshot: &Snapshot, row_ref: RowRef, tag: &UnreachedTag) -> Option<F
         .with_label(format!("{resource_type} {tagging} ({})", tag.evidence))
         .with_note(format!("its identity is {id} without a realm"))
         .with_help("to exclude it, add an ignore comment");
-    finding.source_stacks = vec![row_ref.stack];
+    finding.further_sources = vec![row_ref.stack];
     let related = match &tag.provider {
         Some(provider) => format!("the {} of provider {provider:?}", tag.declaration),
         None => format!("the {} in the shared map", tag.declaration),

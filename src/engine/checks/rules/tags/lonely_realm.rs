@@ -139,7 +139,7 @@ fn finding(
         .with_label(format!("{names} use {similar:?}"))
         .with_note("gantrycd finds no duplicates between different realms")
         .with_help(format!("if this is a typo, write {similar:?}"));
-    finding.stack = Some(name(stack).clone());
+    finding.parties = vec![stack.into()];
     let first_use = |stack: &StackId| realm_locations(snapshot, *stack, similar).pop_first();
     if let Some(example) = others.iter().find_map(first_use) {
         let message = format!("{similar:?} is used here");

@@ -288,7 +288,7 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
     }
     let scheme = strictest_scheme(snapshot, location)?;
     let suggestion = if is_empty {
-        let stack = &snapshot.stacks[snapshot.stack_id(finding.stack.as_ref()?)?];
+        let stack = snapshot.stacks.get(finding.stack()?)?;
         Realm::parse(&tag_fix::realm_from_stack_name(stack, scheme)).ok()
     } else {
         tag_fix::sanitize_realm(written, scheme)

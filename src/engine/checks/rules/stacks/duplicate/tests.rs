@@ -602,6 +602,7 @@ fn changes_of_the_tool_and_of_listed_files_are_noticed() {
             std::thread::sleep(std::time::Duration::from_millis(20));
             snapshot
                 .duplicates()
+                .flat_map(|it| it.one_sided_conflicts())
                 .map(|it| it.causes.len())
                 .sum::<usize>()
         };

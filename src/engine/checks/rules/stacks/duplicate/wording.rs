@@ -5,7 +5,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
 use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
 use crate::engine::checks::{Check, Finding, Severity};
-use crate::engine::claims::{DuplicateGroup, Harm, RowRef, Timing};
+use crate::engine::claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use crate::engine::plan::{
     Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun,
 };
@@ -16,7 +16,8 @@ use super::{DuplicateTexts, have_one_identity};
 /// The finding of one row of a duplicate, before it has words.
 pub(super) struct DuplicateWording<'a> {
     pub(super) snapshot: &'a Snapshot,
-    pub(super) group: &'a DuplicateGroup,
+    pub(super) group: &'a Duplicate,
+    pub(super) conflict: &'a Conflict,
     pub(super) check: &'a Check,
     pub(super) texts: &'a DuplicateTexts,
     pub(super) row: RowRef,
@@ -25,18 +26,14 @@ pub(super) struct DuplicateWording<'a> {
 
 impl DuplicateWording<'_> {
     pub(super) fn finding(&self) -> Finding {
-        let own = self.group.harm_by(self.row).map(|harm| (self.row, harm));
-        // A further stack that creates the object changes nothing for those that share it already.
-        let concerns_all = self.group.is_loss() || self.group.timing() == Timing::AfterApply;
-        let other = self.group.causes.first().filter(|_| concerns_all);
-        let mut finding = match own.or(other.copied()) {
-            Some((cause, harm)) if harm.is_loss() => self.loss(cause, harm).with_harm(harm),
-            Some((cause, harm)) => self.conflict(cause, harm).with_harm(harm),
-            None if self.group.harm.is_some() => self.overwriting().with_harm(Harm::Overwrites),
+        let own = self.group.caused_by(self.row).map(|_| self.row);
+        let cause = own.or(self.conflict.causing_row()).unwrap_or(self.row);
+        match self.conflict.harm {
+            Some(Harm::Overwrites) => self.overwriting(),
+            Some(harm) if harm.is_loss() => self.loss(cause, harm),
+            Some(harm) => self.collision(cause, harm),
             None => self.ending().with_severity(Severity::Information),
-        };
-        finding.is_cause = own.is_some();
-        finding
+        }
     }
 
     /// An apply destroys or renames the object.
@@ -44,7 +41,7 @@ impl DuplicateWording<'_> {
         let (verb, noun) = (harm.as_str(), self.noun());
         let change = describe_change(self.snapshot, cause);
         let finding = if cause == self.row {
-            let (_, keepers) = self.names(&self.group.keepers, cause);
+            let (_, keepers) = self.names(&Vec::from_iter(self.conflict.victim_rows()), cause);
             self.titled(format!(
                 "The next apply {verb} {} of {keepers}",
                 with_article(noun)
@@ -60,7 +57,7 @@ impl DuplicateWording<'_> {
     }
 
     /// An apply creates or imports an object that another resource has or creates.
-    fn conflict(&self, cause: RowRef, harm: Harm) -> Finding {
+    fn collision(&self, cause: RowRef, harm: Harm) -> Finding {
         let (noun, apply, fails) = (self.noun(), self.apply_of(cause), harm == Harm::Fails);
         let rows = &self.group.claimants().rows;
         let has_object = |row: &&RowRef| {
@@ -71,7 +68,7 @@ impl DuplicateWording<'_> {
             row.change.action == Action::Import
                 || row
                     .recorded_claim()
-                    .is_some_and(|claim| claim.id == self.group.id)
+                    .is_some_and(|claim| claim.id == self.group.key.id)
         };
         let owners = rows.iter().filter(|row| **row != cause).filter(has_object);
         let owner = owners.min_by_key(|row| !row.stack.is_elsewhere());
@@ -147,7 +144,7 @@ impl DuplicateWording<'_> {
     }
 
     fn noun(&self) -> &str {
-        object_noun(&self.group.resource_type)
+        object_noun(&self.group.key.resource_type)
     }
 
     fn apply_of(&self, cause: RowRef) -> String {

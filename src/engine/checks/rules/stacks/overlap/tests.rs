@@ -38,9 +38,9 @@ fn assert_harm(a: [&str; 2], b: [&str; 2], expected: &str) {
     let harms = findings.iter().filter_map(|finding| {
         Some(format!(
             "{} {} {}",
-            finding.stack.as_ref()?,
+            finding.stack()?,
             finding.code,
-            finding.harm?.as_str()
+            finding.harm()?.as_str()
         ))
     });
     assert_eq!(Vec::from_iter(harms).join(", "), expected, "{text}");

@@ -48,8 +48,8 @@ fn findings(text: &str) -> Vec<Finding> {
 fn check(parts: &[&str], expected: &str) {
     let text = parts.concat();
     let found = findings(&text).into_iter().map(|it| {
-        let (stack, harm) = (it.stack.unwrap(), it.harm.unwrap().as_str());
-        let cause = if it.is_cause { " (cause)" } else { "" };
+        let (stack, harm) = (it.stack().unwrap(), it.harm().unwrap().as_str());
+        let cause = if it.is_cause() { " (cause)" } else { "" };
         format!("{stack} {} {harm}{cause}", it.severity.as_str())
     });
     assert_eq!(Vec::from_iter(found).join(", "), expected, "{text}");

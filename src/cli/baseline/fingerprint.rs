@@ -1,0 +1,93 @@
+//! The fingerprints that identify findings across commits.
+
+use std::borrow::Cow;
+use std::collections::HashMap;
+
+use sha2::{Digest, Sha256};
+
+use crate::base::text::with_unix_line_ends;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
+use crate::engine::claims::Harm;
+
+/// The ways in which a baseline can have hashed a finding.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FingerprintForm {
+    Current,
+    /// Version 0.1 hashed Windows line ends without converting them.
+    RawLineEnds,
+    /// A duplicate was a `same-slot`, or the other way round.
+    OtherCode,
+}
+
+/// The fingerprint of each finding.
+pub(in crate::cli) fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
+    FingerprintForm::Current.fingerprints(snapshot, findings)
+}
+
+/// A fingerprint that changes with the harm, so that a known duplicate does not hide its destruction.
+pub(in crate::cli) fn with_harm(fingerprint: &str, finding: &Finding) -> String {
+    let harm = finding.harm().map_or("none", Harm::as_str);
+    format!("{fingerprint}:{harm}")
+}
+
+impl FingerprintForm {
+    pub(super) const ALL: [Self; 3] = [Self::Current, Self::RawLineEnds, Self::OtherCode];
+
+    /// Equal findings are numbered.
+    pub(super) fn fingerprints(self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
+        let mut counts: HashMap<String, usize> = HashMap::new();
+        let numbered = findings.iter().map(|finding| {
+            let hash = self.hash(snapshot, finding);
+            let count = counts.entry(hash.clone()).or_default();
+            *count += 1;
+            format!("{hash}:{count}")
+        });
+        numbered.collect()
+    }
+
+    /// A hash of code, relative path, stack, address, underlined text and the files of listed victims.
+    /// Lines and messages are left out, because they change with other parts of the code.
+    fn hash(self, snapshot: &Snapshot, finding: &Finding) -> String {
+        let (code, lists_victims) = match (self, finding.code) {
+            (Self::OtherCode, "duplicate-identity" | "duplicate-elsewhere") => ("same-slot", true),
+            (Self::OtherCode, "same-slot") if finding.elsewhere.is_empty() => {
+                ("duplicate-identity", false)
+            }
+            (Self::OtherCode, "same-slot") => ("duplicate-elsewhere", false),
+            (_, code) => (code, finding.listed_victims().is_some()),
+        };
+        let source = snapshot.source(&finding.location.path);
+        let underlined = match source.map_or("", |it| it.slice(finding.location.span)) {
+            text if self == Self::RawLineEnds => Cow::from(text),
+            text => with_unix_line_ends(text),
+        };
+        let here = finding.related.iter();
+        let here = here.map(|victim| snapshot.relative(&victim.location.path));
+        let elsewhere = finding.elsewhere.iter();
+        let victims: Vec<_> = here
+            .chain(elsewhere.map(|victim| victim.stack.stack_key.to_string().into()))
+            .take_while(|_| lists_victims)
+            .collect();
+        let parts = [
+            code,
+            &snapshot.relative(&finding.location.path),
+            finding.stack_name().unwrap_or_default(),
+            finding.address.as_deref().unwrap_or_default(),
+            &underlined,
+        ];
+        hash_parts(parts.into_iter().chain(victims.iter().map(|path| &**path)))
+    }
+}
+
+/// 32 hexadecimal digits.
+pub(super) fn hash_parts<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
+    let mut hash = Sha256::new();
+    for part in parts {
+        // The lengths keep different lists of parts apart.
+        hash.update((part.len() as u64).to_le_bytes());
+        hash.update(part);
+    }
+    let hash = hash.finalize();
+    hash[..16].iter().map(|it| format!("{it:02x}")).collect()
+}

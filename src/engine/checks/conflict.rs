@@ -1,0 +1,177 @@
+//! Joins a finding and its conflict. Everything that a finding says about harm comes from here.
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{
+    ClaimIndex, Conflict, Duplicate, Harm, ObjectKey, RowOrStack, Timing, Victim,
+};
+use crate::identity::overlap::OverlapRelation;
+use crate::inputs::project::StackId;
+use crate::inputs::published::IndexRow;
+
+use super::{Finding, RelatedLocation, Severity, format_age, limit_related};
+
+/// More resources of other repositories than these get no note of their own.
+const MAX_NOTES: usize = 3;
+
+impl Finding {
+    /// Completes the finding of a conflict. `parties` have their code at the location of the finding,
+    /// and the texts speak about the first. Call this last, because it adds the last notes.
+    pub(super) fn with_conflict(
+        mut self,
+        snapshot: &Snapshot,
+        conflict: &Conflict,
+        parties: Vec<RowOrStack>,
+    ) -> Self {
+        self.address = match conflict.missing_output() {
+            Some(output) => Some(format!("output.{}", output.name)),
+            None => parties[0].row().and_then(|row| snapshot.address_text(row)),
+        };
+        self.parties = parties;
+        self.conflict = Some(Arc::new(conflict.clone()));
+        self.with_parties_elsewhere(snapshot, conflict)
+    }
+
+    /// Adds the victims as related locations.
+    pub(super) fn with_victims(
+        mut self,
+        conflict: &Conflict,
+        describe: impl Fn(&Victim) -> String,
+    ) -> Self {
+        let victims = conflict.victims.iter();
+        let located = victims.filter_map(|victim| Some((victim, victim.location.as_ref()?)));
+        self.related = limit_related(located, |(victim, location)| {
+            RelatedLocation::new(describe(victim), location.clone())
+        });
+        self
+    }
+
+    /// A finding that rests on what other repositories have published is no error. If the states
+    /// have the problem already, another repository's pipeline must not fail this one.
+    fn with_parties_elsewhere(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
+        let rows = conflict.parties().filter_map(RowOrStack::row);
+        let mut rows = Vec::from_iter(rows.filter(|row| row.stack.is_elsewhere()));
+        if rows.is_empty() {
+            return self;
+        }
+        rows.sort_unstable();
+        rows.dedup();
+        let published = rows.into_iter().filter_map(|it| snapshot.row_elsewhere(it));
+        self.elsewhere = published.cloned().collect();
+        let is_own_and_new = |victim: &Victim| victim.is_new && victim.party == self.parties[0];
+        let is_planned = self.is_cause()
+            || conflict.timing == Timing::AfterApply
+            || conflict.victims.iter().any(is_own_and_new);
+        self.severity = self.severity.min(if is_planned {
+            Severity::Warning
+        } else {
+            Severity::Information
+        });
+        let notes = self.elsewhere.iter().take(MAX_NOTES);
+        self.notes.extend(notes.map(|row| describe_source(row)));
+        let outdated = snapshot.index_outdated_by();
+        self.with_notes(
+            outdated.map(|age| format!("the index does not answer; its last answer is {age} old")),
+        )
+    }
+
+    /// The result of the next apply for another stack. The reader of an output only gets a warning,
+    /// and the finding of the owner has the harm.
+    pub(crate) fn harm(&self) -> Option<Harm> {
+        let conflict = self.conflict.as_ref()?;
+        let is_warning = conflict.missing_output().is_some() && !self.is_cause();
+        conflict.harm.filter(|_| !is_warning)
+    }
+
+    /// Whether [`Self::stack`] is to blame for the conflict.
+    pub(crate) fn is_cause(&self) -> bool {
+        let conflict = self.conflict.as_ref();
+        conflict.is_some_and(|it| !it.is_mutual() && it.causes.contains(&self.parties[0]))
+    }
+
+    /// The harm that [`Self::stack`] is to blame for.
+    pub(crate) fn caused_harm(&self) -> Option<Harm> {
+        self.harm().filter(|_| self.is_cause())
+    }
+
+    /// The title, if an edit does more harm than a plain duplicate. Editors show it above the code.
+    pub(crate) fn headline(&self) -> Option<&str> {
+        (self.is_cause() || self.harm() > Some(Harm::Overwrites)).then_some(&self.title)
+    }
+
+    /// The stacks that bring the problem about. A stack that adds an entry to another stack's list is
+    /// among them, because it has no finding of its own.
+    pub(crate) fn responsible_stacks(&self) -> impl Iterator<Item = StackId> {
+        let list = self.conflict.iter();
+        let list = list.filter(|conflict| conflict.relation() == Some(OverlapRelation::List));
+        let entries = list.flat_map(|conflict| conflict.victims.iter());
+        let new = entries.filter(|victim| victim.is_new).map(|it| &it.party);
+        let stacks = self.parties.iter().chain(new).map(|party| party.stack);
+        stacks.filter(|stack| !stack.is_elsewhere())
+    }
+
+    /// The stacks of the workspace whose states prove the problem. A stack can occur twice.
+    pub(crate) fn source_stacks(&self) -> impl Iterator<Item = StackId> {
+        let parties = self.conflict.iter().flat_map(|conflict| {
+            // The configuration of a reader proves that it needs an output.
+            let count = conflict
+                .missing_output()
+                .map(|it| usize::from(it.is_recorded));
+            conflict.parties().take(count.unwrap_or(usize::MAX))
+        });
+        let stacks = parties.map(|party| party.stack);
+        let stacks = stacks.chain(self.further_sources.iter().copied());
+        stacks.filter(|stack| !stack.is_elsewhere())
+    }
+
+    /// The victims, if they are the related locations.
+    pub(crate) fn listed_victims(&self) -> Option<&[Victim]> {
+        let conflict = self.conflict.as_ref()?;
+        let is_listing = conflict.relation().is_some() || conflict.harm == Some(Harm::Breaks);
+        (is_listing && conflict.causes.contains(&self.parties[0])).then_some(&*conflict.victims)
+    }
+
+    /// The object of a duplicate. All findings with the same object are one problem.
+    pub fn object(&self) -> Option<&ObjectKey> {
+        self.conflict.as_ref()?.duplicate_key()
+    }
+
+    /// The link to the first resource of another repository that has one.
+    pub(crate) fn link_elsewhere(&self) -> Option<String> {
+        self.elsewhere.iter().find_map(|row| row.url())
+    }
+
+    /// The index that the finding comes from.
+    pub(super) fn claim_index<'a>(&self, snapshot: &'a Snapshot) -> &'a ClaimIndex {
+        let conflict = self.conflict.as_ref();
+        conflict.map_or(&snapshot.claims, |it| snapshot.claims_of(it))
+    }
+
+    pub(super) fn duplicate<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Duplicate> {
+        let duplicates = &self.claim_index(snapshot).duplicates;
+        duplicates.get(self.object()?).map(|duplicate| &**duplicate)
+    }
+}
+
+/// The time since a stack of another repository was published.
+pub(crate) fn published_age(row: &IndexRow) -> Duration {
+    let age = SystemTime::now().duration_since(row.stack.published_at);
+    age.unwrap_or_default()
+}
+
+/// `live/a in github.com/acme/a was published 3 days ago (ask #team): <https://…>`
+fn describe_source(row: &IndexRow) -> String {
+    let age = format_age(published_age(row));
+    let mut note = format!("{} was published {age} ago", row.stack.describe());
+    if let Some(person) = row.stack.person_to_ask() {
+        note += &format!(" (ask {person})");
+    }
+    // The brackets keep the full stop of a message out of the link.
+    match (row.url(), row.position()) {
+        (Some(url), _) => format!("{note}: <{url}>"),
+        (None, Some(position)) => format!("{note}: {position}"),
+        (None, None) => note,
+    }
+}

@@ -1,0 +1,137 @@
+//! The result of every search for harm between stacks.
+
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::OverlapUse;
+use crate::identity::overlap::OverlapRelation;
+use crate::inputs::project::StackId;
+use crate::language::eval::Location;
+
+use super::{Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing};
+
+/// The next apply of some stacks harms others. A cause or a victim can be in another repository.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct Conflict {
+    pub(crate) subject: ConflictSubject,
+    /// The rows or stacks whose apply does the harm. Never empty.
+    pub(crate) causes: Arc<[RowOrStack]>,
+    /// `None` if no apply does harm: the applies end a duplicate, or an output never existed.
+    pub(crate) harm: Option<Harm>,
+    /// All victims, never empty. Stacks that harm each other are both causes and victims.
+    pub(crate) victims: Arc<[Victim]>,
+    pub(crate) timing: Timing,
+}
+
+/// The thing that the stacks of a conflict have in common.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum ConflictSubject {
+    /// An object that the causes and the victims manage.
+    Duplicate(ObjectKey),
+    /// A slot, a list or a parent, as the cause uses it.
+    Overlap(OverlapUse),
+    /// An object that the victims read or name in an argument.
+    ReadObject(ObjectKey),
+    /// An output that the victims read.
+    Output(MissingOutput),
+    /// A state that the causes and the victims write.
+    State,
+}
+
+/// A row or a stack that suffers the harm of a conflict.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct Victim {
+    pub(crate) party: RowOrStack,
+    /// The harmed argument of the row, or the harmed resource of the stack.
+    pub(crate) part: Option<ArcStr>,
+    /// Whether it starts to use the subject only with its own next apply.
+    pub(crate) is_new: bool,
+    /// The text that uses the subject. The index has no spans, so the snapshot adds it.
+    pub(crate) location: Option<Location>,
+}
+
+impl Victim {
+    pub(crate) fn new(party: impl Into<RowOrStack>, is_new: bool) -> Self {
+        Self {
+            party: party.into(),
+            part: None,
+            is_new,
+            location: None,
+        }
+    }
+}
+
+impl Conflict {
+    /// The first cause, if it is a row.
+    pub(crate) fn causing_row(&self) -> Option<RowRef> {
+        self.causes[0].row()
+    }
+
+    pub(crate) fn victim_rows(&self) -> impl Iterator<Item = RowRef> {
+        self.victims.iter().filter_map(|victim| victim.party.row())
+    }
+
+    /// Only for an overlap, whose victims are sorted.
+    pub(crate) fn has_victim(&self, row: RowRef) -> bool {
+        let found = self
+            .victims
+            .binary_search_by_key(&row.into(), |it| it.party);
+        found.is_ok()
+    }
+
+    /// The stacks of the victims, sorted, each once.
+    pub(crate) fn victim_stacks(&self) -> Vec<StackId> {
+        let mut stacks = Vec::from_iter(self.victims.iter().map(|victim| victim.party.stack));
+        stacks.sort_unstable();
+        stacks.dedup();
+        stacks
+    }
+
+    /// The causes, then the victims.
+    pub(crate) fn parties(&self) -> impl Iterator<Item = RowOrStack> {
+        let victims = self.victims.iter().map(|victim| victim.party);
+        self.causes.iter().copied().chain(victims)
+    }
+
+    /// Whether the stacks only overwrite each other, or end doing so. No single stack is to blame.
+    pub(crate) fn is_mutual(&self) -> bool {
+        self.harm == Some(Harm::Overwrites) || self.is_resolved()
+    }
+
+    /// Whether the next applies end the conflict, and no stack loses anything.
+    pub(crate) fn is_resolved(&self) -> bool {
+        self.harm.is_none() && self.timing == Timing::UntilApply
+    }
+
+    pub(crate) fn overlap_use(&self) -> Option<&OverlapUse> {
+        match &self.subject {
+            ConflictSubject::Overlap(used) => Some(used),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn relation(&self) -> Option<OverlapRelation> {
+        Some(self.overlap_use()?.role().relation())
+    }
+
+    pub(crate) fn duplicate_key(&self) -> Option<&ObjectKey> {
+        match &self.subject {
+            ConflictSubject::Duplicate(key) => Some(key),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn missing_output(&self) -> Option<&MissingOutput> {
+        match &self.subject {
+            ConflictSubject::Output(output) => Some(output),
+            _ => None,
+        }
+    }
+
+    /// Whether all parties manage one object. They meet in a slot until their states record its id.
+    pub(crate) fn is_about_managed_object(&self) -> bool {
+        self.duplicate_key().is_some() || self.relation() == Some(OverlapRelation::Slot)
+    }
+}

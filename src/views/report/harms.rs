@@ -1,0 +1,36 @@
+//! Sums up the harm of the next applies, for the status bar, the tree and the graph.
+
+use std::collections::BTreeMap;
+
+use crate::base::text::count_noun;
+use crate::engine::checks::Finding;
+use crate::engine::claims::Harm;
+
+/// `2 destructions, 1 failure`: the worst first. `None` if there is no harm.
+pub(crate) fn summarise_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> {
+    let mut counts: BTreeMap<Harm, usize> = BTreeMap::new();
+    for harm in harms {
+        *counts.entry(harm).or_default() += 1;
+    }
+    let parts = counts.iter().rev();
+    let parts = parts.map(|(harm, count)| count_noun(*count, harm_noun(*harm)));
+    (!counts.is_empty()).then(|| Vec::from_iter(parts).join(", "))
+}
+
+/// The findings at the causes of harm, the worst first.
+pub(crate) fn harmful_findings<'a>(all: impl Iterator<Item = &'a Finding>) -> Vec<&'a Finding> {
+    let mut findings = Vec::from_iter(all.filter(|it| it.caused_harm().is_some() && !it.is_copy()));
+    findings.sort_by_key(|finding| std::cmp::Reverse(finding.harm()));
+    findings
+}
+
+fn harm_noun(harm: Harm) -> &'static str {
+    match harm {
+        Harm::Destroys => "destruction",
+        Harm::Renames => "rename",
+        Harm::Breaks => "broken dependency",
+        Harm::TakesOver => "takeover",
+        Harm::Fails => "failure",
+        Harm::Overwrites => "overwrite",
+    }
+}

@@ -1,0 +1,209 @@
+//! A path selects its stacks, and their findings count wherever the block is.
+
+use super::*;
+
+const MODULE: &str =
+    "variable \"name\" {}\nresource \"aws_sns_topic\" \"t\" {\n  name = var.name\n}\n";
+const NONE: [&str; 0] = [];
+
+fn call_module(workspace: &Example, stack: &str, recorded: &str, planned: &str) {
+    let call =
+        format!("module \"m\" {{\n  source = \"../../modules/m\"\n  name = \"{planned}\"\n}}\n");
+    let row = topic("module.m.aws_sns_topic.t", recorded);
+    workspace.write("modules/m/main.tf", MODULE);
+    write_stack(workspace, stack, &call, &[row]);
+}
+
+/// `live/a` renames the topic of `live/b` through a module that `live/c` also calls.
+fn renamed_in_module() -> Example {
+    let workspace = workspace();
+    call_module(&workspace, "live/a", "pages", "other");
+    write_reader(&workspace, "live/b");
+    call_module(&workspace, "live/c", "own", "own");
+    workspace
+}
+
+#[test]
+fn a_stack_answers_for_its_harm_in_a_shared_module() {
+    let workspace = renamed_in_module();
+    for path in [".", "live", "live/a", "live/a/main.tf", "modules"] {
+        assert_eq!(
+            reported(&workspace, &[path]),
+            ["live/a breaks-reader"],
+            "{path}"
+        );
+    }
+    assert_eq!(run(&workspace.path("live/a"), &["check"]).code, Some(1));
+    for path in ["live/b", "live/c", "live/c/main.tf"] {
+        assert_eq!(reported(&workspace, &[path]), NONE, "{path}");
+    }
+}
+
+#[test]
+fn a_unit_answers_for_its_harm_in_its_source() {
+    let workspace = workspace();
+    workspace.write("modules/m/main.tf", format!("{PROVIDER}{MODULE}"));
+    write_stack(
+        &workspace,
+        "live/a",
+        "",
+        &[topic("aws_sns_topic.t", "pages")],
+    );
+    workspace.remove("live/a/main.tf");
+    let unit =
+        "terraform {\n  source = \"../../modules/m\"\n}\ninputs = {\n  name = \"other\"\n}\n";
+    workspace.write("live/a/terragrunt.hcl", unit);
+    write_reader(&workspace, "live/b");
+    for path in ["live/a", "live/a/terragrunt.hcl"] {
+        assert_eq!(reported(&workspace, &[path]), ["live/a breaks-reader"]);
+    }
+}
+
+#[test]
+fn problems_outside_of_the_paths_are_counted() {
+    let workspace = renamed_in_module();
+    let inside = run(&workspace.path("live/c"), &["check"]);
+    assert_eq!(inside.code, Some(0));
+    let note = "Outside of the checked paths: 1 error, 0 warnings, 0 notes.";
+    assert!(inside.out.contains(note), "{}", inside.out);
+    let counts = json!({ "errors": 1, "warnings": 0, "notes": 0 });
+    assert_eq!(
+        check(&workspace, &["live/c"])["summary"]["outside_paths"],
+        counts
+    );
+    let markdown = run(
+        workspace.root(),
+        &["check", "live/c", "--format", "markdown"],
+    )
+    .out;
+    assert!(markdown.starts_with("## gantrycd-ls: no problems in the checked paths\n"));
+    for options in [&["live/a"][..], &["live/c", "--exclude", "breaks-reader"]] {
+        assert_eq!(
+            check(&workspace, options)["summary"].get("outside_paths"),
+            None
+        );
+    }
+}
+
+#[test]
+fn each_stack_of_a_shared_block_answers_for_its_duplicate() {
+    let workspace = workspace();
+    call_module(&workspace, "live/a", "pages", "pages");
+    call_module(&workspace, "live/b", "pages", "pages");
+    call_module(&workspace, "live/c", "own", "own");
+    // Its block is in a module that is not installed.
+    let call = "module \"m\" {\n  source = \"acme/topic/aws\"\n}\n";
+    write_stack(
+        &workspace,
+        "live/d",
+        call,
+        &[topic("module.m.aws_sns_topic.t", "pages")],
+    );
+    for path in ["live/a", "live/b", "live/d"] {
+        assert_eq!(
+            reported(&workspace, &[path]),
+            ["live/a duplicate-identity"],
+            "{path}"
+        );
+    }
+    assert_eq!(reported(&workspace, &["live/c"]), NONE);
+}
+
+#[test]
+fn a_new_entry_answers_for_the_list_that_removes_it() {
+    let workspace = workspace();
+    let arn = "arn:aws:iam::111122223333:policy/read";
+    let list = format!(
+        "resource \"aws_iam_policy_attachment\" \"all\" {{\n  name = \"all\"\n  roles = [\"a\"]\n  policy_arn = \"{arn}\"\n}}\n"
+    );
+    let attributes = json!({ "id": "all", "name": "all", "policy_arn": arn, "roles": ["a"] });
+    let row = resource("aws_iam_policy_attachment.all", attributes);
+    write_stack(
+        &workspace,
+        "a",
+        &list,
+        &[row, topic("data.aws_sns_topic.t", "a")],
+    );
+    let entry = format!(
+        "resource \"aws_iam_role_policy_attachment\" \"b\" {{\n  role = \"b\"\n  policy_arn = \"{arn}\"\n}}\n"
+    );
+    let mut rows = vec![topic("aws_sns_topic.t", "b")];
+    write_stack(&workspace, "b", &entry, &rows);
+    assert_eq!(reported(&workspace, &["b"]), ["a exclusive-list"]);
+
+    let attributes = json!({ "id": "b-1", "role": "b", "policy_arn": arn });
+    rows.push(resource("aws_iam_role_policy_attachment.b", attributes));
+    write_stack(&workspace, "b", &entry, &rows);
+    assert_eq!(reported(&workspace, &["a"]), ["a exclusive-list"]);
+    assert_eq!(reported(&workspace, &["b"]), NONE);
+}
+
+#[test]
+fn other_findings_of_a_module_count_only_for_their_stacks() {
+    let workspace = workspace();
+    let module = "variable \"realm\" {}\nresource \"aws_sns_topic\" \"t\" {\n  tags = {\n    \"gantrycd:resource-identity\" = null\n    \"gantrycd:resource-identity-realm\" = \"a${var.realm}\"\n  }\n}\n";
+    workspace.write("modules/m/main.tf", module);
+    for (stack, realm) in [("a", "b"), ("b", " b")] {
+        let call =
+            format!("module \"m\" {{\n  source = \"../modules/m\"\n  realm = \"{realm}\"\n}}\n");
+        write_stack(&workspace, stack, &call, &[]);
+    }
+    write_stack(&workspace, "c", "", &[]);
+    let count = |path, code| reported(&workspace, &[path, "--only", code]).len();
+    assert_eq!(
+        ["a", "b", "c"].map(|path| count(path, "bare-null")),
+        [1, 1, 0]
+    );
+    assert_eq!(
+        ["a", "b", "c"].map(|path| count(path, "malformed-realm")),
+        [0, 1, 0]
+    );
+    workspace.write("modules/m/broken.tf", "resource {");
+    assert_eq!(["a", "c"].map(|path| count(path, "syntax")), [1, 0]);
+}
+
+#[test]
+fn fixes_stay_within_the_paths() {
+    let workspace = renamed_in_module();
+    let typo = MODULE.replace(
+        "resource",
+        "# gantrycd.resource-identity: ignore=true\nresource",
+    );
+    workspace.write("modules/m/main.tf", &typo);
+    let options = ["--only", "malformed-ignore", "--fix"];
+    assert_eq!(
+        reported(&workspace, &[&["live/c"], &options[..]].concat()).len(),
+        1
+    );
+    assert_eq!(workspace.read("modules/m/main.tf"), typo);
+    assert_eq!(reported(&workspace, &options), NONE);
+}
+
+#[cfg(unix)]
+#[test]
+fn each_stack_answers_for_a_linked_file() {
+    let workspace = workspace();
+    let block = "resource \"aws_sns_topic\" \"t\" {\n  name = \"pages\"\n}\n";
+    workspace.write("shared/topic.tf", block);
+    for stack in ["a", "b"] {
+        write_stack(&workspace, stack, "", &[topic("aws_sns_topic.t", "pages")]);
+        let link = workspace.path(&format!("{stack}/topic.tf"));
+        std::os::unix::fs::symlink("../shared/topic.tf", link).unwrap();
+    }
+    for path in ["a", "b"] {
+        assert_eq!(reported(&workspace, &[path]), ["a duplicate-identity"]);
+    }
+}
+
+#[test]
+fn a_directory_affects_the_stacks_that_use_its_files() {
+    let workspace = renamed_in_module();
+    let affected = |path| run(workspace.root(), &["affected", path]).out;
+    assert_eq!(affected("live/b"), "live/b\n");
+    assert_eq!(affected("live/"), "live/a\nlive/b\nlive/c\n");
+    assert_eq!(affected("modules"), "live/a\nlive/c\n");
+    workspace.write("docs/index.md", "");
+    assert_eq!(affected("docs"), "");
+    std::fs::remove_dir_all(workspace.path("modules/m")).unwrap();
+    assert_eq!(affected("modules/m"), "live/a\nlive/c\n");
+}

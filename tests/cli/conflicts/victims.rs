@@ -1,0 +1,157 @@
+//! Baselines and `allow` comments know each victim of a conflict.
+
+use super::*;
+
+const NONE: [&str; 0] = [];
+
+fn write_baseline(workspace: &Example) {
+    run(
+        workspace.root(),
+        &["check", "--write-baseline", "base.json"],
+    );
+    assert_eq!(new_findings(workspace), NONE);
+}
+
+/// Makes the baseline that of a release without `conflicts`.
+fn age_baseline(workspace: &Example) {
+    let mut baseline: Value = serde_json::from_str(&workspace.read("base.json")).unwrap();
+    baseline
+        .as_object_mut()
+        .unwrap()
+        .remove("conflicts")
+        .unwrap();
+    workspace.write("base.json", baseline.to_string());
+}
+
+fn new_findings(workspace: &Example) -> Vec<String> {
+    reported(workspace, &["--baseline", "base.json"])
+}
+
+/// `a` deletes a topic that `count` stacks read.
+fn with_readers(count: usize) -> Example {
+    let workspace = workspace();
+    write_stack(&workspace, "a", "", &[topic("aws_sns_topic.t", "pages")]);
+    (0..count).for_each(|number| write_reader(&workspace, &format!("r{number:02}")));
+    workspace
+}
+
+#[test]
+fn a_baseline_accepts_fewer_readers_but_no_further_one() {
+    let workspace = with_readers(22);
+    write_baseline(&workspace);
+    write_stack(&workspace, "r00", "", &[]);
+    assert_eq!(new_findings(&workspace), NONE);
+    write_reader(&workspace, "r99");
+    assert_eq!(new_findings(&workspace), ["a breaks-reader"]);
+}
+
+#[test]
+fn comments_allow_the_harm_only_if_each_victim_has_one() {
+    let workspace = with_readers(22);
+    let report = check(&workspace, &[]);
+    let fixes = report["findings"][0]["fixes"].as_array().unwrap();
+    assert_eq!(fixes.last().unwrap()["edits"].as_array().unwrap().len(), 22);
+    for number in 0..22 {
+        if number == 21 {
+            assert_eq!(reported(&workspace, &[]), ["a breaks-reader"]);
+        }
+        let code = format!("{PROVIDER}# gantrycd-ls: allow breaks-reader\n{READER}");
+        workspace.write(&format!("r{number:02}/main.tf"), code);
+    }
+    assert_eq!(reported(&workspace, &[]), NONE);
+}
+
+const BACKEND: &str = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \"a\"\n    region = \"eu-west-1\"\n  }\n}\n";
+
+fn topics(names: &[&str]) -> String {
+    let block =
+        |name| format!("resource \"aws_sns_topic\" \"{name}\" {{\n  name = \"{name}\"\n}}\n");
+    BACKEND.to_owned() + &String::from_iter(names.iter().map(block))
+}
+
+/// `a` has three topics. `copy` has its backend key, and keeps some of them.
+fn write_copy(workspace: &Example, kept: &[&str]) {
+    let names = ["x", "y", "z"];
+    let rows = names.map(|name| topic(&format!("aws_sns_topic.{name}"), name));
+    write_stack(workspace, "a", &topics(&names), &rows);
+    workspace.write("copy/main.tf", format!("{PROVIDER}{}", topics(kept)));
+}
+
+#[test]
+fn each_further_resource_that_a_shared_state_loses_is_new() {
+    let workspace = workspace();
+    write_copy(&workspace, &["x", "y"]);
+    write_baseline(&workspace);
+    for kept in [&["x"][..], &["x", "z"]] {
+        write_copy(&workspace, kept);
+        assert_eq!(
+            new_findings(&workspace),
+            ["a shared-state", "copy shared-state"]
+        );
+    }
+    write_copy(&workspace, &["x"]);
+    write_baseline(&workspace);
+    write_copy(&workspace, &["x", "z"]);
+    assert_eq!(new_findings(&workspace), NONE);
+}
+
+#[test]
+fn an_older_baseline_says_that_it_may_hide_victims() {
+    let workspace = workspace();
+    write_copy(&workspace, &["x", "y"]);
+    write_baseline(&workspace);
+    age_baseline(&workspace);
+    let check = || run(workspace.root(), &["check", "--baseline", "base.json"]);
+    assert_eq!((check().code, &*check().err), (Some(0), ""));
+    write_copy(&workspace, &["x"]);
+    assert!(check().err.contains("may hide further victims"));
+}
+
+/// Each stack has a notification for one bucket. Newer states record its Terraform identity.
+fn write_notifications(workspace: &Example, stacks: &[(&str, bool)]) {
+    for (stack, has_identity) in stacks {
+        let code = "resource \"aws_s3_bucket_notification\" \"n\" {\n  bucket = \"logs\"\n}\n";
+        let attributes = json!({ "id": "logs", "bucket": "logs", "region": "eu-west-1" });
+        let mut row = resource("aws_s3_bucket_notification.n", attributes);
+        if *has_identity {
+            row["instances"][0]["identity"] =
+                json!({ "account_id": "111122223333", "bucket": "logs", "region": "eu-west-1" });
+        }
+        write_stack(workspace, stack, code, &[row]);
+    }
+}
+
+#[test]
+fn a_baseline_accepts_a_conflict_under_either_code() {
+    for (had_identity, is_older) in [(false, false), (true, false), (false, true), (true, true)] {
+        let workspace = workspace();
+        write_notifications(&workspace, &[("a", had_identity), ("b", had_identity)]);
+        let before = reported(&workspace, &[]);
+        write_baseline(&workspace);
+        if is_older {
+            age_baseline(&workspace);
+        }
+        write_notifications(&workspace, &[("a", !had_identity), ("b", !had_identity)]);
+        let mut codes = [before, reported(&workspace, &[])].map(|it| it.join(", "));
+        codes.sort();
+        assert_eq!(
+            codes,
+            [
+                "a duplicate-identity, b duplicate-identity",
+                "a same-slot, b same-slot"
+            ]
+        );
+        assert_eq!(new_findings(&workspace), NONE, "{had_identity} {is_older}");
+    }
+}
+
+#[test]
+fn a_baseline_accepts_states_that_gain_their_identities_one_by_one() {
+    let workspace = workspace();
+    write_notifications(&workspace, &[("a", false), ("b", false), ("c", false)]);
+    write_baseline(&workspace);
+    write_notifications(&workspace, &[("a", true), ("b", true)]);
+    assert_eq!(new_findings(&workspace), NONE);
+    write_notifications(&workspace, &[("c", true), ("d", true)]);
+    assert_eq!(new_findings(&workspace), ["d duplicate-identity"]);
+}
