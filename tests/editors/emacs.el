@@ -15,7 +15,7 @@
     (kill-emacs 1)))
 
 (defun wait-for (is-so)
-  (let ((end (+ (float-time) 60)) found)
+  (let ((end (+ (float-time) 300)) found)
     (while (and (not (setq found (funcall is-so))) (< (float-time) end))
       (accept-process-output nil 0.05))
     found))

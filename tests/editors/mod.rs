@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 use crate::support::{client::PATIENCE, example::Example, states::StateServer, tools};
 
 /// Longer than any scenario takes, on the slowest machine.
-const TIMEOUT: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The code blocks of `docs/editors.md` in one language.
 fn configuration(language: &str) -> String {

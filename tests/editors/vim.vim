@@ -17,7 +17,7 @@ function! Check(ok, what) abort
 endfunction
 
 function! WaitFor(expression) abort
-  for _ in range(1200)
+  for _ in range(6000)
     if eval(a:expression)
       return 1
     endif

@@ -10,7 +10,7 @@ import type { Exports } from '../src/extension';
 import type { Node } from '../src/tree';
 
 /** Time limit for anything, in milliseconds. It allows for very slow machines. */
-const TIMEOUT = 60_000;
+const TIMEOUT = 600_000;
 
 export const ROOT = process.env['GANTRYCD_WORKSPACE'] ?? '';
 

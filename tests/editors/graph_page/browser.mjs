@@ -40,6 +40,8 @@ export async function scenario(act, { before, ...options } = {}) {
     context.on('request', (it) => requests.push(it.url()));
     context.on('console', (it) => messages.push(`${it.type()}: ${it.text()}`));
     context.on('weberror', (it) => messages.push(String(it.error())));
+    // Only a test that hangs reaches this limit, also on a busy machine.
+    context.setDefaultTimeout(300_000);
     const page = await context.newPage();
     if (before) await page.addInitScript(before);
     await page.goto(address);

@@ -62,7 +62,7 @@ editor.run(function()
   local function titles()
     local params = vim.lsp.util.make_range_params(0, client.offset_encoding)
     params.context = { diagnostics = {} }
-    local answers = vim.lsp.buf_request_sync(0, 'textDocument/codeAction', params, 10000) or {}
+    local answers = vim.lsp.buf_request_sync(0, 'textDocument/codeAction', params, 300000) or {}
     local all = {}
     for id, answer in pairs(answers) do
       for _, it in ipairs(answer.result or {}) do

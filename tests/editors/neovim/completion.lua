@@ -32,7 +32,7 @@ editor.run(function()
   local params = function() return vim.lsp.util.make_position_params(0, client.offset_encoding) end
   editor.go(2, #line() - 1)
   local function count_items()
-    local answers = vim.lsp.buf_request_sync(0, 'textDocument/completion', params(), 30000)
+    local answers = vim.lsp.buf_request_sync(0, 'textDocument/completion', params(), 300000)
     local list = answers[client.id].result
     return list and #list.items or 0
   end

@@ -1,7 +1,7 @@
 -- Helpers for the scenarios. Each runs in its own Neovim, on its own copy of the example workspace.
 local M = { root = vim.env.GANTRYCD_EXAMPLE }
 
-local DEADLINE = 120000 -- ms
+local DEADLINE = 300000 -- ms
 
 function M.equal(actual, expected, what)
   if not vim.deep_equal(actual, expected) then

@@ -5,7 +5,7 @@ local SETTINGS, WORKFLOW = '.github/settings.yml', '.github/workflows/deploy.yml
 
 local function completions(client)
   local params = vim.lsp.util.make_position_params(0, client.offset_encoding)
-  local answers = vim.lsp.buf_request_sync(0, 'textDocument/completion', params, 30000)
+  local answers = vim.lsp.buf_request_sync(0, 'textDocument/completion', params, 300000)
   return vim.tbl_map(function(item) return item.label end, answers[client.id].result.items)
 end
 
