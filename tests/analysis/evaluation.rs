@@ -1,6 +1,6 @@
 //! The origin of values, partly unknown values, and limits of evaluation.
 //!
-//! `tests/terraform/console.rs` compares the values themselves with Terraform.
+//! `tests/terraform/expressions` compares the values themselves with Terraform.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;

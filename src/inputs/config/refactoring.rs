@@ -373,7 +373,7 @@ mod tests {
         Some(to.to_string())
     }
 
-    /// `tests/moving.rs` compares each line with Terraform.
+    /// `tests/terraform/moved.rs` compares each line with Terraform.
     #[test]
     fn moved_blocks_change_addresses() {
         let moves = [

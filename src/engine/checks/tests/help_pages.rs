@@ -35,11 +35,11 @@ struct DocSection {
 
 impl CheckDoc {
     fn from_check(check: &Check) -> Self {
-        let path = format!(
-            "src/engine/checks/rules/{}.rs",
-            check.code.replace('-', "_")
-        );
-        let source = fs::read_to_string(repository_path(&path)).unwrap();
+        let file = format!("{}.rs", check.code.replace('-', "_"));
+        let groups = fs::read_dir(repository_path("src/engine/checks/rules")).unwrap();
+        let mut paths = groups.map(|group| group.unwrap().path().join(&file));
+        let path = paths.find(|path| path.exists()).expect(&file);
+        let source = fs::read_to_string(&path).unwrap();
         let lines = source.lines().map_while(|it| it.strip_prefix("//!"));
         let lines = lines.map(|line| line.strip_prefix(' ').unwrap_or(line));
         let text: String = lines.map(|it| format!("{it}\n")).collect();
@@ -54,7 +54,7 @@ impl CheckDoc {
                 ))
             });
         let Some((meaning, example, fixed)) = parts else {
-            panic!("{path}: `# Example` and `# Fixed`, each with a block of hcl");
+            panic!("{file}: `# Example` and `# Fixed`, each with a block of hcl");
         };
         Self {
             meaning: paragraphs(meaning),
