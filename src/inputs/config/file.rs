@@ -421,7 +421,8 @@ impl IgnoreComment {
         }
     }
 
-    fn opted_out_block(&self) -> Option<BlockId> {
+    /// The block that the comment opts out.
+    pub(crate) fn opted_out_block(&self) -> Option<BlockId> {
         let opts_out = matches!(self.directive, IgnoreDirective::Ignore { ignore: true, .. });
         self.target_block().filter(|_| opts_out)
     }

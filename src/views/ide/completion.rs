@@ -11,6 +11,7 @@ use std::path::Path;
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::is_editable;
+use crate::language::syntax::CursorContext;
 
 use super::settings;
 
@@ -31,6 +32,21 @@ pub struct Completion {
     pub new_text: String,
     /// The new text with cursor stops (`$1`), for editors that support snippets.
     pub snippet: Option<String>,
+}
+
+impl Completion {
+    /// An item that inserts its name.
+    pub(super) fn new(name: &str, kind: CompletionKind, documentation: &str, span: Span) -> Self {
+        Self {
+            name: name.to_owned(),
+            kind,
+            detail: None,
+            documentation: documentation.to_owned(),
+            span,
+            new_text: name.to_owned(),
+            snippet: None,
+        }
+    }
 }
 
 /// The kind of a [`Completion`].
@@ -64,11 +80,29 @@ pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completi
     if let Some(repository) = snapshot.github().of_file(path) {
         return super::github::complete(repository, file, offset);
     }
-    let mut completions = tags::complete(snapshot, file, offset);
+    let mut completions = tags::complete(snapshot, file, offset).unwrap_or_default();
     completions.extend(ignore_comment::complete(snapshot, file, offset));
     completions.extend(allow_comment::complete(file, offset));
     completions.extend(outputs::complete(snapshot, file, offset));
     completions
+}
+
+/// The name that a cursor touches. It can be empty.
+pub(super) fn name_at(text: &str, offset: u32) -> Option<Span> {
+    let is_letter = |letter: char| letter.is_alphanumeric() || matches!(letter, '_' | '-');
+    let (before, after) = text.split_at_checked(offset as usize)?;
+    let end = text.len() - after.trim_start_matches(is_letter).len();
+    Some(Span::new(before.trim_end_matches(is_letter).len(), end))
+}
+
+/// The texts that close the open brackets around a cursor, the innermost first.
+fn closers(cursor: &CursorContext) -> impl Iterator<Item = &'static str> {
+    let brackets = cursor.open_brackets.iter().rev();
+    brackets.map(|open| match open.bracket {
+        b'(' => ")",
+        b'[' => "]",
+        _ => "\n}",
+    })
 }
 
 #[cfg(all(test, unix))]

@@ -130,23 +130,30 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
     if kind == WordKind::Text(false) {
         span.end = offset;
     }
-    let choices: Vec<(CompletionKind, &str, &str)> = match position {
+    let string = |choice, text: &str, about: &str| Completion {
+        new_text: kind.complete_string(text),
+        ..Completion::new(text, choice, about, span)
+    };
+    match position {
         SettingsPosition::Key(keys, depth) => {
             let used = sibling_keys(file, offset, depth);
             let free = keys
                 .iter()
                 .filter(|(name, _)| !used.iter().any(|other| other == name));
-            let choices = free.map(|(name, key)| match (&key.value, Check::by_code(name)) {
-                (SettingsValue::Block(..), _) => (CompletionKind::Block, name, key.about),
-                (_, Some(check)) => (CompletionKind::Key, name, check.description()),
-                _ => (CompletionKind::Key, name, key.about),
+            let completions = free.map(|(name, key)| {
+                let (choice, about) = match (&key.value, Check::by_code(name)) {
+                    (SettingsValue::Block(..), _) => (CompletionKind::Block, key.about),
+                    (_, Some(check)) => (CompletionKind::Key, check.description()),
+                    _ => (CompletionKind::Key, key.about),
+                };
+                Completion::new(name, choice, about, span)
             });
-            choices.collect()
+            completions.collect()
         }
         SettingsPosition::Value(key) => {
             let words = key.value.words().iter();
             words
-                .map(|word| (CompletionKind::Value, word.name, word.about))
+                .map(|word| string(CompletionKind::Value, word.name, word.about))
                 .collect()
         }
         SettingsPosition::Label(SettingsLabel::Stack) => {
@@ -157,23 +164,11 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
             let used: Vec<_> = others.map(|label| label.text).collect();
             let names = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
             let free = names.filter(|name| !used.contains(name));
-            free.map(|name| (CompletionKind::Stack, name, "")).collect()
+            free.map(|name| string(CompletionKind::Stack, name, ""))
+                .collect()
         }
         SettingsPosition::Label(SettingsLabel::Name) => Vec::new(),
-    };
-    let completions = choices.into_iter().map(|(choice, name, about)| Completion {
-        name: name.to_owned(),
-        kind: choice,
-        detail: None,
-        documentation: about.to_owned(),
-        span,
-        new_text: match choice {
-            CompletionKind::Block | CompletionKind::Key => name.to_owned(),
-            _ => kind.complete_string(name),
-        },
-        snippet: None,
-    });
-    completions.collect()
+    }
 }
 
 /// The names that are set in the section around a cursor, except the one at the cursor. `depth` is

@@ -27,11 +27,9 @@ fn complete_code(file: &ConfigFile, offset: u32) -> Option<Vec<Completion>> {
     let checks = checks::ALL
         .iter()
         .filter(|check| !others.contains(&check.code));
-    Some(
-        checks
-            .map(|check| item(check.code, CompletionKind::Value, check.summary(), span))
-            .collect(),
-    )
+    let completions =
+        checks.map(|it| Completion::new(it.code, CompletionKind::Value, it.summary(), span));
+    Some(completions.collect())
 }
 
 /// The keyword, if a comment so far has only its first letters.
@@ -50,19 +48,7 @@ fn complete_keyword(file: &ConfigFile, offset: u32) -> Option<Completion> {
     let rest = source.slice(offset..comment.span.end);
     rest.trim()
         .is_empty()
-        .then(|| item(ALLOW, CompletionKind::Comment, documentation, span))
-}
-
-fn item(text: &str, kind: CompletionKind, documentation: &str, span: Span) -> Completion {
-    Completion {
-        name: text.to_owned(),
-        kind,
-        detail: None,
-        documentation: documentation.to_owned(),
-        span,
-        new_text: text.to_owned(),
-        snippet: None,
-    }
+        .then(|| Completion::new(ALLOW, CompletionKind::Comment, documentation, span))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::base::text::{Source, Span};
 use crate::engine::analysis::Snapshot;
-use crate::identity::comment::{IGNORE_TRUE, IgnoreDirective};
+use crate::identity::comment::IGNORE_TRUE;
 use crate::inputs::config::ConfigFile;
 use crate::language::syntax::{CursorContext, WordKind};
 
@@ -20,17 +20,11 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> O
         ),
         None => (span_in_comment(file, offset)?, IGNORE_TRUE.to_owned()),
     };
+    let about = "gantrycd gives the resources of this block no identity, for duplicates and for \
+                 dependencies. This works without tags, too.";
     would_opt_out(snapshot, file, span, &new_text).then(|| Completion {
-        name: new_text.clone(),
-        kind: CompletionKind::Comment,
         detail: Some("gantrycd: opt out".to_owned()),
-        documentation:
-            "gantrycd gives the resources of this block no identity, for duplicates and for \
-                dependencies. This works without tags, too."
-                .to_owned(),
-        span,
-        new_text,
-        snippet: None,
+        ..Completion::new(&new_text, CompletionKind::Comment, about, span)
     })
 }
 
@@ -38,10 +32,7 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> O
 fn span_on_own_line(source: &Source, cursor: &CursorContext, offset: u32) -> Option<Span> {
     let is_item = cursor.words_before.is_empty() && cursor.open_brackets.len() <= 1;
     let span = cursor.word.span;
-    let typed = source.slice(Span {
-        end: offset,
-        ..span
-    });
+    let typed = source.slice(span.start..offset);
     let line: Span = (source.line_start(offset)..span.start).into();
     let text = source.text();
     let rest = text
@@ -94,14 +85,11 @@ fn opts_out_block(
     let changed = [before, new_text, closer, behind].concat();
     let edited_file = Arc::new(ConfigFile::parse(file.path.clone(), Source::new(&changed)));
     let at = Span::new(span.range().start, span.range().start + new_text.len());
-    let comments = edited_file
-        .comments
-        .iter()
-        .filter(|it| matches!(it.directive, IgnoreDirective::Ignore { ignore: true, .. }));
+    let comments = edited_file.comments.iter();
     let mut at_cursor = comments.clone().filter(|it| at.contains(it.span));
-    let block = at_cursor.next()?.target_block()?;
+    let block = at_cursor.find_map(|comment| comment.opted_out_block())?;
     let mut others = comments.filter(|it| !at.contains(it.span));
-    let is_alone = !others.any(|comment| comment.target_block() == Some(block));
+    let is_alone = !others.any(|comment| comment.opted_out_block() == Some(block));
     Some(is_alone && snapshot.supports_block(&edited_file, &edited_file.find_block(block)?))
 }
 

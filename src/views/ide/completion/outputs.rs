@@ -11,13 +11,15 @@ use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock};
 use crate::inputs::project::{StackId, StateAddress};
 use crate::views::report::markdown::prose;
 
-use super::{Completion, CompletionKind};
+use super::{Completion, CompletionKind, closers, name_at};
 
 /// Completion traces a shared module in at most this many module nodes.
 const MAX_MODULE_NODES: usize = 20;
 
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
-    let Some(span) = name_at(file.source().text(), offset as usize) else {
+    let text = file.source().text();
+    let follows_dot_or_quote = |name: &Span| text[..name.range().start].ends_with(['.', '"']);
+    let Some(span) = name_at(text, offset).filter(follows_dot_or_quote) else {
         return Vec::new();
     };
     let mut completions = BTreeMap::new();
@@ -26,31 +28,13 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
         for name in owner.outputs.planned() {
             let block = owner.module().and_then(|root| root.outputs.get(name));
             completions.entry(name).or_insert_with(|| Completion {
-                name: name.to_owned(),
-                kind: CompletionKind::Key,
                 detail: Some(format!("output of {}", owner.name)),
                 documentation: block.and_then(description).unwrap_or_default(),
-                span,
-                new_text: name.to_owned(),
-                snippet: None,
+                ..Completion::new(name, CompletionKind::Key, "", span)
             });
         }
     }
     completions.into_values().collect()
-}
-
-/// The name at an offset, if it follows a dot or a quote. It can be empty.
-fn name_at(text: &str, offset: usize) -> Option<Span> {
-    let (before, after) = text.split_at_checked(offset)?;
-    let before = before.trim_end_matches(is_name_character);
-    let end = text.len() - after.trim_start_matches(is_name_character).len();
-    before
-        .ends_with(['.', '"'])
-        .then(|| Span::new(before.len(), end))
-}
-
-fn is_name_character(character: char) -> bool {
-    character.is_alphanumeric() || matches!(character, '_' | '-')
 }
 
 /// The stacks whose output a name at `span` would read.
@@ -90,12 +74,8 @@ fn find_dependency_owners(
         .flat_map(|(_, unit)| &unit.dependencies);
     let named = declared.filter(|it| it.name.as_deref() == Some(name));
     let states = named.map(|it| StateAddress::Unit(it.directory.to_path_buf()));
-    Some(
-        states
-            .flat_map(|it| snapshot.state_owners(&it))
-            .copied()
-            .collect(),
-    )
+    let owners = states.flat_map(|it| snapshot.state_owners(&it));
+    Some(owners.copied().collect())
 }
 
 /// The block with a name at `span`, because a reference without one is a syntax error. If that is not
@@ -106,15 +86,7 @@ fn repair_block(file: &ConfigFile, span: Span) -> Option<BlockRef> {
     let context = file
         .syntax()
         .and_then(|syntax| syntax.cursor_context(span.start));
-    let brackets = context.iter().flat_map(|context| &context.open_brackets);
-    let closing: String = brackets
-        .rev()
-        .map(|open| match open.bracket {
-            b'(' => ")",
-            b'[' => "]",
-            _ => "\n}",
-        })
-        .collect();
+    let closing: String = context.iter().flat_map(closers).collect();
     let endings = [
         after,
         &closing,

@@ -3,6 +3,7 @@
 //! Other language servers complete everything else in the same editor. So nothing is offered unless
 //! it is certain that the map contains tags.
 
+use std::iter::once;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -13,21 +14,23 @@ use crate::inputs::config::ConfigFile;
 use crate::language::syntax::{CursorContext, CursorWord, WordKind};
 
 use super::heredoc::isolate_heredoc;
-use super::{Completion, CompletionKind};
+use super::{Completion, CompletionKind, closers};
 
 /// A quoted key that does not occur in real files. It shows where an entry at the cursor ends up.
 const PROBE: &str = "\"gantrycd:(on trial)\"";
 
 /// The tags or values at byte `offset` of a configuration file, unless the file is JSON.
-pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
+pub(super) fn complete(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    offset: u32,
+) -> Option<Vec<Completion>> {
     let heredoc = snapshot
         .is_terragrunt_file(&file.path)
         .then(|| isolate_heredoc(file, offset));
     let heredoc = heredoc.flatten();
     let code = heredoc.as_ref().unwrap_or(file);
-    let Some(cursor) = code.syntax().and_then(|it| it.cursor_context(offset)) else {
-        return Vec::new();
-    };
+    let cursor = code.syntax()?.cursor_context(offset)?;
     let completer = TagCompleter {
         source: code.source(),
         around_heredoc: heredoc.as_ref().map(|_| file.source()),
@@ -40,7 +43,7 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
         [key, equals] if equals.kind == WordKind::Equals => {
             completer.complete_values(snapshot, *key)
         }
-        _ => Vec::new(),
+        _ => None,
     }
 }
 
@@ -63,19 +66,16 @@ struct ProbedFile {
 }
 
 impl TagCompleter<'_> {
-    fn complete_keys(&self, snapshot: &Snapshot) -> Vec<Completion> {
+    fn complete_keys(&self, snapshot: &Snapshot) -> Option<Vec<Completion>> {
         let (word, typed) = (self.word(), self.typed_text());
         if !all_keys(snapshot).any(|key| key.starts_with(typed)) || self.is_before_quote() {
-            return Vec::new();
+            return None;
         }
         let has_value = self.is_followed_by(&["=", ":"]);
         let value = if has_value { "" } else { " = \"\"" };
         let entry = format!("{PROBE}{value}");
-        let Some((probed, destination)) =
-            self.find_destination(snapshot, self.span_with_quotes(word), &entry)
-        else {
-            return Vec::new();
-        };
+        let span = self.span_with_quotes(word);
+        let (probed, destination) = self.find_destination(snapshot, span, &entry)?;
         let schemes = destination.schemes.iter();
         let keys = schemes
             .flat_map(|scheme| [(scheme.realm_key, *scheme), (scheme.identity_key, *scheme)]);
@@ -90,20 +90,17 @@ impl TagCompleter<'_> {
             } else {
                 (" = ", Some(format!("{quoted_key} = \"$1\"")))
             };
+            let about = describe_key(key == scheme.realm_key, &destination);
             Completion {
-                name: key.to_owned(),
-                kind: CompletionKind::Key,
-                detail: None,
-                documentation: describe_key(key == scheme.realm_key, &destination).to_owned(),
-                span: word.span,
                 new_text: quoted_key + value,
                 snippet,
+                ..Completion::new(key, CompletionKind::Key, about, word.span)
             }
         };
-        unused_keys.map(complete).collect()
+        Some(unused_keys.map(complete).collect())
     }
 
-    fn complete_values(&self, snapshot: &Snapshot, key: CursorWord) -> Vec<Completion> {
+    fn complete_values(&self, snapshot: &Snapshot, key: CursorWord) -> Option<Vec<Completion>> {
         let name = self.source.slice(key.span);
         let is_text = matches!(key.kind, WordKind::Text(true) | WordKind::Name);
         let (word, typed) = (self.word(), self.typed_text());
@@ -115,51 +112,35 @@ impl TagCompleter<'_> {
             || !is_text
             || !all_keys(snapshot).any(|key| key == name)
             || !accepts_literal
+            || self.is_before_quote()
         {
-            return Vec::new();
-        }
-        if self.is_before_quote() {
-            return Vec::new();
+            return None;
         }
         let start = self.span_with_quotes(key).start;
         let item: Span = (start..self.span_with_quotes(word).end).into();
         let entry = format!("{PROBE} = \"\"");
-        let Some((_, destination)) = self.find_destination(snapshot, item, &entry) else {
-            return Vec::new();
-        };
-        let Some(scheme) = destination
-            .schemes
-            .iter()
-            .find(|scheme| scheme.keys().contains(&name))
-        else {
-            return Vec::new();
-        };
-        let value = |value: &str, detail: Option<String>, about: &str| Completion {
-            name: value.to_owned(),
-            kind: CompletionKind::Value,
-            detail,
-            documentation: about.to_owned(),
-            span: word.span,
+        let (_, destination) = self.find_destination(snapshot, item, &entry)?;
+        let mut schemes = destination.schemes.iter();
+        let scheme = schemes.find(|scheme| scheme.keys().contains(&name))?;
+        let value = |value: &str, detail: String, about: &str| Completion {
+            detail: Some(detail),
             new_text: word.kind.complete_string(value),
-            snippet: None,
+            ..Completion::new(value, CompletionKind::Value, about, word.span)
         };
-        match name {
-            _ if name == scheme.identity_key => vec![value(
-                "null",
-                Some("opt out".to_owned()),
-                describe_opt_out(&destination),
-            )],
-            _ if !in_quotes && !typed.is_empty() => Vec::new(),
-            _ => {
-                let mut realms = self.realms_in_use(snapshot, typed);
-                realms.retain(|(realm, _)| scheme.parse_realm(realm).is_ok());
-                let offered = realms.into_iter().map(|(realm, stacks)| {
-                    let detail = format!("used by {}", count_noun(stacks, "stack"));
-                    value(&realm, Some(detail), "")
-                });
-                offered.collect()
-            }
+        if name == scheme.identity_key {
+            let about = describe_opt_out(&destination);
+            return Some(vec![value("null", "opt out".to_owned(), about)]);
         }
+        if !in_quotes && !typed.is_empty() {
+            return None;
+        }
+        let mut realms = self.realms_in_use(snapshot, typed);
+        realms.retain(|(realm, _)| scheme.parse_realm(realm).is_ok());
+        let offered = realms.into_iter().map(|(realm, stacks)| {
+            let detail = format!("used by {}", count_noun(stacks, "stack"));
+            value(&realm, detail, "")
+        });
+        Some(offered.collect())
     }
 
     /// The realms in use, the most frequent first. Leaves out the half-typed realm at the cursor, unless
@@ -265,21 +246,13 @@ impl TagCompleter<'_> {
     /// to have no syntax errors.
     fn with_probe(&self, span: Span, entry: &str) -> Option<ProbedFile> {
         let key = Span::new(span.range().start, span.range().start + PROBE.len());
-        let mut closers = String::new();
+        let mut closing = String::new();
         let mut first = None;
-        for bracket in [None]
-            .into_iter()
-            .chain(self.cursor.open_brackets.iter().rev().map(Some))
-        {
-            match bracket.map(|it| it.bracket) {
-                None => {}
-                Some(b'{') => closers.push_str("\n}"),
-                Some(b'(') => closers.push(')'),
-                Some(_) => closers.push(']'),
-            }
+        for closer in once("").chain(closers(self.cursor)) {
+            closing.push_str(closer);
             let edited = |source: &Source| {
                 let (text, range) = (source.text(), span.range());
-                let changed = [&text[..range.start], entry, &closers, &text[range.end..]].concat();
+                let changed = [&text[..range.start], entry, &closing, &text[range.end..]].concat();
                 ConfigFile::parse(self.path.clone(), Source::new(&changed))
             };
             let file = edited(self.source);

@@ -14,7 +14,7 @@ use crate::inputs::settings::keys::{SettingsKey, SettingsKeys, SettingsValue};
 use crate::language::syntax::{
     CursorWord, KeyPath, LIST_ITEM, WordKind, yaml_key_path, yaml_string,
 };
-use crate::views::ide::{Completion, CompletionKind};
+use crate::views::ide::completion::{Completion, CompletionKind, name_at};
 
 /// A cursor in HCL or YAML.
 pub(super) struct KeyCursor<'a> {
@@ -44,14 +44,9 @@ impl<'a> KeyCursor<'a> {
             keys.extend((open.bracket == b'[').then_some(LIST_ITEM));
         }
         keys.extend(first_word(&cursor.words_before));
+        let innermost = cursor.open_brackets.last();
         let is_value = match &cursor.words_before[..] {
-            [] if cursor
-                .open_brackets
-                .last()
-                .is_none_or(|open| open.bracket == b'{') =>
-            {
-                false
-            }
+            [] if innermost.is_none_or(|open| open.bracket == b'{') => false,
             [_, equals] if equals.kind == WordKind::Equals => true,
             _ => return None,
         };
@@ -87,17 +82,8 @@ impl<'a> KeyCursor<'a> {
 
 /// The name that a cursor touches.
 fn word_at(text: &str, offset: u32) -> Option<Span> {
-    let is_letter = |letter: char| letter.is_alphanumeric() || matches!(letter, '_' | '-');
-    let (before, after) = text.split_at_checked(offset as usize)?;
-    let start = before.trim_end_matches(is_letter).len();
     // a dash starts an item of a list
-    let is_name = !text[start..].starts_with('-');
-    is_name.then(|| {
-        Span::new(
-            start,
-            text.len() - after.trim_start_matches(is_letter).len(),
-        )
-    })
+    name_at(text, offset).filter(|name| !text[name.range().start..].starts_with('-'))
 }
 
 pub(in crate::views::ide) fn complete(
@@ -139,11 +125,8 @@ fn complete_variable(
             || job.is_none_or(|job| job.environments.iter().any(is_own))
     };
     let names = variable_names(repository, is_visible).into_iter();
-    Some(
-        names
-            .map(|name| completion(&name, CompletionKind::Value, span))
-            .collect(),
-    )
+    let completions = names.map(|name| Completion::new(&name, CompletionKind::Value, "", span));
+    Some(completions.collect())
 }
 
 /// After `environment:` in a job: the declared and the cached environments.
@@ -174,10 +157,9 @@ fn complete_setting(
     let (key, keys) = cursor.find_in_table(file)?;
     let span = cursor.word.span;
     let Some(key) = key.filter(|_| cursor.path.is_value) else {
-        let completions = keys.iter().map(|(name, key)| Completion {
-            documentation: key.about.to_owned(),
-            ..completion(name, CompletionKind::Key, span)
-        });
+        let completions = keys
+            .iter()
+            .map(|(name, key)| Completion::new(name, CompletionKind::Key, key.about, span));
         return Some(completions.collect());
     };
     let jobs = repository
@@ -201,11 +183,8 @@ fn complete_setting(
             undeclared_environments(repository, used.chain(cached_scopes(repository)))
         }
         (_, SettingsValue::Bool(_)) => {
-            return Some(
-                ["true", "false"]
-                    .map(|it| completion(it, CompletionKind::Value, span))
-                    .into(),
-            );
+            let complete = |word| Completion::new(word, CompletionKind::Value, "", span);
+            return Some(["true", "false"].map(complete).into());
         }
         (_, value) => value
             .words()
@@ -261,19 +240,7 @@ fn complete_texts(
             (None, WordKind::Name) => yaml_string(&text),
             (_, kind) => kind.complete_string(&text),
         },
-        ..completion(&text, CompletionKind::Value, word.span)
+        ..Completion::new(&text, CompletionKind::Value, "", word.span)
     });
     completions.collect()
-}
-
-fn completion(name: &str, kind: CompletionKind, span: Span) -> Completion {
-    Completion {
-        name: name.to_owned(),
-        kind,
-        detail: None,
-        documentation: String::new(),
-        span,
-        new_text: name.to_owned(),
-        snippet: None,
-    }
 }
