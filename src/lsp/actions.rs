@@ -9,7 +9,6 @@ use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
 use crate::base::text::{Source, Span};
-use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, Fix};
 use crate::views::ide::{self, OfferedFix};
 
@@ -32,18 +31,16 @@ struct CodeActionData {
 }
 
 pub(super) fn code_actions(
-    session: &Session,
-    view: &AnalysisView,
-    params: &lsp::CodeActionParams,
+    file: &OpenFile,
+    range: lsp::Range,
+    context: &lsp::CodeActionContext,
 ) -> Option<lsp::CodeActionResponse> {
-    let uri = &params.text_document.uri;
-    let file = OpenFile::new(session, view, uri)?;
-    let span = file.span(params.range);
-    let actions = offered_actions(&file, span, params.context.only.as_deref()).into_iter();
+    let span = file.span(range);
+    let actions = offered_actions(file, span, context.only.as_deref()).into_iter();
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
-        let (edit, data) = if session.capabilities().resolves_edits {
+        let (edit, data) = if file.session.capabilities().resolves_edits {
             let data = CodeActionData {
-                uri: uri.clone(),
+                uri: file.uri.clone(),
                 text_hash: text_hash(file.source),
                 start: span.start,
                 end: span.end,
@@ -51,8 +48,7 @@ pub(super) fn code_actions(
             };
             (None, Some(json!(data)))
         } else {
-            let edit = workspace_edit(session, view, file.snapshot, &action.fix)?;
-            (Some(edit), None)
+            (Some(workspace_edit(file, &action.fix)?), None)
         };
         let is_preferred = kind == CodeActionKind::QUICKFIX && action.fix.is_safe;
         let finding = action.finding;
@@ -60,27 +56,26 @@ pub(super) fn code_actions(
             title: action.fix.title,
             kind: Some(kind),
             diagnostics: finding
-                .and_then(|it| matching_diagnostics(&file, it, &params.context.diagnostics)),
+                .and_then(|it| matching_diagnostics(file, it, &context.diagnostics)),
             edit,
             is_preferred: is_preferred.then_some(true),
             data,
             ..Default::default()
         }))
     };
-    let links = link_action(session, &file, params);
+    let links = link_action(file, span, context);
     Some(actions.filter_map(to_action).chain(links).collect())
 }
 
 /// Opens the other repository of the first finding at the cursor that has one.
 fn link_action(
-    session: &Session,
     file: &OpenFile,
-    params: &lsp::CodeActionParams,
+    span: Span,
+    context: &lsp::CodeActionContext,
 ) -> Option<lsp::CodeActionOrCommand> {
-    let (span, kind) = (file.span(params.range), CodeActionKind::QUICKFIX);
-    let only = params.context.only.as_ref();
+    let (only, kind) = (context.only.as_ref(), CodeActionKind::QUICKFIX);
     let is_requested = only.is_none_or(|only| only.iter().any(|it| includes_kind(it, &kind)));
-    if !is_requested || !session.capabilities().shows_documents {
+    if !is_requested || !file.session.capabilities().shows_documents {
         return None;
     }
     let findings = file.workspace.findings.in_file(&file.path);
@@ -92,7 +87,7 @@ fn link_action(
         command: Some(open_command(title.clone(), &url)),
         title,
         kind: Some(kind),
-        diagnostics: matching_diagnostics(file, finding, &params.context.diagnostics),
+        diagnostics: matching_diagnostics(file, finding, &context.diagnostics),
         ..Default::default()
     }))
 }
@@ -112,7 +107,7 @@ pub(super) fn resolve_action(
     let kind = action.kind.as_ref()?;
     let mut offered = offered_actions(&file, span, Some(std::slice::from_ref(kind))).into_iter();
     let (_, found) = offered.find(|(_, offered)| offered.fix.title == data.title)?;
-    action.edit = Some(workspace_edit(session, view, file.snapshot, &found.fix)?);
+    action.edit = Some(workspace_edit(&file, &found.fix)?);
     Some(action)
 }
 
@@ -177,17 +172,12 @@ pub(super) fn text_hash(source: &Source) -> String {
     hash_text(source.text())
 }
 
-fn workspace_edit(
-    session: &Session,
-    view: &AnalysisView,
-    snapshot: &Snapshot,
-    fix: &Fix,
-) -> Option<lsp::WorkspaceEdit> {
-    let capabilities = session.capabilities();
+fn workspace_edit(file: &OpenFile, fix: &Fix) -> Option<lsp::WorkspaceEdit> {
+    let (session, capabilities) = (file.session, file.session.capabilities());
     let mut files: Vec<(&Path, Vec<lsp::TextEdit>)> = Vec::new();
     for edit in &fix.edits {
         let path = &*edit.location.path;
-        let source = snapshot.source(path)?;
+        let source = file.snapshot.source(path)?;
         let range = convert::range(source, edit.location.span, capabilities.encoding);
         let text_edit = lsp::TextEdit::new(range, edit.new_text.clone());
         match files.iter_mut().find(|(other, _)| *other == path) {
@@ -204,7 +194,7 @@ fn workspace_edit(
         Some(lsp::TextDocumentEdit {
             text_document: lsp::OptionalVersionedTextDocumentIdentifier {
                 uri: session.uri_of(path)?,
-                version: view.document_versions.get(path).copied(),
+                version: file.view.document_versions.get(path).copied(),
             },
             edits: edits.into_iter().map(lsp::OneOf::Left).collect(),
         })

@@ -8,7 +8,6 @@ use tower_lsp::ls_types as lsp;
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::StackId;
-use crate::language::eval::Location;
 use crate::views::ide::{self, NavigationTarget, RelatedStack};
 
 use super::convert::{location, range};
@@ -23,17 +22,11 @@ struct HierarchyItemData {
     stack: String,
 }
 
-pub(super) fn prepare(
-    session: &Session,
-    view: &AnalysisView,
-    at: &lsp::TextDocumentPositionParams,
-) -> Option<Vec<lsp::CallHierarchyItem>> {
-    let file = OpenFile::new(session, view, &at.text_document.uri)?;
-    let offset = file.offset(at.position);
+pub(super) fn prepare(file: &OpenFile, offset: u32) -> Option<Vec<lsp::CallHierarchyItem>> {
     let (stacks, target) = ide::stacks_at(file.snapshot, &file.path, offset)?;
     let items: Vec<_> = stacks
         .iter()
-        .filter_map(|stack| to_hierarchy_item(session, file.snapshot, *stack, &target))
+        .filter_map(|stack| to_hierarchy_item(file.session, file.snapshot, *stack, &target))
         .collect();
     (!items.is_empty()).then_some(items)
 }
@@ -46,11 +39,9 @@ pub(super) fn incoming_calls(
     let (snapshot, stack) = find_stack(view, item)?;
     let readers = ide::reader_stacks(snapshot, stack).into_iter();
     let calls = readers.filter_map(|reader| {
-        let path = &reader.target.location.path;
-        Some(lsp::CallHierarchyIncomingCall {
-            from: related_item(session, snapshot, &reader)?,
-            from_ranges: data_source_ranges(session, snapshot, path, &reader),
-        })
+        let (from, from_ranges) =
+            to_call(session, snapshot, &reader.target.location.path, &reader)?;
+        Some(lsp::CallHierarchyIncomingCall { from, from_ranges })
     });
     Some(calls.collect())
 }
@@ -66,10 +57,8 @@ pub(super) fn outgoing_calls(
     let item_span = file.map_or(Span::empty_at(0), |file| file.span(item.selection_range));
     let owners = ide::owner_stacks(snapshot, stack, &path, item_span).into_iter();
     let calls = owners.filter_map(|owner| {
-        Some(lsp::CallHierarchyOutgoingCall {
-            to: related_item(session, snapshot, &owner)?,
-            from_ranges: data_source_ranges(session, snapshot, &path, &owner),
-        })
+        let (to, from_ranges) = to_call(session, snapshot, &path, &owner)?;
+        Some(lsp::CallHierarchyOutgoingCall { to, from_ranges })
     });
     Some(calls.collect())
 }
@@ -86,16 +75,23 @@ fn find_stack<'a>(
     Some((snapshot, snapshot.stack_id(&data.stack)?))
 }
 
-fn related_item(
+/// The item of a related stack, and the ranges of the data sources in a file that cause the
+/// dependency.
+fn to_call(
     session: &Session,
     snapshot: &Snapshot,
+    path: &Path,
     related: &RelatedStack,
-) -> Option<lsp::CallHierarchyItem> {
+) -> Option<(lsp::CallHierarchyItem, Vec<lsp::Range>)> {
     let mut item = to_hierarchy_item(session, snapshot, related.stack, &related.target)?;
     if related.is_declared {
         item.detail.get_or_insert_default().push_str(" (declared)");
     }
-    Some(item)
+    let Some(source) = snapshot.source(path) else {
+        return Some((item, vec![lsp::Range::default()]));
+    };
+    let to_range = |span: &Span| range(source, *span, session.capabilities().encoding);
+    Some((item, related.data_sources.iter().map(to_range).collect()))
 }
 
 fn to_hierarchy_item(
@@ -106,10 +102,7 @@ fn to_hierarchy_item(
 ) -> Option<lsp::CallHierarchyItem> {
     let stack = &snapshot.stacks[stack];
     let header = location(session, snapshot, &target.location)?;
-    let block = Location {
-        span: target.block_span,
-        ..target.location.clone()
-    };
+    let block = target.block_location();
     let data = HierarchyItemData {
         root: snapshot.root.to_path_buf(),
         stack: stack.name.to_string(),
@@ -124,19 +117,4 @@ fn to_hierarchy_item(
         selection_range: header.range,
         data: Some(serde_json::to_value(data).ok()?),
     })
-}
-
-/// The ranges of the data sources in a file that cause a dependency.
-fn data_source_ranges(
-    session: &Session,
-    snapshot: &Snapshot,
-    path: &Path,
-    dependency: &RelatedStack,
-) -> Vec<lsp::Range> {
-    let Some(source) = snapshot.source(path) else {
-        return vec![lsp::Range::default()];
-    };
-    let encoding = session.capabilities().encoding;
-    let spans = dependency.data_sources.iter();
-    spans.map(|span| range(source, *span, encoding)).collect()
 }

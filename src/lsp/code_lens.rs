@@ -10,7 +10,6 @@ use crate::views::ide;
 use crate::views::report::RowRelation;
 
 use super::actions::text_hash;
-use super::convert::location;
 use super::session::Session;
 use super::view::{AnalysisView, OpenFile};
 use super::web_links::open_command;
@@ -28,21 +27,16 @@ struct CodeLensData {
     relation: RowRelation,
 }
 
-pub(super) fn lenses(
-    session: &Session,
-    view: &AnalysisView,
-    uri: &Uri,
-) -> Option<Vec<lsp::CodeLens>> {
-    if !view.editor_settings.shows_code_lenses() {
+pub(super) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
+    if !file.view.editor_settings.shows_code_lenses() {
         return None;
     }
-    let file = OpenFile::new(session, view, uri)?;
     let text_hash = text_hash(file.source);
     let to_lens = |(span, relation): (Span, RowRelation)| lsp::CodeLens {
         range: file.range(span),
         command: None,
         data: Some(json!(CodeLensData {
-            uri: uri.clone(),
+            uri: file.uri.clone(),
             text_hash: text_hash.clone(),
             start: span.start,
             relation,
@@ -51,46 +45,38 @@ pub(super) fn lenses(
     let spans = ide::lens_spans(file.snapshot, &file.path).into_iter();
     let findings = file.workspace.findings.in_file(&file.path);
     let harm = findings
-        .filter(|_| !session.capabilities().shows_headlines)
-        .filter_map(|finding| harm_lens(session, &file, uri, finding));
+        .filter(|_| !file.session.capabilities().shows_headlines)
+        .filter_map(|finding| harm_lens(file, finding));
     Some(harm.chain(spans.map(to_lens)).collect())
 }
 
 /// Names the harm of the next apply, also where a block was deleted. It leads to the other stack.
-fn harm_lens(
-    session: &Session,
-    file: &OpenFile,
-    uri: &Uri,
-    finding: &Finding,
-) -> Option<lsp::CodeLens> {
-    let title = finding.headline()?.to_owned();
+fn harm_lens(file: &OpenFile, finding: &Finding) -> Option<lsp::CodeLens> {
+    let (title, link) = (finding.headline()?, finding.link_elsewhere());
     let range = file.range(finding.location.span);
     let related = finding.related.iter();
-    let locations: Vec<_> = related
-        .filter_map(|related| location(session, file.snapshot, &related.location))
-        .collect();
-    let command = match finding.link_elsewhere() {
-        Some(url) => open_command(escape_control_characters(&title), &url),
-        None => show_references(&title, uri, range.start, &locations),
-    };
+    let locations = Vec::from_iter(related.filter_map(|it| file.location(&it.location)));
     Some(lsp::CodeLens {
         range,
-        command: Some(command),
+        command: Some(lens_command(file, title, link, range.start, &locations)),
         data: None,
     })
 }
 
-fn show_references(
+/// Opens `link`. Without one, lists the locations.
+fn lens_command(
+    file: &OpenFile,
     title: &str,
-    uri: &Uri,
+    link: Option<String>,
     position: lsp::Position,
     locations: &[lsp::Location],
 ) -> lsp::Command {
-    lsp::Command {
-        title: escape_control_characters(title),
-        command: SHOW_REFERENCES.to_owned(),
-        arguments: Some(vec![json!(uri), json!(position), json!(locations)]),
+    let title = escape_control_characters(title);
+    if let Some(url) = link {
+        return open_command(title, &url);
     }
+    let arguments = vec![json!(file.uri), json!(position), json!(locations)];
+    lsp::Command::new(title, SHOW_REFERENCES.to_owned(), Some(arguments))
 }
 
 /// Adds the text and the locations of a lens. `None` if the file changed.
@@ -99,9 +85,6 @@ pub(super) fn resolve_lens(
     view: &AnalysisView,
     mut lens: lsp::CodeLens,
 ) -> Option<lsp::CodeLens> {
-    if lens.data.is_none() && lens.command.is_some() {
-        return Some(lens);
-    }
     let data = CodeLensData::deserialize(lens.data.as_ref()?).ok()?;
     let file = OpenFile::new(session, view, &data.uri)?;
     if text_hash(file.source) != data.text_hash {
@@ -109,27 +92,19 @@ pub(super) fn resolve_lens(
     }
     let content = ide::lens(file.snapshot, &file.path, data.start, data.relation)?;
     let targets = content.targets.iter();
-    let locations: Vec<_> = targets
-        .filter_map(|target| location(session, file.snapshot, &target.location))
-        .collect();
+    let locations = Vec::from_iter(targets.filter_map(|it| file.location(&it.location)));
     let position = file.range(content.span).start;
-    lens.command = Some(match content.link.filter(|_| locations.is_empty()) {
-        Some(url) => open_command(escape_control_characters(&content.title), &url),
-        None => show_references(&content.title, &data.uri, position, &locations),
-    });
+    let link = content.link.filter(|_| locations.is_empty());
+    let command = lens_command(&file, &content.title, link, position, &locations);
+    lens.command = Some(command);
     Some(lens)
 }
 
-pub(super) fn inlay_hints(
-    session: &Session,
-    view: &AnalysisView,
-    params: &lsp::InlayHintParams,
-) -> Option<Vec<lsp::InlayHint>> {
-    if !view.editor_settings.shows_inlay_hints() {
+pub(super) fn inlay_hints(file: &OpenFile, range: lsp::Range) -> Option<Vec<lsp::InlayHint>> {
+    if !file.view.editor_settings.shows_inlay_hints() {
         return None;
     }
-    let file = OpenFile::new(session, view, &params.text_document.uri)?;
-    let hints = ide::hints(file.snapshot, &file.path, file.span(params.range)).into_iter();
+    let hints = ide::hints(file.snapshot, &file.path, file.span(range)).into_iter();
     let to_hint = |hint: ide::Hint| lsp::InlayHint {
         position: file.range(Span::empty_at(hint.offset as usize)).start,
         label: lsp::InlayHintLabel::String(escape_control_characters(&hint.label)),

@@ -1,6 +1,6 @@
 //! Converts results into the protocol's types.
 
-use tower_lsp::ls_types::{self as lsp, Uri};
+use tower_lsp::ls_types as lsp;
 
 use crate::base::text::{self, Encoding, Source, Span};
 use crate::engine::analysis::Snapshot;
@@ -11,7 +11,7 @@ use crate::views::report::markdown::prose;
 
 use super::help_pages;
 use super::session::Session;
-use super::view::{AnalysisView, OpenFile};
+use super::view::OpenFile;
 
 pub(super) fn range(source: &Source, span: Span, encoding: Encoding) -> lsp::Range {
     let position = |offset| {
@@ -19,11 +19,6 @@ pub(super) fn range(source: &Source, span: Span, encoding: Encoding) -> lsp::Ran
         lsp::Position { line, character }
     };
     lsp::Range::new(position(span.start), position(span.end))
-}
-
-pub(super) fn offset(source: &Source, position: lsp::Position, encoding: Encoding) -> u32 {
-    let lsp::Position { line, character } = position;
-    source.offset(text::Position { line, character }, encoding)
 }
 
 /// A location with the URI that the client uses. For a file that is not configuration, such as a
@@ -40,14 +35,6 @@ pub(super) fn location(
         uri: session.uri_of(&location.path)?,
         range: range.unwrap_or_default(),
     })
-}
-
-/// A URI that opens a location in an editor. The fragment is the line, counted from 1.
-pub(super) fn link(session: &Session, snapshot: &Snapshot, target: &Location) -> Option<Uri> {
-    let lsp::Location { uri, range } = location(session, snapshot, target)?;
-    format!("{}#L{}", uri.as_str(), range.start.line + 1)
-        .parse()
-        .ok()
 }
 
 /// A finding as a diagnostic. `None` if its file is not configuration.
@@ -94,24 +81,13 @@ fn markdown(value: String) -> lsp::MarkupContent {
     lsp::MarkupContent { kind, value }
 }
 
-pub(super) fn hover(
-    session: &Session,
-    view: &AnalysisView,
-    at: &lsp::TextDocumentPositionParams,
-) -> Option<lsp::Hover> {
-    let file = OpenFile::new(session, view, &at.text_document.uri)?;
+pub(super) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
     let link = |target: &Location| {
-        let uri = link(session, file.snapshot, target);
+        let uri = file.link(target);
         uri.map_or(String::new(), |uri| uri.as_str().to_owned())
     };
-    let offset = file.offset(at.position);
-    let hover = ide::hover(
-        file.snapshot,
-        &view.editor_settings,
-        &file.path,
-        offset,
-        &link,
-    )?;
+    let settings = &file.view.editor_settings;
+    let hover = ide::hover(file.snapshot, settings, &file.path, offset, &link)?;
     let findings = file.workspace.findings.in_file(&file.path);
     let harm = findings
         .filter(|finding| finding.location.span == hover.span)
@@ -124,14 +100,8 @@ pub(super) fn hover(
     })
 }
 
-pub(super) fn completion(
-    session: &Session,
-    view: &AnalysisView,
-    at: &lsp::TextDocumentPositionParams,
-) -> Option<lsp::CompletionResponse> {
-    let capabilities = session.capabilities();
-    let file = OpenFile::new(session, view, &at.text_document.uri)?;
-    let offset = file.offset(at.position);
+pub(super) fn completion(file: &OpenFile, offset: u32) -> Option<lsp::CompletionResponse> {
+    let capabilities = file.session.capabilities();
     let completions = ide::completion(file.snapshot, &file.path, offset);
     if completions.is_empty() {
         return None;
@@ -146,10 +116,7 @@ pub(super) fn completion(
         let new_text = snippet.unwrap_or(completion.new_text);
         let replace = file.range(completion.span);
         let text_edit = if capabilities.insert_replace_edits {
-            let insert = lsp::Range::new(
-                replace.start,
-                file.range(Span::empty_at(offset as usize)).end,
-            );
+            let insert = file.range((completion.span.start..offset).into());
             lsp::CompletionTextEdit::InsertAndReplace(lsp::InsertReplaceEdit {
                 new_text,
                 insert,

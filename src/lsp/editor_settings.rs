@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use serde_json::Value;
-use tower_lsp::ls_types::{ConfigurationItem, MessageType, Registration};
+use tower_lsp::ls_types::{ConfigurationItem, MessageType};
 
 use crate::inputs::settings::Settings;
 
@@ -46,14 +46,9 @@ impl Session {
     pub(super) fn load_settings(self: &Arc<Self>) {
         self.update_settings(Value::Null, None);
         if self.capabilities().registers_settings {
-            let registration = Registration {
-                id: "gantrycd-settings".into(),
-                method: "workspace/didChangeConfiguration".into(),
-                register_options: None,
-            };
-            let client = self.client.clone();
+            let method = "workspace/didChangeConfiguration";
             // a client that refuses can still send settings
-            tokio::spawn(async move { client.register_capability(vec![registration]).await });
+            self.register("gantrycd-settings", method, None);
         }
         if self.capabilities().provides_settings {
             self.request_configuration();

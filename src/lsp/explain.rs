@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tower_lsp::jsonrpc::Result;
+use tower_lsp::jsonrpc;
 use tower_lsp::ls_types::{Position, Uri};
 
 use crate::base::text::Encoding;
@@ -30,7 +30,10 @@ pub(super) enum ExplainParams {
     Subject { subject: String },
 }
 
-pub(super) async fn execute(session: Arc<Session>, params: ExplainParams) -> Result<Value> {
+pub(super) async fn execute(
+    session: Arc<Session>,
+    params: ExplainParams,
+) -> jsonrpc::Result<Value> {
     let view = session.view().await;
     let response = run_blocking(move || {
         let result = explain(&session, &view, &params);
@@ -43,7 +46,7 @@ fn explain(
     session: &Session,
     view: &AnalysisView,
     params: &ExplainParams,
-) -> std::result::Result<Value, CommandError> {
+) -> Result<Value, CommandError> {
     match params {
         ExplainParams::Cursor { uri, position } => {
             let file = OpenFile::new(session, view, uri).ok_or(CommandError::ForeignFile)?;
@@ -67,10 +70,7 @@ fn explain(
     }
 }
 
-fn explain_subject(
-    workspace: &WorkspaceView,
-    subject: &str,
-) -> std::result::Result<Value, CommandError> {
+fn explain_subject(workspace: &WorkspaceView, subject: &str) -> Result<Value, CommandError> {
     let snapshot = &workspace.snapshot;
     let found = find_resources(snapshot, subject, &snapshot.root, None)?;
     let findings: Vec<_> = workspace.findings.all().cloned().collect();

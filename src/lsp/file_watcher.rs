@@ -58,6 +58,7 @@ impl FileChanges {
 }
 
 /// Changes on disk that the session does not have yet.
+#[derive(Default)]
 pub(super) struct FileEventDebouncer {
     pending: Mutex<PendingFileEvents>,
     wake: Notify,
@@ -73,14 +74,6 @@ struct PendingFileEvents {
 }
 
 impl FileEventDebouncer {
-    pub(super) fn new() -> Self {
-        Self {
-            pending: Mutex::default(),
-            wake: Notify::new(),
-            delivered_count: watch::Sender::new(0),
-        }
-    }
-
     pub(super) fn add_client_event(&self, changes: FileChanges) {
         let mut pending = self.pending.lock();
         pending.client_event_count += 1;
@@ -149,14 +142,8 @@ pub(super) fn register(session: &Session) {
             watcher("**/*", Some(WatchKind::Create | WatchKind::Delete)),
         ],
     };
-    let registration = lsp::Registration {
-        id: "gantrycd-files".into(),
-        method: "workspace/didChangeWatchedFiles".into(),
-        register_options: serde_json::to_value(options).ok(),
-    };
-    let client = session.client.clone();
-    // a handler must not wait for the client
-    tokio::spawn(async move { client.register_capability(vec![registration]).await });
+    let options = serde_json::to_value(options).ok();
+    session.register("gantrycd-files", "workspace/didChangeWatchedFiles", options);
 }
 
 /// Watches the directories that the client does not watch.
@@ -314,7 +301,7 @@ mod tests {
 
     /// The batches that are delivered for regular changes, and their times.
     async fn delivered_batches(every: Duration, changes: usize) -> Vec<(Duration, FileChanges)> {
-        let debouncer = FileEventDebouncer::new();
+        let debouncer = FileEventDebouncer::default();
         let start = Instant::now();
         let change = async {
             for number in 0..changes {

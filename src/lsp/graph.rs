@@ -9,16 +9,15 @@ use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tower_lsp::Client;
-use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
-use tower_lsp::ls_types::{MessageType, ShowDocumentParams, Uri};
+use tower_lsp::jsonrpc::{Error, ErrorCode};
+use tower_lsp::ls_types::Uri;
 
 use crate::engine::analysis::Snapshot;
 use crate::views::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
 
 use super::actions::hash_text;
 use super::command_error::CommandError;
-use super::notice::show_notice;
+use super::notice::open_externally;
 use super::session::Session;
 use super::uri::{path_of, uri_of};
 use super::view::AnalysisView;
@@ -49,7 +48,10 @@ fn html() -> GraphFormat {
     GraphFormat::Html
 }
 
-pub(super) async fn execute(session: Arc<Session>, params: ShowGraphParams) -> Result<Value> {
+pub(super) async fn execute(
+    session: Arc<Session>,
+    params: ShowGraphParams,
+) -> Result<Value, Error> {
     let globs: Vec<_> = params.stack.iter().cloned().collect();
     let depth = params.depth.unwrap_or(DEFAULT_DEPTH);
     let selection = Selection::new(&globs, depth, params.realm.as_deref())
@@ -67,8 +69,8 @@ pub(super) async fn execute(session: Arc<Session>, params: ShowGraphParams) -> R
         data: None,
     })?;
     if let Some(path) = response["path"].as_str() {
-        let can_show = session.capabilities().shows_documents;
-        tokio::spawn(show_file(session.client.clone(), path.to_owned(), can_show));
+        let message = format!("The graph of the stacks is in {path}");
+        tokio::spawn(open_externally(session, uri_of(Path::new(path)), message));
     }
     Ok(response)
 }
@@ -76,7 +78,7 @@ pub(super) async fn execute(session: Arc<Session>, params: ShowGraphParams) -> R
 fn select_snapshot<'a>(
     view: &'a AnalysisView,
     uri: Option<&Uri>,
-) -> std::result::Result<&'a Snapshot, CommandError> {
+) -> Result<&'a Snapshot, CommandError> {
     let Some(uri) = uri else {
         let with_stacks = view
             .snapshots()
@@ -97,7 +99,7 @@ fn render_graph(
     selection: &Selection,
     format: GraphFormat,
     open: bool,
-) -> std::result::Result<Value, CommandError> {
+) -> Result<Value, CommandError> {
     let graph = Graph::new(snapshot, selection)?;
     let text = graph.render(format, DEFAULT_LINKS);
     if !open {
@@ -108,21 +110,4 @@ fn render_graph(
     let path = help_pages::write_file(&directory, &name, &text)
         .map_err(|error| CommandError::Write(name, error))?;
     Ok(json!({ "path": path }))
-}
-
-/// Shows a file in the program that the user's system has for it, or a message with its path.
-async fn show_file(client: Client, path: String, can_show: bool) {
-    if let Some(uri) = uri_of(Path::new(&path)).filter(|_| can_show) {
-        let shown = client.show_document(ShowDocumentParams {
-            uri,
-            external: Some(true),
-            take_focus: Some(true),
-            selection: None,
-        });
-        if shown.await == Ok(true) {
-            return;
-        }
-    }
-    let message = format!("The graph of the stacks is in {path}");
-    show_notice(&client, MessageType::INFO, &message).await;
 }

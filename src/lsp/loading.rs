@@ -17,19 +17,13 @@ const SHOW_DELAY: Duration = Duration::from_millis(300);
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 
+#[derive(Default)]
 pub(super) struct LoadingStatus {
     is_active: watch::Sender<bool>,
     pub(super) progress: Arc<Progress>,
 }
 
 impl LoadingStatus {
-    pub(super) fn new() -> Self {
-        Self {
-            is_active: watch::Sender::new(false),
-            progress: Arc::default(),
-        }
-    }
-
     pub(super) fn set_active(&self, is_active: bool) {
         self.is_active
             .send_if_modified(|active| std::mem::replace(active, is_active) != is_active);

@@ -66,7 +66,7 @@ pub use codec::MessageReader;
 use session::Session;
 pub use session_log::LogOptions;
 use session_log::SessionLog;
-use view::AnalysisView;
+use view::{AnalysisView, OpenFile};
 
 /// Serves one client on standard input and output until it sends `exit`, closes a pipe or ends. The
 /// exit code is 0 if the client sent `shutdown` before, otherwise 1.
@@ -115,6 +115,26 @@ impl LspHandler {
         let session = self.session.clone();
         let view = session.view().await;
         Ok(run_blocking(move || answer(&session, &view)).await)
+    }
+
+    /// Answers a request about a file, if an open workspace has it.
+    async fn respond_in<T: Send + 'static>(
+        &self,
+        document: lsp::TextDocumentIdentifier,
+        answer: impl FnOnce(&OpenFile) -> Option<T> + Send + 'static,
+    ) -> Result<Option<T>> {
+        self.respond(move |session, view| answer(&OpenFile::new(session, view, &document.uri)?))
+            .await
+    }
+
+    /// Answers a request about a cursor. `answer` gets its offset in bytes.
+    async fn respond_at<T: Send + 'static>(
+        &self,
+        at: lsp::TextDocumentPositionParams,
+        answer: impl FnOnce(&OpenFile, u32) -> Option<T> + Send + 'static,
+    ) -> Result<Option<T>> {
+        let answer = move |file: &OpenFile| answer(file, file.offset(at.position));
+        self.respond_in(at.text_document, answer).await
     }
 
     /// Handles `gantrycd/tree`.
@@ -196,8 +216,7 @@ impl LanguageServer for LspHandler {
 
     async fn hover(&self, params: lsp::HoverParams) -> Result<Option<lsp::Hover>> {
         let at = params.text_document_position_params;
-        self.respond(move |session, view| convert::hover(session, view, &at))
-            .await
+        self.respond_at(at, convert::hover).await
     }
 
     async fn completion(
@@ -205,8 +224,7 @@ impl LanguageServer for LspHandler {
         params: lsp::CompletionParams,
     ) -> Result<Option<lsp::CompletionResponse>> {
         let at = params.text_document_position;
-        self.respond(move |session, view| convert::completion(session, view, &at))
-            .await
+        self.respond_at(at, convert::completion).await
     }
 
     async fn goto_definition(
@@ -214,21 +232,22 @@ impl LanguageServer for LspHandler {
         params: lsp::GotoDefinitionParams,
     ) -> Result<Option<lsp::GotoDefinitionResponse>> {
         let at = params.text_document_position_params;
-        self.respond(move |session, view| navigation::definition(session, view, &at))
-            .await
+        self.respond_at(at, navigation::definition).await
     }
 
     async fn references(&self, params: lsp::ReferenceParams) -> Result<Option<Vec<lsp::Location>>> {
-        self.respond(move |session, view| navigation::references(session, view, &params))
-            .await
+        let with_declaration = params.context.include_declaration;
+        self.respond_at(params.text_document_position, move |file, offset| {
+            navigation::references(file, offset, with_declaration)
+        })
+        .await
     }
 
     async fn document_link(
         &self,
         params: lsp::DocumentLinkParams,
     ) -> Result<Option<Vec<lsp::DocumentLink>>> {
-        let uri = params.text_document.uri;
-        self.respond(move |session, view| navigation::document_links(session, view, &uri))
+        self.respond_in(params.text_document, navigation::document_links)
             .await
     }
 
@@ -237,8 +256,7 @@ impl LanguageServer for LspHandler {
         params: lsp::CallHierarchyPrepareParams,
     ) -> Result<Option<Vec<lsp::CallHierarchyItem>>> {
         let at = params.text_document_position_params;
-        self.respond(move |session, view| call_hierarchy::prepare(session, view, &at))
-            .await
+        self.respond_at(at, call_hierarchy::prepare).await
     }
 
     async fn incoming_calls(
@@ -260,8 +278,7 @@ impl LanguageServer for LspHandler {
     }
 
     async fn code_lens(&self, params: lsp::CodeLensParams) -> Result<Option<Vec<lsp::CodeLens>>> {
-        let uri = params.text_document.uri;
-        self.respond(move |session, view| code_lens::lenses(session, view, &uri))
+        self.respond_in(params.text_document, code_lens::lenses)
             .await
     }
 
@@ -278,8 +295,8 @@ impl LanguageServer for LspHandler {
         &self,
         params: lsp::InlayHintParams,
     ) -> Result<Option<Vec<lsp::InlayHint>>> {
-        self.respond(move |session, view| code_lens::inlay_hints(session, view, &params))
-            .await
+        let answer = move |file: &OpenFile| code_lens::inlay_hints(file, params.range);
+        self.respond_in(params.text_document, answer).await
     }
 
     async fn symbol(
@@ -319,8 +336,9 @@ impl LanguageServer for LspHandler {
         &self,
         params: lsp::CodeActionParams,
     ) -> Result<Option<lsp::CodeActionResponse>> {
-        self.respond(move |session, view| actions::code_actions(session, view, &params))
-            .await
+        let answer =
+            move |file: &OpenFile| actions::code_actions(file, params.range, &params.context);
+        self.respond_in(params.text_document, answer).await
     }
 
     async fn code_action_resolve(&self, action: lsp::CodeAction) -> Result<lsp::CodeAction> {

@@ -33,9 +33,11 @@ const EDIT_DELAY: Duration = Duration::from_secs(2);
 /// While the user works, older answers are asked for again.
 const MAX_ANSWER_AGE: Duration = Duration::from_secs(10 * 60);
 
-type ServerChoice = Result<Option<IndexServer>, ServerUrlError>;
+/// `None` if the user has set no server.
+type ServerChoice = Option<Result<IndexServer, ServerUrlError>>;
 
 /// The input and the results of the task.
+#[derive(Default)]
 pub(super) struct IndexChannel {
     server: watch::Sender<ServerChoice>,
     /// By the root of the workspace.
@@ -44,14 +46,6 @@ pub(super) struct IndexChannel {
 }
 
 impl IndexChannel {
-    pub(super) fn new() -> Self {
-        Self {
-            server: watch::Sender::new(Ok(None)),
-            facts: Mutex::default(),
-            status: Mutex::default(),
-        }
-    }
-
     /// Removes `index.server` from the editor's settings, so that no message can show its password.
     /// Without that setting, the environment counts.
     pub(super) fn take_server(&self, settings: &mut Value) {
@@ -61,6 +55,7 @@ impl IndexChannel {
             Some(Value::Null) | None => IndexServer::from_environment(),
             Some(_) => Err(ServerUrlError::Scheme),
         };
+        let chosen = chosen.transpose();
         self.server
             .send_if_modified(|current| std::mem::replace(current, chosen.clone()) != chosen);
     }
@@ -81,9 +76,9 @@ pub(super) async fn run(session: Arc<Session>) {
         let choice = choices.borrow_and_update().clone();
         let work = async {
             match choice {
-                Ok(Some(server)) => IndexTask::new(&session, server).run().await,
-                Ok(None) => {}
-                Err(error) => {
+                Some(Ok(server)) => IndexTask::new(&session, server).run().await,
+                None => {}
+                Some(Err(error)) => {
                     let message =
                         format!("The URL of the organization index is not valid: {error}.");
                     show_notice(&session.client, MessageType::WARNING, &message).await;
@@ -115,10 +110,6 @@ impl Session {
             self.record_change(|_| {});
         }
         has_other_rows
-    }
-
-    fn open_paths(&self) -> BTreeSet<Arc<Path>> {
-        self.documents.iter().map(|it| it.key().clone()).collect()
     }
 }
 

@@ -17,24 +17,24 @@ pub(super) async fn document_report(
     session: &Session,
     params: &lsp::DocumentDiagnosticParams,
 ) -> lsp::DocumentDiagnosticReportResult {
-    let uri = &params.text_document.uri;
-    let list = match preview(session, uri).await {
-        Some(preview) => with_id(preview),
-        None => diagnostics(session, &*session.view().await, uri),
+    let path = path_of(&params.text_document.uri).unwrap_or_default();
+    let items = match preview(session, &path).await {
+        Some(preview) => preview,
+        None => session.view().await.diagnostics(session, &path),
     };
-    let report = match list {
-        (id, _) if params.previous_result_id.as_ref() == Some(&id) => {
-            lsp::RelatedUnchangedDocumentDiagnosticReport {
-                related_documents: None,
-                unchanged_document_diagnostic_report: unchanged(id),
-            }
-            .into()
+    let id = result_id(&items);
+    let report = if params.previous_result_id.as_ref() == Some(&id) {
+        lsp::RelatedUnchangedDocumentDiagnosticReport {
+            related_documents: None,
+            unchanged_document_diagnostic_report: unchanged(id),
         }
-        (id, items) => lsp::RelatedFullDocumentDiagnosticReport {
+        .into()
+    } else {
+        lsp::RelatedFullDocumentDiagnosticReport {
             related_documents: None,
             full_document_diagnostic_report: full(id, items),
         }
-        .into(),
+        .into()
     };
     lsp::DocumentDiagnosticReportResult::Report(report)
 }
@@ -59,7 +59,8 @@ pub(super) fn workspace_report(
     }
     let to_report = |uri: Uri| {
         let path = path_of(&uri);
-        let (id, items) = diagnostics(session, view, &uri);
+        let items = view.diagnostics(session, &path.clone().unwrap_or_default());
+        let id = result_id(&items);
         let version = path
             .as_ref()
             .and_then(|path| view.document_versions.get(&**path));
@@ -87,27 +88,17 @@ pub(super) fn workspace_report(
     })
 }
 
-/// The diagnostics of a file, and the id of this list.
-fn diagnostics(
-    session: &Session,
-    view: &AnalysisView,
-    uri: &Uri,
-) -> (String, Vec<lsp::Diagnostic>) {
-    let path = path_of(uri).unwrap_or_default();
-    with_id(view.diagnostics(session, &path))
-}
-
-async fn preview(session: &Session, uri: &Uri) -> Option<Vec<lsp::Diagnostic>> {
-    let path: Arc<Path> = path_of(uri)?.into();
+async fn preview(session: &Session, path: &Path) -> Option<Vec<lsp::Diagnostic>> {
+    let path: Arc<Path> = path.into();
     let document = session.documents.get(&path)?.clone();
     let diagnostics = super::preview::diagnostics(session, &path, &document).await?;
     session.record_change(|changes| changes.has_sent_preview = true);
     Some(diagnostics)
 }
 
-fn with_id(diagnostics: Vec<lsp::Diagnostic>) -> (String, Vec<lsp::Diagnostic>) {
-    let id = hash_text(serde_json::to_string(&diagnostics).unwrap_or_default());
-    (id, diagnostics)
+/// The id of a list of diagnostics.
+fn result_id(diagnostics: &[lsp::Diagnostic]) -> String {
+    hash_text(serde_json::to_string(diagnostics).unwrap_or_default())
 }
 
 fn unchanged(result_id: String) -> lsp::UnchangedDocumentDiagnosticReport {

@@ -91,13 +91,13 @@ impl Session {
             documents: DashMap::new(),
             desynced_documents: DashMap::new(),
             pending_changes: Mutex::default(),
-            file_events: FileEventDebouncer::new(),
+            file_events: FileEventDebouncer::default(),
             wake: Notify::new(),
             revision: AtomicU64::new(0),
             view: watch::Sender::new(Arc::default()),
-            loading: LoadingStatus::new(),
-            state_fetcher: StateFetcher::new(),
-            index: IndexChannel::new(),
+            loading: LoadingStatus::default(),
+            state_fetcher: StateFetcher::default(),
+            index: IndexChannel::default(),
             log_lines,
             is_started: AtomicBool::new(false),
             is_shut_down: AtomicBool::new(false),
@@ -107,8 +107,8 @@ impl Session {
     pub(super) fn initialize(&self, params: &lsp::InitializeParams) -> lsp::ServerCapabilities {
         let new_capabilities = || ClientCapabilities::new(&params.capabilities);
         let capabilities = *self.capabilities.get_or_init(new_capabilities);
-        let folders = params.workspace_folders.iter().flatten();
-        let mut folders: Vec<_> = folders.filter_map(|folder| path_of(&folder.uri)).collect();
+        let folders = params.workspace_folders.as_deref().unwrap_or_default();
+        let mut folders = Vec::from_iter(folder_paths(folders));
         if folders.is_empty() {
             #[allow(deprecated)] // clients without workspace folders send it
             let root = params.root_uri.as_ref().and_then(path_of);
@@ -153,10 +153,7 @@ impl Session {
             }
             return;
         }
-        let desynced = self
-            .desynced_documents
-            .get(&*path)
-            .map(|document| document.clone());
+        let desynced = self.desynced_documents.get(&*path).map(|it| it.clone());
         if let Some(Ok(edited)) = desynced.map(|it| it.resync(version, edits, encoding)) {
             self.set_document(path.into(), edited);
         }
@@ -196,20 +193,18 @@ impl Session {
 
     /// Marks all open documents as out of sync, after an edit whose document is unknown.
     pub(super) fn mark_all_desynced(&self) {
-        let paths: Vec<_> = self
-            .documents
-            .iter()
-            .map(|entry| entry.key().clone())
-            .collect();
-        paths.iter().for_each(|path| self.mark_desynced(path));
+        for path in self.open_paths() {
+            self.mark_desynced(&path);
+        }
+    }
+
+    pub(super) fn open_paths(&self) -> BTreeSet<Arc<Path>> {
+        self.documents.iter().map(|it| it.key().clone()).collect()
     }
 
     /// The URI of a path. Open files have the URI that the client uses.
     pub(super) fn uri_of(&self, path: &Path) -> Option<Uri> {
-        let client_uri = self
-            .documents
-            .get(path)
-            .map(|document| document.uri.clone());
+        let client_uri = self.documents.get(path).map(|it| it.uri.clone());
         client_uri.or_else(|| uri_of(path))
     }
 
@@ -233,11 +228,7 @@ impl Session {
     }
 
     pub(super) fn change_folders(&self, event: &lsp::WorkspaceFoldersChangeEvent) {
-        let added = event.added.iter().filter_map(|folder| path_of(&folder.uri));
-        let removed = event
-            .removed
-            .iter()
-            .filter_map(|folder| path_of(&folder.uri));
+        let [added, removed] = [&event.added, &event.removed].map(|it| folder_paths(it));
         self.record_change(|changes| {
             for folder in removed {
                 changes.added_folders.retain(|added| *added != folder);
@@ -256,6 +247,18 @@ impl Session {
     /// many are queued.
     pub(super) fn log_to_client(&self, kind: MessageType, message: String) {
         _ = self.log_lines.try_send((kind, message));
+    }
+
+    /// Asks the client to send a notification from now on.
+    pub(super) fn register(&self, id: &str, method: &str, options: Option<lsp::LSPAny>) {
+        let registration = lsp::Registration {
+            id: id.into(),
+            method: method.into(),
+            register_options: options,
+        };
+        let client = self.client.clone();
+        // a handler must not wait for the client
+        tokio::spawn(async move { client.register_capability(vec![registration]).await });
     }
 
     pub(super) fn record_change(&self, change: impl FnOnce(&mut SessionChanges)) {
@@ -315,4 +318,8 @@ impl Session {
     pub(super) fn is_shut_down(&self) -> bool {
         self.is_shut_down.load(Ordering::SeqCst)
     }
+}
+
+fn folder_paths(folders: &[lsp::WorkspaceFolder]) -> impl Iterator<Item = PathBuf> {
+    folders.iter().filter_map(|folder| path_of(&folder.uri))
 }

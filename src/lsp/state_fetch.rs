@@ -42,41 +42,32 @@ const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 type RunningFetches = Vec<(ProgressToken, CancelToken)>;
 
+#[derive(Default)]
 pub(super) struct StateFetcher {
     /// Locked during a fetch.
     fetch_lock: tokio::sync::Mutex<()>,
     running_fetches: watch::Sender<RunningFetches>,
     /// Files that were saved since the last fetch.
     saved_files: Mutex<BTreeSet<Arc<Path>>>,
-    is_trusted: AtomicBool,
+    /// False at first: most editors do not distinguish trusted workspaces.
+    is_untrusted: AtomicBool,
     /// Cancels all fetches when the server ends.
     shutdown: CancelToken,
 }
 
 impl StateFetcher {
-    pub(super) fn new() -> Self {
-        Self {
-            fetch_lock: tokio::sync::Mutex::default(),
-            running_fetches: watch::Sender::new(Vec::new()),
-            saved_files: Mutex::default(),
-            // most editors do not distinguish trusted workspaces
-            is_trusted: AtomicBool::new(true),
-            shutdown: CancelToken::new(),
-        }
-    }
-
     /// Removes `trusted` from the editor's settings: editors send it there, but it is no setting.
     pub(super) fn take_trust(&self, settings: &mut Value) {
         let trusted = settings
             .as_object_mut()
             .and_then(|members| members.remove("trusted"));
         if let Some(Value::Bool(trusted)) = trusted {
-            self.is_trusted.store(trusted, Ordering::SeqCst);
+            self.is_untrusted.store(!trusted, Ordering::SeqCst);
         }
     }
 
     fn is_trusted(&self) -> bool {
-        self.is_trusted.load(Ordering::SeqCst)
+        !self.is_untrusted.load(Ordering::SeqCst)
     }
 
     /// Cancels the fetch whose progress the client shows under this token.
@@ -286,18 +277,13 @@ impl Session {
         if !is_enabled || !self.state_fetcher.is_trusted() {
             return;
         }
-        let saved_files = &self.state_fetcher.saved_files;
-        saved_files.lock().insert(path.into());
-        let session = self.clone();
-        tokio::spawn(async move { session.fetch_saved().await });
+        self.state_fetcher.saved_files.lock().insert(path.into());
+        tokio::spawn(self.clone().fetch_saved());
     }
 
     async fn fetch_saved(self: Arc<Self>) {
         let _lock = self.state_fetcher.fetch_lock.lock().await;
-        let saved_files = {
-            let saved_files = &self.state_fetcher.saved_files;
-            std::mem::take(&mut *saved_files.lock())
-        };
+        let saved_files = std::mem::take(&mut *self.state_fetcher.saved_files.lock());
         if saved_files.is_empty() {
             return;
         }
@@ -390,7 +376,7 @@ mod tests {
 
     #[test]
     fn trust_is_not_a_setting() {
-        let fetcher = StateFetcher::new();
+        let fetcher = StateFetcher::default();
         let mut settings = json!({ "checks": {}, "trusted": false });
         fetcher.take_trust(&mut settings);
         assert_eq!(settings, json!({ "checks": {} }));

@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::base::text::{Encoding, Source, Span};
+use crate::base::text::{Position, Source, Span};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, Finding, Findings, FindingsByFile};
 use crate::inputs::settings::Settings;
+use crate::language::eval::Location;
 
 use super::convert;
 use super::session::Session;
@@ -75,15 +76,17 @@ impl AnalysisView {
 
 /// A configuration file, in the workspace that it belongs to.
 pub(super) struct OpenFile<'a> {
+    pub(super) session: &'a Session,
+    pub(super) view: &'a AnalysisView,
+    pub(super) uri: &'a Uri,
     pub(super) path: PathBuf,
     pub(super) workspace: &'a WorkspaceView,
     pub(super) snapshot: &'a Snapshot,
     pub(super) source: &'a Source,
-    encoding: Encoding,
 }
 
 impl<'a> OpenFile<'a> {
-    pub(super) fn new(session: &Session, view: &'a AnalysisView, uri: &Uri) -> Option<Self> {
+    pub(super) fn new(session: &'a Session, view: &'a AnalysisView, uri: &'a Uri) -> Option<Self> {
         let path = path_of(uri)?;
         let mut workspaces = view.workspaces.iter();
         let workspace = workspaces.find(|workspace| workspace.snapshot.file(&path).is_some())?;
@@ -92,12 +95,15 @@ impl<'a> OpenFile<'a> {
             snapshot: &workspace.snapshot,
             workspace,
             path,
-            encoding: session.capabilities().encoding,
+            session,
+            view,
+            uri,
         })
     }
 
-    pub(super) fn offset(&self, position: lsp::Position) -> u32 {
-        convert::offset(self.source, position, self.encoding)
+    pub(super) fn offset(&self, lsp::Position { line, character }: lsp::Position) -> u32 {
+        let encoding = self.session.capabilities().encoding;
+        self.source.offset(Position { line, character }, encoding)
     }
 
     /// The span of a range, whose ends may be in any order.
@@ -107,6 +113,18 @@ impl<'a> OpenFile<'a> {
     }
 
     pub(super) fn range(&self, span: Span) -> lsp::Range {
-        convert::range(self.source, span, self.encoding)
+        convert::range(self.source, span, self.session.capabilities().encoding)
+    }
+
+    /// A location in any file of the same workspace.
+    pub(super) fn location(&self, location: &Location) -> Option<lsp::Location> {
+        convert::location(self.session, self.snapshot, location)
+    }
+
+    /// A URI that opens a location in an editor. The fragment is the line, counted from 1.
+    pub(super) fn link(&self, target: &Location) -> Option<Uri> {
+        let lsp::Location { uri, range } = self.location(target)?;
+        let link = format!("{}#L{}", uri.as_str(), range.start.line + 1);
+        link.parse().ok()
     }
 }

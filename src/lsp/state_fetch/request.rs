@@ -1,5 +1,6 @@
 //! The argument of `gantrycd.refresh`, and the stacks that it selects.
 
+use serde::Deserialize as _;
 use serde_json::Value;
 
 use crate::engine::analysis::Snapshot;
@@ -30,10 +31,7 @@ impl FetchRequest {
     }
 
     pub(super) fn from_argument(argument: &Value) -> Result<Self, CommandError> {
-        let names = |value: &Value| -> Option<Vec<String>> {
-            let names = value.as_array()?.iter();
-            names.map(|name| Some(name.as_str()?.to_owned())).collect()
-        };
+        let names = |value: &Value| Vec::<String>::deserialize(value).ok();
         let stacks = match &argument["stacks"] {
             Value::Null => StackFilter::All,
             Value::String(all) if all == "all" => StackFilter::All,

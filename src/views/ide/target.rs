@@ -25,6 +25,11 @@ impl NavigationTarget {
             block_span,
         }
     }
+
+    /// The location of the whole block.
+    pub fn block_location(&self) -> Location {
+        Location::new(&self.location.path, self.block_span)
+    }
 }
 
 /// The locations of some rows, sorted, each once. A row without a block leads to its state.
