@@ -29,22 +29,7 @@ pub fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Defin
     if let Some(repository) = snapshot.github().of_file(path) {
         return super::github::definition(repository, path, offset);
     }
-    let from_data_source = file.block_at(offset).and_then(|block| {
-        let is_data = matches!(block.resource(), Some((Mode::Data, ..)));
-        let dependencies = if is_data {
-            dependencies_of_block(snapshot, file, &block)
-        } else {
-            Vec::new()
-        };
-        let span = if block.header.touches(offset) {
-            block.header
-        } else {
-            find_naming_argument(snapshot, file, &block, &dependencies, offset)?
-        };
-        let targets = targets(snapshot, dependencies.iter().map(|it| it.owner));
-        (!targets.is_empty()).then_some(Definition { span, targets })
-    });
-    from_data_source
+    data_source_owners(snapshot, file, offset)
         .or_else(|| output_definition(snapshot, file, offset))
         .or_else(|| declared_owners(snapshot, file, offset))
         .or_else(|| {
@@ -54,6 +39,20 @@ pub fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Defin
                 targets: vec![link.target],
             })
         })
+}
+
+/// The owners of what a data source reads, if the cursor is at its header or at a naming argument.
+fn data_source_owners(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Option<Definition> {
+    let is_data = |block: &BlockHeader| matches!(block.resource(), Some((Mode::Data, ..)));
+    let block = file.block_at(offset).filter(is_data)?;
+    let dependencies = dependencies_of_block(snapshot, file, &block);
+    let span = if block.header.touches(offset) {
+        block.header
+    } else {
+        find_naming_argument(snapshot, file, &block, &dependencies, offset)?
+    };
+    let targets = targets(snapshot, dependencies.iter().map(|it| it.owner));
+    (!targets.is_empty()).then_some(Definition { span, targets })
 }
 
 /// The units that the `dependency` block or the entry of `dependencies` at the cursor names.
@@ -109,14 +108,12 @@ fn find_naming_argument(
     })?;
     let names_object = |dependency: &StackDependency| {
         let identity = snapshot.object_of(dependency)?;
-        let is_arn = **name == *"arn" && identity.origin == IdOrigin::Discovered;
-        Some(
-            is_arn || {
-                let address = snapshot.address(dependency.reader.row()?);
-                let value = snapshot.argument_value(dependency.reader.stack, address, name)?;
-                identity_has_name(identity, value.as_text()?)
-            },
-        )
+        if **name == *"arn" && identity.origin == IdOrigin::Discovered {
+            return Some(true);
+        }
+        let address = snapshot.address(dependency.reader.row()?);
+        let value = snapshot.argument_value(dependency.reader.stack, address, name)?;
+        Some(identity_has_name(identity, value.as_text()?))
     };
     let mut names = dependencies.iter().filter_map(names_object);
     names.any(|it| it).then_some(span)

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::text::{MAX_NAMES, capitalize, count_noun};
+use crate::base::text::{capitalize, count_noun, join_names};
 use crate::engine::checks::{format_age, published_age};
+use crate::views::report::RelationElsewhere;
 use crate::views::report::markdown::{code, link};
-use crate::views::report::{RelationElsewhere, RowRelation};
 
 /// `read by 4 stacks, 3 of them elsewhere`. `related` is not empty and has one relation, which `here`
 /// stacks of the workspace have too.
@@ -27,12 +27,9 @@ pub(super) fn hover_text(
     related: &[RelationElsewhere],
     outdated_by: Option<&str>,
 ) -> Option<String> {
-    let mut lines = Vec::new();
-    for group in related.chunk_by(|a, b| a.relation == b.relation) {
-        lines.extend(group.iter().take(MAX_NAMES).map(hover_line));
-        let more = group.len().saturating_sub(MAX_NAMES);
-        lines.extend((more > 0).then(|| format!("and {more} more")));
-    }
+    let groups = related.chunk_by(|a, b| a.relation == b.relation);
+    let groups = groups.map(|group| join_names(group.iter().map(hover_line), "  \n"));
+    let mut lines: Vec<_> = groups.collect();
     let outdated = outdated_by.filter(|_| !related.is_empty());
     lines.extend(
         outdated.map(|age| format!("The index does not answer. Its last answer is {age} old")),
@@ -61,9 +58,4 @@ fn hover_line(related: &RelationElsewhere) -> String {
         "{phrase} {target} (published {age} ago{})",
         ask.unwrap_or_default()
     )
-}
-
-/// Whether a stack of another repository owns what the block reads.
-pub(super) fn has_owner(related: &[RelationElsewhere]) -> bool {
-    related.iter().any(|it| it.relation == RowRelation::Owner)
 }

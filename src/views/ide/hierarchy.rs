@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{RowOrStack, StackDependency};
+use crate::engine::claims::StackDependency;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
@@ -47,15 +47,12 @@ pub fn stacks_at(
 /// The stacks that read from a stack, sorted. A stack appears once for each file with such data
 /// sources, because the protocol allows only calls in the file of the caller.
 pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
-    let mut readers: BTreeMap<(StackId, Location), Vec<&StackDependency>> = BTreeMap::new();
+    let mut readers: BTreeMap<_, Vec<&StackDependency>> = BTreeMap::new();
     for dependency in snapshot.dependencies_on_stack(stack) {
         let Some(target) = reader_targets(snapshot, [dependency]).pop() else {
             continue;
         };
-        let file = Location {
-            span: Span::empty_at(0),
-            ..target.location
-        };
+        let file = target.location.path;
         let of_file = readers.entry((dependency.reader.stack, file)).or_default();
         of_file.push(dependency);
     }
@@ -84,13 +81,13 @@ pub fn owner_stacks(
     path: &Path,
     fallback_span: Span,
 ) -> Vec<RelatedStack> {
-    let mut owners: BTreeMap<StackId, (Vec<RowOrStack>, Vec<&StackDependency>)> = BTreeMap::new();
+    let mut owners: BTreeMap<StackId, Vec<&StackDependency>> = BTreeMap::new();
     for dependency in snapshot.dependencies_of(stack) {
-        let (owned, readers) = owners.entry(dependency.owner.stack).or_default();
-        owned.push(dependency.owner);
-        readers.push(dependency);
+        let of_owner = owners.entry(dependency.owner.stack).or_default();
+        of_owner.push(dependency);
     }
-    let related = owners.into_iter().filter_map(|(stack, (owned, readers))| {
+    let related = owners.into_iter().filter_map(|(stack, readers)| {
+        let owned = readers.iter().map(|it| it.owner);
         let target = targets(snapshot, owned).into_iter().next()?;
         let is_declared = readers.iter().any(|it| it.is_declared());
         let readers = reader_targets(snapshot, readers).into_iter();

@@ -245,23 +245,20 @@ impl HoverPrinter<'_> {
     fn row_link(&self, row: RowRef) -> String {
         let stack = code(&self.snapshot.stack(row).name);
         let name = format!("{} of {stack}", code(self.snapshot.address(row)));
-        match self.snapshot.location(row) {
-            Some(location) => self.markdown_link(&name, &location),
-            None => name,
-        }
+        self.markdown_link(name, self.snapshot.location(row))
     }
 
     fn stack_link(&self, owner: RowOrStack) -> String {
         let name = code(owner.stack.name());
-        match self.snapshot.target_location(owner) {
-            Some(location) => self.markdown_link(&name, &location),
-            None => name,
-        }
+        self.markdown_link(name, self.snapshot.target_location(owner))
     }
 
-    fn markdown_link(&self, text: &str, location: &Location) -> String {
-        let location = self.snapshot.written_location(location.clone());
-        markdown::link(text, &(self.link)(&location))
+    /// The text, as a link if it has a location.
+    fn markdown_link(&self, text: String, location: Option<Location>) -> String {
+        match location.map(|it| self.snapshot.written_location(it)) {
+            Some(location) => markdown::link(&text, &(self.link)(&location)),
+            None => text,
+        }
     }
 
     /// A gantrycd tag outside of resource and provider blocks, for example in `locals`.

@@ -92,10 +92,11 @@ impl<'a> ArnFinder<'a> {
             let span = Span::new(at, end);
             let is_own_block =
                 target.location.path == self.file.path && target.block_span.contains(span);
+            let names = owners.iter().map(|it| row_name(snapshot, *it));
             (!is_own_block).then(|| ArnLink {
                 span,
                 target: target.clone(),
-                tooltip: owners_tooltip(snapshot, &owners),
+                tooltip: format!("Owned by {}", join_names(names, ", ")),
             })
         })
     }
@@ -136,11 +137,6 @@ fn owners_of_arn(snapshot: &Snapshot, arn: &str) -> Vec<RowRef> {
     } else {
         matches.recorded
     }
-}
-
-fn owners_tooltip(snapshot: &Snapshot, owners: &[RowRef]) -> String {
-    let names = owners.iter().map(|it| row_name(snapshot, *it));
-    format!("Owned by {}", join_names(names, ", "))
 }
 
 #[cfg(test)]

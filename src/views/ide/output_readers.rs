@@ -86,12 +86,8 @@ fn find_reads(
     for state in written_states(snapshot, file) {
         for &reader in snapshot.claims.states.readers(state) {
             let reads = snapshot.stacks[reader].reads_of_output(state, name);
-            found.extend(reads.map(|read| {
-                (
-                    reader,
-                    NavigationTarget::new(snapshot, read.location.clone()),
-                )
-            }));
+            let targets = reads.map(|it| NavigationTarget::new(snapshot, it.location.clone()));
+            found.extend(targets.map(|target| (reader, target)));
         }
     }
     found

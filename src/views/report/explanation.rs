@@ -15,7 +15,6 @@ use crate::engine::plan::{
     Evidence, IdentityAfter, PlanReason, PlannedOutcome, ResourceConfig, Tag, find_support,
     may_ignore_tag_changes,
 };
-use crate::identity::comment::IgnoreDirective;
 use crate::identity::{Address, Mode, NoIdentity, Section, TagScheme, Trace};
 use crate::inputs::config::BlockRef;
 use crate::inputs::project::{StackId, TagSupport};
@@ -261,12 +260,8 @@ fn rows_at_same_address(snapshot: &Snapshot, row: Option<RowRef>) -> Vec<RowRef>
 /// The comment that opts a block out.
 fn find_ignore_comment(block: &BlockRef) -> Option<Location> {
     let id = block.block().id;
-    let comment = block.file.comments.iter().find(|comment| {
-        matches!(
-            comment.directive,
-            IgnoreDirective::Ignore { ignore: true, .. }
-        ) && comment.target_block() == Some(id)
-    })?;
+    let mut comments = block.file.comments.iter();
+    let comment = comments.find(|comment| comment.opted_out_block() == Some(id))?;
     Some(Location::new(&block.file.path, comment.span))
 }
 
@@ -314,10 +309,8 @@ impl ConfiguredTags {
             ignore_tags: ignoring_provider.map(|provider| {
                 let body = provider.body();
                 let block = body.blocks("ignore_tags").next();
-                Location {
-                    span: block.map_or(provider.block().header, |it| it.header),
-                    ..provider.header_location()
-                }
+                let span = block.map_or(provider.block().header, |it| it.header);
+                Location::new(&provider.file.path, span)
             }),
             provider,
         }

@@ -175,34 +175,29 @@ impl<'a> ResourceQuery<'a> {
         if !by_identity.is_empty() {
             return Ok((QueryKind::Identity, by_identity));
         }
-        let stacks = self.stacks().map(|(_, it)| it);
+        let stacks = self.stacks();
         Err(QueryError::NotFound(not_found_message(self.text, stacks)))
     }
 
     /// The stacks to search.
-    fn stacks(&self) -> impl Iterator<Item = (StackId, &'a Stack)> + Clone {
+    fn stacks(&self) -> impl Iterator<Item = &'a Stack> + Clone {
         let wanted = self.stack;
-        let stacks = self
-            .snapshot
-            .stacks
-            .plan_all()
-            .map(|stack| (stack.id, &**stack));
-        stacks.filter(move |(_, stack)| wanted.is_none_or(|name| *stack.name == *name))
+        let stacks = self.snapshot.stacks.plan_all().map(|stack| &**stack);
+        stacks.filter(move |stack| wanted.is_none_or(|name| *stack.name == *name))
     }
 
     fn find_by_address(&self) -> Vec<ResourceMatch> {
         let in_any_stack = Address::parse(self.text);
         let mut found = Vec::new();
-        for (stack, stack_data) in self.stacks() {
-            let rest = self.text.strip_prefix(&*stack_data.name);
+        for stack in self.stacks() {
+            let rest = self.text.strip_prefix(&*stack.name);
             let in_this_stack = rest
                 .and_then(|it| it.strip_prefix('/'))
                 .and_then(Address::parse);
             for wanted in in_this_stack.iter().chain(&in_any_stack) {
-                let rows =
-                    self.rows_with_address(stack, |address| address_matches(wanted, address));
+                let rows = self.rows_with_address(stack.id, |it| address_matches(wanted, it));
                 if rows.is_empty() {
-                    found.extend(self.declared_match(stack, wanted));
+                    found.extend(self.declared_match(stack.id, wanted));
                 } else {
                     found.extend(rows);
                 }
@@ -257,11 +252,10 @@ impl<'a> ResourceQuery<'a> {
                 })
         };
         let mut found = Vec::new();
-        for (stack, stack_data) in self.stacks() {
-            for (row, resolved) in stack_data.rows.iter_enumerated() {
-                let arn = stack_data
-                    .record(row)
-                    .and_then(|it| it.row.attributes.arn.as_ref());
+        for stack in self.stacks() {
+            for (row, resolved) in stack.rows.iter_enumerated() {
+                let record = stack.record(row);
+                let arn = record.and_then(|it| it.row.attributes.arn.as_ref());
                 let relation = if resolved.recorded_claim().is_some_and(is_wanted) {
                     Relation::Claims
                 } else if resolved.planned_claim().is_some_and(is_wanted) {
@@ -275,6 +269,7 @@ impl<'a> ResourceQuery<'a> {
                 } else {
                     continue;
                 };
+                let stack = stack.id;
                 found.push(self.row_match(RowRef { stack, row }, relation));
             }
         }
@@ -336,7 +331,7 @@ impl<'a> ResourceQuery<'a> {
     /// The modules of the searched stacks that a file is part of.
     fn module_nodes_of(&self, file: &ConfigFile) -> impl Iterator<Item = ModuleNodeRef> {
         let nodes = self.snapshot.nodes_of_file(file).iter().copied();
-        nodes.filter(|node| self.stacks().any(|(stack, _)| stack == node.stack))
+        nodes.filter(|node| self.stacks().any(|stack| stack.id == node.stack))
     }
 
     fn find_by_block(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<ResourceMatch> {
@@ -364,17 +359,11 @@ impl<'a> ResourceQuery<'a> {
 
     /// The address of a block in a stack, without keys.
     fn block_address(&self, at: ModuleNodeRef, block: &BlockHeader) -> Option<Address> {
-        let nodes = self.snapshot.stacks[at.stack].tree.as_ref()?.nodes();
-        let mut steps = Vec::new();
-        let mut node = &nodes[at.node];
-        while let Some((caller, call)) = &node.caller {
-            let name = call.base().block().label()?;
-            steps.push((name.into(), None));
-            node = &nodes[*caller];
-        }
+        let tree = self.snapshot.stacks[at.stack].tree.as_ref()?;
+        let calls = tree.call_path(at.node).into_iter();
         let (mode, resource_type, name) = block.resource()?;
         Some(Address {
-            module: steps.into_iter().rev().collect(),
+            module: calls.map(|name| ((*name).into(), None)).collect(),
             mode,
             resource_type: resource_type.into(),
             name: name.into(),
@@ -386,18 +375,13 @@ impl<'a> ResourceQuery<'a> {
     fn find_by_module_call(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<ResourceMatch> {
         let is_wanted_call = |call: &BlockRef| call.file.path == file.path && call.id() == block.id;
         let mut found = Vec::new();
-        for (stack, stack_data) in self.stacks() {
-            let Some(tree) = &stack_data.tree else {
+        for stack_data in self.stacks() {
+            let (stack, Some(tree)) = (stack_data.id, &stack_data.tree) else {
                 continue;
             };
-            let is_below_call = |mut node: NodeId| {
-                while let Some((caller, call)) = &tree.nodes()[node].caller {
-                    if is_wanted_call(call.base()) {
-                        return true;
-                    }
-                    node = *caller;
-                }
-                false
+            let is_below_call = |node| {
+                let mut calls = tree.with_callers(node).filter_map(|it| it.caller.as_ref());
+                calls.any(|(_, call)| is_wanted_call(call.base()))
             };
             for (row, resolved) in stack_data.rows.iter_enumerated() {
                 let resource_id = resolved.resource_id;

@@ -9,7 +9,7 @@ pub(crate) use stack::render_stacks;
 use crate::base::text::{Encoding, MAX_NAMES, escape_control_characters};
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
-use crate::identity::{Mode, NoIdentity, Realm};
+use crate::identity::{Mode, NoIdentity};
 use crate::language::eval::Location;
 
 use super::{
@@ -107,15 +107,10 @@ impl ReportPrinter<'_> {
         explanations: &[Explanation],
     ) {
         self.write_title(&escape_control_characters(subject));
-        let rows: Vec<_> = explanations
+        let rows = explanations
             .iter()
-            .map(|explanation| {
-                (
-                    self.resource_name(explanation),
-                    describe_relation(explanation, self.has_state(explanation)),
-                )
-            })
-            .collect();
+            .map(|it| (self.resource_name(it), self.describe_relation(it)));
+        let rows: Vec<_> = rows.collect();
         let length = |text: &str| text.chars().count();
         let names = rows.iter().map(|row| length(&row.0)).max().unwrap_or(0);
         let fits = rows.iter().all(|row| names + length(&row.1) <= WIDTH - 4);
@@ -133,6 +128,22 @@ impl ReportPrinter<'_> {
                 "  and {more} more: add a key or --stack to see them"
             ));
         }
+    }
+
+    fn describe_relation(&self, explanation: &Explanation) -> String {
+        let summary = match &explanation.report {
+            Some(report) => report.summary(Markup::Plain),
+            None if self.has_state(explanation) => {
+                IdentityStatus::NotInState.describe(Markup::Plain)
+            }
+            None => NO_STATE.to_owned(),
+        };
+        let text = match explanation.relation {
+            Relation::Requested => summary,
+            Relation::RecordsArn => format!("{}: {summary}", Relation::RecordsArn.phrase()),
+            relation => relation.phrase().to_owned(),
+        };
+        escape_control_characters(&text)
     }
 
     fn resource_name(&self, explanation: &Explanation) -> String {
@@ -314,27 +325,6 @@ const NO_STATE: &str = "unknown without the state of the stack";
 
 /// Marks the section that decides, if there are several.
 const EFFECTIVE_MARK: &str = "   <- counts";
-
-fn describe_relation(explanation: &Explanation, has_state: bool) -> String {
-    let summary = match &explanation.report {
-        Some(report) => report.summary(Markup::Plain),
-        None if has_state => IdentityStatus::NotInState.describe(Markup::Plain),
-        None => NO_STATE.to_owned(),
-    };
-    let text = match explanation.relation {
-        Relation::Requested => summary,
-        Relation::RecordsArn => format!("{}: {summary}", Relation::RecordsArn.phrase()),
-        relation => relation.phrase().to_owned(),
-    };
-    escape_control_characters(&text)
-}
-
-fn describe_realm(realm: Option<&Realm>) -> String {
-    match realm {
-        Some(realm) => format!("realm {realm}"),
-        None => "no realm".to_owned(),
-    }
-}
 
 /// Splits a text into lines of at most `width` characters. A longer word has its own line.
 fn wrap_words(text: &str, width: usize) -> Vec<String> {

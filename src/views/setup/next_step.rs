@@ -172,11 +172,12 @@ impl NextStep {
         match (self, gap) {
             (Self::ImportGenerated(name), _) => format!("the files of {name} are not read"),
             (Self::RefreshWorkspaces, _) => "it may be in other Terraform workspaces".to_owned(),
-            (Self::Refresh, _) if stack.state.is_some() => "the copy is outdated".to_owned(),
+            (Self::Refresh, _) | (Self::Import, None) if stack.state.is_some() => {
+                "the copy is outdated".to_owned()
+            }
             (Self::Refresh, _) => "it was not fetched".to_owned(),
             (Self::Init | Self::Import, Some(gap)) => gap,
             (Self::Init, None) => "its backend files are not in `backend_files`".to_owned(),
-            (Self::Import, None) if stack.state.is_some() => "the copy is outdated".to_owned(),
             (Self::Import, None) => {
                 "it has no remote backend and no readable state file".to_owned()
             }

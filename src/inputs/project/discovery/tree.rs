@@ -259,7 +259,7 @@ impl ModuleTree {
     }
 
     /// A node, its caller, and so on up to the root module.
-    fn with_callers(&self, node: NodeId) -> impl Iterator<Item = &ModuleNode> {
+    pub(crate) fn with_callers(&self, node: NodeId) -> impl Iterator<Item = &ModuleNode> {
         std::iter::successors(Some(&self.nodes[node]), |called| {
             Some(&self.nodes[called.caller.as_ref()?.0])
         })

@@ -98,10 +98,7 @@ fn step_symbols<'a>(repository: &GithubRepository, step: &'a StackApply) -> Vec<
         TextPart::Variable(name) => resolve(repository, &name.text, [&step.environment]),
         TextPart::Literal(_) | TextPart::Unknown => Vec::new(),
     });
-    let environment = step.environment.scope().map(|scope| GithubSymbol {
-        scope,
-        variable: None,
-    });
+    let environment = step.environment.scope().map(GithubSymbol::environment);
     variables.chain(environment).collect()
 }
 

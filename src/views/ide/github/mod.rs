@@ -33,6 +33,11 @@ struct Mention<'a> {
 }
 
 impl GithubSymbol<'_> {
+    fn environment(scope: SettingScope) -> Self {
+        let variable = None;
+        Self { scope, variable }
+    }
+
     fn is_same(&self, other: &Self) -> bool {
         let [own_name, other_name] =
             [self, other].map(|symbol| symbol.variable.unwrap_or_default());
@@ -77,15 +82,7 @@ fn uses(repository: &GithubRepository) -> Vec<Mention<'_>> {
             }
             if let Some(span) = job.environment_span {
                 let scopes = job.environments.iter().filter_map(JobEnvironment::scope);
-                add(
-                    span,
-                    scopes
-                        .map(|scope| GithubSymbol {
-                            scope,
-                            variable: None,
-                        })
-                        .collect(),
-                );
+                add(span, scopes.map(GithubSymbol::environment).collect());
             }
         }
     }

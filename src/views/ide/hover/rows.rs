@@ -17,16 +17,14 @@ impl HoverPrinter<'_> {
         let stack = self.snapshot.stack(at);
         let report = ResourceReport::new(self.snapshot, at);
         let record = stack.record(at.row);
+        let name = code(&stack.name);
         let mut lines = Vec::new();
         match report.recorded {
             IdentityStatus::NotInState if stack.state.is_none() => {
-                lines.push(format!("Stack {} has no cached state", code(&stack.name)));
+                lines.push(format!("Stack {name} has no cached state"));
             }
             IdentityStatus::NotInState => {
-                lines.push(format!(
-                    "Not in the state of stack {} yet",
-                    code(&stack.name)
-                ));
+                lines.push(format!("Not in the state of stack {name} yet"));
             }
             IdentityStatus::Claims(identity) | IdentityStatus::Reads(identity) => {
                 let is_reader = matches!(report.recorded, IdentityStatus::Reads(_));
@@ -45,10 +43,7 @@ impl HoverPrinter<'_> {
         lines.extend(self.related_lines(&report));
         if record.is_some() {
             let state = describe_state(stack, Some(&self.states));
-            lines.push(format!(
-                "Recorded in the state of stack {}{state}",
-                code(&stack.name)
-            ));
+            lines.push(format!("Recorded in the state of stack {name}{state}"));
         }
         lines.join("  \n")
     }
@@ -75,15 +70,13 @@ impl HoverPrinter<'_> {
         let all = attributes.and_then(|it| it.tags_all.as_deref());
         let source = match Declaration::overlay(own, all).realm {
             Some((_, Section::Own)) => format!(" from its own {}s", scheme.noun),
-            Some((_, Section::Default)) => match self.default_realm_location(at, realm) {
-                Some(location) => {
-                    format!(
-                        " from {}",
-                        self.markdown_link(scheme.defaults_name(), &location)
-                    )
-                }
-                None => format!(" from {}", scheme.defaults_name()),
-            },
+            Some((_, Section::Default)) => {
+                let (name, location) = (
+                    scheme.defaults_name(),
+                    self.default_realm_location(at, realm),
+                );
+                format!(" from {}", self.markdown_link(name.to_owned(), location))
+            }
             None => String::new(),
         };
         format!("{id}, realm {}{source}", code(realm))
@@ -109,7 +102,7 @@ impl HoverPrinter<'_> {
         let tagging = unreached.tagging.describe(resource_type);
         Some(format!(
             "The {} does not reach it: {} {}",
-            self.markdown_link(&prose(&name), &unreached.location),
+            self.markdown_link(prose(&name), Some(unreached.location.clone())),
             code(resource_type),
             prose(&format!("{tagging} ({})", unreached.evidence))
         ))

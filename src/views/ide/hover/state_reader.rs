@@ -6,9 +6,8 @@ use crate::base::text::{MAX_NAMES, capitalize, join_names};
 use crate::engine::claims::RowRef;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::ResourceId;
-use crate::views::ide::elsewhere::has_owner;
 use crate::views::report::markdown::{code, prose};
-use crate::views::report::{MissingOwner, ReadStates, relations_elsewhere};
+use crate::views::report::{MissingOwner, ReadStates, RowRelation, relations_elsewhere};
 
 use super::HoverPrinter;
 
@@ -25,7 +24,8 @@ impl HoverPrinter<'_> {
     ) -> Option<String> {
         let owners = ReadStates::new(self.snapshot, rows);
         let owners = owners.map(|it| capitalize(&it.describe(|owner| self.stack_link(owner))));
-        let is_owned_elsewhere = has_owner(&relations_elsewhere(self.snapshot, rows));
+        let elsewhere = relations_elsewhere(self.snapshot, rows);
+        let is_owned_elsewhere = elsewhere.iter().any(|it| it.relation == RowRelation::Owner);
         let reasons = self.missing_owners(file, block).into_iter();
         let reasons = reasons.filter(|_| !is_owned_elsewhere).take(MAX_NAMES);
         let reasons = reasons.map(|(reason, stacks)| {

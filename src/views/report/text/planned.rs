@@ -74,22 +74,18 @@ impl ReportPrinter<'_> {
         if scheme.defaults != DefaultTagsSyntax::None {
             self.write_section(scheme, scheme.defaults_name(), default, Some(&provider));
         }
-        for (label, text, location) in [
-            (
-                "ignore_changes",
-                format!("covers its {}s, or may do so", scheme.noun),
-                &configured.ignore_changes,
-            ),
-            (
-                "ignore_tags",
-                format!("of its provider may cover its {}s", scheme.noun),
-                &configured.ignore_tags,
-            ),
-        ] {
-            if let Some(location) = location {
-                let location = self.describe_location(location);
-                self.write_inner_field(label, &format!("{text} ({location})"));
-            }
+        if let Some(location) = &configured.ignore_changes {
+            let location = self.describe_location(location);
+            let text = format!("covers its {}s, or may do so ({location})", scheme.noun);
+            self.write_inner_field("ignore_changes", &text);
+        }
+        if let Some(location) = &configured.ignore_tags {
+            let location = self.describe_location(location);
+            let text = format!(
+                "of its provider may cover its {}s ({location})",
+                scheme.noun
+            );
+            self.write_inner_field("ignore_tags", &text);
         }
     }
 

@@ -6,7 +6,7 @@ use crate::identity::{
 };
 
 use super::super::{Explanation, describe_state};
-use super::{EFFECTIVE_MARK, ReportPrinter, describe_realm};
+use super::{EFFECTIVE_MARK, ReportPrinter};
 
 impl ReportPrinter<'_> {
     pub(super) fn write_state(&mut self, explanation: &Explanation) {
@@ -94,8 +94,7 @@ impl ReportPrinter<'_> {
             Err(reason) => format!("no identity: {reason} ({})", reason.name()),
             Ok(identity) => {
                 let address = &explanation.address;
-                let at = explanation.report.as_ref().map(|it| it.row);
-                let source = match at.and_then(|at| self.snapshot.stack(at).record(at.row)) {
+                let source = match explanation.record() {
                     Some(record) => IdSource::for_row(&record.row),
                     None => IdSource::for_type(&address.resource_type, address.mode),
                 };
@@ -108,8 +107,10 @@ impl ReportPrinter<'_> {
                     Mode::Data => "it reads",
                     Mode::Managed => "it claims",
                 };
-                let realm = describe_realm(identity.realm.as_ref());
-                format!("{verb} {id}, in {realm}")
+                match &identity.realm {
+                    Some(realm) => format!("{verb} {id}, in realm {realm}"),
+                    None => format!("{verb} {id}, in no realm"),
+                }
             }
         };
         self.write_wrapped("       => ", &text);
