@@ -1,8 +1,6 @@
 //! A layout for graphs with many stacks: each column becomes several lists, sorted by name. Lines
 //! pass behind the stacks.
 
-use std::collections::BTreeMap;
-
 use super::ranks::Ranks;
 use super::{ASPECT, BOX_HEIGHT, COLUMN_DISTANCE, COLUMN_GAP, LayoutPart, Point, ROW_GAP};
 
@@ -12,17 +10,8 @@ pub(super) fn lay_out(ranks: &Ranks, box_width: f64) -> LayoutPart {
     let max_rows = (count as f64 * across / (down * ASPECT)).sqrt().ceil() as usize;
     // splits a column into lists of similar length, not into full lists and a short last one
     let row_count = |column: &Vec<usize>| column.len().div_ceil(column.len().div_ceil(max_rows));
-    let highest = ranks
-        .columns
-        .iter()
-        .map(row_count)
-        .max()
-        .unwrap_or_default();
-    let mut part = LayoutPart {
-        stacks: Vec::new(),
-        passed_columns: BTreeMap::new(),
-        size: Point { x: 0.0, y: 0.0 },
-    };
+    let highest = ranks.columns.iter().map(row_count).max().unwrap_or(0);
+    let mut part = LayoutPart::default();
     let mut left = 0.0;
     for column in &ranks.columns {
         let rows = row_count(column);

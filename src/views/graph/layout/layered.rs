@@ -27,6 +27,7 @@ pub(super) fn is_small_enough(ranks: &Ranks) -> bool {
 }
 
 /// The vertices are the stacks, followed by one for each column that a line passes.
+#[derive(Default)]
 struct SugiyamaInput {
     vertices: Vec<(u32, (f64, f64))>,
     /// The column of each vertex.
@@ -39,13 +40,7 @@ struct SugiyamaInput {
 
 impl SugiyamaInput {
     fn new(ranks: &Ranks) -> Self {
-        let mut input = Self {
-            vertices: Vec::new(),
-            columns: Vec::new(),
-            edges: Vec::new(),
-            line_vertices: BTreeMap::new(),
-            stacks: Vec::new(),
-        };
+        let mut input = Self::default();
         let mut at = BTreeMap::new();
         for (column, stacks) in ranks.columns.iter().enumerate() {
             for stack in stacks {
@@ -114,11 +109,8 @@ pub(super) fn lay_out(ranks: &Ranks, box_width: f64) -> LayoutPart {
         x: input.columns[vertex] as f64 * (box_width + COLUMN_DISTANCE),
         y: middles[vertex] - top,
     };
-    let stacks = input.stacks.iter().enumerate().map(|(vertex, stack)| {
-        let middle = position(vertex);
-        let y = middle.y - BOX_HEIGHT / 2.0;
-        (*stack, Point { y, ..middle })
-    });
+    let corner = |vertex| position(vertex).moved(0.0, -BOX_HEIGHT / 2.0);
+    let stacks = input.stacks.iter().copied().zip((0..).map(corner));
     let passes = input.line_vertices.iter();
     let passes = passes.map(|(line, vertices)| (*line, vertices.clone().map(position).collect()));
     LayoutPart {

@@ -49,13 +49,20 @@ const TITLE_HEIGHT: f64 = 26.0;
 const ASPECT: f64 = 1.6;
 
 /// A position from the upper left corner.
-#[derive(Clone, Copy, PartialEq, Debug)]
+#[derive(Clone, Copy, PartialEq, Default, Debug)]
 pub(super) struct Point {
     pub(super) x: f64,
     pub(super) y: f64,
 }
 
-#[derive(Debug)]
+impl Point {
+    fn moved(self, right: f64, down: f64) -> Self {
+        let (x, y) = (self.x + right, self.y + down);
+        Self { x, y }
+    }
+}
+
+#[derive(Default, Debug)]
 pub(super) struct Layout {
     pub(super) size: Point,
     /// All boxes have the same width.
@@ -74,6 +81,7 @@ pub(super) struct Layout {
 pub(super) type Route = Vec<Point>;
 
 /// The layout of connected stacks.
+#[derive(Default)]
 struct LayoutPart {
     /// The stacks and their upper left corners.
     stacks: Vec<(usize, Point)>,
@@ -96,12 +104,9 @@ impl Layout {
             }
         });
         let mut layout = Self {
-            size: Point { x: 0.0, y: 0.0 },
             box_width,
-            stacks: vec![Point { x: 0.0, y: 0.0 }; graph.stacks.len()],
-            dependencies: Vec::new(),
-            lines: Vec::new(),
-            unconnected: None,
+            stacks: vec![Point::default(); graph.stacks.len()],
+            ..Self::default()
         };
         let passed_columns = layout.place_parts(parts.collect());
         layout.place_unconnected(&unconnected);
@@ -125,10 +130,7 @@ impl Layout {
             if left > MARGIN && left + part.size.x > MARGIN + row_width {
                 (left, top) = (MARGIN, self.size.y + MARGIN);
             }
-            let translate = |Point { x, y }| Point {
-                x: left + x,
-                y: top + y,
-            };
+            let translate = |point: Point| point.moved(left, top);
             for (stack, corner) in part.stacks {
                 self.stacks[stack] = translate(corner);
             }
@@ -185,29 +187,17 @@ impl Layout {
     /// The line from one stack to another. `passed` has the left ends of the columns that it
     /// passes.
     fn route_between(&self, from: usize, to: usize, passed: &[Point]) -> Route {
-        let (from, to) = (self.stacks[from], self.stacks[to]);
-        if from.x > to.x {
-            let mut route = self.route_to_right(to, from, passed);
+        if self.stacks[from].x > self.stacks[to].x {
+            let mut route = self.route_between(to, from, passed);
             route.reverse();
             return route;
         }
-        self.route_to_right(from, to, passed)
-    }
-
-    fn route_to_right(&self, from: Point, to: Point, passed: &[Point]) -> Route {
-        let right = |Point { x, y }| Point {
-            x: x + self.box_width,
-            y,
-        };
-        let middle = |Point { x, y }| Point {
-            x,
-            y: y + BOX_HEIGHT / 2.0,
-        };
-        let mut route = vec![right(middle(from))];
+        let [from, to] = [from, to].map(|stack| self.stacks[stack].moved(0.0, BOX_HEIGHT / 2.0));
+        let right = |point: Point| point.moved(self.box_width, 0.0);
+        let mut route = vec![right(from)];
         route.extend(passed.iter().flat_map(|left| [*left, right(*left)]));
         // within one column, the line is an arc on the right
-        let end = if from.x == to.x { right(to) } else { to };
-        route.push(middle(end));
+        route.push(if from.x == to.x { right(to) } else { to });
         route
     }
 }
