@@ -114,7 +114,7 @@ impl Evaluator<'_> {
             if !is_known {
                 self.note_possible_error();
             }
-            *argument = convert(argument, &parameter.ty.to_type())?;
+            *argument = convert(argument, &(parameter.ty)())?;
             if argument.is_null() && !parameter.allows(functions::NULL) {
                 return Err(EvalError);
             }
@@ -134,7 +134,7 @@ impl Evaluator<'_> {
             value = self.unsupported();
         }
         if value.data == ValueData::Unknown(Type::Unknown) {
-            value.data = ValueData::Unknown(function.returns.to_result_type());
+            value.data = ValueData::Unknown(function.result_type());
         }
         Ok(value.with_marks(marks))
     }
@@ -187,10 +187,5 @@ fn file_argument(call: &Call) -> Option<&Call> {
     let [argument] = &call.arguments[..] else {
         return None;
     };
-    match &argument.kind {
-        ExpressionKind::Call(inner) if *inner.name.text == *"file" && !call.expands_last => {
-            Some(inner)
-        }
-        _ => None,
-    }
+    argument.call_of("file").filter(|_| !call.expands_last)
 }

@@ -31,12 +31,12 @@ impl Branch {
             matches!(value.data, ValueData::Null(Type::Any)) && !value.is_sensitive()
         })
     }
+}
 
-    /// A branch makes the result sensitive even if it is not taken.
-    fn sensitive_mark(&self) -> Marks {
-        let value = self.result.as_ref();
-        value.map_or(Marks::default(), |value| value.marks.only_sensitive())
-    }
+/// A branch makes the result sensitive even if it is not taken.
+pub(super) fn sensitive_mark(branch: &EvalResult) -> Marks {
+    let value = branch.as_ref();
+    value.map_or(Marks::default(), |value| value.marks.only_sensitive())
 }
 
 impl Evaluator<'_> {
@@ -61,7 +61,8 @@ impl Evaluator<'_> {
                 unify(&[then.clone(), otherwise.clone()]).ok_or(EvalError)?
             }
         };
-        let marks = predicate.marks | then.sensitive_mark() | otherwise.sensitive_mark();
+        let marks =
+            predicate.marks | sensitive_mark(&then.result) | sensitive_mark(&otherwise.result);
         let (taken, other) = match taken {
             Some(true) => (then, otherwise),
             Some(false) => (otherwise, then),
@@ -178,10 +179,8 @@ fn common_value(a: &Value, b: &Value, ty: Type) -> Value {
     let mut entries = Vec::new();
     for entry in a.entries() {
         if let KeyLookup::Entry(other) = b.get(&entry.key) {
-            let (left, right) = (
-                with_unknown_type(&entry.value),
-                with_unknown_type(&other.value),
-            );
+            let left = with_unknown_type(&entry.value);
+            let right = with_unknown_type(&other.value);
             let marks = left.marks | right.marks;
             let value = common_value(&left, &right, Type::Unknown).with_marks(marks);
             entries.push(entry.with_value(value));

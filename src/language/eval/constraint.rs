@@ -142,10 +142,7 @@ impl AttributeConstraint {
     /// the conversion then rejects.
     fn entry(&self, object: &Value, count: &Cell<usize>) -> Option<ValueEntry> {
         match (object.get(&self.name), &self.default) {
-            (KeyLookup::Entry(entry), None) => {
-                Some(entry.with_value(self.constraint.add_defaults(&entry.value, count)))
-            }
-            (KeyLookup::Entry(entry), Some(_)) if !entry.value.is_null() => {
+            (KeyLookup::Entry(entry), default) if default.is_none() || !entry.value.is_null() => {
                 Some(entry.with_value(self.constraint.add_defaults(&entry.value, count)))
             }
             (_, default) => Some(ValueEntry::new(&self.name, default.clone()?)),
@@ -198,10 +195,7 @@ fn parse_name(name: &str) -> Option<TypeConstraint> {
 /// Reads `name = type`, `name = optional(type)` or `name = optional(type, default)`.
 fn parse_attribute(entry: &EntryExpression, file: &Arc<Path>) -> Option<AttributeConstraint> {
     let (name, _) = entry.key.literal()?;
-    let optional = match &entry.value.kind {
-        ExpressionKind::Call(call) if *call.name.text == *"optional" => Some(&call.arguments[..]),
-        _ => None,
-    };
+    let optional = entry.value.call_of("optional").map(|it| &it.arguments[..]);
     let (ty, default) = match optional {
         None => (&entry.value, None),
         Some([ty]) => (ty, None),

@@ -206,6 +206,15 @@ pub(super) fn with_unknown_type(value: &Value) -> Value {
     value.with_data(data)
 }
 
+/// The value as a number, `None` if it is not known.
+pub(super) fn to_number(value: &Value) -> Result<Option<Number>, EvalError> {
+    match convert(value, &Type::Number)?.data {
+        ValueData::Number(number) => Ok(Some(number)),
+        ValueData::Null(_) => Err(EvalError),
+        _ => Ok(None),
+    }
+}
+
 /// The value as a condition, `None` if it is not known.
 pub(super) fn to_bool(value: &Value) -> Result<Option<bool>, EvalError> {
     match convert(value, &Type::Bool)?.data {

@@ -211,9 +211,9 @@ impl Evaluator<'_> {
             ExpressionKind::Null => Ok(self.literal(Value::null(Type::Any), span)),
             ExpressionKind::Bool(value) => Ok(self.literal(Value::bool(*value), span)),
             ExpressionKind::Number(text) => Ok(self.eval_number(text, span)),
-            ExpressionKind::Template(_) => match expression.literal() {
+            ExpressionKind::Template(template) => match expression.literal() {
                 Some((text, inner)) => Ok(self.literal(Value::text(text), inner)),
-                None => self.eval_template(expression, frame),
+                None => self.eval_template(template, span, frame),
             },
             ExpressionKind::Tuple(elements) => self.eval_tuple(elements, frame),
             ExpressionKind::Object(entries) => self.eval_object(entries, frame),

@@ -1,11 +1,11 @@
 //! Operators.
 
-use super::convert::{EvalError, EvalResult, convert, to_bool};
+use super::convert::{EvalError, EvalResult, to_bool, to_number};
 use super::evaluate::{Evaluator, Frame};
 use super::number::Number;
 use super::set;
 use super::types::Type;
-use super::value::{Value, ValueData};
+use super::value::Value;
 use crate::language::syntax::{BinaryOperator, Expression, ExpressionKind, UnaryOperator};
 
 impl Evaluator<'_> {
@@ -128,13 +128,4 @@ fn bool_or_unknown(value: Option<bool>) -> Value {
 
 fn number_or_unknown(value: Option<Number>) -> Value {
     value.map_or_else(|| Value::unknown_of(Type::Number), Value::from)
-}
-
-/// The value as a number, `None` if it is not known.
-fn to_number(value: &Value) -> Result<Option<Number>, EvalError> {
-    match convert(value, &Type::Number)?.data {
-        ValueData::Number(number) => Ok(Some(number)),
-        ValueData::Null(_) => Err(EvalError),
-        _ => Ok(None),
-    }
 }

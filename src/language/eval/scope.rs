@@ -20,8 +20,7 @@ pub trait Scope {
 
     /// The mark for a reference without a known value, which results that depend on it get too.
     /// `span` is the reference in its file.
-    fn mark_unknown(&self, root: &str, names: &[&str], span: Span) -> Marks {
-        let _ = (root, names, span);
+    fn mark_unknown(&self, _root: &str, _names: &[&str], _span: Span) -> Marks {
         Marks::default()
     }
 
@@ -31,9 +30,7 @@ pub trait Scope {
     }
 
     /// Notes that a limit makes the expression at `span` unknown.
-    fn report_limit(&self, limit: Limit, span: Span) {
-        let _ = (limit, span);
-    }
+    fn report_limit(&self, _limit: Limit, _span: Span) {}
 
     /// Whether a [file](Self::file) certainly exists.
     fn has_file(&self, path: &str) -> bool {
@@ -41,42 +38,36 @@ pub trait Scope {
     }
 
     /// Whether a [file](Self::file) is certainly missing, so that reading it is an error.
-    fn lacks_file(&self, path: &str) -> bool {
-        let _ = path;
+    fn lacks_file(&self, _path: &str) -> bool {
         false
     }
 
     /// The content of the file that was passed to `file` or `templatefile`. Relative
     /// paths start at the directory that Terraform runs in. `None` if the file is unknown or missing:
     /// it may be created before Terraform runs.
-    fn file(&self, path: &str) -> Option<Arc<[u8]>> {
-        let _ = path;
+    fn file(&self, _path: &str) -> Option<Arc<[u8]>> {
         None
     }
 
     /// Keeps the text of a [file](Self::file) in which values will have locations. Returns the path
     /// for these locations.
-    fn add_data_file(&self, path: &str, source: &Source) -> Option<Arc<Path>> {
-        let _ = (path, source);
+    fn add_data_file(&self, _path: &str, _source: &Source) -> Option<Arc<Path>> {
         None
     }
 
     /// The files below a directory, down to `depth` levels, for `fileset`. Their paths start at this
     /// directory. `None` if they are unknown.
-    fn files_below(&self, directory: &str, depth: usize) -> Option<Vec<String>> {
-        let _ = (directory, depth);
+    fn files_below(&self, _directory: &str, _depth: usize) -> Option<Vec<String>> {
         None
     }
 
     /// Whether the scope has a function with this name. It replaces that of Terraform.
-    fn has_function(&self, name: &str) -> bool {
-        let _ = name;
+    fn has_function(&self, _name: &str) -> bool {
         false
     }
 
     /// Calls a function of the scope. Arguments can be unknown.
-    fn call(&self, name: &str, arguments: &[Value]) -> EvalResult {
-        let _ = (name, arguments);
+    fn call(&self, _name: &str, _arguments: &[Value]) -> EvalResult {
         Ok(Value::unknown())
     }
 

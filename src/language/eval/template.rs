@@ -9,13 +9,14 @@ use compact_str::CompactString;
 
 use super::budget::BYTES_PER_STEP;
 use super::composition::{Composition, PieceText, TextPiece, may_be_code};
+use super::conditional::sensitive_mark;
 use super::convert::{EvalError, EvalResult, convert, to_bool};
 use super::evaluate::{Evaluator, ForVariables, Frame};
 use super::scope::{ResolvedReference, Scope};
 use super::types::Type;
-use super::value::{KeyLookup, Location, Marks, Value, ValueData, ValueOrigin};
+use super::value::{Location, Marks, Value, ValueData, ValueOrigin};
 use crate::base::text::{Source, Span};
-use crate::language::syntax::{Expression, ExpressionKind, TemplatePart, parse_template};
+use crate::language::syntax::{Template, TemplatePart, parse_template};
 
 /// The text that a template has produced so far.
 #[derive(Default)]
@@ -28,18 +29,19 @@ struct TemplateText {
 }
 
 impl Evaluator<'_> {
-    pub(super) fn eval_template(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
-        let ExpressionKind::Template(template) = &expression.kind else {
-            return self.eval(expression, frame);
-        };
+    pub(super) fn eval_template(
+        &self,
+        template: &Template,
+        span: Span,
+        frame: Frame<'_>,
+    ) -> EvalResult {
         // `"${value}"` keeps the type of the value
         if let [TemplatePart::Interpolation(inner)] = &template.parts[..] {
             return self.eval(inner, frame);
         }
         let keeps_pieces = self.scope.generates_code() && may_be_code(template);
-        let pieces_span = keeps_pieces.then_some(expression.span);
-        let value = self.eval_parts(&template.parts, pieces_span, frame)?;
-        Ok(self.fill_origins(value, expression.span))
+        let value = self.eval_parts(&template.parts, keeps_pieces.then_some(span), frame)?;
+        Ok(self.fill_origins(value, span))
     }
 
     /// With the span of the whole template, the origin of the result has a [`Composition`].
@@ -94,13 +96,6 @@ impl Evaluator<'_> {
                     self.count_possible_errors(|| self.eval_parts(parts, pieces_span, frame))
                 };
                 let (then, otherwise) = (eval_branch(then), eval_branch(otherwise));
-                // a sensitive branch makes the text sensitive even if it is not taken
-                let sensitive_mark = |result: &EvalResult| {
-                    let marks = result
-                        .as_ref()
-                        .map_or(Marks::default(), |value| value.marks);
-                    marks.only_sensitive()
-                };
                 text.marks |=
                     condition.marks | sensitive_mark(&then.0) | sensitive_mark(&otherwise.0);
                 let (taken, other) = match is_true {
@@ -251,10 +246,8 @@ struct TemplateScope<'a> {
 
 impl Scope for TemplateScope<'_> {
     fn resolve(&self, root: &str, _: &[&str]) -> Option<ResolvedReference> {
-        match self.variables.get(root) {
-            KeyLookup::Entry(entry) => Some(ResolvedReference::new(entry.value.clone(), 0)),
-            KeyLookup::Absent | KeyLookup::Unknown => None,
-        }
+        let value = self.variables.entry_value(root)?;
+        Some(ResolvedReference::new(value.clone(), 0))
     }
 
     fn file(&self, path: &str) -> Option<Arc<[u8]>> {

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
 use super::composition::Composition;
-use super::convert::convert;
+use super::convert::{convert, to_bool};
 use super::number::Number;
 use super::types::Type;
 use crate::base::text::Span;
@@ -459,10 +459,7 @@ impl Value {
 
     /// The value as a `bool`, converted from text if necessary.
     pub fn as_bool(&self) -> Option<bool> {
-        match convert(self, &Type::Bool).ok()?.data {
-            ValueData::Bool(value) => Some(value),
-            _ => None,
-        }
+        to_bool(self).ok()?
     }
 
     /// The value as a whole number, converted from text if necessary.

@@ -327,6 +327,26 @@ impl KeyExpression {
     }
 }
 
+impl Template {
+    /// A string without templates.
+    pub(super) fn literal(text: &str, inner: Span, is_heredoc: bool) -> Self {
+        let part = (!text.is_empty()).then(|| TemplatePart::Literal(text.into(), inner));
+        Self {
+            parts: Vec::from_iter(part),
+            inner,
+            is_heredoc,
+        }
+    }
+}
+
+/// An expression with a syntax error.
+pub(super) fn unreadable(span: Span) -> Expression {
+    Expression {
+        span,
+        kind: ExpressionKind::Unreadable,
+    }
+}
+
 impl Expression {
     /// See [`Body::entry_at`].
     pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
@@ -335,9 +355,7 @@ impl Expression {
         }
         let is_match =
             |entry: &EntryExpression| entry.key.span() == span || entry.value.span == span;
-        if let ExpressionKind::Object(entries) = &self.kind
-            && let Some(index) = entries.iter().position(is_match)
-        {
+        if let Some(index) = self.entries().iter().position(is_match) {
             let object = self.clone();
             return Some(EntryRef { object, index });
         }
@@ -368,6 +386,14 @@ impl Expression {
         match &self.kind {
             ExpressionKind::Tuple(elements) => elements,
             _ => &[],
+        }
+    }
+
+    /// The call, if it is one of the function with this name.
+    pub(crate) fn call_of(&self, name: &str) -> Option<&Call> {
+        match &self.kind {
+            ExpressionKind::Call(call) if *call.name.text == *name => Some(call),
+            _ => None,
         }
     }
 

@@ -6,13 +6,14 @@
 use jsonc_parser::ast::{Object, ObjectProp, ObjectPropName, StringLit, Value};
 use jsonc_parser::common::{Range, Ranged};
 use jsonc_parser::{CollectOptions, CommentCollectionStrategy, ParseOptions, parse_to_ast};
+use smallvec::SmallVec;
 
 use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
 
 use super::expression::{
     Attribute, Body, EntryExpression, Expression, ExpressionKind, KeyExpression, Name, NestedBlock,
-    Template, TemplatePart,
+    Template, unreadable,
 };
 use super::{JsonSize, SyntaxError, parse_expression, parse_template};
 
@@ -200,62 +201,37 @@ impl<'a> JsonConfigReader<'a> {
     fn read_blocks(&self, property: &ObjectProp, label_count: usize) -> Vec<JsonBlock> {
         let mut blocks = Vec::new();
         let keyword = read_name(&property.name);
-        self.add_blocks(
-            &keyword,
-            Vec::new(),
-            label_count,
-            property,
-            &property.value,
-            &mut blocks,
-        );
+        self.add_blocks(&keyword, &[], label_count, property, &mut blocks);
         blocks
     }
 
-    /// Reads `label_count` more labels, then each object as a block. An array holds several blocks
-    /// with the same labels. `header` is the property with the last label.
+    /// Reads labels until there are `label_count`, then each object as a block. `header` is the
+    /// property with the last label.
     fn add_blocks(
         &self,
         keyword: &Name,
-        labels: Vec<Name>,
+        labels: &[Name],
         label_count: usize,
         header: &ObjectProp,
-        value: &Value,
         blocks: &mut Vec<JsonBlock>,
     ) {
-        match value {
-            Value::Array(array) => {
-                for element in &array.elements {
-                    self.add_blocks(
-                        keyword,
-                        labels.clone(),
-                        label_count,
-                        header,
-                        element,
-                        blocks,
-                    );
-                }
-            }
-            Value::Object(object) if label_count == 0 => {
-                let header = Span::from_range(header.name.range());
-                blocks.push(JsonBlock {
-                    block: NestedBlock {
-                        keyword: keyword.clone(),
-                        labels,
-                        header,
-                        body: self.read_body(&keyword.text, object),
-                    },
-                    span: Span::new(header.range().start, object.range.end),
-                });
-            }
-            Value::Object(object) => {
+        for object in objects(&header.value) {
+            if labels.len() < label_count {
                 for property in arguments(object) {
-                    let mut labels = labels.clone();
-                    labels.push(read_name(&property.name));
-                    let value = &property.value;
-                    self.add_blocks(keyword, labels, label_count - 1, property, value, blocks);
+                    let labels = [labels, &[read_name(&property.name)]].concat();
+                    self.add_blocks(keyword, &labels, label_count, property, blocks);
                 }
+                continue;
             }
-            _ => {}
+            let header = Span::from_range(header.name.range());
+            let block = NestedBlock {
+                keyword: keyword.clone(),
+                labels: labels.to_vec(),
+                header,
+                body: self.read_body(&keyword.text, object),
+            };
+            let span = Span::new(header.range().start, object.range.end);
+            blocks.push(JsonBlock { block, span });
         }
     }
 
@@ -328,10 +304,7 @@ impl<'a> JsonConfigReader<'a> {
             // a byte order mark is not part of a `Source`, and an unpaired surrogate is not valid
             // text
             if decoded.text() != text.value || offsets.len() != all.len() + 1 {
-                return Expression {
-                    span: Span::from_range(text.range),
-                    kind: ExpressionKind::Unreadable,
-                };
+                return unreadable(Span::from_range(text.range));
             }
             let mut expression = parse(&decoded, all);
             expression.remap_spans(&|span| {
@@ -385,19 +358,22 @@ fn arguments<'a>(object: &'a Object<'a>) -> impl Iterator<Item = &'a ObjectProp<
     properties.filter(|property| property.name.as_str() != "//")
 }
 
+/// The objects in a value. An array holds several blocks with the same labels.
+fn objects<'a>(value: &'a Value<'a>) -> SmallVec<[&'a Object<'a>; 1]> {
+    match value {
+        Value::Object(object) => SmallVec::from_buf([object]),
+        Value::Array(array) => array.elements.iter().flat_map(objects).collect(),
+        _ => SmallVec::new(),
+    }
+}
+
 fn between_quotes(range: Range) -> Span {
     let start = range.start + 1;
     Span::new(start, range.end.saturating_sub(1).max(start))
 }
 
 fn literal(text: &str, range: Range) -> Expression {
-    let inner = between_quotes(range);
-    let part = || TemplatePart::Literal(text.into(), inner);
-    let template = Template {
-        parts: (!text.is_empty()).then(part).into_iter().collect(),
-        inner,
-        is_heredoc: false,
-    };
+    let template = Template::literal(text, between_quotes(range), false);
     Expression {
         span: Span::from_range(range),
         kind: ExpressionKind::Template(template),

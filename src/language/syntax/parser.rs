@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
 
-use super::expression::{Body, Expression, ExpressionKind, Name};
+use super::expression::{Body, Expression, Name, unreadable};
 use super::lexer::{Lexer, StopReason};
 use super::string_text::{byte_set, heredoc_start};
 use super::{Block, BlockId, ChunkKind, HclFile, SyntaxError, header};
@@ -185,13 +185,6 @@ struct Parser<'a> {
     /// Skips brackets. Its budget limits how much text is read twice.
     lexer: Lexer<'a, ()>,
     errors: Vec<SyntaxError>,
-}
-
-fn unreadable(span: Span) -> Expression {
-    Expression {
-        span,
-        kind: ExpressionKind::Unreadable,
-    }
 }
 
 impl<'a> Parser<'a> {

@@ -12,7 +12,7 @@ use crate::base::text::{Source, Span};
 
 use super::SyntaxError;
 use super::expression::{
-    EntryExpression, Expression, ExpressionKind, KeyExpression, Name, Template, TemplatePart,
+    EntryExpression, Expression, ExpressionKind, KeyExpression, Name, Template, unreadable,
 };
 
 /// Deeper levels are unreadable.
@@ -346,13 +346,6 @@ impl YamlReader {
     }
 }
 
-fn unreadable(span: Span) -> Expression {
-    Expression {
-        span,
-        kind: ExpressionKind::Unreadable,
-    }
-}
-
 fn depth(value: &Expression) -> usize {
     1 + value.children().into_iter().map(depth).max().unwrap_or(0)
 }
@@ -385,12 +378,8 @@ fn read_scalar(text: Cow<str>, style: ScalarStyle, tag: Option<&Tag>, span: Span
             let quote = usize::from(is_quoted && span.len() > 1);
             let range = span.range();
             let inner = Span::new(range.start + quote, range.end - quote);
-            let part = || TemplatePart::Literal(text.as_ref().into(), inner);
-            ExpressionKind::Template(Template {
-                parts: (!text.is_empty()).then(part).into_iter().collect(),
-                inner,
-                is_heredoc: matches!(style, ScalarStyle::Literal | ScalarStyle::Folded),
-            })
+            let is_block = matches!(style, ScalarStyle::Literal | ScalarStyle::Folded);
+            ExpressionKind::Template(Template::literal(&text, inner, is_block))
         }
     };
     Expression { span, kind }
@@ -405,22 +394,14 @@ fn is_number(text: &str) -> bool {
 
 /// Any scalar is a name, as written.
 fn read_key(key: Expression) -> KeyExpression {
-    let text = match &key.kind {
-        ExpressionKind::Null => "null".into(),
-        ExpressionKind::Bool(value) => value.to_string().into(),
-        ExpressionKind::Number(number) => number.clone(),
-        _ => match key.literal() {
-            Some((text, span)) => {
-                let text = text.into();
-                return KeyExpression::Name(Name { text, span });
-            }
-            None => return KeyExpression::Expression(key),
-        },
+    let (text, span) = match (&key.kind, key.literal()) {
+        (ExpressionKind::Null, _) => ("null".into(), key.span),
+        (ExpressionKind::Bool(value), _) => (value.to_string().into(), key.span),
+        (ExpressionKind::Number(number), _) => (number.clone(), key.span),
+        (_, Some((text, span))) => (text.into(), span),
+        (_, None) => return KeyExpression::Expression(key),
     };
-    KeyExpression::Name(Name {
-        text,
-        span: key.span,
-    })
+    KeyExpression::Name(Name { text, span })
 }
 
 #[cfg(test)]

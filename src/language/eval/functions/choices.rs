@@ -6,44 +6,27 @@ use crate::language::eval::set::equal;
 use crate::language::eval::unify::unify;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    fixed("alltrue", &[BOOLS], ConstType::Bool, |_, args| {
+    fixed("alltrue", &[BOOLS], BOOL, |_, args| {
         let is_false =
             |value: &Value| matches!(value.data, ValueData::Bool(false) | ValueData::Null(_));
         let has_false = has_element(&args[0], is_false);
         Ok(has_false.map_or_else(Value::unknown, |has_false| Value::bool(!has_false)))
     }),
-    fixed("anytrue", &[BOOLS], ConstType::Bool, |_, args| {
+    fixed("anytrue", &[BOOLS], BOOL, |_, args| {
         let has_true = has_element(&args[0], |value| value.data == ValueData::Bool(true));
         Ok(has_true.map_or_else(Value::unknown, Value::bool))
     }),
-    variadic(
-        "coalesce",
-        &[],
-        ANY.allow(UNKNOWN | NULL),
-        ConstType::Any,
-        coalesce,
-    ),
-    variadic(
-        "coalescelist",
-        &[],
-        ANY.allow(UNKNOWN | NULL),
-        ConstType::Any,
-        coalescelist,
-    ),
+    variadic("coalesce", &[], NULLABLE, ANY, coalesce),
+    variadic("coalescelist", &[], NULLABLE, ANY, coalescelist),
     fixed(
         "contains",
         &[ANY.allow(UNKNOWN_CONTENT), ANY],
-        ConstType::Bool,
+        BOOL,
         contains,
     ),
-    fixed(
-        "element",
-        &[ANY.allow(SENSITIVE | UNKNOWN_CONTENT), NUMBER],
-        ConstType::Any,
-        element,
-    ),
-    fixed("index", &[ANY, ANY], ConstType::Number, index),
-    fixed("one", &[ANY.allow(UNKNOWN_CONTENT)], ConstType::Any, one),
+    fixed("element", &[COLLECTION, NUMBER], ANY, element),
+    fixed("index", &[ANY, ANY], NUMBER, index),
+    fixed("one", &[ANY.allow(UNKNOWN_CONTENT)], ANY, one),
 ];
 
 /// Whether an element passes the test, `None` if it is not known.

@@ -8,13 +8,13 @@ use super::*;
 use crate::language::eval::budget::BYTES_PER_STEP;
 use crate::language::eval::set::build_set;
 
-const PATH: Parameter = TEXT.allow(UNKNOWN | SENSITIVE);
+const PATH: ValueSpec = TEXT.allow(UNKNOWN | SENSITIVE);
 
 /// The cost of opening a file.
 const STEPS_PER_FILE: usize = 20;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    fixed("abspath", &[TEXT], ConstType::Text, |evaluator, args| {
+    fixed("abspath", &[TEXT], TEXT, |evaluator, args| {
         let path = text(&args[0])?;
         Ok(match evaluator.scope.working_directory() {
             _ if path.starts_with('/') => Value::text(&clean_path(path)),
@@ -22,7 +22,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             None => Value::unknown(),
         })
     }),
-    fixed("basename", &[TEXT], ConstType::Text, |_, args| {
+    fixed("basename", &[TEXT], TEXT, |_, args| {
         let path = text(&args[0])?;
         let name = path.trim_end_matches('/').rsplit('/').next();
         Ok(Value::text(match name.unwrap_or_default() {
@@ -31,12 +31,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
             name => name,
         }))
     }),
-    fixed("dirname", &[TEXT], ConstType::Text, |_, args| {
+    fixed("dirname", &[TEXT], TEXT, |_, args| {
         let path = text(&args[0])?;
         let end = path.rfind('/').map_or(0, |slash| slash + 1);
         Ok(Value::text(&clean_path(&path[..end])))
     }),
-    fixed("file", &[PATH], ConstType::Text, |evaluator, args| {
+    fixed("file", &[PATH], TEXT, |evaluator, args| {
         let content = match read_file(evaluator, &args[0])? {
             Some(bytes) => {
                 let content = std::str::from_utf8(&bytes).map_err(|_| EvalError)?;
@@ -46,7 +46,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         };
         Ok(content.with_marks(args[0].marks))
     }),
-    fixed("fileexists", &[PATH], ConstType::Bool, |evaluator, args| {
+    fixed("fileexists", &[PATH], BOOL, |evaluator, args| {
         let exists = match visible_path(&args[0]) {
             Some(path) if evaluator.scope.has_file(path) => Value::bool(true),
             Some(path) if evaluator.scope.lacks_file(path) => Value::bool(false),
@@ -54,31 +54,21 @@ pub(super) const FUNCTIONS: &[Function] = &[
         };
         Ok(exists.with_marks(args[0].marks))
     }),
-    fixed(
-        "fileset",
-        &[TEXT, TEXT],
-        ConstType::Any,
-        |evaluator, args| {
-            let files = find_files(evaluator, text(&args[0])?, text(&args[1])?);
-            Ok(files.unwrap_or_else(|| Value::unknown_of(Type::set(Type::Text))))
-        },
-    ),
-    fixed(
-        "templatestring",
-        &[TEXT, ANY],
-        ConstType::Text,
-        |evaluator, args| {
-            let rendered = evaluator.render(text(&args[0])?, "", &args[1])?;
-            // Terraform and OpenTofu differ if the result is not a text.
-            Ok(rendered
-                .as_text()
-                .map_or_else(|| evaluator.unsupported(), Value::text))
-        },
-    ),
+    fixed("fileset", &[TEXT, TEXT], ANY, |evaluator, args| {
+        let files = find_files(evaluator, text(&args[0])?, text(&args[1])?);
+        Ok(files.unwrap_or_else(|| Value::unknown_of(Type::set(Type::Text))))
+    }),
+    fixed("templatestring", &[TEXT, ANY], TEXT, |evaluator, args| {
+        let rendered = evaluator.render(text(&args[0])?, "", &args[1])?;
+        // Terraform and OpenTofu differ if the result is not a text.
+        Ok(rendered
+            .as_text()
+            .map_or_else(|| evaluator.unsupported(), Value::text))
+    }),
     fixed(
         "templatefile",
         &[PATH, ANY.allow(SENSITIVE | UNKNOWN)],
-        ConstType::Any,
+        ANY,
         |evaluator, args| {
             let (variables, marks) = args[1].split_marks();
             let rendered = match (read_file(evaluator, &args[0])?, args[0].as_text()) {

@@ -3,23 +3,13 @@
 //! See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/function/stdlib/format.go>.
 
 use super::*;
-use crate::language::eval::convert::convert;
+use crate::language::eval::convert::{convert, to_number};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    variadic(
-        "format",
-        &[TEXT],
-        ANY.allow(NULL | UNKNOWN),
-        ConstType::Text,
-        |evaluator, args| format_text(evaluator, text(&args[0])?, &args[1..]),
-    ),
-    variadic(
-        "formatlist",
-        &[TEXT],
-        ANY.allow(NULL | UNKNOWN),
-        ConstType::Texts,
-        formatlist,
-    ),
+    variadic("format", &[TEXT], NULLABLE, TEXT, |evaluator, args| {
+        format_text(evaluator, text(&args[0])?, &args[1..])
+    }),
+    variadic("formatlist", &[TEXT], NULLABLE, TEXTS, formatlist),
 ];
 
 /// The result is unknown if a verb is not supported.
@@ -79,45 +69,39 @@ fn format_value(
     }
     let text = match (verb, precision) {
         ("t", None) if width.is_empty() => {
-            text(&convert(&convert(value, &Type::Bool)?, &Type::Text)?)?.to_owned()
+            Some(text(&convert(&convert(value, &Type::Bool)?, &Type::Text)?)?.to_owned())
         }
-        ("d" | "x" | "f", _) => match convert(value, &Type::Number)?.data {
-            ValueData::Number(number) => match format_number(number, verb, precision)? {
-                Some(text) => text,
-                None => return Ok(None),
-            },
-            _ => return Ok(None),
+        ("d" | "x" | "f", _) => match to_number(value)? {
+            Some(number) => format_number(number, verb, precision)?,
+            None => None,
         },
         ("v", None) => match &value.data {
-            ValueData::Text(text) => text.to_string(),
+            ValueData::Text(text) => Some(text.to_string()),
             // Terraform prints others with an exponent
             ValueData::Number(number) => match number.as_integer() {
-                Some(number @ -999_999..=999_999) => number.to_string(),
-                _ => return Ok(None),
+                Some(number @ -999_999..=999_999) => Some(number.to_string()),
+                _ => None,
             },
-            _ => match json::encode(value) {
-                Some(json) => json,
-                None => return Ok(None),
-            },
+            _ => json::encode(value),
         },
         ("s" | "q", precision) => {
             let value = convert(value, &Type::Text)?;
             let text = match (text(&value)?, precision) {
-                (text, None | Some(0)) => text.to_owned(),
-                (text, Some(length)) => match texts::graphemes(evaluator, text) {
-                    Some(characters) => characters.into_iter().take(length).collect(),
-                    None => return Ok(None),
-                },
+                (text, None | Some(0)) => Some(text.to_owned()),
+                (text, Some(length)) => texts::graphemes(evaluator, text)
+                    .map(|characters| characters.into_iter().take(length).collect()),
             };
-            if verb == "s" {
-                text
-            } else {
-                json::quote(&text)
-            }
+            text.map(|text| {
+                if verb == "s" {
+                    text
+                } else {
+                    json::quote(&text)
+                }
+            })
         }
-        _ => return Ok(None),
+        _ => None,
     };
-    Ok(pad(evaluator, text, width))
+    Ok(text.and_then(|text| pad(evaluator, text, width)))
 }
 
 fn format_number(

@@ -8,7 +8,7 @@ use crate::language::eval::value::ValueEntry;
 use crate::language::syntax::JsonSize;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    fixed("jsondecode", &[TEXT], ConstType::Any, |evaluator, args| {
+    fixed("jsondecode", &[TEXT], ANY, |evaluator, args| {
         let text = text(&args[0])?;
         let size = JsonSize::measure(text, Limit::DecodedJsonNesting.maximum());
         if size.too_deep_at.is_some() {
@@ -25,15 +25,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             Err(_) => Err(EvalError),
         }
     }),
-    fixed(
-        "jsonencode",
-        &[ANY.allow(UNKNOWN | NULL)],
-        ConstType::Text,
-        |evaluator, args| {
-            let json = encode(&args[0]).filter(|json| evaluator.spend_steps(json.len() / 32));
-            Ok(json.map_or_else(Value::unknown, |json| Value::text(&json)))
-        },
-    ),
+    fixed("jsonencode", &[NULLABLE], TEXT, |evaluator, args| {
+        let json = encode(&args[0]).filter(|json| evaluator.spend_steps(json.len() / 32));
+        Ok(json.map_or_else(Value::unknown, |json| Value::text(&json)))
+    }),
 ];
 
 /// Converts JSON to a value without origins. Numbers that are not whole are unknown, because

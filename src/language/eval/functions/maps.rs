@@ -8,44 +8,17 @@ use crate::language::eval::convert::{convert, with_unknown_type};
 use crate::language::eval::value::{KeyLookup, PartialObject, ValueEntry};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    fixed(
-        "keys",
-        &[ANY.allow(UNKNOWN | SENSITIVE | UNKNOWN_CONTENT)],
-        ConstType::Any,
-        keys,
-    ),
+    fixed("keys", &[COLLECTION.allow(UNKNOWN)], ANY, keys),
     variadic(
         "lookup",
-        &[
-            ANY.allow(UNKNOWN | SENSITIVE | UNKNOWN_CONTENT),
-            TEXT.allow(UNKNOWN | SENSITIVE),
-        ],
+        &[COLLECTION.allow(UNKNOWN), TEXT.allow(UNKNOWN | SENSITIVE)],
         VERBATIM,
-        ConstType::Any,
+        ANY,
         lookup,
     ),
-    variadic(
-        "merge",
-        &[],
-        VERBATIM.allow(UNKNOWN_CONTENT),
-        ConstType::Any,
-        merge,
-    ),
-    fixed(
-        "values",
-        &[ANY.allow(SENSITIVE | UNKNOWN_CONTENT)],
-        ConstType::Any,
-        values,
-    ),
-    fixed(
-        "zipmap",
-        &[
-            TEXTS.allow(SENSITIVE),
-            ANY.allow(SENSITIVE | UNKNOWN_CONTENT),
-        ],
-        ConstType::Any,
-        zipmap,
-    ),
+    variadic("merge", &[], VERBATIM.allow(UNKNOWN_CONTENT), ANY, merge),
+    fixed("values", &[COLLECTION], ANY, values),
+    fixed("zipmap", &[TEXTS.allow(SENSITIVE), COLLECTION], ANY, zipmap),
 ];
 
 fn keys(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {

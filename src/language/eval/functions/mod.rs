@@ -26,22 +26,32 @@ use super::value::{Marks, Value, ValueData};
 /// A function of Terraform.
 pub(super) struct Function {
     name: &'static str,
-    pub(super) parameters: &'static [Parameter],
+    pub(super) parameters: &'static [ValueSpec],
     /// The parameter for all further arguments, if there can be any.
-    pub(super) rest: Option<Parameter>,
-    /// The type of the result when it is not known.
-    pub(super) returns: ConstType,
+    pub(super) rest: Option<ValueSpec>,
+    returns: fn() -> Type,
     /// Computes the result. Each argument has the type of its parameter and is neither null, unknown
     /// nor sensitive unless the parameter allows it.
     pub(super) apply: fn(&Evaluator<'_>, &[Value]) -> EvalResult,
 }
 
-/// A parameter of a function.
+impl Function {
+    /// The type of the result when it is not known.
+    pub(super) fn result_type(&self) -> Type {
+        match (self.returns)() {
+            Type::Any => Type::Unknown,
+            ty => ty,
+        }
+    }
+}
+
+/// Describes a parameter or the result of a function.
 ///
 /// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/function/argument.go>.
 #[derive(Clone, Copy)]
-pub(super) struct Parameter {
-    pub(super) ty: ConstType,
+pub(super) struct ValueSpec {
+    /// A function, because the type of a list cannot be written in a constant.
+    pub(super) ty: fn() -> Type,
     allowed: u8,
 }
 
@@ -54,8 +64,8 @@ pub(super) const SENSITIVE: u8 = 4;
 /// Unknown elements in the argument cannot make the call an error.
 pub(super) const UNKNOWN_CONTENT: u8 = 8;
 
-impl Parameter {
-    const fn new(ty: ConstType) -> Self {
+impl ValueSpec {
+    const fn new(ty: fn() -> Type) -> Self {
         Self { ty, allowed: 0 }
     }
 
@@ -72,64 +82,33 @@ impl Parameter {
     }
 }
 
-/// A type that can be written in a constant.
-#[derive(Clone, Copy)]
-pub(super) enum ConstType {
-    Any,
-    Bool,
-    Number,
-    Text,
-    Bools,
-    Texts,
-    List,
-    Set,
-}
-
-impl ConstType {
-    pub(super) fn to_type(self) -> Type {
-        match self {
-            ConstType::Any => Type::Any,
-            ConstType::Bool => Type::Bool,
-            ConstType::Number => Type::Number,
-            ConstType::Text => Type::Text,
-            ConstType::Bools => Type::list(Type::Bool),
-            ConstType::Texts => Type::list(Type::Text),
-            ConstType::List => Type::list(Type::Any),
-            ConstType::Set => Type::set(Type::Any),
-        }
-    }
-
-    /// The type of an unknown result.
-    pub(super) fn to_result_type(self) -> Type {
-        match self {
-            ConstType::Any => Type::Unknown,
-            ty => ty.to_type(),
-        }
-    }
-}
-
-const ANY: Parameter = Parameter::new(ConstType::Any);
-const NUMBER: Parameter = Parameter::new(ConstType::Number);
-const TEXT: Parameter = Parameter::new(ConstType::Text);
-const TEXTS: Parameter = Parameter::new(ConstType::Texts);
-const BOOLS: Parameter = Parameter::new(ConstType::Bools);
-const LIST: Parameter = Parameter::new(ConstType::List);
-const SET: Parameter = Parameter::new(ConstType::Set);
+const ANY: ValueSpec = ValueSpec::new(|| Type::Any);
+const BOOL: ValueSpec = ValueSpec::new(|| Type::Bool);
+const NUMBER: ValueSpec = ValueSpec::new(|| Type::Number);
+const TEXT: ValueSpec = ValueSpec::new(|| Type::Text);
+const TEXTS: ValueSpec = ValueSpec::new(|| Type::list(Type::Text));
+const BOOLS: ValueSpec = ValueSpec::new(|| Type::list(Type::Bool));
+const LIST: ValueSpec = ValueSpec::new(|| Type::list(Type::Any));
+const SET: ValueSpec = ValueSpec::new(|| Type::set(Type::Any));
+/// Every value, also a null or an unknown one, without its marks.
+const NULLABLE: ValueSpec = ANY.allow(NULL | UNKNOWN);
+/// A collection of which unknown elements cannot make the call an error.
+const COLLECTION: ValueSpec = ANY.allow(SENSITIVE | UNKNOWN_CONTENT);
 /// Every value without a change.
-const VERBATIM: Parameter = ANY.allow(NULL | UNKNOWN | SENSITIVE);
+const VERBATIM: ValueSpec = ANY.allow(NULL | UNKNOWN | SENSITIVE);
 
 /// Declares a function with a fixed number of arguments.
 const fn fixed(
     name: &'static str,
-    parameters: &'static [Parameter],
-    returns: ConstType,
+    parameters: &'static [ValueSpec],
+    returns: ValueSpec,
     apply: fn(&Evaluator<'_>, &[Value]) -> EvalResult,
 ) -> Function {
     Function {
         name,
         parameters,
         rest: None,
-        returns,
+        returns: returns.ty,
         apply,
     }
 }
@@ -137,17 +116,14 @@ const fn fixed(
 /// Declares a function with any number of arguments.
 const fn variadic(
     name: &'static str,
-    parameters: &'static [Parameter],
-    rest: Parameter,
-    returns: ConstType,
+    parameters: &'static [ValueSpec],
+    rest: ValueSpec,
+    returns: ValueSpec,
     apply: fn(&Evaluator<'_>, &[Value]) -> EvalResult,
 ) -> Function {
     Function {
-        name,
-        parameters,
         rest: Some(rest),
-        returns,
-        apply,
+        ..fixed(name, parameters, returns, apply)
     }
 }
 

@@ -14,7 +14,7 @@ use super::*;
 use crate::language::eval::value::ValueEntry;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    fixed("regex", &[TEXT, TEXT], ConstType::Any, |evaluator, args| {
+    fixed("regex", &[TEXT, TEXT], ANY, |evaluator, args| {
         let text = text(&args[1])?;
         let Some(regex) = compile(evaluator, &args[0], text) else {
             return Ok(Value::unknown());
@@ -22,8 +22,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         let captures = regex.captures(text).ok_or(EvalError)?;
         captures_to_value(&regex, &captures)
     }),
-    fixed("regexall", &[TEXT, TEXT], ConstType::Any, regexall),
-    fixed("replace", &[TEXT, TEXT, TEXT], ConstType::Text, replace),
+    fixed("regexall", &[TEXT, TEXT], ANY, regexall),
+    fixed("replace", &[TEXT, TEXT, TEXT], TEXT, replace),
 ];
 
 /// Matches patterns that `regex` accepts but interprets differently from Go.

@@ -1,48 +1,35 @@
 //! Lists and tuples.
 
 use super::*;
-use crate::language::eval::convert::convert;
+use crate::language::eval::convert::{convert, to_number};
 use crate::language::eval::set::ValueSet;
 use crate::language::eval::unify::unify;
 
-/// A collection of which unknown elements cannot make the call an error.
-const COLLECTION: Parameter = ANY.allow(SENSITIVE | UNKNOWN_CONTENT);
-
 pub(super) const FUNCTIONS: &[Function] = &[
-    fixed("compact", &[TEXTS], ConstType::Texts, compact),
-    variadic("concat", &[], COLLECTION, ConstType::Any, concat),
-    fixed("distinct", &[LIST], ConstType::Any, distinct),
-    fixed("flatten", &[COLLECTION], ConstType::Any, flatten),
-    fixed(
-        "length",
-        &[COLLECTION.allow(UNKNOWN)],
-        ConstType::Number,
-        length,
-    ),
-    variadic("max", &[], NUMBER, ConstType::Number, |_, args| {
+    fixed("compact", &[TEXTS], TEXTS, compact),
+    variadic("concat", &[], COLLECTION, ANY, concat),
+    fixed("distinct", &[LIST], ANY, distinct),
+    fixed("flatten", &[COLLECTION], ANY, flatten),
+    fixed("length", &[COLLECTION.allow(UNKNOWN)], NUMBER, length),
+    variadic("max", &[], NUMBER, NUMBER, |_, args| {
         let numbers: Vec<Number> = args.iter().map(number).collect::<Result<_, _>>()?;
         Ok(numbers.into_iter().max().ok_or(EvalError)?.into())
     }),
-    variadic("min", &[], NUMBER, ConstType::Number, |_, args| {
+    variadic("min", &[], NUMBER, NUMBER, |_, args| {
         let numbers: Vec<Number> = args.iter().map(number).collect::<Result<_, _>>()?;
         Ok(numbers.into_iter().min().ok_or(EvalError)?.into())
     }),
-    fixed("ceil", &[NUMBER], ConstType::Number, |_, args| {
+    fixed("ceil", &[NUMBER], NUMBER, |_, args| {
         Ok(number(&args[0])?.ceil().into())
     }),
-    fixed("floor", &[NUMBER], ConstType::Number, |_, args| {
+    fixed("floor", &[NUMBER], NUMBER, |_, args| {
         Ok(number(&args[0])?.floor().into())
     }),
-    variadic("range", &[], NUMBER, ConstType::Any, range),
-    fixed("reverse", &[COLLECTION], ConstType::Any, reverse),
-    fixed(
-        "slice",
-        &[COLLECTION, NUMBER, NUMBER],
-        ConstType::Any,
-        slice,
-    ),
-    fixed("sort", &[TEXTS], ConstType::Texts, sort),
-    fixed("sum", &[ANY], ConstType::Number, sum),
+    variadic("range", &[], NUMBER, ANY, range),
+    fixed("reverse", &[COLLECTION], ANY, reverse),
+    fixed("slice", &[COLLECTION, NUMBER, NUMBER], ANY, slice),
+    fixed("sort", &[TEXTS], TEXTS, sort),
+    fixed("sum", &[ANY], NUMBER, sum),
 ];
 
 /// A tuple for a tuple, otherwise a list of the same type.
@@ -222,11 +209,7 @@ fn sum(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     }
     let mut sum = Some(Number::integer(0));
     for element in args[0].elements() {
-        sum = match convert(element, &Type::Number)?.data {
-            ValueData::Number(number) => sum.and_then(|sum| sum.plus(number)),
-            ValueData::Null(_) => return Err(EvalError),
-            _ => None,
-        };
+        sum = sum.zip(to_number(element)?).and_then(|(a, b)| a.plus(b));
     }
     Ok(sum.map_or_else(Value::unknown, Value::from))
 }

@@ -6,27 +6,20 @@ use crate::language::eval::set::{ValueSet, build_set};
 use crate::language::eval::unify::unify;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    variadic(
-        "setintersection",
-        &[SET],
-        SET,
-        ConstType::Any,
-        |evaluator, args| combine_sets(args, |a, b| select(evaluator, a, b, true)),
-    ),
+    variadic("setintersection", &[SET], SET, ANY, |evaluator, args| {
+        combine_sets(args, |a, b| select(evaluator, a, b, true))
+    }),
     variadic(
         "setproduct",
         &[],
         ANY.allow(UNKNOWN | SENSITIVE),
-        ConstType::Any,
+        ANY,
         setproduct,
     ),
-    fixed(
-        "setsubtract",
-        &[SET, SET],
-        ConstType::Any,
-        |evaluator, args| combine_sets(args, |a, b| select(evaluator, a, b, false)),
-    ),
-    variadic("setunion", &[SET], SET, ConstType::Any, |_, args| {
+    fixed("setsubtract", &[SET, SET], ANY, |evaluator, args| {
+        combine_sets(args, |a, b| select(evaluator, a, b, false))
+    }),
+    variadic("setunion", &[SET], SET, ANY, |_, args| {
         combine_sets(args, |mut a, b| {
             a.extend_from_slice(b);
             Some(a)

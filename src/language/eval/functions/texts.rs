@@ -13,59 +13,59 @@ use crate::base::limits::Limit;
 const CHARACTERS_PER_STEP: usize = 8;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    fixed("chomp", &[TEXT], ConstType::Text, |_, args| {
+    fixed("chomp", &[TEXT], TEXT, |_, args| {
         Ok(Value::text(text(&args[0])?.trim_end_matches(['\r', '\n'])))
     }),
-    fixed("endswith", &[TEXT, TEXT], ConstType::Bool, |_, args| {
+    fixed("endswith", &[TEXT, TEXT], BOOL, |_, args| {
         Ok(Value::bool(text(&args[0])?.ends_with(text(&args[1])?)))
     }),
-    fixed("startswith", &[TEXT, TEXT], ConstType::Bool, |_, args| {
+    fixed("startswith", &[TEXT, TEXT], BOOL, |_, args| {
         Ok(Value::bool(text(&args[0])?.starts_with(text(&args[1])?)))
     }),
-    fixed("strcontains", &[TEXT, TEXT], ConstType::Bool, |_, args| {
+    fixed("strcontains", &[TEXT, TEXT], BOOL, |_, args| {
         Ok(Value::bool(text(&args[0])?.contains(text(&args[1])?)))
     }),
-    fixed("base64encode", &[TEXT], ConstType::Text, |_, args| {
+    fixed("base64encode", &[TEXT], TEXT, |_, args| {
         Ok(Value::text(&BASE64_STANDARD.encode(text(&args[0])?)))
     }),
-    fixed("base64decode", &[TEXT], ConstType::Text, |_, args| {
+    fixed("base64decode", &[TEXT], TEXT, |_, args| {
         // Go also accepts line breaks
         let bytes = BASE64_STANDARD.decode(text(&args[0])?).ok();
         let decoded = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
         Ok(decoded.map_or_else(Value::unknown, |decoded| Value::text(&decoded)))
     }),
-    variadic("join", &[TEXT], TEXTS, ConstType::Text, join),
-    fixed("lower", &[TEXT], ConstType::Text, |evaluator, args| {
+    variadic("join", &[TEXT], TEXTS, TEXT, join),
+    fixed("lower", &[TEXT], TEXT, |evaluator, args| {
         Ok(match text(&args[0])? {
             text if text.is_ascii() => Value::text(&text.to_ascii_lowercase()),
             text => map_chars(evaluator, text, |c| single_char(c.to_lowercase())),
         })
     }),
-    fixed("upper", &[TEXT], ConstType::Text, |evaluator, args| {
+    fixed("upper", &[TEXT], TEXT, |evaluator, args| {
         Ok(match text(&args[0])? {
             text if text.is_ascii() => Value::text(&text.to_ascii_uppercase()),
             text => map_chars(evaluator, text, |c| single_char(c.to_uppercase())),
         })
     }),
-    fixed("title", &[TEXT], ConstType::Text, title),
-    fixed("split", &[TEXT, TEXT], ConstType::Texts, split),
-    fixed("substr", &[TEXT, NUMBER, NUMBER], ConstType::Text, substr),
-    fixed("trim", &[TEXT, TEXT], ConstType::Text, |_, args| {
+    fixed("title", &[TEXT], TEXT, title),
+    fixed("split", &[TEXT, TEXT], TEXTS, split),
+    fixed("substr", &[TEXT, NUMBER, NUMBER], TEXT, substr),
+    fixed("trim", &[TEXT, TEXT], TEXT, |_, args| {
         let removed: BTreeSet<char> = text(&args[1])?.chars().collect();
         let trimmed = text(&args[0])?.trim_matches(|c| removed.contains(&c));
         Ok(Value::text(trimmed))
     }),
-    fixed("trimprefix", &[TEXT, TEXT], ConstType::Text, |_, args| {
+    fixed("trimprefix", &[TEXT, TEXT], TEXT, |_, args| {
         let whole = text(&args[0])?;
         let trimmed = whole.strip_prefix(text(&args[1])?);
         Ok(Value::text(trimmed.unwrap_or(whole)))
     }),
-    fixed("trimsuffix", &[TEXT, TEXT], ConstType::Text, |_, args| {
+    fixed("trimsuffix", &[TEXT, TEXT], TEXT, |_, args| {
         let whole = text(&args[0])?;
         let trimmed = whole.strip_suffix(text(&args[1])?);
         Ok(Value::text(trimmed.unwrap_or(whole)))
     }),
-    fixed("trimspace", &[TEXT], ConstType::Text, |_, args| {
+    fixed("trimspace", &[TEXT], TEXT, |_, args| {
         Ok(Value::text(text(&args[0])?.trim()))
     }),
 ];

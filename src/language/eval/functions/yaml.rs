@@ -18,16 +18,14 @@ use crate::language::syntax::{
     EntryExpression, Expression, ExpressionKind, SyntaxError, find_ignored_yaml, parse_yaml,
 };
 
-pub(super) const FUNCTIONS: &[Function] = &[fixed(
-    "yamldecode",
-    &[TEXT],
-    ConstType::Any,
-    |evaluator, args| Ok(decode(evaluator, &Source::new(text(&args[0])?), None)),
-)];
+pub(super) const FUNCTIONS: &[Function] =
+    &[fixed("yamldecode", &[TEXT], ANY, |evaluator, args| {
+        Ok(decode(evaluator, &Source::new(text(&args[0])?), None))
+    })];
 
 /// `yamldecode(file(PATH))` as one function, so that its values have locations in the file.
 pub(in crate::language::eval) const DECODE_FILE: Function =
-    fixed("yamldecode", &[TEXT], ConstType::Any, |evaluator, args| {
+    fixed("yamldecode", &[TEXT], ANY, |evaluator, args| {
         let Some(bytes) = files::read_file(evaluator, &args[0])? else {
             return Ok(evaluator.unsupported());
         };
