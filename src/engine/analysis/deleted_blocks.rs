@@ -143,10 +143,10 @@ impl Snapshot {
             let block = blocks
                 .iter()
                 .find(|block| block.has_header(header.iter().copied()))?;
-            let text = self.source(path)?.text().as_bytes();
+            let source = self.source(path)?;
             // Neovim has no line after the last line end.
-            let before = &text[..text.len().saturating_sub(1).min(block.offset as usize)];
-            let line_start = memchr::memrchr(b'\n', before).map_or(0, |end| end + 1);
+            let last = source.text().len().saturating_sub(1) as u32;
+            let line_start = source.line_start(block.offset.min(last)) as usize;
             Some(Location::new(path, Span::empty_at(line_start)))
         })
     }
@@ -174,9 +174,7 @@ impl Snapshot {
         }
         find(node, &["resource", &address.resource_type, &address.name])
     }
-}
 
-impl Snapshot {
     /// Whether the location of a finding can depend on earlier edits.
     pub(crate) fn has_deleted_blocks(&self) -> bool {
         self.deleted_blocks

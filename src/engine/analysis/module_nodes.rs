@@ -12,21 +12,25 @@ use crate::inputs::project::{NodeId, StackId, StackInput};
 use super::snapshot::{ModuleNodeRef, PathMap};
 
 /// The directories of a stack's modules, with their node.
-fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, NodeId)> {
+fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, ModuleNodeRef)> {
+    let in_stack = |node| ModuleNodeRef {
+        stack: stack.id,
+        node,
+    };
     let nodes = stack
         .tree
         .iter()
         .flat_map(|it| it.nodes().iter_enumerated());
-    let directories = nodes.map(|(node, module_node)| (module_node.module.directory.clone(), node));
+    let directories = nodes.map(|(node, it)| (it.module.directory.clone(), in_stack(node)));
     let mut directories: Vec<_> = directories.collect();
     // The root module of a unit also has generated files, and files beside `terragrunt.hcl`.
     for file in stack.unit.iter().flat_map(|unit| &unit.module.files) {
         if let Some(directory) = file.path.parent()
             && !directories
                 .iter()
-                .any(|(known, node)| *node == NodeId::ROOT && **known == *directory)
+                .any(|(known, at)| at.node == NodeId::ROOT && **known == *directory)
         {
-            directories.insert(0, (directory.into(), NodeId::ROOT));
+            directories.insert(0, (directory.into(), in_stack(NodeId::ROOT)));
         }
     }
     directories
@@ -35,14 +39,8 @@ fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, NodeId)> {
 /// Builds the index from all stacks. The nodes of a module are sorted by stack.
 pub(super) fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
     let mut module_nodes: FxHashMap<Arc<Path>, Vec<ModuleNodeRef>> = FxHashMap::default();
-    for stack in stacks.iter_lazy() {
-        for (directory, node) in nodes_by_directory(stack) {
-            let here = module_nodes.entry(directory).or_default();
-            here.push(ModuleNodeRef {
-                stack: stack.id,
-                node,
-            });
-        }
+    for (directory, node) in stacks.iter_lazy().flat_map(|it| nodes_by_directory(it)) {
+        module_nodes.entry(directory).or_default().push(node);
     }
     module_nodes
         .into_iter()
@@ -61,16 +59,12 @@ pub(super) fn update_module_nodes(
     if before == after {
         return;
     }
-    let mut touched: BTreeSet<&Arc<Path>> = before.iter().map(|(it, _)| it).collect();
-    touched.extend(after.iter().map(|(it, _)| it));
+    let touched = BTreeSet::from_iter(before.iter().chain(&after).map(|(path, _)| path));
     for directory in touched {
         let others = module_nodes.get(directory).into_iter().flat_map(|it| &**it);
         let mut all: Vec<_> = others.filter(|node| node.stack != at).copied().collect();
         let here = after.iter().filter(|(path, _)| path == directory);
-        all.extend(here.map(|(_, node)| ModuleNodeRef {
-            stack: at,
-            node: *node,
-        }));
+        all.extend(here.map(|(_, node)| *node));
         all.sort_unstable();
         if all.is_empty() {
             module_nodes.remove(directory);

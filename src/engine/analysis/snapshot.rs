@@ -15,7 +15,7 @@ use crate::engine::plan::{
     DataFiles, PlannedOutcome, ResolvedRow, ResourceConfig, Stack, Stacks, rows,
 };
 use crate::identity::{Address, Identity, IdentityRegistry, Realm, Trace};
-use crate::inputs::config::{BlockRef, ConfigFile, Generator};
+use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
 use crate::inputs::github::repository::GithubRepositories;
 use crate::inputs::project::{
     InputSources, ModuleNode, NodeId, ResourceId, StackId, StateAddress, UnreadPath, is_editable,
@@ -234,6 +234,12 @@ impl Snapshot {
         self.symlinks.get(path).map_or(path, |it| it)
     }
 
+    /// The symbolic links to a file.
+    fn links_to(&self, target: &Path) -> impl Iterator<Item = &Arc<Path>> {
+        let links = self.symlinks.iter().filter(move |(_, it)| ***it == *target);
+        links.map(|(link, _)| link)
+    }
+
     /// The links through which stacks use a shared file, sorted. Empty if a stack uses the file
     /// itself. Leaves out links that are open with another text.
     pub(crate) fn links_to_shared_file(&self, path: &Path) -> Vec<&Arc<Path>> {
@@ -246,14 +252,8 @@ impl Snapshot {
         let is_used = |link: &Arc<ConfigFile>| {
             !self.nodes_of_file(link).is_empty() && link.source().is_same(file.source())
         };
-        let links = self
-            .symlinks
-            .iter()
-            .filter(|(_, target)| ***target == *path);
-        let links = links.map(|(link, _)| link);
-        let mut links: Vec<_> = links
-            .filter(|link| self.file(link).is_some_and(is_used))
-            .collect();
+        let mut links = Vec::from_iter(self.links_to(path));
+        links.retain(|link| self.file(link).is_some_and(is_used));
         links.sort();
         links
     }
@@ -268,11 +268,8 @@ impl Snapshot {
     /// The stacks that use the text of a file, also through symbolic links.
     pub(crate) fn stacks_of(&self, file: &ConfigFile) -> BTreeSet<StackId> {
         let real = self.resolve_symlink(&file.path);
-        let links = self
-            .symlinks
-            .iter()
-            .filter(|(_, target)| ***target == *real);
-        let names = links.map(|(path, _)| &**path).chain([real, &*file.path]);
+        let links = self.links_to(real).map(|it| &**it);
+        let names = links.chain([real, &*file.path]);
         let directories = names.filter_map(Path::parent);
         let nodes = directories.flat_map(|it| self.nodes_of_directory(it));
         let units = self.units_reading(&file.path).map(|(stack, _)| stack);
@@ -307,6 +304,20 @@ impl Snapshot {
         &tree.expect("a module that is used is in a tree").nodes()[at.node]
     }
 
+    /// The resource that a block declares in a module node.
+    fn resource_id(
+        &self,
+        at: ModuleNodeRef,
+        file: &ConfigFile,
+        block: &BlockHeader,
+    ) -> Option<ResourceId> {
+        let module = &self.module_node(at).module;
+        Some(ResourceId {
+            module_node: at.node,
+            resource: module.declared_resource_index(file, block)?,
+        })
+    }
+
     /// The rows of a resource block, sorted by stack.
     pub fn rows_of(&self, file: &ConfigFile, block: BlockId) -> Vec<RowRef> {
         let Some(block) = file.find_block(block) else {
@@ -315,25 +326,13 @@ impl Snapshot {
         let mut rows = Vec::new();
         let is_same_stack = |a: &ModuleNodeRef, b: &ModuleNodeRef| a.stack == b.stack;
         for nodes in self.nodes_of_file(file).chunk_by(is_same_stack) {
-            let stack = &self.stacks[nodes[0].stack];
-            let from = rows.len();
-            for at in nodes {
-                if let Some(resource) = self
-                    .module_node(*at)
-                    .module
-                    .declared_resource_index(file, &block)
-                {
-                    let resource_id = ResourceId {
-                        module_node: at.node,
-                        resource,
-                    };
-                    let here = stack.rows_of_resource(resource_id);
-                    rows.extend(here.map(|row| RowRef {
-                        stack: at.stack,
-                        row,
-                    }));
-                }
-            }
+            let (stack, from) = (nodes[0].stack, rows.len());
+            let planned = &self.stacks[stack];
+            let resources = nodes
+                .iter()
+                .filter_map(|at| self.resource_id(*at, file, &block));
+            let here = resources.flat_map(|id| planned.rows_of_resource(id));
+            rows.extend(here.map(|row| RowRef { stack, row }));
             rows[from..].sort_unstable();
         }
         rows
@@ -342,11 +341,7 @@ impl Snapshot {
     /// The number of instances that a resource block declares in all stacks. `None` if it is unknown.
     pub(crate) fn instance_count(&self, block: &BlockRef) -> Option<usize> {
         let count = |at: &ModuleNodeRef| {
-            let module = &self.module_node(*at).module;
-            let resource_id = ResourceId {
-                module_node: at.node,
-                resource: module.declared_resource_index(&block.file, &block.block())?,
-            };
+            let resource_id = self.resource_id(*at, &block.file, &block.block())?;
             rows::instance_count(&self.stacks[at.stack], resource_id)
         };
         self.nodes_of_file(&block.file).iter().map(count).sum()
@@ -354,7 +349,7 @@ impl Snapshot {
 
     /// Whether a file is a symbolic link or the target of one.
     pub(crate) fn has_other_names(&self, path: &Path) -> bool {
-        self.symlinks.contains_key(path) || self.symlinks.values().any(|target| **target == *path)
+        self.symlinks.contains_key(path) || self.links_to(path).next().is_some()
     }
 
     /// The address of a row after `moved` blocks.

@@ -16,7 +16,6 @@ use crate::inputs::config::{
 use crate::inputs::project::{InputVariables, ModuleTree, NodeId, StackId, is_module_file};
 use crate::inputs::terragrunt::GeneratedFile;
 use crate::language::eval::{Location, Value, ValueEntry};
-use crate::language::syntax::ExpressionKind;
 
 use super::snapshot::Snapshot;
 
@@ -84,11 +83,7 @@ impl Snapshot {
             edited.or_else(|| self.source(path))
         };
         let mut destination = TagDestination::default();
-        for edited in self
-            .with_speculative_edit(file)
-            .into_iter()
-            .take(MAX_STACKS)
-        {
+        for edited in self.with_speculative_edit(file) {
             let is_edited_entry = |entry: &ValueEntry| {
                 entry.key_location.as_ref().is_some_and(|location| {
                     let mut generated = edited.generated.iter();
@@ -97,14 +92,7 @@ impl Snapshot {
                     *written.as_ref().unwrap_or(location) == edited_key
                 })
             };
-            let (tree, inputs) = (&edited.tree, &edited.inputs);
-            self.find_destination(
-                edited.stack,
-                tree,
-                inputs,
-                &is_edited_entry,
-                &mut destination,
-            );
+            self.find_destination(&edited, &is_edited_entry, &mut destination);
             if destination.own_tags && destination.default_tags {
                 break;
             }
@@ -126,7 +114,7 @@ impl Snapshot {
         self.supports(source.as_deref())
     }
 
-    /// The stacks that use a file, with their module trees and variables as after the edit.
+    /// The first stacks that use a file, with their module trees and variables as after the edit.
     fn with_speculative_edit(&self, file: &Arc<ConfigFile>) -> Vec<EditedStack<'_>> {
         let directory = file.path.parent().unwrap_or(Path::new(""));
         if self.is_terragrunt_file(&file.path) {
@@ -159,11 +147,8 @@ impl Snapshot {
             let module =
                 module.get_or_insert_with(|| Arc::new(self.module_node(at).module.with_file(file)));
             let tree = Arc::new(tree.with_module(module));
-            Some(EditedStack::new(
-                stack,
-                tree,
-                InputVariables::clone(&stack.input_variables),
-            ))
+            let variables = InputVariables::clone(&stack.input_variables);
+            Some(EditedStack::new(stack, tree, variables))
         });
         stacks.collect()
     }
@@ -184,13 +169,12 @@ impl Snapshot {
 
     fn find_destination(
         &self,
-        stack: &Stack,
-        tree: &ModuleTree,
-        inputs: &InputVariables,
+        edited: &EditedStack,
         is_edited_entry: &dyn Fn(&ValueEntry) -> bool,
         destination: &mut TagDestination,
     ) {
-        let inputs = with_empty_maps(inputs, tree.root_module());
+        let (stack, tree) = (edited.stack, &*edited.tree);
+        let inputs = with_empty_maps(&edited.inputs, tree.root_module());
         let evaluation = Evaluation::new(tree, &inputs, stack);
         let has_edited_entry = |node, block: &MergedBlock, tags: Argument| {
             sample_instances(&evaluation, node, block)
@@ -290,9 +274,7 @@ fn with_empty_maps(inputs: &InputVariables, root: &Module) -> InputVariables {
     for (name, variable) in root.variables.iter() {
         let is_map = || {
             let constraint = variable.attribute("type");
-            constraint.is_some_and(
-                |call| matches!(&call.value.kind, ExpressionKind::Call(it) if *it.name.text == *"map"),
-            )
+            constraint.is_some_and(|it| it.value.call_of("map").is_some())
         };
         if variable.attribute("default").is_none() && !values.contains_key(name) && is_map() {
             values.insert(name.into(), Value::object(Vec::new()));
