@@ -8,7 +8,7 @@ use crate::engine::claims::RowRef;
 use crate::engine::plan::{Action, Stack};
 use crate::inputs::config::{BlockRef, ConfigFile, is_override};
 use crate::inputs::project::{NodeId, ResourceId, StackTool, is_editable};
-use crate::language::eval::{Location, constant};
+use crate::language::eval::constant;
 
 /// Keeps the object of a row with a `removed` block, and also those of its settings that other stacks
 /// have too. `None` where Terraform refuses such a block.
@@ -29,18 +29,14 @@ pub(crate) fn forget_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
         count => format!(" and its {count} settings"),
     };
     if !edits.new_blocks.is_empty() {
-        edits
-            .edits
-            .push(add_to_stack(snapshot, at, &edits.new_blocks.join("\n\n"))?);
+        let blocks = edits.new_blocks.join("\n\n");
+        edits.edits.push(add_to_stack(snapshot, at, &blocks)?);
     }
-    Some(Fix {
-        title: format!(
-            "Keep the object: remove {}{settings} from {} with destroy = false",
-            edits.addresses[0], stack.name
-        ),
-        edits: edits.edits,
-        is_safe: false,
-    })
+    let title = format!(
+        "Keep the object: remove {}{settings} from {} with destroy = false",
+        edits.addresses[0], stack.name
+    );
+    Some(Fix::new(title, edits.edits))
 }
 
 /// The edits that make one stack forget some resources.
@@ -64,12 +60,7 @@ impl RemovalEdits {
             return Some(());
         }
         let edit = match (row.resource_id, &row.refactoring_block) {
-            (Some(id), _) => Some(replace_unused_block(
-                snapshot,
-                at,
-                id,
-                &removed_block(&resource),
-            )?),
+            (Some(id), _) => Some(replace_unused_block(snapshot, at, id, &resource)?),
             (None, Some(removed)) => Some(turn_off_destroy(removed)?),
             (None, None) => None,
         };
@@ -125,22 +116,20 @@ pub(crate) fn write_lines(file: &ConfigFile, span: Span, lines: &str) -> Edit {
     let text = lines
         .replace("\r\n", "\n")
         .replace('\n', file.source().line_ending());
-    Edit::new(Location::new(&file.path, span), text)
+    Edit::in_file(file, span, text)
 }
 
-/// Replaces a resource block whose `count` is 0 in all stacks, if nothing refers to it.
+/// Replaces a resource block with a `removed` block, if its `count` is 0 in all stacks and nothing
+/// refers to it.
 fn replace_unused_block(
     snapshot: &Snapshot,
     at: RowRef,
     id: ResourceId,
-    text: &str,
+    from: &str,
 ) -> Option<Edit> {
     let stack = snapshot.stack(at);
     let resource = stack.resource(id);
-    let (block, module) = (
-        resource.base(),
-        &stack.tree.as_ref()?.nodes()[id.module_node].module,
-    );
+    let (block, module) = (resource.base(), stack.node_module(id.module_node));
     let count = resource.attribute("count")?;
     if stack
         .rows_of_resource(id)
@@ -158,28 +147,23 @@ fn replace_unused_block(
         && !resource.has_overrides()
         && takes_blocks(snapshot, &block.file);
     (is_replaceable && module.references_to(block)?.is_empty())
-        .then(|| write_lines(&block.file, block.block().span, text))
+        .then(|| write_lines(&block.file, block.block().span, &removed_block(from)))
 }
 
 fn turn_off_destroy(removed: &BlockRef) -> Option<Edit> {
-    let (path, body) = (&removed.file.path, removed.body());
+    let (file, body) = (&removed.file, removed.body());
     let edit = match body.blocks("lifecycle").next() {
-        Some(lifecycle) => Edit::new(
-            Location::new(path, lifecycle.body.attribute("destroy")?.span),
-            "false",
-        ),
+        Some(lifecycle) => Edit::in_file(file, lifecycle.body.attribute("destroy")?.span, "false"),
         None => append_to_body(removed, "lifecycle {\n  destroy = false\n}")?,
     };
-    is_editable(path).then_some(edit)
+    is_editable(&file.path).then_some(edit)
 }
 
 /// Adds a block to the root module: where the user deleted the block of the row, or else at the end of
 /// a file. The file with the finding is the first choice.
 pub(super) fn add_to_stack(snapshot: &Snapshot, row: RowRef, block: &str) -> Option<Edit> {
-    let (files, finding) = (
-        &snapshot.stack(row).module()?.files,
-        snapshot.change_location(row)?,
-    );
+    let files = &snapshot.stack(row).module()?.files;
+    let finding = snapshot.change_location(row)?;
     let with_finding = files.iter().filter(|file| file.path == finding.path);
     let file = with_finding
         .chain(files)

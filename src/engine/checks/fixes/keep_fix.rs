@@ -16,11 +16,8 @@ pub(crate) fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
     };
     let from = snapshot.planned_address(row);
     let block = format!("moved {{\n  from = {from}\n  to   = {to}\n}}");
-    Some(Fix {
-        title: format!("Keep the object: move {from} to {to} in {}", row.stack),
-        edits: vec![add_to_stack(snapshot, row, &block)?],
-        is_safe: false,
-    })
+    let title = format!("Keep the object: move {from} to {to} in {}", row.stack);
+    Some(Fix::new(title, vec![add_to_stack(snapshot, row, &block)?]))
 }
 
 /// The help for a finding that [`keep_fix`] resolves.

@@ -17,7 +17,7 @@ use crate::base::text::{Source, Span};
 use crate::engine::analysis::Snapshot;
 use crate::identity::Mode;
 use crate::identity::comment::IGNORE_TRUE;
-use crate::inputs::config::{BlockRef, is_override};
+use crate::inputs::config::{BlockRef, ConfigFile, is_override};
 use crate::inputs::project::is_editable;
 use crate::inputs::settings::SettingsFix;
 use crate::language::eval::Location;
@@ -40,6 +40,24 @@ pub struct Fix {
 }
 
 impl Fix {
+    /// A fix that is not [safe](Self::is_safe).
+    pub(super) fn new(title: impl Into<String>, edits: Vec<Edit>) -> Self {
+        Self {
+            title: title.into(),
+            edits,
+            is_safe: false,
+        }
+    }
+
+    /// Like [`Self::new`], with a single edit.
+    pub(super) fn replacing(title: impl Into<String>, location: Location, text: &str) -> Self {
+        Self::new(title, vec![Edit::new(location, text)])
+    }
+
+    pub(super) fn safe_if(self, is_safe: bool) -> Self {
+        Self { is_safe, ..self }
+    }
+
     /// Whether the fix edits only files that no tool overwrites.
     pub(crate) fn is_lasting(&self, snapshot: &Snapshot) -> bool {
         let mut paths = self.edits.iter().map(|edit| &edit.location.path);
@@ -51,11 +69,8 @@ impl Fix {
     }
 
     pub(super) fn in_settings(path: &Arc<Path>, fix: SettingsFix) -> Self {
-        Self {
-            title: fix.title,
-            edits: vec![Edit::new(Location::new(path, fix.span), fix.new_text)],
-            is_safe: fix.is_safe,
-        }
+        Self::replacing(fix.title, Location::new(path, fix.span), &fix.new_text)
+            .safe_if(fix.is_safe)
     }
 
     /// Adds to the title how many stacks use the edited file, if there are several.
@@ -86,12 +101,23 @@ impl Edit {
             new_text: new_text.into(),
         }
     }
+
+    fn in_file(file: &ConfigFile, span: Span, new_text: impl Into<String>) -> Self {
+        Self::new(Location::new(&file.path, span), new_text)
+    }
 }
 
 /// The indentation before an offset. `None` if other text stands before it on its line.
 pub(super) fn indent_before(source: &Source, offset: u32) -> Option<&str> {
     let indent = source.slice(source.line_start(offset)..offset);
     indent.trim().is_empty().then_some(indent)
+}
+
+/// Whether a new ignore comment or gantrycd tag in a block can have an effect.
+fn takes_declarations(block: &BlockRef) -> bool {
+    let path = &block.file.path;
+    let name = path.file_name().and_then(|it| it.to_str());
+    !block.is_opted_out() && is_editable(path) && name.is_some_and(|it| !is_override(it))
 }
 
 /// Adds an ignore comment to the block with the finding.
@@ -104,13 +130,12 @@ pub(super) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 /// already ignored, if the file is not editable or is an override file, or if the block does not
 /// start its line.
 pub fn ignore_comment_fix(block: &BlockRef) -> Option<Fix> {
-    let (file, block) = (&block.file, block.block());
-    let syntax = file.syntax()?;
-    let name = file.path.file_name()?.to_str()?;
-    let (mode, resource_type, resource_name) = block.resource()?;
-    if block.is_opted_out || !is_editable(&file.path) || is_override(name) {
+    if !takes_declarations(block) {
         return None;
     }
+    let (file, block) = (&block.file, block.block());
+    let syntax = file.syntax()?;
+    let (mode, resource_type, resource_name) = block.resource()?;
     let source = file.source();
     let indent = indent_before(source, block.span.start)?;
     let comments = syntax.comments_near(block.span.start).into_iter();
@@ -123,36 +148,29 @@ pub fn ignore_comment_fix(block: &BlockRef) -> Option<Fix> {
     let insert_at = Location::new(&file.path, Span::empty_at(first_line as usize));
     let comment = format!("{indent}# {IGNORE_TRUE}{}", source.line_ending());
     let data = if mode == Mode::Data { "data." } else { "" };
-    Some(Fix {
-        title: format!("Ignore {data}{resource_type}.{resource_name} in gantrycd"),
-        edits: vec![Edit::new(insert_at, comment)],
-        is_safe: false,
-    })
+    let title = format!("Ignore {data}{resource_type}.{resource_name} in gantrycd");
+    Some(Fix::replacing(title, insert_at, &comment))
 }
 
 /// Removes an ignore comment. Other text in the same comment stays. A line that becomes empty is
 /// removed, too.
 pub(super) fn remove_comment_fix(snapshot: &Snapshot, location: &Location) -> Option<Fix> {
     let file = snapshot.file(&location.path)?;
-    let mut comments = file
-        .syntax()?
-        .comments_near(location.span.start)
-        .into_iter();
-    let comment = comments.find(|it| it.span.contains(location.span))?.span;
+    let comments = file.syntax()?.comments_near(location.span.start);
+    let comment = comments.iter().find(|it| it.span.contains(location.span))?;
+    let comment = comment.span.range();
     let source = file.source();
     let text = source.text();
     let mut span = location.span.range();
     let is_only_markers = |text: &str| text.trim().trim_matches(['#', '/', '*']).trim().is_empty();
-    if is_only_markers(&text[comment.range().start..span.start])
-        && is_only_markers(&text[span.end..comment.range().end])
+    if is_only_markers(&text[comment.start..span.start])
+        && is_only_markers(&text[span.end..comment.end])
     {
-        span = comment.range();
+        span = comment;
     }
     let line_start = source.line_start(span.start as u32) as usize;
-    let rest = &text[span.end..];
-    let line_end = rest
-        .find('\n')
-        .map_or(text.len(), |offset| span.end + offset + 1);
+    let rest_of_line = text[span.end..].split_inclusive('\n').next();
+    let line_end = span.end + rest_of_line.map_or(0, str::len);
     let (before, after) = (&text[line_start..span.start], &text[span.end..line_end]);
     if is_only_markers(before) && after.trim().is_empty() && !before.contains("/*") {
         span = line_start..line_end;
@@ -163,9 +181,5 @@ pub(super) fn remove_comment_fix(snapshot: &Snapshot, location: &Location) -> Op
         span.start = line_start + before.trim_end().len();
     }
     let removed = Location::new(&location.path, Span::new(span.start, span.end));
-    Some(Fix {
-        title: "Remove the ignore comment".to_owned(),
-        edits: vec![Edit::new(removed, "")],
-        is_safe: false,
-    })
+    Some(Fix::replacing("Remove the ignore comment", removed, ""))
 }

@@ -10,7 +10,6 @@ use unicode_segmentation::UnicodeSegmentation;
 
 use crate::base::text::{Source, Span};
 use crate::inputs::config::ConfigFile;
-use crate::language::eval::Location;
 use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
 
 use super::Edit;
@@ -57,7 +56,7 @@ impl<'a> ObjectEditor<'a> {
     }
 
     fn edit(&self, span: Span, new_text: impl Into<String>) -> Edit {
-        Edit::new(Location::new(&self.file.path, span), new_text)
+        Edit::in_file(self.file, span, new_text)
     }
 
     /// Replaces the key of an entry. `key` includes its quotes.

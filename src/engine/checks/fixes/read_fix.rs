@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::Span;
-use crate::engine::analysis::Snapshot;
+use crate::engine::analysis::{ModuleNodeRef, Snapshot};
 use crate::engine::checks::{Edit, Finding, Fix, unreached_tag};
 use crate::engine::claims::{ClaimIndex, ObjectKey, RowRef};
 use crate::engine::plan::IdentityAfter;
@@ -34,12 +34,8 @@ pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let Some(edits) = owners.first().and_then(|_| resource.edits()) else {
         return Vec::new();
     };
-    let fixes = owners.into_iter().take(MAX_OWNERS).map(|owner| Fix {
-        title: format!("Read it here, manage it in {owner}"),
-        edits: edits.clone(),
-        is_safe: false,
-    });
-    fixes.collect()
+    let fix = |owner| Fix::new(format!("Read it here, manage it in {owner}"), edits.clone());
+    owners.into_iter().take(MAX_OWNERS).map(fix).collect()
 }
 
 /// A resource block whose type has a data source.
@@ -97,13 +93,10 @@ impl<'a> ReadableResource<'a> {
             realm: claim.realm.clone(),
             resource_type: snapshot.address(at).resource_type.clone(),
         })?;
+        let rows = &group.planned.rows;
         // The user set a realm that misses this resource, so the objects probably differ.
-        if group
-            .planned
-            .rows
-            .iter()
-            .any(|row| !row.stack.is_elsewhere() && unreached_tag(snapshot, *row).is_some())
-        {
+        let mut own_rows = rows.iter().filter(|row| !row.stack.is_elsewhere());
+        if own_rows.any(|row| unreached_tag(snapshot, *row).is_some()) {
             return None;
         }
         // A stack that wants to create an existing object does not manage it.
@@ -112,39 +105,29 @@ impl<'a> ReadableResource<'a> {
                 || group.recorded.rows.is_empty()
                 || snapshot.row(**row).change.on_conflict.is_none()
         };
-        Some(
-            group
-                .planned
-                .rows
-                .iter()
-                .filter(|row| claims.compares(at.stack, row.stack))
-                .filter(manages)
-                .map(|row| row.stack)
-                .collect(),
-        )
+        let owners = rows
+            .iter()
+            .filter(|row| claims.compares(at.stack, row.stack));
+        Some(owners.filter(manages).map(|row| row.stack).collect())
     }
 
     fn edits(&self) -> Option<Vec<Edit>> {
         let (snapshot, module, block) = (self.snapshot, self.module, self.resource.base());
         let (_, resource_type, name) = block.resource()?;
         let nodes = snapshot.nodes_of_file(&block.file);
+        let mut stacks = nodes.iter().map(|it| &*snapshot.stacks[it.stack]);
         if !takes_blocks(snapshot, &block.file)
             || self.resource.has_overrides()
             || self.resource.lifecycle("enabled").is_some()
             || module.has_data_source(resource_type, name)
-            || self.may_delay_data_sources()
+            || self.may_delay_data_sources(nodes)
             || snapshot.instance_count(block)? != self.rows.len()
-            || self.may_be_recorded
-                && !nodes
-                    .iter()
-                    .all(|it| can_forget(&snapshot.stacks[it.stack]))
+            || self.may_be_recorded && !stacks.all(can_forget)
         {
             return None;
         }
-        let mut text = format!(
-            "data {resource_type:?} {name:?} {{\n{}}}",
-            self.data_body()?
-        );
+        let body = self.data_body()?;
+        let mut text = format!("data {resource_type:?} {name:?} {{\n{body}}}");
         if self.may_be_recorded {
             text += &format!("\n\n{}", removed_block(&format!("{resource_type}.{name}")));
         }
@@ -154,10 +137,8 @@ impl<'a> ReadableResource<'a> {
             if !self.data_source.has(&reference.part) || snapshot.has_other_names(path) {
                 return None;
             }
-            edits.push(Edit::new(
-                Location::new(path, Span::empty_at(span.range().start)),
-                "data.",
-            ));
+            let start = Location::new(path, Span::empty_at(span.range().start));
+            edits.push(Edit::new(start, "data."));
         }
         // Terraform refuses an import into a resource that is not declared.
         for import in self.imports().values() {
@@ -169,10 +150,8 @@ impl<'a> ReadableResource<'a> {
     /// Replaces the block with a text. A long `for_each` stays where it is, because the output
     /// repeats the fix for each instance.
     fn replace_block(&self, text: &str) -> Vec<Edit> {
-        let (file, block) = (
-            &self.resource.base().file,
-            self.resource.base().block().span,
-        );
+        let base = self.resource.base();
+        let (file, block) = (&base.file, base.block().span);
         let around_keys = self.resource.attribute("for_each").and_then(|each| {
             let keys = self.source_text("for_each")?;
             let (before, after) = text
@@ -189,15 +168,10 @@ impl<'a> ReadableResource<'a> {
 
     /// Whether the fix may delay the read of a data source until the apply. Its values are then
     /// unknown in the plan, so Terraform may replace the resources that use them.
-    fn may_delay_data_sources(&self) -> bool {
-        let mut nodes = self
-            .snapshot
-            .nodes_of_file(&self.resource.base().file)
-            .iter();
-        ["count", "for_each", "region"]
-            .iter()
-            .any(|it| self.waits_for_resource(it))
-            || nodes.any(|at| {
+    fn may_delay_data_sources(&self, nodes: &[ModuleNodeRef]) -> bool {
+        let arguments = ["count", "for_each", "region"];
+        arguments.iter().any(|it| self.waits_for_resource(it))
+            || nodes.iter().any(|at| {
                 let tree = self.snapshot.stacks.lazy(at.stack).tree.as_ref();
                 tree.is_some_and(|it| it.has_depends_on_above(at.node))
             })
@@ -233,33 +207,20 @@ impl<'a> ReadableResource<'a> {
         lookup.extend(kept(&["region"]));
         let paragraphs = [kept(&["provider", "count", "for_each"]), lookup];
         let paragraphs = paragraphs.iter().filter(|it| !it.is_empty());
-        Some(
-            paragraphs
-                .map(format_arguments)
-                .collect::<Vec<_>>()
-                .join("\n"),
-        )
+        Some(Vec::from_iter(paragraphs.map(format_arguments)).join("\n"))
     }
 
     fn source_text(&self, name: &str) -> Option<String> {
         let argument = self.resource.attribute(name)?;
-        Some(
-            argument
-                .file
-                .source()
-                .slice(argument.value.span)
-                .trim_end()
-                .to_owned(),
-        )
+        let text = argument.file.source().slice(argument.value.span);
+        Some(text.trim_end().to_owned())
     }
 
     fn lookup_by_arguments(&self) -> Option<Arguments<'static>> {
         let copy = |(name, source): (&'static String, &String)| {
             // If the block has `name_prefix`, an unknown `name` may be null.
-            let has_prefix = self
-                .resource
-                .attribute(&format!("{source}_prefix"))
-                .is_some();
+            let prefix = self.resource.attribute(&format!("{source}_prefix"));
+            let has_prefix = prefix.is_some();
             let may_be_null = |rows: &[RowRef]| {
                 let addresses = rows.iter().map(|row| self.snapshot.planned_address(*row));
                 argument_values(self.snapshot.stack(rows[0]), addresses, source).any(|value| {
@@ -275,12 +236,8 @@ impl<'a> ReadableResource<'a> {
                 .filter(|_| !self.waits_for_resource(source))?;
             (!is_ignored && !by_stack.any(may_be_null)).then_some((&**name, text))
         };
-        let lookup: Arguments = self
-            .data_source
-            .lookup
-            .iter()
-            .map(copy)
-            .collect::<Option<_>>()?;
+        let lookup = self.data_source.lookup.iter().map(copy);
+        let lookup: Arguments = lookup.collect::<Option<_>>()?;
         (!lookup.is_empty()).then_some(lookup)
     }
 
@@ -313,17 +270,10 @@ impl<'a> ReadableResource<'a> {
     }
 
     fn planned_arn(&self, at: RowRef) -> Option<&'a str> {
-        let row = self.snapshot.row(at);
+        let (stack, row) = (self.snapshot.stack(at), self.snapshot.row(at));
         let arn = match row.planned_claim()? {
             claim if claim.origin != IdOrigin::Declared => &claim.id,
-            _ => self
-                .snapshot
-                .stack(at)
-                .record(at.row)?
-                .row
-                .attributes
-                .arn
-                .as_ref()?,
+            _ => stack.record(at.row)?.row.attributes.arn.as_ref()?,
         };
         Arn::parse(arn).is_ok().then_some(arn)
     }
@@ -359,9 +309,6 @@ fn format_arguments(arguments: &Arguments) -> String {
 fn delete_block(block: &BlockRef) -> Edit {
     let (text, span) = (block.file.source().text(), block.block().span.range());
     let rest = text[span.end..].trim_start_matches(['\r', '\n']);
-    write_lines(
-        &block.file,
-        Span::new(span.start, text.len() - rest.len()),
-        "",
-    )
+    let deleted = Span::new(span.start, text.len() - rest.len());
+    Edit::in_file(&block.file, deleted, "")
 }

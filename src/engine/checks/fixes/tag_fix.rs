@@ -11,23 +11,19 @@ use crate::engine::checks::rules::tags::emulator_without_realm::uses_emulator;
 use crate::engine::claims::{RowRef, Timing};
 use crate::engine::plan::{SectionTags, Stack, Tag, may_ignore_tag_changes, takes_tags};
 use crate::identity::{DefaultTagsSyntax, Mode, Realm, TagScheme};
-use crate::inputs::config::{Argument, BlockRef, ConfigFile, MergedBlock, is_override};
+use crate::inputs::config::{Argument, BlockRef, ConfigFile, MergedBlock};
 use crate::inputs::project::is_editable;
-use crate::language::eval::Location;
 use crate::language::syntax::{Expression, ExpressionKind, string_literal};
 
-use super::indent_before;
 use super::object_editor::ObjectEditor;
-use super::{Edit, Finding, Fix};
+use super::{Edit, Finding, Fix, indent_before, takes_declarations};
 
 /// Opts out the resource with the finding by its own tags.
 pub(crate) fn opt_out_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let resource = TaggableResource::from_finding(snapshot, finding, |it| &it.identity)?;
-    Some(Fix {
-        title: format!("Opt out {} with a {}", resource.name, resource.scheme.noun),
-        edits: resource.add_tag(resource.scheme.identity_key, "null")?,
-        is_safe: false,
-    })
+    let title = format!("Opt out {} with a {}", resource.name, resource.scheme.noun);
+    let edits = resource.add_tag(resource.scheme.identity_key, "null")?;
+    Some(Fix::new(title, edits))
 }
 
 /// Gives the resource with the finding its own realm. `None` in a module of several stacks, because
@@ -36,11 +32,9 @@ pub(crate) fn own_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fi
     let resource = TaggableResource::from_finding(snapshot, finding, |it| &it.realm)?;
     let stack = single_stack(snapshot, &resource.block.file).filter(|it| uses_emulator(it))?;
     let realm = realm_from_stack_name(stack, resource.scheme);
-    Some(Fix {
-        title: format!("Set the realm {realm:?} for {}", resource.name),
-        edits: resource.add_tag(resource.scheme.realm_key, &realm)?,
-        is_safe: false,
-    })
+    let title = format!("Set the realm {realm:?} for {}", resource.name);
+    let edits = resource.add_tag(resource.scheme.realm_key, &realm)?;
+    Some(Fix::new(title, edits))
 }
 
 /// Adds a realm to the default tags of the provider block with the finding, or related to it.
@@ -77,14 +71,9 @@ pub(crate) fn default_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Optio
         },
         _ => return None,
     };
-    Some(Fix {
-        title: format!(
-            "Set the realm {realm:?} for all resources of provider {:?}",
-            block.block().label()?
-        ),
-        edits,
-        is_safe: false,
-    })
+    let provider = block.block().label()?;
+    let title = format!("Set the realm {realm:?} for all resources of provider {provider:?}");
+    Some(Fix::new(title, edits))
 }
 
 /// Makes a valid realm from a text: removes accents, replaces other characters by `-`, and shortens
@@ -143,8 +132,7 @@ impl<'a> TaggableResource<'a> {
         let (Mode::Managed, resource_type, name) = block.resource()? else {
             return None;
         };
-        let file_name = block.file.path.file_name()?.to_str()?;
-        if block.is_opted_out() || !is_editable(&block.file.path) || is_override(file_name) {
+        if !takes_declarations(&block) {
             return None;
         }
         let is_taggable = |row: &RowRef| {
@@ -207,10 +195,7 @@ fn add_entry(
     if !is_editable(&file.path) {
         return None;
     }
-    let insert = |offset: u32, new_text: &str| {
-        let span = Span::empty_at(offset as usize);
-        Edit::new(Location::new(&file.path, span), new_text)
-    };
+    let insert = |at: u32, text: &str| Edit::in_file(file, (at..at).into(), text);
     let argument = format!(", {{ {key} = {value} }}");
     match &tags.kind {
         ExpressionKind::Object(_) => ObjectEditor::new(file, tags)?.insert(key, value),
@@ -244,7 +229,7 @@ pub(crate) fn append_to_body(block: &BlockRef, text: &str) -> Option<Edit> {
     let lines: String = lines.collect();
     if source.slice(body).trim().is_empty() {
         let new_text = format!("{line_end}{lines}{indent}");
-        return Some(Edit::new(Location::new(&file.path, body), new_text));
+        return Some(Edit::in_file(file, body, new_text));
     }
     let closing_indent = indent_before(source, body.end)?;
     let before = source.slice(body).strip_suffix(closing_indent)?;
@@ -253,8 +238,8 @@ pub(crate) fn append_to_body(block: &BlockRef, text: &str) -> Option<Edit> {
         .ends_with(&line_end.repeat(2));
     let blank_line = if has_blank_line { "" } else { line_end };
     let closing_line = Span::empty_at(source.line_start(body.end) as usize);
-    let location = Location::new(&file.path, closing_line);
-    Some(Edit::new(location, format!("{blank_line}{lines}")))
+    let new_text = format!("{blank_line}{lines}");
+    Some(Edit::in_file(file, closing_line, new_text))
 }
 
 #[cfg(test)]

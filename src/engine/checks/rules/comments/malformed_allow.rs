@@ -25,9 +25,7 @@ use std::sync::Arc;
 
 use crate::base::text::nearest::nearest;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{
-    CHECK_CODES, Check, CheckScope, Edit, Finding, Fix, Severity, no_fixes,
-};
+use crate::engine::checks::{CHECK_CODES, Check, CheckScope, Finding, Fix, Severity, no_fixes};
 use crate::inputs::config::{ALLOW, AllowComment, ConfigFile};
 use crate::language::eval::Location;
 
@@ -44,9 +42,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         return Vec::new();
     };
     let comments = file.allow_comments().iter();
-    comments
-        .filter_map(|comment| check_comment(file, comment))
-        .collect()
+    comments.filter_map(|it| check_comment(file, it)).collect()
 }
 
 /// Reports only the first unknown word: the others may be a reason without `--`.
@@ -54,32 +50,22 @@ fn check_comment(file: &ConfigFile, comment: &AllowComment) -> Option<Finding> {
     let usage = format!("write `{ALLOW} CODE, CODE -- reason`");
     if comment.codes.is_empty() {
         let location = Location::new(&file.path, comment.keyword);
-        return Some(
-            CHECK
-                .finding(location, "This comment has no effect")
-                .with_label("it names no check")
-                .with_help(usage),
-        );
+        let finding = CHECK.finding(location, super::NO_EFFECT);
+        return Some(finding.with_label("it names no check").with_help(usage));
     }
-    let mut codes = comment
-        .codes
-        .iter()
-        .map(|span| (*span, file.source().slice(*span)));
-    let (span, code) = codes.find(|(_, code)| Check::by_code(code).is_none())?;
+    let (source, mut codes) = (file.source(), comment.codes.iter().copied());
+    let span = codes.find(|span| Check::by_code(source.slice(*span)).is_none())?;
+    let code = source.slice(span);
     let location = Location::new(&file.path, span);
     let finding = CHECK
         .finding(location.clone(), format!("There is no check `{code}`"))
         .with_label("this hides nothing");
-    Some(match nearest(code, CHECK_CODES.iter().copied()) {
-        Some(near) => finding
-            .with_help(format!("did you mean `{}`?", near.word))
-            .with_fix(Fix {
-                title: format!("Change `{code}` to `{}`", near.word),
-                edits: vec![Edit::new(location, near.word)],
-                is_safe: false,
-            }),
-        None => finding.with_help(usage),
-    })
+    let Some(near) = nearest(code, CHECK_CODES.iter().copied()) else {
+        return Some(finding.with_help(usage));
+    };
+    let title = format!("Change `{code}` to `{}`", near.word);
+    let finding = finding.with_help(format!("did you mean `{}`?", near.word));
+    Some(finding.with_fix(Fix::replacing(title, location, near.word)))
 }
 
 #[cfg(test)]

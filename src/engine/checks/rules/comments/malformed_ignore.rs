@@ -29,7 +29,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Check, CheckScope, Edit, Finding, Fix, Severity};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
 use crate::identity::comment::{IGNORE_FALSE, IGNORE_TRUE, IgnoreDirective, parse_directives};
 use crate::language::eval::Location;
 
@@ -47,15 +47,9 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         let IgnoreDirective::NearMiss { error, .. } = &comment.directive else {
             return None;
         };
-        let finding = CHECK.finding(
-            Location::new(path, comment.span),
-            "This comment has no effect",
-        );
-        Some(
-            finding
-                .with_label(error)
-                .with_help(format!("write `{IGNORE_TRUE}`")),
-        )
+        let finding = CHECK.finding(Location::new(path, comment.span), super::NO_EFFECT);
+        let help = format!("write `{IGNORE_TRUE}`");
+        Some(finding.with_label(error).with_help(help))
     });
     findings.collect()
 }
@@ -79,11 +73,8 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
         parsed.into_iter().next(),
         Some(IgnoreDirective::Ignore { ignore, .. }) if ignore == intended
     );
-    is_valid.then(|| Fix {
-        title: format!("Write `{new_text}`"),
-        edits: vec![Edit::new(location.clone(), new_text)],
-        is_safe: true,
-    })
+    let title = format!("Write `{new_text}`");
+    is_valid.then(|| Fix::replacing(title, location.clone(), new_text).safe_if(true))
 }
 
 #[cfg(test)]

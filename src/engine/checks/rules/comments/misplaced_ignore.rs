@@ -50,10 +50,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     };
     let findings = file.comments.iter().filter_map(|comment| {
         let reason = misplaced_reason(file, comment)?;
-        let finding = CHECK.finding(
-            Location::new(path, comment.span),
-            "This comment has no effect",
-        );
+        let finding = CHECK.finding(Location::new(path, comment.span), super::NO_EFFECT);
         Some(finding.with_label(reason).with_help(
             "write it directly above a resource or data block, at the end of its first line, or \
              directly in its body",
@@ -111,11 +108,8 @@ fn move_comment_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let mut edits = fixes::remove_comment_fix(snapshot, &finding.location)?.edits;
     edits.extend(ignore_fix.edits);
     let (_, resource_type, name) = file.find_block(target)?.resource()?;
-    Some(Fix {
-        title: format!("Move the ignore comment above {resource_type}.{name}"),
-        edits,
-        is_safe: false,
-    })
+    let title = format!("Move the ignore comment above {resource_type}.{name}");
+    Some(Fix::new(title, edits))
 }
 
 #[cfg(test)]

@@ -62,7 +62,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             };
             let address = snapshot.address(row);
             let mut finding = CHECK
-                .finding(location, "This comment has no effect")
+                .finding(location, super::NO_EFFECT)
                 .with_label(format!(
                     "{address} has no identity anyway, because {reason}"
                 ))

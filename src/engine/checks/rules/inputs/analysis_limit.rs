@@ -32,7 +32,6 @@
 //! ```
 
 use crate::base::limits::Limit;
-use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::allow::allow_fix;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, StackFindings};
@@ -63,15 +62,9 @@ fn check_workflow(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     let repository = snapshot.github().of_file(&file.path);
     let workflow = repository.and_then(|it| it.workflows.get(&file.path));
     let workflow = workflow.filter(|it| !it.applies.is_empty());
-    let limits = workflow.into_iter().flat_map(|it| &it.exceeded_limits);
-    let source = file.source();
     // Findings at one location are merged, so only the first limit is reported.
-    let findings = limits.take(1).map(|limit| {
-        let first_line = source.first_line(Span::new(0, source.text().len()));
-        let location = Location::new(&file.path, first_line);
-        limit_finding(location, "this workflow", *limit)
-    });
-    findings.collect()
+    let limit = workflow.and_then(|it| it.exceeded_limits.first());
+    Vec::from_iter(limit.map(|it| limit_finding(super::first_line(file), "this workflow", *it)))
 }
 
 fn limit_finding(location: Location, subject: &str, limit: Limit) -> Finding {

@@ -31,7 +31,6 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, RelatedLocation, Severity, no_fixes};
 use crate::inputs::github::file::{DeclarationProblem, is_for_other_tool};
@@ -58,16 +57,10 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Vec<Finding>> {
         return is_pruned.then(|| find_pruned_environments(repository, workflow));
     }
     if file.file.path != *path {
-        let source = snapshot
-            .file(path)
-            .filter(|it| !is_for_other_tool(it))?
-            .source();
-        let first_line = source.first_line(Span::new(0, source.text().len()));
+        let other = snapshot.file(path).filter(|it| !is_for_other_tool(it))?;
+        let title = "The repository has two settings files";
         let finding = CHECK
-            .finding(
-                Location::new(path, first_line),
-                "The repository has two settings files",
-            )
+            .finding(super::first_line(other), title)
             .with_label("`github apply` rejects both")
             .with_help("move these settings to `settings.hcl`, then delete this file");
         return Some(vec![finding]);

@@ -6,3 +6,14 @@ pub(crate) mod syntax;
 pub(crate) mod unreadable_file;
 pub(crate) mod unreadable_state;
 pub(crate) mod workspace_file;
+
+use crate::base::text::Span;
+use crate::inputs::config::ConfigFile;
+use crate::language::eval::Location;
+
+/// The location for a finding about a whole file.
+fn first_line(file: &ConfigFile) -> Location {
+    let source = file.source();
+    let all = Span::new(0, source.text().len());
+    Location::new(&file.path, source.first_line(all))
+}

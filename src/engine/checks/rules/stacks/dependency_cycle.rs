@@ -234,12 +234,11 @@ fn finding(
     cycles: &Cycles,
     timing: Timing,
 ) -> Finding {
-    let name = StackId::name;
-    let reader = dependency.reader.stack;
-    let return_path = cycles.return_path(stack_pair(dependency));
+    let (reader, owner) = stack_pair(dependency);
+    let members = &cycles.members[&reader];
+    let return_path = cycles.return_path((reader, owner));
     let steps = return_path.iter().flat_map(|path| path.windows(2));
     let steps: Vec<_> = steps.map(|it| cycles.pairs[&(it[0], it[1])]).collect();
-    let owner = name(dependency.owner.stack);
     let mut finding = if timing.is_planned() {
         let title = if timing.is_recorded() && steps.iter().all(|it| it.timing.is_recorded()) {
             format!("This stack and {owner} depend on each other")
@@ -251,41 +250,35 @@ fn finding(
             .with_note("no order of applies can create these stacks from nothing")
             .with_help("remove one of these dependencies")
     } else {
+        let title = format!("The next apply resolves the cycle with {owner}");
         CHECK
-            .finding(
-                location,
-                format!("The next apply resolves the cycle with {owner}"),
-            )
+            .finding(location, title)
             .with_severity(Severity::Information)
     };
     let cycle = match &return_path {
         Some(path) => describe_path(reader, path),
-        None => format!(
-            "{} stacks depend on each other",
-            cycles.members[&reader].len()
-        ),
+        None => format!("{} stacks depend on each other", members.len()),
     };
     finding.label = Some(format!(
-        "{} reads {}, which depends on {}: {cycle}",
+        "{} reads {}, which depends on {reader}: {cycle}",
         snapshot.reader_name(dependency),
-        describe_owner(dependency),
-        name(reader),
+        describe_owner(dependency)
     ));
     let related = steps.iter().take(MAX_RELATED).filter_map(|step| {
         let message = format!(
             "{} of {} reads {}",
             snapshot.reader_name(step),
-            name(step.reader.stack),
+            step.reader.stack,
             describe_owner(step)
         );
         let location = snapshot.reader_location(step)?;
         Some(RelatedLocation { message, location })
     });
-    finding.cycle = Some(cycles.members[&reader].clone());
+    finding.cycle = Some(members.clone());
     finding.related = related.collect();
     let omitted = steps.len().saturating_sub(MAX_RELATED);
     append_omitted_count(&mut finding.related, omitted);
-    finding.further_sources = return_path.unwrap_or_else(|| vec![dependency.owner.stack, reader]);
+    finding.further_sources = return_path.unwrap_or_else(|| vec![owner, reader]);
     finding.parties = vec![dependency.reader];
     finding.address = Some(snapshot.reader_name(dependency));
     finding

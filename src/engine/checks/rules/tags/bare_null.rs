@@ -28,9 +28,7 @@
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::object_editor::{ObjectEditor, is_unescaped};
-use crate::engine::checks::{
-    Check, CheckScope, Edit, Finding, Fix, FixData, Severity, StackFindings,
-};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings};
 use crate::engine::plan::{IgnoredTags, SectionTags};
 use crate::identity::TagScheme;
 use crate::inputs::project::{StackId, is_editable};
@@ -65,19 +63,13 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         if !configured.own_tags.is_empty()
             && tag_keys::check_tags_read(snapshot, stack, configured).is_ok()
         {
-            check_tags(
-                &configured.own_tags,
-                configured.scheme,
-                &configured.provider.ignored_tags,
-            );
+            let ignored = &configured.provider.ignored_tags;
+            check_tags(&configured.own_tags, configured.scheme, ignored);
         }
     }
     for provider in tag_keys::supported_providers(snapshot, stack) {
-        check_tags(
-            &provider.default_tags,
-            provider.scheme,
-            &provider.ignored_tags,
-        );
+        let ignored = &provider.ignored_tags;
+        check_tags(&provider.default_tags, provider.scheme, ignored);
     }
 }
 
@@ -96,26 +88,16 @@ fn finding(
         return None;
     }
     let noun = scheme.noun;
-    let (help, fix_data) = if key == scheme.identity_key {
-        (
-            "to opt out, write `\"null\"` in quotes".to_owned(),
-            FixData::None,
-        )
-    } else {
-        (
-            format!("write the name of a realm in quotes, or remove the {noun}"),
-            FixData::RealmKey(scheme.realm_key.into()),
-        )
-    };
     let location = Location::new(&key_location.path, value.span);
-    let finding = CHECK
+    let mut finding = CHECK
         .finding(location, format!("Terraform ignores this {noun}"))
-        .with_label(format!("{key} is null"))
-        .with_help(help);
-    Some(Finding {
-        fix_data,
-        ..finding
-    })
+        .with_label(format!("{key} is null"));
+    if key == scheme.identity_key {
+        return Some(finding.with_help("to opt out, write `\"null\"` in quotes"));
+    }
+    finding.fix_data = FixData::RealmKey(scheme.realm_key.into());
+    let help = format!("write the name of a realm in quotes, or remove the {noun}");
+    Some(finding.with_help(help))
 }
 
 fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
@@ -123,18 +105,15 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let file = snapshot.file(path)?;
     let found = file.entry_at(finding.location.span)?;
     if let FixData::RealmKey(name) = &finding.fix_data {
-        return Some(Fix {
-            title: format!("Remove {name} = null"),
-            edits: ObjectEditor::new(file, &found.object)?.remove(found.index)?,
-            is_safe: true,
-        });
+        let edits = ObjectEditor::new(file, &found.object)?.remove(found.index)?;
+        return Some(Fix::new(format!("Remove {name} = null"), edits).safe_if(true));
     }
     let key = found.entry().key.span();
-    is_unescaped(file, key).then(|| Fix {
-        title: "Write \"null\" in quotes to opt out".to_owned(),
-        edits: vec![Edit::new(finding.location.clone(), string_literal("null"))],
+    is_unescaped(file, key).then(|| {
+        let title = "Write \"null\" in quotes to opt out";
         // In default tags, it would opt out a whole stack.
-        is_safe: !tag_keys::reaches_default_tags(snapshot, &Location::new(path, key)),
+        let is_safe = !tag_keys::reaches_default_tags(snapshot, &Location::new(path, key));
+        Fix::replacing(title, finding.location.clone(), &string_literal("null")).safe_if(is_safe)
     })
 }
 

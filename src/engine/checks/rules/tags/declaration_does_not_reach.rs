@@ -46,9 +46,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{
-    Check, CheckScope, Finding, Fix, RelatedLocation, Severity, StackFindings, fixes,
-};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings, fixes};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{Evidence, missing_support};
 use crate::identity::{IdOrigin, TagScheme, opts_out};
@@ -150,12 +148,9 @@ fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option<UnreachedT
     let resource_type = &snapshot.address(row_ref).resource_type;
     let source = &stack.record(row_ref.row)?.row.provider;
     let (tagging, evidence) = missing_support(stack, resource_type, source)?;
-    let provider = configured.provider.block.as_ref();
-    let defaults = configured
-        .provider
-        .default_tags
-        .with_keys(configured.scheme)
-        .map(|tag| (tag, provider));
+    let (scheme, provider) = (configured.scheme, configured.provider.block.as_ref());
+    let defaults = configured.provider.default_tags.with_keys(scheme);
+    let defaults = defaults.map(|tag| (tag, provider));
     let block = stack.resource(configured.resource_id).base();
     let is_shared = |key: &Location| !tag_keys::is_in_block(block, key);
     let shared = configured
@@ -163,16 +158,13 @@ fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option<UnreachedT
         .filter(|(_, tag)| tag.key.as_ref().is_some_and(is_shared));
     let mut tags = defaults.into_iter().chain(shared.map(|tag| (tag, None)));
     let (declaration, tag, provider) = tags.find_map(|((key, tag), provider)| {
-        Some((
-            describe_declaration(configured.scheme, key, tag.text()?)?,
-            tag,
-            provider,
-        ))
+        let declaration = describe_declaration(scheme, key, tag.text()?)?;
+        Some((declaration, tag, provider))
     })?;
     let location = tag.location().cloned();
     Some(UnreachedTag {
         declaration,
-        scheme: configured.scheme,
+        scheme,
         location: location.unwrap_or_else(|| provider.unwrap_or(block).header_location()),
         tagging,
         evidence,
@@ -210,9 +202,7 @@ fn finding(snapshot: &Snapshot, row_ref: RowRef, tag: &UnreachedTag) -> Option<F
         Some(provider) => format!("the {} of provider {provider:?}", tag.declaration),
         None => format!("the {} in the shared map", tag.declaration),
     };
-    finding
-        .related
-        .push(RelatedLocation::new(related, tag.location.clone()));
+    let finding = finding.with_related(related, tag.location.clone());
     Some(finding.with_row(snapshot, row_ref))
 }
 
@@ -235,15 +225,9 @@ fn ignore_all_fix(snapshot: &Snapshot, path: &Path) -> Option<Fix> {
             edits.extend(ignore_fix.into_iter().flat_map(|it| it.edits));
         }
     }
-    (edits.len() > 1).then(|| Fix {
-        title: format!(
-            "Ignore all {} resources of this file that {} do not reach",
-            edits.len(),
-            Vec::from_iter(sections).join(" and ")
-        ),
-        edits,
-        is_safe: false,
-    })
+    let (count, sections) = (edits.len(), Vec::from_iter(sections).join(" and "));
+    let title = format!("Ignore all {count} resources of this file that {sections} do not reach");
+    (count > 1).then(|| Fix::new(title, edits))
 }
 
 #[cfg(test)]

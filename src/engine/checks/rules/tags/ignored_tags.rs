@@ -66,12 +66,11 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
-    let check_key = |configured: &ResourceConfig, key: &str, location: Location| {
+    tag_keys::check_each_key(stack, findings, |configured, key, location| {
         tag_keys::check_tags_read(snapshot, stack, configured).ok()?;
         ignored_tag(&configured.provider.ignored_tags, key, &location)
             .or_else(|| ignored_change(stack, configured, key, location))
-    };
-    tag_keys::check_each_key(stack, findings, tag_keys::declared_keys, check_key);
+    });
     for provider in tag_keys::supported_providers(snapshot, stack) {
         for (key, location) in tag_keys::declared_default_keys(provider) {
             let finding = ignored_tag(&provider.ignored_tags, key, location);
@@ -106,11 +105,9 @@ fn ignored_change(
     if record.inventory_verdict().is_some() || attributes.tags_all.is_none() {
         return None;
     }
-    let TagScheme {
-        noun, identity_key, ..
-    } = *configured.scheme;
+    let (scheme, noun) = (configured.scheme, configured.scheme.noun);
     let own = attributes.tags.as_deref().cloned().unwrap_or_default();
-    let (recorded, planned) = if key == identity_key {
+    let (recorded, planned) = if key == scheme.identity_key {
         (own.identity, configured.own_tags.identity.text()?)
     } else {
         (own.realm, configured.own_tags.realm.text()?)
@@ -119,7 +116,7 @@ fn ignored_change(
         return None;
     }
     let resource = stack.resource(configured.resource_id);
-    let TagScheme { own, sent, all, .. } = *configured.scheme;
+    let TagScheme { own, sent, all, .. } = *scheme;
     // If only `tags_all` is ignored, the AWS provider may still apply the tag.
     let mut maps = [own, sent].into_iter().filter(|map| Some(*map) != all);
     let entry = maps.find_map(|map| resource.ignore_changes_entry(map, key))?;
@@ -127,15 +124,13 @@ fn ignored_change(
         Some(recorded) => format!("still has {recorded:?}"),
         None => format!("does not have the {noun}"),
     };
-    let mut finding = CHECK
+    let entry = Location::new(&entry.file.path, entry.value.span);
+    let finding = CHECK
         .finding(location, format!("{key} = {planned:?} is never applied"))
         .with_label(format!("ignore_changes has this {noun}"))
         .with_note(format!("the state of {} {recorded}", stack.name))
-        .with_help(format!("remove the {noun} from ignore_changes"));
-    finding.related.push(RelatedLocation::new(
-        "the entry in ignore_changes",
-        Location::new(&entry.file.path, entry.value.span),
-    ));
+        .with_help(format!("remove the {noun} from ignore_changes"))
+        .with_related("the entry in ignore_changes", entry);
     Some(finding)
 }
 

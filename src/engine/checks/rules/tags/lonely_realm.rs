@@ -58,9 +58,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{
-    Check, CheckScope, Edit, Finding, Fix, RelatedLocation, Severity, no_fixes,
-};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
 use crate::engine::claims::RowRef;
 use crate::identity::Realm;
 use crate::inputs::project::{StackId, is_editable};
@@ -143,15 +141,12 @@ fn finding(
     let first_use = |stack: &StackId| realm_locations(snapshot, *stack, similar).pop_first();
     if let Some(example) = others.iter().find_map(first_use) {
         let message = format!("{similar:?} is used here");
-        finding.related.push(RelatedLocation::new(message, example));
+        finding = finding.with_related(message, example);
     }
     let source = snapshot.file(&location.path).map(|it| it.source());
     if source.is_some_and(|source| source.slice(location.span) == realm) {
-        finding = finding.with_fix(Fix {
-            title: format!("Write {similar:?}"),
-            edits: vec![Edit::new(location.clone(), similar)],
-            is_safe: false,
-        });
+        let fix = Fix::replacing(format!("Write {similar:?}"), location.clone(), similar);
+        finding = finding.with_fix(fix);
     }
     finding
 }

@@ -50,9 +50,7 @@ use std::collections::HashMap;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::tag_fix;
-use crate::engine::checks::{
-    Check, CheckScope, Edit, Finding, Fix, RelatedLocation, Severity, StackFindings,
-};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings};
 use crate::engine::plan::{
     IgnoredTags, ProviderConfig, ResolvedTagValue, ResourceConfig, Stack, Tag, missing_support,
 };
@@ -92,12 +90,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             findings.mark_harmless(location.clone());
         }
         let realm_use = || resource_realm_use(snapshot, stack, configured);
-        let Some(mut finding) = check_tag(
-            configured.realm_tag(),
-            configured.scheme,
-            realm_use,
-            findings,
-        ) else {
+        let (tag, scheme) = (configured.realm_tag(), configured.scheme);
+        let Some(mut finding) = check_tag(tag, scheme, realm_use, findings) else {
             continue;
         };
         if !is_editable(&finding.location.path) {
@@ -114,12 +108,9 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     // Also report providers without resources.
     for provider in &stack.provider_configs {
         let realm_use = || provider_realm_use(snapshot, stack, provider);
-        if let Some(finding) = check_tag(
-            &provider.default_tags.realm,
-            provider.scheme,
-            realm_use,
-            findings,
-        ) && is_editable(&finding.location.path)
+        let (tag, scheme) = (&provider.default_tags.realm, provider.scheme);
+        if let Some(finding) = check_tag(tag, scheme, realm_use, findings)
+            && is_editable(&finding.location.path)
         {
             findings.report(finding);
         }
@@ -145,21 +136,16 @@ fn check_tag(
     }
     let mut finding = finding(scheme, realm, origin, realm_use)?;
     if owning_directory(&origin.location.path).is_some() {
-        finding
-            .related
-            .extend(related_through_workflow(tag, origin));
+        // A workflow passes the realm: show that line of the workflow, and the tag.
+        let mut steps = origin.references().map(|step| &step.location);
+        if let Some(line) = steps.find(|location| is_workflow(&location.path)) {
+            finding = finding.with_related("this workflow passes the realm", line.clone());
+        }
+        if let Some(key) = &tag.key {
+            finding = finding.with_related("this tag gets the realm", key.clone());
+        }
     }
     Some(finding)
-}
-
-/// For a realm that a workflow passes: that line of the workflow, and the tag.
-fn related_through_workflow(tag: &Tag, origin: &ValueOrigin) -> Vec<RelatedLocation> {
-    let mut steps = origin.references().map(|step| step.location.clone());
-    let line = steps.find(|location| is_workflow(&location.path));
-    let line = line.map(|it| RelatedLocation::new("this workflow passes the realm", it));
-    let key = tag.key.clone();
-    let key = key.map(|it| RelatedLocation::new("this tag gets the realm", it));
-    line.into_iter().chain(key).collect()
 }
 
 /// `None` if the realm is valid or unread.
@@ -241,13 +227,8 @@ fn realm_use_by_tags(identity: &Tag, ignored: &IgnoredTags) -> RealmUse {
 /// The strictest spelling that the realm at a location must suit.
 fn strictest_scheme(snapshot: &Snapshot, location: &Location) -> Option<&'static TagScheme> {
     let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
-    let strictest = stacks
-        .filter_map(|stack| {
-            realm_schemes(&snapshot.stacks[stack])
-                .get(location)
-                .copied()
-        })
-        .max_by_key(|it| it.has_strict_values);
+    let schemes = stacks.filter_map(|stack| realm_schemes(&snapshot.stacks[stack]).get(location));
+    let strictest = schemes.copied().max_by_key(|it| it.has_strict_values);
     // If no stack evaluates the realm, the keys in its block decide.
     strictest.or_else(|| {
         let block = snapshot.block_at(location)?;
@@ -274,14 +255,14 @@ fn realm_schemes(stack: &Stack) -> &HashMap<Location, &'static TagScheme> {
 /// Offers the most similar realm that is in use, and a valid realm made from the text.
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
     let location = &finding.location;
-    let source = snapshot.file(&location.path)?.source();
+    let file = snapshot.file(&location.path)?;
+    let source = file.source();
     let written = source.slice(location.span);
     let is_empty = written == "\"\"";
     let range = location.span.range();
     let is_quoted =
         source.text()[..range.start].ends_with('"') && source.text()[range.end..].starts_with('"');
-    let is_yaml_word =
-        snapshot.file(&location.path)?.yaml().is_some() && written.lines().count() == 1;
+    let is_yaml_word = file.yaml().is_some() && written.lines().count() == 1;
     // A computed realm, or one in a heredoc, cannot be replaced.
     if !is_empty && (!(is_quoted || is_yaml_word) || written.contains(['$', '%', '\\'])) {
         return None;
@@ -304,11 +285,8 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
     let fixes = realms.into_iter().map(|realm| {
         let literal = string_literal(realm.as_str());
         let new_text = if is_empty { &literal } else { realm.as_str() };
-        Fix {
-            title: format!("Write {:?}", realm.as_str()),
-            edits: vec![Edit::new(location.clone(), new_text)],
-            is_safe: false,
-        }
+        let title = format!("Write {:?}", realm.as_str());
+        Fix::replacing(title, location.clone(), new_text)
     });
     Some(fixes.collect())
 }

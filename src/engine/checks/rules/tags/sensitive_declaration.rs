@@ -45,7 +45,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{
     Check, CheckScope, Finding, RelatedLocation, Severity, StackFindings, no_fixes,
 };
-use crate::engine::plan::{IgnoredTags, ResolvedTagValue, SectionTags, Stack, Tag};
+use crate::engine::plan::{ResolvedTagValue, Stack, Tag};
 use crate::identity::{SENSITIVE, TagScheme};
 use crate::inputs::config::{BlockRef, ConfigFile};
 use crate::inputs::project::{NodeId, StackId, is_editable};
@@ -68,38 +68,22 @@ const MAX_DEPTH: usize = 16;
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     for configured in &stack.resource_configs {
-        for (key, tag) in sensitive_tags(
-            &configured.own_tags,
-            configured.scheme,
-            &configured.provider.ignored_tags,
-        ) {
-            let resource = stack.resource(configured.resource_id);
-            if let Some(tags) = resource.attribute(configured.scheme.own)
+        let scheme = configured.scheme;
+        for (key, tag) in configured.own_tags.with_keys(scheme) {
+            // Only tags that are written to the state count.
+            if matches!(tag.value, ResolvedTagValue::Sensitive)
+                && !configured.provider.ignored_tags.may_ignore(key)
+                && let Some(tags) = stack.resource(configured.resource_id).attribute(scheme.own)
                 && tag_keys::check_tags_read(snapshot, stack, configured).is_ok()
+                && let tags = Location::new(&tags.file.path, tags.value.span)
+                && let Some(mut finding) = finding(snapshot, stack, scheme, (key, tag), tags)
             {
-                let tags = Location::new(&tags.file.path, tags.value.span);
-                if let Some(mut finding) =
-                    finding(snapshot, stack, configured.scheme, (key, tag), tags)
-                {
-                    let related = tag_keys::related_resource(snapshot, stack, configured, &finding);
-                    finding.related.extend(related);
-                    findings.report_for_resources(finding, 1);
-                }
+                let related = tag_keys::related_resource(snapshot, stack, configured, &finding);
+                finding.related.extend(related);
+                findings.report_for_resources(finding, 1);
             }
         }
     }
-}
-
-/// The sensitive tags that are written to the state.
-fn sensitive_tags<'a>(
-    tags: &'a SectionTags,
-    scheme: &TagScheme,
-    ignored: &IgnoredTags,
-) -> impl Iterator<Item = (&'static str, &'a Tag)> {
-    let tags = tags.with_keys(scheme).into_iter();
-    tags.filter(|(key, tag)| {
-        matches!(tag.value, ResolvedTagValue::Sensitive) && !ignored.may_ignore(key)
-    })
 }
 
 /// Reports a tag at its value, or at `fallback` if the key is not written as text.

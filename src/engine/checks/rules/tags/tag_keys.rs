@@ -7,27 +7,30 @@ use std::sync::Arc;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, RelatedLocation, StackFindings};
 use crate::engine::plan::{
-    Evidence, ProviderConfig, ResourceConfig, SectionTags, Stack, Tag, missing_support,
+    Evidence, ProviderConfig, ResourceConfig, SectionTags, Stack, missing_support,
 };
 use crate::identity::TagScheme;
 use crate::inputs::config::BlockRef;
 use crate::inputs::project::{TagSupport, is_editable};
 use crate::language::eval::Location;
 
-/// The gantrycd tags that are written for a resource, with the location of each key.
-pub(crate) fn own_tags(
-    configured: &ResourceConfig,
-) -> impl Iterator<Item = (&'static str, &Tag, &Location)> {
-    let tags = configured.own_tags.with_keys(configured.scheme).into_iter();
-    tags.filter_map(|(key, tag)| Some((key, tag, tag.key.as_ref()?)))
+/// The keys of the gantrycd tags in a section that are not null.
+fn declared_keys<'a>(
+    tags: &'a SectionTags,
+    scheme: &TagScheme,
+) -> impl Iterator<Item = (&'static str, &'a Location)> {
+    let tags = tags.with_keys(scheme).into_iter();
+    tags.filter_map(|(key, tag)| Some((key, tag.key.as_ref().filter(|_| !tag.is_absent())?)))
 }
 
-/// The keys of the gantrycd tags of a resource that are not null.
-pub(super) fn declared_keys(
-    configured: &ResourceConfig,
-) -> impl Iterator<Item = (&'static str, &Location)> {
-    let tags = own_tags(configured).filter(|(_, tag, _)| !tag.is_absent());
-    tags.map(|(key, _, location)| (key, location))
+/// The keys of the two gantrycd tags in a section.
+pub(super) fn known_keys(tags: &SectionTags) -> impl Iterator<Item = &Location> {
+    tags.identity.key.iter().chain(&tags.realm.key)
+}
+
+/// Like [`known_keys`], and also the misspelt keys.
+fn all_keys(tags: &SectionTags) -> impl Iterator<Item = &Location> {
+    known_keys(tags).chain(tags.unrecognized_keys.iter().map(|it| &it.location))
 }
 
 /// The keys of the gantrycd tags that are written in a provider block itself and are not null. Tags
@@ -35,43 +38,18 @@ pub(super) fn declared_keys(
 pub(super) fn declared_default_keys(
     provider: &ProviderConfig,
 ) -> impl Iterator<Item = (&'static str, &Location)> {
-    let tags = provider.default_tags.with_keys(provider.scheme).into_iter();
-    tags.filter_map(|(key, tag)| {
-        let location = tag.key.as_ref().filter(|_| !tag.is_absent())?;
-        let is_own = is_in_block(&provider.block, location) && is_editable(&location.path);
-        is_own.then_some((key, location))
-    })
+    declared_keys(&provider.default_tags, provider.scheme)
+        .filter(|(_, key)| is_in_block(&provider.block, key) && is_editable(&key.path))
 }
 
 /// All sections of tags in a stack, each with its spelling and the source of its provider.
 pub(super) fn sections(
     stack: &Stack,
 ) -> impl Iterator<Item = (&SectionTags, &'static TagScheme, Option<&str>)> {
-    let own = stack.resource_configs.iter().map(|config| {
-        (
-            &*config.own_tags,
-            config.scheme,
-            config.provider.source.as_deref(),
-        )
-    });
-    let defaults = stack.provider_configs.iter().map(|config| {
-        (
-            &*config.default_tags,
-            config.scheme,
-            config.source.as_deref(),
-        )
-    });
+    let (resources, providers) = (stack.resource_configs.iter(), stack.provider_configs.iter());
+    let own = resources.map(|it| (&*it.own_tags, it.scheme, it.provider.source.as_deref()));
+    let defaults = providers.map(|it| (&*it.default_tags, it.scheme, it.source.as_deref()));
     own.chain(defaults)
-}
-
-/// The sections of all stacks that use the file with a location.
-pub(super) fn sections_near<'a>(
-    snapshot: &'a Snapshot,
-    location: &Location,
-) -> impl Iterator<Item = (&'a SectionTags, &'static TagScheme)> {
-    let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
-    let sections = stacks.flat_map(|stack| sections(&snapshot.stacks[stack]));
-    sections.map(|(tags, scheme, _)| (tags, scheme))
 }
 
 /// Whether a location is inside a block.
@@ -97,13 +75,12 @@ pub(super) fn related_resource(
             format!("{resource_type}.{name}")
         }
     };
-    Some(RelatedLocation::new(
-        format!(
-            "{name} of {} has this {}",
-            stack.name, configured.scheme.noun
-        ),
-        snapshot.resource_location(stack, configured.resource_id)?,
-    ))
+    let message = format!(
+        "{name} of {} has this {}",
+        stack.name, configured.scheme.noun
+    );
+    let location = snapshot.resource_location(stack, configured.resource_id)?;
+    Some(RelatedLocation::new(message, location))
 }
 
 /// Names the provider block as related to a finding.
@@ -123,18 +100,15 @@ fn finding_location(stack: &Stack, configured: &ResourceConfig, key: &Location) 
     }
 }
 
-/// Calls `check_key` with the `keys` of every resource of a stack. Reports a key only if
+/// Calls `check_key` with the declared keys of every resource of a stack. Reports a key only if
 /// `check_key` finds a problem for every resource that the key applies to.
-pub(super) fn check_each_key<'a, K>(
-    stack: &'a Stack,
+pub(super) fn check_each_key(
+    stack: &Stack,
     findings: &mut StackFindings,
-    keys: impl Fn(&'a ResourceConfig) -> K,
-    check_key: impl Fn(&'a ResourceConfig, &'static str, Location) -> Option<Finding>,
-) where
-    K: IntoIterator<Item = (&'static str, &'a Location)>,
-{
+    check_key: impl Fn(&ResourceConfig, &str, Location) -> Option<Finding>,
+) {
     for configured in &stack.resource_configs {
-        for (key, location) in keys(configured) {
+        for (key, location) in declared_keys(&configured.own_tags, configured.scheme) {
             let location = finding_location(stack, configured, location);
             if !is_editable(&location.path) {
                 continue;
@@ -165,8 +139,7 @@ pub(super) fn effective_keys<'a>(
     });
     let defaults = stack.provider_configs.iter().map(|it| &it.default_tags);
     let sections = defaults.chain(resources.map(|it| &it.own_tags));
-    let tags = sections.flat_map(|section| [&section.identity, &section.realm]);
-    tags.filter_map(|tag| tag.key.as_ref())
+    sections.flat_map(|it| known_keys(it))
 }
 
 /// The number of resources of a stack that each gantrycd key reaches, also a misspelt one.
@@ -185,12 +158,8 @@ impl<'a> ResourceCounts<'a> {
             for configured in
                 resources.filter(|config| check_tags_read(snapshot, stack, config).is_ok())
             {
-                let mut keys = BTreeSet::new();
-                for tags in [&configured.own_tags, &configured.provider.default_tags] {
-                    keys.extend(tags.identity.key.iter().chain(&tags.realm.key));
-                    keys.extend(tags.unrecognized_keys.iter().map(|it| &it.location));
-                }
-                for key in keys {
+                let (own, defaults) = (&configured.own_tags, &configured.provider.default_tags);
+                for key in BTreeSet::from_iter(all_keys(own).chain(all_keys(defaults))) {
                     *by_key.entry(key).or_default() += 1;
                 }
             }
@@ -204,13 +173,7 @@ impl<'a> ResourceCounts<'a> {
 pub(super) fn reaches_default_tags(snapshot: &Snapshot, key: &Location) -> bool {
     let stacks = snapshot.stacks_affected_by(&key.path).into_iter();
     let mut providers = stacks.flat_map(|stack| &snapshot.stacks[stack].provider_configs);
-    providers.any(|provider| {
-        let tags = &provider.default_tags;
-        let mut keys = tags.with_keys(provider.scheme).into_iter();
-        let mut unrecognized = tags.unrecognized_keys.iter();
-        keys.any(|(_, tag)| tag.key.as_ref() == Some(key))
-            || unrecognized.any(|entry| entry.location == *key)
-    })
+    providers.any(|provider| all_keys(&provider.default_tags).any(|it| it == key))
 }
 
 /// Why gantrycd does not read the tags of a resource.

@@ -62,7 +62,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             }
         }
         // The same entry may also reach a provider with another spelling.
-        for key in tags.identity.key.iter().chain(&tags.realm.key) {
+        for key in tag_keys::known_keys(tags) {
             if snapshot.supports(source) {
                 findings.suppress(key.clone());
             }
@@ -101,13 +101,12 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let location = &finding.location;
     let file = snapshot.file(&location.path)?;
     let found = file.entry_at(location.span)?;
-    let mut sections = tag_keys::sections_near(snapshot, location).filter(|(tags, _)| {
-        tags.unrecognized_keys
-            .iter()
-            .any(|key| key.location == *location)
-    });
-    let (_, scheme) = sections.next()?;
-    if sections.any(|(_, other)| other.keys() != scheme.keys()) {
+    let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
+    let sections = stacks.flat_map(|stack| tag_keys::sections(&snapshot.stacks[stack]));
+    let is_reported = |key: &UnrecognizedKey| key.location == *location;
+    let mut sections = sections.filter(|(tags, ..)| tags.unrecognized_keys.iter().any(is_reported));
+    let (_, scheme, _) = sections.next()?;
+    if sections.any(|(_, other, _)| other.keys() != scheme.keys()) {
         return None;
     }
     let intended = LookalikeKey::detect(found.entry().key.literal()?.0, scheme)?.intended?;
@@ -123,16 +122,14 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
         return None;
     }
     let new_text = string_literal(intended);
-    Some(Fix {
-        title: format!("Write {intended}"),
-        edits: match ObjectEditor::new(file, &found.object) {
-            Some(object) => object.replace_key(found.index, &new_text),
-            None => vec![Edit::new(location.clone(), new_text)],
-        },
-        // In default tags, an id would take the identity from every resource of the provider.
-        is_safe: intended != scheme.identity_key
-            || !tag_keys::reaches_default_tags(snapshot, location),
-    })
+    let edits = match ObjectEditor::new(file, &found.object) {
+        Some(object) => object.replace_key(found.index, &new_text),
+        None => vec![Edit::new(location.clone(), new_text)],
+    };
+    // In default tags, an id would take the identity from every resource of the provider.
+    let is_safe =
+        intended != scheme.identity_key || !tag_keys::reaches_default_tags(snapshot, location);
+    Some(Fix::new(format!("Write {intended}"), edits).safe_if(is_safe))
 }
 
 #[cfg(test)]

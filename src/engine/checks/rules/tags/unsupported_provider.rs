@@ -46,7 +46,6 @@
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, StackFindings, no_fixes};
-use crate::engine::plan::ResourceConfig;
 use crate::identity::{IdentityRegistry, NoIdentity};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
@@ -63,16 +62,14 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
-    let check_key =
-        |configured: &ResourceConfig, key: &str, location| match tag_keys::check_tags_read(
-            snapshot, stack, configured,
-        ) {
+    tag_keys::check_each_key(stack, findings, |configured, key, location| {
+        match tag_keys::check_tags_read(snapshot, stack, configured) {
             Err(UnreadTags::UnsupportedProvider(source)) => {
                 Some(finding(snapshot, key, &source, location))
             }
             _ => None,
-        };
-    tag_keys::check_each_key(stack, findings, tag_keys::declared_keys, check_key);
+        }
+    });
     for provider in &stack.provider_configs {
         if let Some(source) = &provider.source
             && !snapshot.registry.supports(source)

@@ -9,7 +9,7 @@ use crate::engine::plan::Stack;
 use crate::identity::{TagScheme, opts_out};
 use crate::inputs::config::{BlockHeader, ConfigFile, is_override, normalize_provider_source};
 use crate::language::eval::constant;
-use crate::language::syntax::{Body, Expression, ExpressionKind};
+use crate::language::syntax::{Body, Expression};
 
 use super::{RealmUse, finding};
 
@@ -27,12 +27,8 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
         let mut blocks: Vec<_> = keys.filter_map(|at| file.block_at(at as u32)).collect();
         blocks.dedup_by_key(|block| block.id);
         for block in blocks.iter().filter(|it| may_set_tags(snapshot, it)) {
-            check_body(
-                file,
-                scheme,
-                &file.parse_body_uncached(block.id),
-                &mut findings,
-            );
+            let body = file.parse_body_uncached(block.id);
+            check_body(file, scheme, &body, &mut findings);
         }
     }
     findings
@@ -85,8 +81,7 @@ fn check_body(file: &ConfigFile, scheme: &TagScheme, body: &Body, findings: &mut
 
 /// Finds the calls of `merge`, except those whose result is merged again.
 fn find_merges<'a>(expression: &'a Expression, is_merged: bool, calls: &mut Vec<&'a Expression>) {
-    let is_merge =
-        matches!(&expression.kind, ExpressionKind::Call(call) if *call.name.text == *"merge");
+    let is_merge = expression.call_of("merge").is_some();
     if is_merge && !is_merged {
         calls.push(expression);
     }
@@ -105,12 +100,8 @@ fn check_map(file: &ConfigFile, scheme: &TagScheme, map: &Expression) -> Option<
     if is_opted_out || map.is_sensitive() || realm.is_sensitive() {
         return None;
     }
-    finding(
-        scheme,
-        realm.as_text()?,
-        realm.origin.as_ref()?,
-        RealmUse::Unknown,
-    )
+    let (text, origin) = (realm.as_text()?, realm.origin.as_ref()?);
+    finding(scheme, text, origin, RealmUse::Unknown)
 }
 
 #[cfg(test)]
