@@ -93,11 +93,7 @@ pub(super) fn allow_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
         .collect::<Option<_>>()?;
     let mut seen = BTreeSet::new();
     edits.retain(|edit| seen.insert(edit.location.clone()));
-    Some(Fix {
-        title,
-        edits,
-        is_safe: false,
-    })
+    Some(Fix::new(title, edits))
 }
 
 /// Inserts the comment above the smallest argument or block that starts a line, so never in a heredoc.

@@ -122,7 +122,7 @@ fn a_new_entry_answers_for_the_list_that_removes_it() {
         &workspace,
         "a",
         &list,
-        &[row, topic("data.aws_sns_topic.t", "a")],
+        &[row, topic("aws_sns_topic.t", "a")],
     );
     let entry = format!(
         "resource \"aws_iam_role_policy_attachment\" \"b\" {{\n  role = \"b\"\n  policy_arn = \"{arn}\"\n}}\n"

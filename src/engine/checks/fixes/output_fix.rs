@@ -89,11 +89,8 @@ fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
 
 fn spelling_fix(snapshot: &Snapshot, output: &MissingOutput, read: &OutputRead) -> Option<Fix> {
     let name = suggest_name(snapshot, output)?;
-    can_rename(snapshot, &read.location, name).then(|| Fix {
-        title: format!("Change to {name}"),
-        edits: vec![Edit::new(read.location.clone(), name)],
-        is_safe: false,
-    })
+    can_rename(snapshot, &read.location, name)
+        .then(|| Fix::replacing(format!("Change to {name}"), read.location.clone(), name))
 }
 
 fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
@@ -115,18 +112,10 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
             )
         })
         .collect();
-    let owner = output.owner;
-    (!edited.is_empty()).then(|| Fix {
-        title: format!(
-            "Update the readers of {} to {name} (apply {owner} first)",
-            output.name
-        ),
-        edits: edited
-            .into_iter()
-            .map(|location| Edit::new(location, name))
-            .collect(),
-        is_safe: false,
-    })
+    let (old, owner) = (&output.name, output.owner);
+    let title = format!("Update the readers of {old} to {name} (apply {owner} first)");
+    let edits = Vec::from_iter(edited.into_iter().map(|location| Edit::new(location, name)));
+    (!edits.is_empty()).then(|| Fix::new(title, edits))
 }
 
 /// Whether a name is written at a location, and each state that is read there has the new name. A
