@@ -64,11 +64,12 @@ impl<'a> StackCache<'a> {
             return AnalysedStack { stack, facts };
         }
         let stack = plan(input);
-        if !stack.file_dependencies.is_empty() {
+        let files = &stack.footprint.files;
+        if !files.is_empty() {
             // This stack reads files, which could change before a deferred plan. So each run plans it.
-            let mut stamps = stack.file_dependencies.iter().flat_map(|(_, stamp)| stamp);
+            let mut stamps = files.values().flatten();
             let is_trusted = stamps.all(|stamp| self.cache.trusts(stamp));
-            let digest = is_trusted.then(|| Digest::new((key, &stack.file_dependencies)));
+            let digest = is_trusted.then(|| Digest::new((key, files)));
             return AnalysedStack::new(stack, self.registry, digest);
         }
         let analysed = AnalysedStack::new(stack, self.registry, Some(key));

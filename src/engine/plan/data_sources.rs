@@ -13,9 +13,8 @@ use crate::identity::{
 use crate::inputs::config::MergedBlock;
 use crate::language::eval::ValueData;
 
-use super::evaluation::{Evaluation, InstanceId, Repetition};
-use super::resource_config::ResourceConfig;
-use super::tags::ResolvedTagValue;
+use super::evaluation::{BlockInstance, Evaluation};
+use super::model::{ResolvedTagValue, ResourceConfig};
 
 /// The name of the argument by which a data source finds an object by its id.
 pub(super) fn lookup_argument(resource: &MergedBlock) -> Option<&'static str> {
@@ -26,13 +25,8 @@ pub(super) fn lookup_argument(resource: &MergedBlock) -> Option<&'static str> {
 }
 
 /// The known value of the [`lookup_argument`].
-pub(super) fn configured_id(
-    evaluation: &Evaluation,
-    (instance, repetition): (InstanceId, &Repetition),
-    resource: &MergedBlock,
-) -> Option<Arc<str>> {
-    let argument = resource.attribute(lookup_argument(resource)?)?;
-    let value = evaluation.evaluate(instance, repetition, argument);
+pub(super) fn configured_id(evaluation: &Evaluation, instance: &BlockInstance) -> Option<Arc<str>> {
+    let value = evaluation.argument(instance, lookup_argument(instance.block)?);
     match value.data {
         // The state reader hides a sensitive value, so it gives no identity.
         ValueData::Text(text) if !value.is_sensitive() => Some(text),

@@ -5,6 +5,7 @@
 
 mod blocks;
 mod computed;
+mod defaults;
 mod instances;
 mod nested_blocks;
 mod object_references;
@@ -17,39 +18,35 @@ mod stack_limits;
 mod unknown_references;
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::hash::Hash;
-use std::path::PathBuf;
 use std::rc::Rc;
 
 use compact_str::CompactString;
-use rustc_hash::FxHashMap;
-
 use index_vec::IndexVec;
+use rustc_hash::FxHashMap;
 
 use crate::base::text::Span;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
-use crate::inputs::project::{FileStamp, InputVariables, ModuleTree, NodeId};
+use crate::inputs::project::{InputVariables, ModuleTree, NodeId};
 use crate::language::eval::{Value, ValueEntry, evaluate};
 use crate::language::syntax::{BlockId, Expression};
 
-use super::DataFiles;
-use super::stack::Stack;
+use super::model::{DataFiles, FileStamps, StackContext, UnknownReference};
 
-use instances::{InstancePaths, ModuleInstance, RepetitionKey};
+use instances::{ModuleInstance, RepetitionKey};
 use placement::PlacementCache;
 use scope::EvaluationScope;
 use stack_limits::StackLimits;
 
 pub(super) use blocks::{BlockInstance, ServingBlock};
-pub(super) use instances::is_repeated;
+pub(super) use defaults::Evaluations;
 pub(crate) use instances::{BlockInstances, InstanceId, Repetition};
+pub(super) use instances::{InstancePaths, is_repeated};
 pub(super) use object_references::LastingObjects;
 pub(super) use placement::PlacedProvider;
-pub(super) use placement::StatePlacement;
+
 pub(crate) use read_files::find_read_files;
-pub(super) use stack_limits::LimitUse;
-pub use unknown_references::{UnknownReason, UnknownReference};
 
 /// A block in a module instance: the instance, the address of the file, and the block.
 type BlockKey = (InstanceId, usize, BlockId);
@@ -66,7 +63,7 @@ pub(crate) struct Evaluation<'a> {
     /// The values of the root module's variables.
     inputs: &'a InputVariables,
     /// Has the Terraform workspace, the tool and the state.
-    stack: &'a Stack,
+    stack: &'a StackContext,
     placements: PlacementCache,
     /// `None` unless references to objects are resolved.
     lasting_objects: Option<LastingObjects<'a>>,
@@ -89,9 +86,9 @@ pub(crate) struct Evaluation<'a> {
     symbol_values: RefCell<FxHashMap<(InstanceId, ModuleSymbol), Option<Value>>>,
     /// The modules whose outputs were used.
     modules_with_used_outputs: RefCell<BTreeSet<NodeId>>,
-    /// The files that expressions read, each with its stamp before the first read.
-    file_dependencies: RefCell<BTreeMap<PathBuf, Option<FileStamp>>>,
-    pub(super) data_files: RefCell<DataFiles>,
+
+    file_dependencies: RefCell<FileStamps>,
+    data_files: RefCell<DataFiles>,
     /// The unknown references so far. `None` if they are not collected.
     unknown_references: RefCell<Option<Vec<UnknownReference>>>,
     /// The expressions whose evaluation has not ended, by module instance and file.
@@ -110,7 +107,11 @@ enum ModuleSymbol {
 }
 
 impl<'a> Evaluation<'a> {
-    pub(crate) fn new(tree: &'a ModuleTree, inputs: &'a InputVariables, stack: &'a Stack) -> Self {
+    pub(crate) fn new(
+        tree: &'a ModuleTree,
+        inputs: &'a InputVariables,
+        stack: &'a StackContext,
+    ) -> Self {
         let root = ModuleInstance {
             module_node: NodeId::ROOT,
             parent: None,
@@ -150,9 +151,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// The files that expressions read, with their stamps. `None` for a missing file.
-    pub(crate) fn file_dependencies(&self) -> impl Iterator<Item = (PathBuf, Option<FileStamp>)> {
-        self.file_dependencies.take().into_iter()
+    pub(crate) fn file_dependencies(&self) -> FileStamps {
+        self.file_dependencies.take()
     }
 
     pub(super) fn modules_with_used_outputs(&self) -> BTreeSet<NodeId> {

@@ -3,7 +3,7 @@
 //! To evaluate all arguments is slow. So a search in the text first shows which ids a stack may have,
 //! and both steps run only if some apply removes an object.
 
-use std::hash::Hasher;
+use std::hash::{Hash, Hasher};
 use std::sync::{Arc, LazyLock};
 
 use memchr::memmem::Finder;
@@ -16,16 +16,7 @@ use crate::language::eval::{Location, Value};
 use crate::language::syntax::Body;
 
 use super::evaluation::{BlockInstance, Evaluation};
-use super::{IdentityAfter, Stack};
-
-/// An argument of a recorded resource is a full id, or a list with it.
-#[derive(Debug)]
-pub(crate) struct IdArgument {
-    id: Arc<str>,
-    pub(crate) row: RowId,
-    pub(crate) name: Box<str>,
-    pub(crate) location: Location,
-}
+use super::model::{FileStamps, IdArgument, IdentityAfter, Stack};
 
 /// A hash of the last segment of an id, in lower case. The other segments are often interpolated.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -46,8 +37,11 @@ impl Stack {
         &'a self,
         id: &'a str,
     ) -> impl Iterator<Item = &'a IdArgument> {
-        self.id_arguments
-            .get_or_init(|| evaluate_arguments(self))
+        let (arguments, _) = self
+            .indexes
+            .id_arguments
+            .get_or_init(|| evaluate_arguments(self));
+        arguments
             .iter()
             .filter(move |argument| is_same_id(&argument.id, id))
     }
@@ -89,16 +83,16 @@ pub(super) fn find_mentions(stack: &StackInput) -> FxHashSet<IdMention> {
     mentions
 }
 
-fn evaluate_arguments(stack: &Stack) -> Vec<IdArgument> {
+fn evaluate_arguments(stack: &Stack) -> (Vec<IdArgument>, FileStamps) {
     let Some(tree) = &stack.tree else {
-        return Vec::new();
+        return Default::default();
     };
     // The pipeline may pass another id than the default of a variable.
     let inputs = stack.input_variables.without_defaults(tree.root_module());
     let evaluation = Evaluation::new(tree, &inputs, stack);
     let mut found = Vec::new();
     for (at, row) in stack.rows.iter_enumerated() {
-        let address = row.moved_to.as_deref().unwrap_or(stack.address(at));
+        let address = row.planned_address();
         if address.mode == Mode::Managed
             && row.change.identity_after != IdentityAfter::Gone
             && let Some(instance) = evaluation.resource_at(address)
@@ -113,7 +107,7 @@ fn evaluate_arguments(stack: &Stack) -> Vec<IdArgument> {
             );
         }
     }
-    found
+    (found, evaluation.file_dependencies())
 }
 
 fn add_arguments(

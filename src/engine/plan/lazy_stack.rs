@@ -9,8 +9,10 @@ use crate::base::cache::Digest;
 use crate::identity::IdentityRegistry;
 use crate::inputs::project::{StackInput, StackTool};
 
-use super::id_arguments::find_mentions;
-use super::{DataFiles, IdMention, Stack, StackOutline, plan_stack};
+use super::id_arguments::{IdMention, find_mentions};
+use super::model::{DataFiles, Stack, StackContext};
+use super::outline::StackOutline;
+use super::planner::plan_in_context;
 
 /// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned until
 /// a query needs its rows.
@@ -85,8 +87,8 @@ impl LazyStack {
                 tool,
                 stack,
             } => stack.get_or_init(|| {
-                let unplanned = Stack::new(self.input.clone()).with_tool(*tool);
-                let stack = plan_stack(unplanned, registry, None);
+                let context = StackContext::new(self.input.clone(), None).with_tool(*tool);
+                let stack = plan_in_context(context, registry, None);
                 stack.drop_root_bodies();
                 stack.into()
             }),
@@ -108,14 +110,17 @@ impl LazyStack {
     pub(crate) fn file_dependencies_unchanged(&self) -> bool {
         match &self.planning {
             Planning::Done(stack) => stack.file_dependencies_unchanged(),
-            Planning::Deferred { tool, .. } => *tool == self.read_tool(),
+            Planning::Deferred { tool, stack, .. } => match stack.get() {
+                Some(stack) => stack.file_dependencies_unchanged(),
+                None => *tool == self.read_tool(),
+            },
         }
     }
 
     /// The files outside of the configuration in which its findings can be located.
     pub(crate) fn data_files(&self) -> Option<&DataFiles> {
         let files = match &self.planning {
-            Planning::Done(stack) => &stack.data_files,
+            Planning::Done(stack) => &stack.footprint.data_files,
             Planning::Deferred { .. } => &self.unit.as_ref()?.data_files,
         };
         (!files.is_empty()).then_some(files)

@@ -11,12 +11,12 @@ use crate::identity::{Address, InstanceKey, Mode, ModulePath};
 use crate::inputs::config::{AddressIndex, MergedBlock, MovedBlock};
 use crate::inputs::project::{ModuleTree, NodeId, StackTool};
 
-use super::stack::Stack;
+use super::model::StackContext;
 
 /// The `moved` blocks of a stack, in the order in which they apply.
 pub(super) struct Moves<'a> {
     tree: &'a ModuleTree,
-    stack: &'a Stack,
+    stack: &'a StackContext,
     blocks: Vec<MoveBlock>,
     /// The positions in `blocks`, by both of their addresses.
     index: AddressIndex,
@@ -29,7 +29,7 @@ struct MoveBlock {
 }
 
 impl<'a> Moves<'a> {
-    pub(crate) fn new(tree: &'a ModuleTree, stack: &'a Stack) -> Self {
+    pub(crate) fn new(tree: &'a ModuleTree, stack: &'a StackContext) -> Self {
         let mut unsorted = Vec::new();
         for (node, it) in tree.nodes().iter_enumerated() {
             let blocks = it.module.refactorings.iter();
@@ -187,7 +187,7 @@ fn recounted_key(block: &MergedBlock, key: &Option<InstanceKey>) -> Option<Optio
 
 /// The new path of a module instance, if calls on the path gained or lost `count`. OpenTofu does
 /// not move a module that has no rows of its own.
-pub(super) fn recounted_module(stack: &Stack, path: &ModulePath) -> Option<ModulePath> {
+pub(super) fn recounted_module(stack: &StackContext, path: &ModulePath) -> Option<ModulePath> {
     let tree = stack.tree.as_ref()?;
     let mut steps = path.steps().to_vec();
     let mut node = tree.find(path)?;

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::identity::{IdentityRegistry, Mode, NoIdentity, Realm};
 use crate::language::eval::Location;
 
-use super::{IdentityAfter, ResolvedRow, Stack};
+use super::model::{IdentityAfter, ResolvedRow, Stack};
 
 /// It is cached, so these queries plan no stack.
 #[derive(Clone, Serialize, Deserialize)]
@@ -28,7 +28,7 @@ impl StackOutline {
             lacks_identity(row)
                 && !row.has_only_keys()
                 && !stack.has_slot(*index)
-                && stack.address(*index).mode == Mode::Managed
+                && row.address.mode == Mode::Managed
         });
         let without_row = stack.realms_without_row(registry);
         Self {

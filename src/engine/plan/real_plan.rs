@@ -17,14 +17,12 @@ use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange, SavedPlan};
 use crate::language::eval::{Type, Value, json_to_value};
 
-pub use evidence::PlanEvidence;
-
 use super::evaluation::Evaluation;
-use super::planner::StackPlan;
-use super::rows::resolve_row;
-use super::{
-    Action, Change, ChangeEvidence, IdentityAfter, PlannedRow, ResolvedRow, Stack, StackOutputs,
+use super::model::{
+    Action, Change, ChangeEvidence, IdentityAfter, PlanEvidence, ResolvedRow, StackContext,
+    StackOutputs, StackPlan,
 };
+
 use new_objects::ObjectResolver;
 
 /// The `resource` block of an address, or else its `removed` or `import` block.
@@ -49,9 +47,9 @@ impl ChangedObject {
     }
 }
 
-/// All rows of a stack, the addresses of the new ones, and the successors of removed objects.
+/// All rows of a stack, their overlaps, and the successors of removed objects.
 pub(super) fn resolve_rows(
-    stack: &Stack,
+    stack: &StackContext,
     registry: &IdentityRegistry,
     plan: &SavedPlan,
     find_blocks: &dyn Fn(&Address) -> DeclaringBlocks,
@@ -62,12 +60,7 @@ pub(super) fn resolve_rows(
         ResolvedRow {
             change: no_change(),
             refactoring_block,
-            ..resolve_row(
-                registry,
-                record,
-                resource_id,
-                is_ignored(stack, resource_id),
-            )
+            ..ResolvedRow::recorded(registry, record, resource_id, stack.is_ignored(resource_id))
         }
     }));
 
@@ -85,16 +78,17 @@ pub(super) fn resolve_rows(
     let (mut resolved, mut positions) = (StackPlan::default(), Vec::new());
     for entry in &plan.changes {
         let position = entry.row.map(RowId::new).unwrap_or_else(|| {
-            resolved.planned_rows.push(PlannedRow {
-                address: entry.address.clone(),
-            });
-            rows.push(new_row(find_blocks(&entry.address)))
+            let (resource_id, refactoring_block) = find_blocks(&entry.address);
+            rows.push(ResolvedRow {
+                refactoring_block,
+                ..ResolvedRow::planned(entry.address.clone(), no_change(), resource_id)
+            })
         });
         positions.push(position);
         let row = &mut rows[position];
         // The prior state hides a sensitive name. The harm needs the id, which the output hides.
         if let (Some(Err(_)), Some(before)) = (&row.claim, &entry.before) {
-            let claim = registry.claim(&before.row, is_ignored(stack, row.resource_id));
+            let claim = registry.claim(&before.row, stack.is_ignored(row.resource_id));
             if claim.is_ok() {
                 row.claim = Some(claim);
             }
@@ -113,7 +107,7 @@ pub(super) fn resolve_rows(
 }
 
 /// Replaces the predicted actions on outputs.
-pub(super) fn resolve_outputs(stack: &Stack, plan: &SavedPlan) -> StackOutputs {
+pub(super) fn resolve_outputs(stack: &StackContext, plan: &SavedPlan) -> StackOutputs {
     let mut outputs = StackOutputs::predict(stack);
     // The prior state lacks an output whose block is gone, even if the plan leaves it alone.
     let stored = stack
@@ -216,15 +210,4 @@ fn no_change() -> Change {
         on_conflict: None,
         evidence: ChangeEvidence::Plan(PlanEvidence::default()),
     }
-}
-
-fn new_row((resource_id, refactoring_block): DeclaringBlocks) -> ResolvedRow {
-    ResolvedRow {
-        refactoring_block,
-        ..ResolvedRow::planned(no_change(), resource_id)
-    }
-}
-
-fn is_ignored(stack: &Stack, resource_id: Option<ResourceId>) -> bool {
-    resource_id.is_some_and(|id| stack.resource(id).base().is_opted_out())
 }

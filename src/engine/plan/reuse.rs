@@ -10,11 +10,9 @@ use std::sync::Arc;
 use index_vec::{IndexSlice, IndexVec};
 
 use crate::inputs::config::Module;
-use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
+use crate::inputs::project::{ModuleTree, NodeId, RowId};
 
-use super::resource_config::{ProviderConfig, ResourceConfig};
-use super::rows::{PlannedRow, ResolvedRow};
-use super::stack::Stack;
+use super::model::{ProviderConfig, ResolvedRow, ResourceConfig, Stack, StackContext};
 
 /// The results of the last plan that are still valid.
 pub(super) struct ReusableResults<'a> {
@@ -25,20 +23,24 @@ pub(super) struct ReusableResults<'a> {
 
 impl<'a> ReusableResults<'a> {
     /// Compares a stack with its version `before` the edit. `None` if everything must be planned
-    /// again. `mentions_gantrycd` is the new value of [`Stack::mentions_gantrycd`].
-    pub(crate) fn new(before: &'a Stack, stack: &Stack, mentions_gantrycd: bool) -> Option<Self> {
+    /// again. `mentions_gantrycd` is the new value of the field in its footprint.
+    pub(crate) fn new(
+        before: &'a Stack,
+        stack: &StackContext,
+        mentions_gantrycd: bool,
+    ) -> Option<Self> {
         let (old, new) = (before.tree.as_deref()?, stack.tree.as_deref()?);
         let is_same = stack.has_same_state(before)
             && stack.workspace == before.workspace
             && stack.completeness == before.completeness
             && stack.input_variables == before.input_variables
             && stack.schemas == before.schemas
-            && stack.has_tool_of(before)
-            && !before.depends_on_all_modules
-            && before.limit_use.is_within_limits()
-            && mentions_gantrycd == before.mentions_gantrycd
+            && before.suits_tool(|| stack.tool())
+            && !before.footprint.depends_on_all_modules
+            && before.footprint.limit_use.is_within_limits()
+            && mentions_gantrycd == before.footprint.mentions_gantrycd
             // Every module may read the same file.
-            && before.file_dependencies.is_empty();
+            && before.footprint.files.is_empty();
         if !is_same || !has_same_calls(new, old) {
             return None;
         }
@@ -67,7 +69,7 @@ impl<'a> ReusableResults<'a> {
             .filter(|(_, is_edited)| **is_edited);
         let affects_all =
             recompute[NodeId::ROOT] || edited.any(|(node, _)| !node.module.providers().is_empty());
-        let mut used_modules = before.modules_with_used_outputs.iter().copied();
+        let mut used_modules = before.footprint.modules_with_used_outputs.iter().copied();
         let is_output_affected = used_modules
             .any(|node| recompute[node] && !is_caller_recomputed(new, &recompute, node));
         (!affects_all && !is_output_affected).then_some(Self {
@@ -89,44 +91,17 @@ impl<'a> ReusableResults<'a> {
     /// The last result for a recorded row, with its configuration. `None` if it must be recomputed.
     pub(super) fn row(&self, at: RowId) -> Option<(&ResolvedRow, Option<&ResourceConfig>)> {
         let row = &self.previous.rows[at];
-        let config = row
-            .config_index
-            .map(|at| &self.previous.resource_configs[at]);
+
         let is_reusable = self.can_reuse(row.resource_id?.module_node);
-        is_reusable.then_some((row, config))
+        is_reusable.then(|| (row, self.previous.row_config(at)))
     }
 
-    /// The data sources of a module that do not exist yet, and will read a known object.
-    pub(super) fn planned_data(&self, node: NodeId) -> impl Iterator<Item = RowId> {
-        let rows = self
-            .previous
+    /// The rows that the next apply adds.
+    pub(super) fn new_rows(&self) -> impl Iterator<Item = (RowId, &ResolvedRow)> {
+        self.previous
             .rows
-            .indices()
-            .skip(self.previous.records().len());
-        rows.filter(move |at| {
-            let is_here = |id: ResourceId| id.module_node == node;
-            self.previous.rows[*at].resource_id.is_some_and(is_here)
-                && self.previous.rows[*at].planned_lookup().is_some()
-        })
-    }
-
-    /// The new resources of a module that have keys for overlaps, but no known identity.
-    pub(super) fn rows_with_only_keys(&self, node: NodeId) -> impl Iterator<Item = RowId> {
-        let rows = self
-            .previous
-            .rows
-            .indices()
-            .skip(self.previous.records().len());
-        rows.filter(move |at| {
-            let row = &self.previous.rows[*at];
-            row.has_only_keys() && row.resource_id.is_some_and(|id| id.module_node == node)
-        })
-    }
-
-    /// A planned row that does not exist yet.
-    pub(super) fn planned_row(&self, at: RowId) -> (ResolvedRow, PlannedRow) {
-        let address = self.previous.address(at).clone();
-        (self.previous.rows[at].clone(), PlannedRow { address })
+            .iter_enumerated()
+            .skip(self.previous.records().len())
     }
 
     /// The configuration of resources in a module that have no recorded row.
@@ -147,7 +122,12 @@ impl<'a> ReusableResults<'a> {
     }
 
     pub(super) fn modules_with_used_outputs(&self) -> impl Iterator<Item = NodeId> {
-        let used_modules = self.previous.modules_with_used_outputs.iter().copied();
+        let used_modules = self
+            .previous
+            .footprint
+            .modules_with_used_outputs
+            .iter()
+            .copied();
         used_modules.filter(|it| self.can_reuse(*it))
     }
 }
@@ -319,7 +299,7 @@ output "name" {
         _ = writeln!(
             out,
             "{:?} {:?}",
-            stack.realms, stack.modules_with_used_outputs
+            stack.realms, stack.footprint.modules_with_used_outputs
         );
         out
     }

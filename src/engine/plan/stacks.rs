@@ -8,7 +8,8 @@ use rustc_hash::FxHashMap;
 
 use crate::inputs::project::StackId;
 
-use super::{LazyStack, Stack};
+use super::lazy_stack::LazyStack;
+use super::model::Stack;
 
 /// Stacks, sorted by name. Cheap to clone.
 ///

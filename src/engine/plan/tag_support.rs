@@ -6,17 +6,14 @@
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
-use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
-use index_vec::IndexSlice;
-
 use crate::identity::{Mode, PROVIDERS, TagScheme};
-use crate::inputs::project::{ProviderSchema, RowId, TagSupport};
+use crate::inputs::project::{ProviderSchema, TagSupport};
 use crate::inputs::state::RecordedRow;
 
-use super::stack::Stack;
+use super::model::{StackContext, TagObservation};
 
 /// The bundled table of a provider source. Each table has its provider version and its date.
 fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
@@ -100,67 +97,25 @@ impl TagSupport {
     }
 }
 
-/// The tag support of the types in one state.
-#[derive(Debug, Default)]
-pub struct ObservedTypes(FxHashMap<ArcStr, TagObservation>);
-
-#[derive(Clone, Copy, Debug)]
-enum TagObservation {
-    Taken { record: RowId },
-    NotTaken { record: RowId },
-}
-
-impl ObservedTypes {
-    pub(super) fn from_records(records: &[RecordedRow]) -> Self {
-        let mut observed: FxHashMap<ArcStr, TagObservation> = FxHashMap::default();
-        for (record, it) in IndexSlice::<RowId, _>::new(records).iter_enumerated() {
-            let attributes = &it.row.attributes;
-            let shown = if attributes.tags_all.is_some() {
-                TagObservation::Taken { record }
-            } else if attributes.is_complete && attributes.tags.is_none() {
-                TagObservation::NotTaken { record }
-            } else {
-                continue;
-            };
-            let address = &it.row.address;
-            if address.mode != Mode::Managed {
-                continue;
-            }
-            let known = observed.entry(address.resource_type.clone());
-            let known = known.or_insert(shown);
-            if matches!(
-                (&known, shown),
-                (
-                    TagObservation::NotTaken { .. },
-                    TagObservation::Taken { .. }
-                )
-            ) {
-                *known = shown;
-            }
-        }
-        Self(observed)
-    }
-}
-
 /// How a resource type takes tags, if identity tags cannot work there, and the evidence. `None` if
 /// they work or nothing is known. `source` is the full provider source.
 pub fn missing_support(
-    stack: &Stack,
+    stack: &StackContext,
     resource_type: &str,
     source: &str,
 ) -> Option<(TagSupport, Evidence)> {
     let (takes, evidence) = known_support(stack, resource_type, source)?;
-    (takes != TagSupport::Map).then(|| (takes, evidence.evidence(stack)))
+    (takes != TagSupport::Map).then(|| (takes, evidence.evidence()))
 }
 
 /// Whether a resource type takes a map of tags that reaches the state. `None` if nothing is known.
-pub fn takes_tags(stack: &Stack, resource_type: &str, source: &str) -> Option<bool> {
+pub fn takes_tags(stack: &StackContext, resource_type: &str, source: &str) -> Option<bool> {
     let (takes, _) = known_support(stack, resource_type, source)?;
     Some(takes == TagSupport::Map)
 }
 
 /// Whether a data source type certainly records the tags of the object.
-pub(super) fn shows_tags(stack: &Stack, data_type: &str, source: &str) -> bool {
+pub(super) fn shows_tags(stack: &StackContext, data_type: &str, source: &str) -> bool {
     let rows = stack.records().map(|it| &it.row);
     let mut rows = rows
         .filter(|row| row.address.mode == Mode::Data && *row.address.resource_type == *data_type);
@@ -174,26 +129,26 @@ pub(super) fn shows_tags(stack: &Stack, data_type: &str, source: &str) -> bool {
 
 /// How a resource type takes tags, and the evidence. `None` if nothing is known.
 pub fn find_support(
-    stack: &Stack,
+    stack: &StackContext,
     resource_type: &str,
     source: &str,
 ) -> Option<(TagSupport, Evidence)> {
     let (takes, evidence) = known_support(stack, resource_type, source)?;
-    Some((takes, evidence.evidence(stack)))
+    Some((takes, evidence.evidence()))
 }
 
-/// The evidence as a position, a schema or the bundled table.
+/// The evidence as a row, a schema or the bundled table.
 #[derive(Clone, Copy)]
 enum EvidenceRef<'a> {
-    Record(RowId),
+    Record(&'a RecordedRow),
     Schema(&'a ProviderSchema),
     Bundled(&'a TagSupportTable),
 }
 
 impl EvidenceRef<'_> {
-    fn evidence(self, stack: &Stack) -> Evidence {
+    fn evidence(self) -> Evidence {
         match self {
-            EvidenceRef::Record(row) => Evidence::Row(stack.address(row).to_string()),
+            EvidenceRef::Record(row) => Evidence::Row(row.row.address.to_string()),
             EvidenceRef::Schema(ProviderSchema {
                 provider,
                 provider_version,
@@ -214,7 +169,7 @@ impl EvidenceRef<'_> {
 
 /// How a resource type takes tags, with the best evidence.
 fn known_support<'a>(
-    stack: &'a Stack,
+    stack: &'a StackContext,
     resource_type: &str,
     source: &str,
 ) -> Option<(TagSupport, EvidenceRef<'a>)> {
@@ -225,7 +180,7 @@ fn known_support<'a>(
             EvidenceRef::Bundled(table),
         ))
     });
-    match stack.observed_types.0.get(resource_type) {
+    match stack.observed_types.get(resource_type) {
         // A row does not show whether `tags = null` is a map or a list.
         _ if matches!(without_rows, Some((TagSupport::Other, _)))
             && TagScheme::for_type(resource_type).all.is_none() =>
@@ -233,7 +188,7 @@ fn known_support<'a>(
             without_rows
         }
         Some(TagObservation::Taken { record }) => {
-            Some((TagSupport::Map, EvidenceRef::Record(*record)))
+            Some((TagSupport::Map, EvidenceRef::Record(stack.record(*record)?)))
         }
         Some(TagObservation::NotTaken { record }) => {
             // A row does not show `tag` blocks.
@@ -241,7 +196,7 @@ fn known_support<'a>(
             let takes = takes.filter(|takes| *takes != TagSupport::Map);
             Some((
                 takes.unwrap_or(TagSupport::None),
-                EvidenceRef::Record(*record),
+                EvidenceRef::Record(stack.record(*record)?),
             ))
         }
         None => without_rows,
@@ -249,7 +204,7 @@ fn known_support<'a>(
 }
 
 fn schema_support<'a>(
-    stack: &'a Stack,
+    stack: &'a StackContext,
     resource_type: &str,
     source: &str,
 ) -> Option<(TagSupport, EvidenceRef<'a>)> {

@@ -3,7 +3,7 @@
 use crate::base::text::Span;
 use crate::identity::{Address, InstanceKey};
 use crate::inputs::config::{ConfigFile, MergedBlock, ProviderInstance, ProviderRef};
-use crate::inputs::project::{NodeId, ProviderLookup};
+use crate::inputs::project::{NodeId, ProviderLookup, ResourceId};
 use crate::language::eval::{Type, Value};
 use crate::language::syntax::{Body, Expression, ExpressionKind};
 
@@ -38,6 +38,18 @@ impl<'a> Evaluation<'a> {
             block,
             module_instance,
             repetition: self.find_repetition(module_instance, block, key),
+        }
+    }
+
+    /// Represents all instances of a resource, without a key.
+    pub(in crate::engine::plan) fn any_resource_instance(
+        &self,
+        id: ResourceId,
+    ) -> BlockInstance<'a> {
+        BlockInstance {
+            block: &self.tree.nodes()[id.module_node].module.resources()[id.resource],
+            module_instance: self.any_instance(id.module_node),
+            repetition: Repetition::Unknown,
         }
     }
 

@@ -1,5 +1,6 @@
 //! Expands `count` and `for_each` of modules and blocks into instances.
 
+use std::hash::Hash;
 use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
@@ -262,6 +263,19 @@ impl Evaluation<'_> {
             self.report_refusal(instance, || block.base().header_location());
             instances.unwrap_or(BlockInstances::Unknown)
         })
+    }
+
+    /// The number of instances of a block in some module instances. `None` if it is unknown.
+    pub(in crate::engine::plan) fn count_instances(
+        &self,
+        block: &MergedBlock,
+        modules: &InstancePaths,
+    ) -> Option<usize> {
+        let count = |(module, _): &(InstanceId, _)| match self.block_instances(*module, block) {
+            BlockInstances::Known(instances) => Some(instances.all.len()),
+            BlockInstances::Unknown => None,
+        };
+        modules.iter().map(count).sum()
     }
 
     /// Whether the instance limit is reached. Called modules then get no further instances.

@@ -5,7 +5,6 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
 use crate::identity::{
@@ -39,10 +38,6 @@ type PartKey = (&'static str, PlacementPart);
 
 /// The value on which some rows agree. `None` if they have none, or several.
 type CommonValue = Option<Arc<str>>;
-
-/// The values on which all rows of a state agree. An edit of the configuration leaves them valid.
-#[derive(Default, Debug)]
-pub(in crate::engine::plan) struct StatePlacement(Mutex<FxHashMap<PartKey, CommonValue>>);
 
 #[derive(Default)]
 pub(super) struct PlacementCache {
@@ -233,7 +228,7 @@ impl<'a> Evaluation<'a> {
     }
 
     fn value_of_state(&self, rules: &'static ProviderRules, part: PlacementPart) -> CommonValue {
-        let mut known = self.stack.state_placement.0.lock();
+        let mut known = self.stack.state_placement.lock();
         let value = known.entry((rules.name, part)).or_insert_with(|| {
             let mut values = self.recorded_values(rules, part).map(|(_, value)| value);
             let first = values.next()?;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::engine::plan::Stack;
+use crate::engine::plan::model::Stack;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::{NodeId, normalize};
 use crate::language::eval::Value;

@@ -1,52 +1,18 @@
 //! Applies the limits to one stack, and records where it exceeds them.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 
 use crate::base::limits::Limit;
-use crate::engine::plan::Stack;
+use crate::engine::plan::model::{ExceededLimits, LimitUse};
 use crate::language::eval::{Budget, Location, Value};
 
 use super::{Evaluation, InstanceId};
-
-/// The first location at which a stack exceeds each limit.
-pub(crate) type ExceededLimits = BTreeMap<Limit, Location>;
 
 /// Shared by the evaluations that plan one stack.
 #[derive(Default)]
 pub(super) struct StackLimits {
     budget: Budget,
     exceeded: RefCell<ExceededLimits>,
-}
-
-/// How near the plan of a stack came to the limits.
-#[derive(Default, Debug)]
-pub(in crate::engine::plan) struct LimitUse {
-    pub exceeded: ExceededLimits,
-    /// An upper bound for the highest use of any per-stack limit. 1 means that the limit is used up.
-    pub share: f64,
-}
-
-impl LimitUse {
-    /// Whether no limit has influenced the results.
-    pub fn is_within_limits(&self) -> bool {
-        self.exceeded.is_empty() && self.share <= 1.0
-    }
-}
-
-impl Stack {
-    /// The limits that make a part of the stack unknown.
-    pub(crate) fn exceeded_limits(&self) -> ExceededLimits {
-        let cut_call = self.tree.as_ref().and_then(|tree| {
-            let (node, limit) = tree.cut_node?;
-            let call = tree.nodes()[node].module.calls.blocks().next()?;
-            let location = tree.editable_location(node, call.base().header_location())?;
-            Some((limit, location))
-        });
-        let mut exceeded = self.limit_use.exceeded.clone();
-        exceeded.extend(cut_call);
-        exceeded
-    }
 }
 
 impl Evaluation<'_> {

@@ -5,60 +5,13 @@
 //! incomplete, so an empty list proves nothing.
 
 use crate::base::text::Span;
+use crate::engine::plan::model::{UnknownReason, UnknownReference};
 use crate::inputs::config::MergedBlock;
 use crate::language::eval::{Location, Marks};
 
 use super::Evaluation;
 use super::instances::is_repeated;
 use super::scope::EvaluationScope;
-
-/// A reference whose value is unknown.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct UnknownReference {
-    /// The reference as written: `var.realm`.
-    pub reference: Box<str>,
-    /// The declaration of the variable without a value, or the reference itself.
-    pub location: Location,
-    pub reason: UnknownReason,
-}
-
-/// Why the value of a reference is unknown.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum UnknownReason {
-    /// A root variable without any value.
-    NoValue,
-    /// A root variable that a file may set: one for `-var-file`, or one that cannot be read.
-    MayHaveValue,
-    /// Only the provider knows the value.
-    ProviderValue,
-    /// The instances of its block are unknown.
-    UnknownInstances,
-    /// Its module was not read.
-    UnreadModule,
-    /// It is declared nowhere.
-    Undeclared,
-    /// `terraform.workspace`.
-    RuntimeValue,
-}
-
-impl std::fmt::Display for UnknownReason {
-    /// Completes a sentence that begins with the reference.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            UnknownReason::NoValue => {
-                "has no default, and no .tfvars file or gantrycd.hcl gives a value"
-            }
-            UnknownReason::MayHaveValue => {
-                "may get its value from -var-file, a workflow or an unreadable file"
-            }
-            UnknownReason::ProviderValue => "is known only to the provider",
-            UnknownReason::UnknownInstances => "depends on unknown instances",
-            UnknownReason::UnreadModule => "belongs to a module that was not read",
-            UnknownReason::Undeclared => "is not declared",
-            UnknownReason::RuntimeValue => "is known only when Terraform runs",
-        })
-    }
-}
 
 /// The maximum length of the list.
 const MAX_REFERENCES: usize = 5;

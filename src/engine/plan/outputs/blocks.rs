@@ -3,17 +3,17 @@
 //! A block is parsed only if its text has a *carrier*: a name whose value contains the outputs of
 //! another state, such as `terraform_remote_state` or `local.network`.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use crate::engine::plan::Stack;
-use crate::engine::plan::evaluation::{Evaluation, InstanceId, Repetition};
+use crate::engine::plan::evaluation::{Evaluation, Evaluations, InstanceId, Repetition};
+use crate::engine::plan::model::{OutputRead, StackContext};
 use crate::engine::plan::reuse::ReusableResults;
 use crate::inputs::config::{BlockRef, MergedBlock, MissingFiles, Module, provider_name};
 use crate::inputs::project::{ModuleTree, NodeId, ProviderLookup};
 use crate::language::eval::{Value, ValueEntry};
 use crate::language::syntax::{Attribute, Body, ExpressionKind, NestedBlock};
 
-use super::OutputRead;
 use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope, sources};
 
@@ -23,26 +23,26 @@ const OPTIONAL_PARTS: &[&str] = &["provisioner", "connection", "depends_on", "dy
 
 /// The reads of a stack, sorted by location.
 pub(in crate::engine::plan) fn find_output_reads<'a>(
-    stack: &'a Stack,
+    stack: &'a StackContext,
     tree: &'a ModuleTree,
-    [evaluation, without_defaults]: [&'a Evaluation<'a>; 2],
+    evaluations: &Evaluations<'a>,
     reusable: Option<&ReusableResults>,
 ) -> Vec<OutputRead> {
-    let tracer = OutputTracer::new(stack, tree, evaluation);
-    let has_variables = !tree.root_module().variables.is_empty();
-    let mut reads = if has_variables && stack.completeness.inputs.is_partial() {
-        // The user may override the defaults of variables, so they serve only navigation.
-        let proven = OutputTracer::new(stack, tree, without_defaults);
-        [
-            proven.into_reads(ReadMode::Required, reusable),
-            tracer.into_reads(ReadMode::Optional, reusable),
-        ]
-        .concat()
-    } else {
-        tracer.into_reads(ReadMode::Required, reusable)
+    let trace = |evaluation| {
+        let mut reads = OutputTracer::new(stack, tree, evaluation).into_reads(reusable);
+        reads.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
+        reads.dedup_by(|later, first| sort_key(later).0 == sort_key(first).0);
+        reads
     };
-    reads.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
-    reads.dedup_by(|later, first| sort_key(later).0 == sort_key(first).0);
+    let mut reads = trace(evaluations.with_defaults);
+    if evaluations.have_defaults() {
+        // A read that needs a doubtful default serves only navigation.
+        let certain = LazyCell::new(|| trace(evaluations.without_defaults));
+        for read in reads.iter_mut().filter(|read| read.is_required) {
+            let found = certain.binary_search_by(|other| sort_key(other).cmp(&sort_key(read)));
+            read.is_required = evaluations.accepts(found.is_ok());
+        }
+    }
     reads.shrink_to_fit();
     reads
 }
@@ -57,7 +57,7 @@ fn sort_key(read: &OutputRead) -> (impl Ord, bool) {
 
 /// The reads that a block would have in a module of a stack.
 pub(crate) fn find_output_reads_in_block(
-    stack: &Stack,
+    stack: &StackContext,
     node: NodeId,
     block: &BlockRef,
 ) -> Vec<OutputRead> {
@@ -78,9 +78,9 @@ pub(crate) fn find_output_reads_in_block(
 }
 
 impl OutputTracer<'_> {
-    fn into_reads(self, mode: ReadMode, reusable: Option<&ReusableResults>) -> Vec<OutputRead> {
+    fn into_reads(self, reusable: Option<&ReusableResults>) -> Vec<OutputRead> {
         let reusable = reusable.filter(|reusable| self.has_same_sources(reusable));
-        self.visit_module(InstanceId::ROOT, mode, reusable);
+        self.visit_module(InstanceId::ROOT, ReadMode::Required, reusable);
         let (mut reads, reused_nodes) = (self.reads.take(), self.reused_nodes.take());
         let previous = reusable
             .iter()

@@ -7,13 +7,13 @@ use std::sync::Arc;
 
 use crate::base::limits::Limit;
 use crate::base::text::Span;
+use crate::engine::plan::model::OutputRead;
 use crate::language::eval::{Location, Value, ValueData};
 use crate::language::syntax::{
     BinaryOperator, Call, EntryExpression, Expression, ExpressionKind, ForExpression,
     KeyExpression, Name, Splat, TemplatePart,
 };
 
-use super::OutputRead;
 use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope};
 

@@ -1,7 +1,7 @@
 //! The data sources that read the outputs of another state.
 
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation, ServingBlock};
-use crate::engine::plan::{ReadTarget, Stack};
+use crate::engine::plan::model::{ReadTarget, StackContext};
 use crate::inputs::config::{BackendConfig, MergedBlock};
 use crate::inputs::project::{AddressGap, DEFAULT_WORKSPACE, StateAddress};
 use crate::language::eval::{Marks, Type, Value, ValueEntry, value_to_json};
@@ -43,7 +43,7 @@ impl OutputSource {
     /// The state that one instance of a block reads. `None` if it is unknown.
     pub(in crate::engine::plan) fn find_state(
         self,
-        stack: &Stack,
+        stack: &StackContext,
         evaluation: &Evaluation,
         data: &BlockInstance,
     ) -> Option<StateAddress> {
@@ -53,7 +53,7 @@ impl OutputSource {
     /// The same as [`Self::find_state`], with the reason for an unknown state.
     pub(in crate::engine::plan) fn explain_state(
         self,
-        stack: &Stack,
+        stack: &StackContext,
         evaluation: &Evaluation,
         data: &BlockInstance,
     ) -> ReadTarget {
@@ -111,7 +111,7 @@ struct StateLocation {
 }
 
 impl StateLocation {
-    fn locate(&self, stack: &Stack) -> Result<StateAddress, AddressGap> {
+    fn locate(&self, stack: &StackContext) -> Result<StateAddress, AddressGap> {
         let unknown = |name| AddressGap::Arguments {
             missing: Vec::new(),
             unknown: vec![name],

@@ -5,26 +5,25 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
+use index_vec::IndexVec;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use index_vec::IndexVec;
-
-use crate::engine::plan::Stack;
 use crate::engine::plan::evaluation::{
     BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, is_repeated,
 };
+use crate::engine::plan::model::{OutputRead, StackContext};
 use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
 use crate::inputs::project::{ModuleTree, NodeId};
 use crate::language::eval::{Value, ValueEntry};
 use crate::language::syntax::Expression;
 
+use super::OutputSource;
 use super::trace::{OutputTrace, RemoteOutputs};
-use super::{OutputRead, OutputSource};
 
 /// Finds the reads of outputs in one stack.
 pub(super) struct OutputTracer<'a> {
-    stack: &'a Stack,
+    stack: &'a StackContext,
     pub tree: &'a ModuleTree,
     pub evaluation: &'a Evaluation<'a>,
     /// By module node: whether it or a module below it has an [`OutputSource`].
@@ -118,7 +117,11 @@ impl<'a> TraceScope<'a> {
 }
 
 impl<'a> OutputTracer<'a> {
-    pub fn new(stack: &'a Stack, tree: &'a ModuleTree, evaluation: &'a Evaluation<'a>) -> Self {
+    pub fn new(
+        stack: &'a StackContext,
+        tree: &'a ModuleTree,
+        evaluation: &'a Evaluation<'a>,
+    ) -> Self {
         Self {
             stack,
             tree,

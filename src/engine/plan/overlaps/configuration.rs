@@ -4,50 +4,42 @@ use std::cell::OnceCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use index_vec::IndexSlice;
+
 use crate::engine::plan::evaluation::{
-    BlockInstance, Evaluation, InstanceId, LastingObjects, ServingBlock,
+    BlockInstance, Evaluation, Evaluations, InstanceId, LastingObjects, ServingBlock,
 };
-use crate::engine::plan::{Action, ResolvedRow, Stack};
+use crate::engine::plan::model::{Action, ResolvedRow, StackContext};
 use crate::identity::overlap::{KeyValues, ListEntry, OverlapRule, OverlapType};
 use crate::identity::{Address, Mode, PlacementPart, ProviderRules};
 use crate::inputs::config::{MergedBlock, ProviderRef};
+use crate::inputs::project::RowId;
 
 use super::values;
 
 /// The evaluations of a stack, from the one that assumes least to the one that assumes most.
 pub(in crate::engine::plan) struct StackConfiguration<'a> {
-    stack: &'a Stack,
+    stack: &'a StackContext,
     /// The rows before any is added.
-    rows: &'a [ResolvedRow],
-    without_defaults: &'a Evaluation<'a>,
-    pub(super) with_defaults: &'a Evaluation<'a>,
-    /// Whether the stack may be applied with other values than the defaults. It is slow.
-    overrides_defaults: &'a dyn Fn() -> bool,
+    rows: &'a IndexSlice<RowId, [ResolvedRow]>,
+    pub(super) evaluations: &'a Evaluations<'a>,
     /// Whether the configuration may have a gantrycd tag.
     pub(super) mentions_gantrycd: bool,
     /// Both evaluations again, with references to objects. Created when they are first needed.
     resolving: OnceCell<[Evaluation<'a>; 2]>,
 }
 
-/// A result that can be partly unknown.
-trait PartlyKnown {
-    fn unknown_parts(&self) -> usize;
-}
-
 impl<'a> StackConfiguration<'a> {
     pub(in crate::engine::plan) fn new(
-        stack: &'a Stack,
-        rows: &'a [ResolvedRow],
-        [with_defaults, without_defaults]: [&'a Evaluation<'a>; 2],
-        overrides_defaults: &'a dyn Fn() -> bool,
+        stack: &'a StackContext,
+        rows: &'a IndexSlice<RowId, [ResolvedRow]>,
+        evaluations: &'a Evaluations<'a>,
         mentions_gantrycd: bool,
     ) -> Self {
         Self {
             stack,
             rows,
-            without_defaults,
-            with_defaults,
-            overrides_defaults,
+            evaluations,
             mentions_gantrycd,
             resolving: OnceCell::new(),
         }
@@ -55,11 +47,13 @@ impl<'a> StackConfiguration<'a> {
 
     /// The argument of an existing resource. Its state is stronger evidence than a default.
     pub(super) fn certain_argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
-        read_argument(self.without_defaults, address, path)
+        read_argument(self.evaluations.without_defaults, address, path)
     }
 
     pub(super) fn argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
-        self.prove(|evaluation| read_argument(evaluation, address, path))
+        self.prove(are_known, |evaluation| {
+            read_argument(evaluation, address, path)
+        })
     }
 
     /// The entries that a resource lists. `None` if it does not own the list, or if they are unknown.
@@ -74,7 +68,11 @@ impl<'a> StackConfiguration<'a> {
         if !is_owned || block.may_ignore_changes(&|ignored, _| ignored == name) {
             return None;
         }
-        self.prove(|evaluation| {
+        let is_complete = |list: &Option<Vec<ListEntry>>| {
+            list.as_ref()
+                .is_some_and(|list| list.iter().all(|entry| entry.unknown_parts() == 0))
+        };
+        self.prove(is_complete, |evaluation| {
             let resource = evaluation.resource_at(address)?;
             let list = if block.tag_scheme().all == Some(name) {
                 evaluation.computed_attribute(&resource, name)?
@@ -87,7 +85,7 @@ impl<'a> StackConfiguration<'a> {
 
     /// An argument of the provider block of a resource.
     pub(super) fn provider_argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
-        self.prove(|evaluation| {
+        self.prove(are_known, |evaluation| {
             let read = |instance, wanted: &ProviderRef| {
                 Some(match evaluation.serving_block(instance, Some(wanted)) {
                     ServingBlock::Known(provider) => read_path(evaluation, &provider, path),
@@ -101,35 +99,30 @@ impl<'a> StackConfiguration<'a> {
 
     /// A part of the placement of the provider configuration of a resource.
     pub(super) fn placement(&self, address: &Address, part: PlacementPart) -> Option<Arc<str>> {
-        let find = |evaluation: &Evaluation| {
+        self.evaluations.prove(Option::is_some, |evaluation| {
             read_provider(evaluation, address, |instance, wanted| {
                 evaluation.placement(&*evaluation.named_provider(instance, wanted)?, part)
             })
-        };
-        find(self.without_defaults)
-            .or_else(|| find(self.with_defaults).filter(|_| !(self.overrides_defaults)()))
+        })
     }
 
-    /// The most complete result that needs no doubtful default.
-    fn prove<T: PartlyKnown>(&self, evaluate: impl Fn(&Evaluation) -> T) -> T {
-        let plain = evaluate(self.without_defaults);
-        if plain.unknown_parts() == 0 {
+    /// Resolves references to objects only if the plain result is incomplete.
+    fn prove<T: PartialEq>(
+        &self,
+        is_complete: impl Fn(&T) -> bool,
+        evaluate: impl Fn(&Evaluation) -> T,
+    ) -> T {
+        let evaluations = self.evaluations;
+        let plain = evaluate(evaluations.without_defaults);
+        if is_complete(&plain) {
             return plain;
         }
-        let [without_defaults, with_defaults] = self.resolving.get_or_init(|| {
+        let resolving = self.resolving.get_or_init(|| {
             let objects = self.lasting_objects();
-            [self.without_defaults, self.with_defaults].map(|it| it.with_objects(objects.clone()))
+            [evaluations.with_defaults, evaluations.without_defaults]
+                .map(|it| it.with_objects(objects.clone()))
         });
-        let certain = evaluate(without_defaults);
-        if certain.unknown_parts() == 0 || std::ptr::eq(self.without_defaults, self.with_defaults) {
-            return certain;
-        }
-        let likely = evaluate(with_defaults);
-        if likely.unknown_parts() < certain.unknown_parts() && !(self.overrides_defaults)() {
-            likely
-        } else {
-            certain
-        }
+        evaluations.prove_in(resolving.each_ref(), is_complete, evaluate)
     }
 
     fn lasting_objects(&self) -> LastingObjects<'a> {
@@ -143,17 +136,15 @@ impl<'a> StackConfiguration<'a> {
             };
             stays && OverlapType::find(&address.resource_type).is_some()
         });
-        let objects = lasting.map(|(record, row)| {
-            let address = row.moved_to.as_deref().unwrap_or(&record.row.address);
-            (address.clone(), &record.row.attributes)
-        });
+        let objects =
+            lasting.map(|(record, row)| (row.planned_address().clone(), &record.row.attributes));
         Rc::new(objects.collect())
     }
 
     /// Records the modules and files that the results depend on, for the reuse after an edit.
     pub(in crate::engine::plan) fn record_dependencies(&self) {
         for evaluation in self.resolving.get().into_iter().flatten() {
-            self.with_defaults.add_dependencies(evaluation);
+            self.evaluations.with_defaults.add_dependencies(evaluation);
         }
     }
 }
@@ -194,15 +185,6 @@ fn read_path<'v>(evaluation: &Evaluation, block: &BlockInstance, path: &str) -> 
     values::at_path(&evaluation.argument_or_blocks(block, name), rest)
 }
 
-impl PartlyKnown for KeyValues<'_> {
-    fn unknown_parts(&self) -> usize {
-        self.iter().filter(|value| value.is_none()).count()
-    }
-}
-
-impl PartlyKnown for Option<Vec<ListEntry>> {
-    fn unknown_parts(&self) -> usize {
-        let count = |entries: &Vec<_>| entries.iter().map(ListEntry::unknown_parts).sum();
-        self.as_ref().map_or(usize::MAX, count)
-    }
+fn are_known(values: &KeyValues) -> bool {
+    !values.contains(&None)
 }

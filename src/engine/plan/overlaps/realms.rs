@@ -4,8 +4,8 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::resource_config::{ProviderConfig, StackConfigReader};
-use crate::engine::plan::{IdentityAfter, Stack, Tag};
+use crate::engine::plan::config_reader::StackConfigReader;
+use crate::engine::plan::model::{IdentityAfter, ProviderConfig, StackContext, Tag};
 use crate::identity::{
     Declaration, IdOrigin, NoIdentity, PlacementPart, ProviderRules, Realm, StateRow, opts_out,
 };
@@ -29,18 +29,25 @@ struct ProviderSummary {
 }
 
 pub(super) struct RealmFinder<'a> {
-    stack: &'a Stack,
+    stack: &'a StackContext,
     configuration: Option<(&'a StackConfiguration<'a>, StackConfigReader<'a>)>,
     providers: FxHashMap<&'static str, ProviderSummary>,
 }
 
 impl<'a> RealmFinder<'a> {
-    pub(super) fn new(stack: &'a Stack, configuration: Option<&'a StackConfiguration<'a>>) -> Self {
+    pub(super) fn new(
+        stack: &'a StackContext,
+        configuration: Option<&'a StackConfiguration<'a>>,
+    ) -> Self {
         let configured = configuration.zip(stack.tree.as_ref());
         Self {
             stack,
-            configuration: configured
-                .map(|(it, tree)| (it, StackConfigReader::new(tree, it.with_defaults))),
+            configuration: configured.map(|(it, tree)| {
+                (
+                    it,
+                    StackConfigReader::new(tree, it.evaluations.with_defaults),
+                )
+            }),
             providers: FxHashMap::default(),
         }
     }

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use smallvec::SmallVec;
 
-use crate::engine::plan::{Action, IdentityAfter, ResolvedRow, Stack};
+use crate::engine::plan::model::{
+    Action, IdentityAfter, OverlapUse, ResolvedRow, StackContext, UseDetails,
+};
 use crate::identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
@@ -20,7 +22,7 @@ use crate::inputs::state::RecordedRow;
 use crate::inputs::state::saved_plan::ResourceChange;
 
 use super::realms::RealmFinder;
-use super::{OverlapUse, StackConfiguration, UseDetails, values};
+use super::{StackConfiguration, values};
 
 type Keys = SmallVec<[OverlapKey; 1]>;
 
@@ -34,6 +36,18 @@ pub(in crate::engine::plan) struct OverlapRow<'a> {
     pub change: Option<PlannedChange<'a>>,
 }
 
+impl<'a> OverlapRow<'a> {
+    pub fn new(stack: &'a StackContext, position: RowId, resolved: &'a ResolvedRow) -> Self {
+        Self {
+            position,
+            address: resolved.planned_address(),
+            resolved,
+            record: stack.record(position),
+            change: None,
+        }
+    }
+}
+
 /// The entry of a real plan for a resource.
 #[derive(Clone, Copy)]
 pub(in crate::engine::plan) struct PlannedChange<'a> {
@@ -43,7 +57,7 @@ pub(in crate::engine::plan) struct PlannedChange<'a> {
 
 /// Finds the uses of the rows of one stack.
 pub(in crate::engine::plan) struct OverlapFinder<'a> {
-    stack: &'a Stack,
+    stack: &'a StackContext,
     registry: &'a IdentityRegistry,
     configuration: Option<&'a StackConfiguration<'a>>,
     realms: RealmFinder<'a>,
@@ -51,7 +65,7 @@ pub(in crate::engine::plan) struct OverlapFinder<'a> {
 
 impl<'a> OverlapFinder<'a> {
     pub(in crate::engine::plan) fn new(
-        stack: &'a Stack,
+        stack: &'a StackContext,
         registry: &'a IdentityRegistry,
         configuration: Option<&'a StackConfiguration<'a>>,
     ) -> Self {
@@ -130,7 +144,7 @@ impl<'a> OverlapFinder<'a> {
 
 /// Reads the keys of one row.
 struct RowReader<'a, 'c> {
-    stack: &'a Stack,
+    stack: &'a StackContext,
     configuration: Option<&'a StackConfiguration<'c>>,
     row: &'a OverlapRow<'a>,
 }
@@ -193,7 +207,7 @@ impl<'a> RowReader<'a, '_> {
     /// The use of a row from the organization index. Without attributes, an edit of its key is not seen.
     fn published_use(&self, published: &PublishedOverlap) -> Option<OverlapUse> {
         let resolved = self.row.resolved;
-        if (resolved.resource_id).is_some_and(|id| self.stack.resource(id).base().is_opted_out()) {
+        if self.stack.is_ignored(resolved.resource_id) {
             return None;
         }
         let mut used = OverlapUse::from_published(self.row.position, published)?;

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, InstanceId};
+use crate::engine::plan::model::Exclusion;
 use crate::engine::plan::moves::recounted_module;
-use crate::engine::plan::outcome::Exclusion;
 use crate::identity::{Address, InstanceKey, ModulePath};
 use crate::inputs::config::{MergedBlock, MissingFiles};
 use crate::inputs::project::{ModuleNode, NodeId, ResourceId, StackTool};
@@ -93,6 +93,11 @@ impl<'a> Planner<'a> {
     pub(super) fn has_module_instance(&self, path: &ModulePath) -> bool {
         let calls = &self.module_context(path).calls_have_instance;
         calls.iter().all(|it| *it == Some(true))
+    }
+
+    /// Whether a new instance counts, although a default may decide whether it exists.
+    pub(super) fn is_certainly_created(&self, address: &Address) -> bool {
+        self.stack.completeness.is_deployed() && self.evaluations.accepts(self.is_declared(address))
     }
 
     /// Whether an instance certainly is declared.

@@ -1,18 +1,17 @@
 //! Plans a managed resource that is in the state and stays in the configuration.
 
-use crate::engine::plan::change::{Action, IdentityAfter};
 use crate::engine::plan::evaluation::ServingBlock;
-use crate::engine::plan::outcome::{PlanReason, PlannedOutcome};
-use crate::engine::plan::planned_tags::{PlannedTags, UpdatedObject};
-use crate::engine::plan::resource_config::ResourceConfig;
-use crate::engine::plan::rows::ResolvedRow;
-use crate::identity::{Address, IdentityResult, NoIdentity, RowTags, StateRow};
+use crate::engine::plan::model::{
+    Action, IdentityAfter, PlanReason, PlannedOutcome, PlannedTags, ResolvedRow, ResourceConfig,
+    UpdatedObject, has_gantrycd_tag, may_ignore_tag_changes,
+};
+use crate::identity::{Address, StateRow};
 use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
+use super::Planner;
 use super::ids::{IdChange, NameProof, find_id_change};
-use super::{Planner, may_ignore_tag_changes};
 
 /// A recorded row and its block.
 pub(super) struct ExistingResource<'a> {
@@ -119,8 +118,8 @@ impl Planner<'_> {
                 let after = record.row.with_tags(own, all);
                 let claim = self
                     .registry
-                    .claim(&after, self.is_ignored(resource.row.resource_id));
-                (after, change_to(claim, resource.row))
+                    .claim(&after, self.stack.is_ignored(resource.row.resource_id));
+                (after, resource.row.change_to(claim))
             }
             Err(reason) => return PlannedOutcome::kept(reason),
         };
@@ -168,9 +167,13 @@ impl Planner<'_> {
         }
         let claim = self
             .registry
-            .claim(&after, self.is_ignored(resource.row.resource_id));
-        match change_to(claim, resource.row) {
-            IdentityAfter::Changed(Err(refusal)) if !is_independent_of_id(&refusal) => unknown,
+            .claim(&after, self.stack.is_ignored(resource.row.resource_id));
+        match resource.row.change_to(claim.clone()) {
+            IdentityAfter::Changed(_)
+                if resource.row.change_to_new_id(claim) == IdentityAfter::UnknownId =>
+            {
+                unknown
+            }
             planned => PlannedOutcome {
                 planned_row: Some(after),
                 ..PlannedOutcome::new(action, planned, reason)
@@ -213,39 +216,4 @@ impl Planner<'_> {
                 ServingBlock::Unknown => true,
             }
     }
-}
-
-/// The change from the recorded identity of a row to a planned one.
-pub(in crate::engine::plan) fn change_to(
-    planned: IdentityResult,
-    row: &ResolvedRow,
-) -> IdentityAfter {
-    let is_same = match (&planned, &row.claim) {
-        (Ok(after), Some(Ok(recorded))) => {
-            (&after.id, &after.realm) == (&recorded.id, &recorded.realm)
-        }
-        (Err(after), Some(Err(recorded))) => after == recorded,
-        _ => false,
-    };
-    if is_same {
-        IdentityAfter::Unchanged
-    } else {
-        IdentityAfter::Changed(planned)
-    }
-}
-
-/// Whether this reason for a missing identity still holds if the resource gets another id.
-pub(in crate::engine::plan) fn is_independent_of_id(refusal: &NoIdentity) -> bool {
-    matches!(
-        refusal,
-        NoIdentity::OptedOutByTag(_)
-            | NoIdentity::IdentityInDefaultTags(_)
-            | NoIdentity::MalformedRealm(_)
-    )
-}
-
-pub(in crate::engine::plan) fn has_gantrycd_tag(row: &StateRow) -> bool {
-    let attributes = &row.attributes;
-    let mut tags = attributes.tags.iter().chain(&attributes.tags_all);
-    tags.any(|tags| **tags != RowTags::default())
 }

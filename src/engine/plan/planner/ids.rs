@@ -37,26 +37,10 @@ impl Planner<'_> {
         if !self.stack.completeness.is_deployed() || !has_predictable_id(&address.resource_type) {
             return None;
         }
-        let attributes = predict_id(self.evaluation, address)?;
-        let needs_no_default = self.is_declared(address)
-            && predict_id(self.without_defaults, address).as_ref() == Some(&attributes);
-        (needs_no_default || !self.overrides_defaults()).then_some(attributes)
-    }
-
-    /// Whether the stack seems to override the defaults of its variables. It does if its inputs are
-    /// partial, or if its recorded ids contradict the defaults.
-    pub(super) fn overrides_defaults(&self) -> bool {
-        self.stack.completeness.inputs.is_partial()
-            || self.stack.state.is_some()
-                && *self.are_defaults_contradicted.get_or_init(|| {
-                    self.stack
-                        .records()
-                        .any(|it| self.contradicts_defaults(&it.row))
-                })
-    }
-
-    fn contradicts_defaults(&self, row: &StateRow) -> bool {
-        has_other_id(self.evaluation, row) && !has_other_id(self.without_defaults, row)
+        let predict =
+            |evaluation: &Evaluation| evaluation.predict_id(&evaluation.resource_at(address)?);
+        let attributes = self.evaluations.prove(Option::is_some, predict);
+        attributes.filter(|_| self.is_certainly_created(address))
     }
 
     /// The result of the apply if the new object at an address already exists. `None` if the result
@@ -78,11 +62,7 @@ pub(super) fn has_predictable_id(resource_type: &str) -> bool {
         .predicts_id(resource_type)
 }
 
-fn predict_id(evaluation: &Evaluation, address: &Address) -> Option<RowAttributes> {
-    evaluation.predict_id(&evaluation.resource_at(address)?)
-}
-
-fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {
+pub(super) fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {
     find_id_change(evaluation, row, NameProof::KnownValues, || {
         evaluation.resource_at(&row.address)
     })

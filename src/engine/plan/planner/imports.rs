@@ -5,16 +5,15 @@ use std::collections::BTreeMap;
 use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
 
-use crate::engine::plan::Stack;
 use crate::engine::plan::evaluation::{BlockInstances, InstanceId, Repetition};
-use crate::engine::plan::tags::SectionTags;
+use crate::engine::plan::model::{ResolvedRow, SectionTags, StackPlan};
 use crate::identity::{Address, IdSource, Identity, InstanceKey, ModulePath, RowAttributes};
-use crate::inputs::config::{Argument, BlockRef, MoveEndpoint, ProviderRef};
+use crate::inputs::config::{BlockRef, MoveEndpoint, ProviderRef};
 use crate::inputs::project::NodeId;
 use crate::language::eval::{Value, ValueData};
 
+use super::Planner;
 use super::new_resources::new_claim;
-use super::{Planner, StackPlan};
 
 /// The cost of one imported instance.
 const STEPS_PER_IMPORT: usize = 100;
@@ -27,105 +26,95 @@ struct ModuleImport<'a> {
     instance: InstanceId,
 }
 
-impl Stack {
-    /// The `import` blocks that may name an address, in its module and in those above it.
-    pub(crate) fn imports_of(&self, address: &Address) -> Vec<BlockRef> {
-        let blocks = self
-            .tree
-            .iter()
-            .flat_map(|tree| tree.refactorings_of("import", address));
-        blocks.cloned().collect()
-    }
-}
-
-impl Planner<'_> {
-    /// Adds the resources of `import` blocks that name one object.
-    pub(super) fn plan_imports(&mut self, rows: &mut FxHashSet<Address>, plan: &mut StackPlan) {
-        for (at, node) in self.tree.current_nodes() {
-            let blocks = node.module.refactorings.iter();
-            for block in blocks.filter(|block| block.block().keyword == "import") {
-                for (instance, module) in self.evaluation.module_instances(at).unwrap_or_default() {
-                    self.plan_import_block(
-                        &ModuleImport {
-                            block,
-                            module,
-                            instance,
-                        },
-                        rows,
-                        plan,
-                    );
+impl<'a> Planner<'a> {
+    /// Adds the resources of `import` blocks that name one object. Returns all new addresses that
+    /// these blocks certainly name.
+    pub(super) fn plan_imports(&mut self, plan: &mut StackPlan) -> FxHashSet<Address> {
+        let (mut imported, mut taken) = (FxHashSet::default(), None);
+        for import in self.list_imports() {
+            let taken: &mut FxHashSet<_> = taken.get_or_insert_with(|| {
+                plan.rows
+                    .iter()
+                    .map(|row| row.planned_address().clone())
+                    .collect()
+            });
+            for repetition in self.import_repetitions(&import) {
+                let address = self.import_target(&import, &repetition);
+                let Some(address) = address.filter(|address| !taken.contains(address)) else {
+                    continue;
+                };
+                // If the id is only a name, the arguments of the resource may still decide its identity.
+                imported.insert(address.clone());
+                if let Some(row) = self.plan_import(&import, &repetition, address) {
+                    taken.insert(row.address.clone());
+                    plan.rows.push(row);
                 }
             }
         }
+        imported
     }
 
-    fn plan_import_block(
-        &mut self,
-        import: &ModuleImport,
-        rows: &mut FxHashSet<Address>,
-        plan: &mut StackPlan,
-    ) {
-        if !self.has_module_instance(&import.module) && self.overrides_defaults() {
-            return;
-        }
-        let repeated = match self.import_argument(import, "for_each", &Repetition::Single) {
-            Some(each) => BlockInstances::from_for_each(&each),
-            None => [Repetition::Single].into_iter().collect(),
-        };
-        let BlockInstances::Known(repeated) = repeated else {
-            return;
-        };
-        let steps = (1 + repeated.all.len()) * STEPS_PER_IMPORT;
-        if self.evaluation.budget().spend_stack_steps(steps) {
-            for repetition in &repeated.all {
-                self.plan_import(import, repetition, rows, plan);
+    fn list_imports(&self) -> Vec<ModuleImport<'a>> {
+        let mut imports = Vec::new();
+        for (at, node) in self.tree.current_nodes() {
+            let blocks = node.module.refactorings.iter();
+            for block in blocks.filter(|block| block.block().keyword == "import") {
+                let modules = self.evaluation.module_instances(at).into_iter().flatten();
+                imports.extend(modules.map(|(instance, module)| ModuleImport {
+                    block,
+                    module,
+                    instance,
+                }));
             }
         }
-        let location = || import.block.header_location();
-        self.evaluation.report_refusal(import.instance, location);
+        imports.retain(|import| {
+            self.evaluations
+                .accepts(self.has_module_instance(&import.module))
+        });
+        imports
+    }
+
+    /// The instances of an `import` block, if they are known and within the limits.
+    fn import_repetitions(&self, import: &ModuleImport) -> Vec<Repetition> {
+        let each = self.import_argument(import, "for_each", &Repetition::Single);
+        let all = match each.as_ref().map(BlockInstances::from_for_each) {
+            Some(BlockInstances::Known(known)) => known.all.clone(),
+            Some(BlockInstances::Unknown) => return Vec::new(),
+            None => vec![Repetition::Single],
+        };
+        let has_steps = self
+            .evaluation
+            .budget()
+            .spend_stack_steps((1 + all.len()) * STEPS_PER_IMPORT);
+        self.evaluation
+            .report_refusal(import.instance, || import.block.header_location());
+        if has_steps { all } else { Vec::new() }
     }
 
     fn plan_import(
         &mut self,
         import: &ModuleImport,
         repetition: &Repetition,
-        rows: &mut FxHashSet<Address>,
-        plan: &mut StackPlan,
-    ) {
-        let Some(address) = self.import_target(import, repetition) else {
-            return;
-        };
-        if rows.contains(&address) {
-            return;
-        }
-        // If the id is only a name, the arguments of the resource may still decide its identity.
-        plan.imported.insert(address.clone());
+        address: Address,
+    ) -> Option<ResolvedRow> {
         if self.evaluation.may_be_in_other_cloud(&address) {
-            return;
+            return None;
         }
         let argument = |name| self.import_argument(import, name, repetition);
-        let Some(imported) = imported_attributes(&address, argument("id"), argument("identity"))
-        else {
-            return;
-        };
+        let imported = imported_attributes(&address, argument("id"), argument("identity"))?;
         let resource_id = self.find_resource(&address);
-        if resource_id.is_some_and(|id| self.tree.nodes()[id.module_node].is_outdated) {
-            return;
-        }
         let claim = match resource_id {
-            Some(resource_id) => {
-                let configured = self.reader.resource_config(resource_id, &address, None);
+            Some(id) if self.tree.nodes()[id.module_node].is_outdated => None,
+            Some(id) => {
+                let configured = self.reader.resource_config(id, &address, None);
                 self.declared_claim(&address, &configured, Some(imported))
             }
             None => self.imported_claim(&address, imported),
-        };
-        if let Some(claim) = claim {
-            rows.insert(address.clone());
-            let row = plan.push_new(address, new_claim(claim, true), resource_id);
-            if resource_id.is_none() {
-                plan.rows[row].refactoring_block = Some(import.block.clone().into());
-            }
-        }
+        }?;
+        Some(ResolvedRow {
+            refactoring_block: resource_id.is_none().then(|| import.block.clone().into()),
+            ..ResolvedRow::planned(address, new_claim(claim, true), resource_id)
+        })
     }
 
     /// The address in `to`. Only an `import` block with `for_each` may have a computed key.
@@ -158,18 +147,11 @@ impl Planner<'_> {
     ) -> Option<Value> {
         let value = import.block.body().attribute(name)?.clone();
         let file = &import.block.file;
-        let argument = Argument { file, value };
-        let instance = self.without_defaults.find_instance(&import.module)?;
-        let certain = self
-            .without_defaults
-            .evaluate(instance, repetition, argument.clone());
-        if certain.is_wholly_known() || self.overrides_defaults() {
-            return Some(certain);
-        }
-        Some(
-            self.evaluation
-                .evaluate(import.instance, repetition, argument),
-        )
+        let is_known = |value: &Option<Value>| value.as_ref().is_none_or(Value::is_wholly_known);
+        self.evaluations.prove(is_known, |evaluation| {
+            let instance = evaluation.find_instance(&import.module)?;
+            Some(evaluation.evaluate_expression(instance, repetition, file, &value))
+        })
     }
 
     /// The identity of an import without a `resource` block, which `-generate-config-out` writes.

@@ -1,223 +1,274 @@
 //! Plans rows that the next apply will create, as far as their identity is known.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
+use index_vec::IndexSlice;
 use rustc_hash::{FxHashMap, FxHashSet};
+use smallvec::SmallVec;
 
-use crate::engine::plan::change::{Action, Change, IdentityAfter};
-use crate::engine::plan::data_sources;
-use crate::engine::plan::evaluation::{BlockInstances, InstanceId, Repetition, is_repeated};
-use crate::engine::plan::outcome::PlanReason;
-use crate::engine::plan::resource_config::ResourceConfig;
+use crate::engine::plan::data_sources::{configured_id, lookup_argument, planned_identity};
+use crate::engine::plan::evaluation::{
+    BlockInstance, BlockInstances, Evaluation, InstancePaths, is_repeated,
+};
+use crate::engine::plan::model::{
+    Action, Change, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, StackPlan,
+};
 use crate::engine::plan::reuse::ReusableResults;
-use crate::engine::plan::rows::{PlannedRow, ResolvedRow};
 use crate::engine::plan::tag_support::{shows_tags, takes_tags};
 use crate::identity;
-use crate::identity::{Address, IdOrigin, Identity, Mode, ModulePath, RowAttributes};
+use crate::identity::overlap::OverlapType;
+use crate::identity::{Address, IdOrigin, Identity, Mode, RowAttributes};
 use crate::inputs::config::MergedBlock;
-use crate::inputs::project::{ModuleNode, ResourceId, RowId};
+use crate::inputs::project::{NodeId, ResourceId, RowId};
 
+use super::Planner;
 use super::ids::has_predictable_id;
-use super::{Planner, StackPlan};
 
-/// An instance of a resource block.
-pub(super) struct ResourceInstance {
-    /// The instance of its module.
-    pub(super) module_instance: InstanceId,
-    pub(super) repetition: Repetition,
-    pub(super) address: Address,
+/// The results for the instances that have no row, by kind.
+#[derive(Default)]
+struct NewRows {
+    /// Data sources that will certainly read a known object.
+    readers: Vec<ResolvedRow>,
+    /// The tags of resources, each with a row if it will certainly claim a known object.
+    resources: Vec<(ResourceConfig, Option<ResolvedRow>)>,
+    /// Resources that need a row only if they have a key for overlaps.
+    without_identity: Vec<ResolvedRow>,
 }
 
-impl Planner<'_> {
-    /// Adds data sources without a row that will certainly read a known object.
-    pub(super) fn plan_new_data_sources(
+impl NewRows {
+    fn reuse(&mut self, reusable: &ReusableResults, node: NodeId) {
+        for (_, row) in reusable.new_rows() {
+            match row.resource_id.filter(|id| id.module_node == node) {
+                Some(_) if row.has_only_keys() => self.without_identity.push(row.clone()),
+                Some(_) if row.planned_lookup().is_some() => self.readers.push(row.clone()),
+                _ => {}
+            }
+        }
+        for config in reusable.configs_without_record(node) {
+            let row = config.row.map(|row| reusable.previous().rows[row].clone());
+            self.resources.push((config.clone(), row));
+        }
+    }
+}
+
+impl<'a> Planner<'a> {
+    /// Adds the instances that have no row, if they will certainly claim or read a known object.
+    /// Returns the other new resources that may have keys for overlaps.
+    pub(super) fn plan_new_instances(
         &mut self,
-        rows: &FxHashSet<Address>,
+        imported: &FxHashSet<Address>,
         reusable: Option<&ReusableResults>,
         plan: &mut StackPlan,
-    ) {
-        if !self.stack.completeness.is_root_module() {
-            return;
-        }
-        for (node, ModuleNode { module, .. }) in self.tree.current_nodes() {
-            if let Some(reusable) = reusable.filter(|it| it.can_reuse(node)) {
-                for at in reusable.planned_data(node) {
-                    plan.push_reused(reusable.planned_row(at));
-                }
+    ) -> Vec<ResolvedRow> {
+        let (mut new, blocks) = (NewRows::default(), group_by_block(&plan.rows, reusable));
+        for (module_node, node) in self.tree.current_nodes() {
+            if let Some(reusable) = reusable.filter(|it| it.can_reuse(module_node)) {
+                new.reuse(reusable, module_node);
                 continue;
             }
-            for (at, resource) in module.data_sources() {
-                if resource.base().is_opted_out()
-                    || !data_sources::lookup_argument(resource)
-                        .is_some_and(|name| resource.contains_word(name))
-                {
+            let evaluation = self.evaluation;
+            let modules = LazyCell::new(|| evaluation.module_instances(module_node));
+            for (resource, block) in node.module.resources().iter().enumerate() {
+                let id = ResourceId {
+                    module_node,
+                    resource,
+                };
+                let rows = blocks.get(&id).map_or(&[][..], |rows| rows);
+                if !self.may_need_rows(block) || self.keeps_all_instances(block, rows, &modules) {
                     continue;
                 }
-                let module_instances = self.evaluation.module_instances(node);
-                let resource_id = ResourceId {
-                    module_node: node,
-                    resource: at,
-                };
-                let (instances, _) = self.instances(resource, module_instances.as_deref());
-                for instance in instances {
-                    if rows.contains(&instance.address) {
-                        continue;
-                    }
-                    if let Some(identity) = self.new_data_source_identity(resource_id, &instance) {
-                        let planned = IdentityAfter::Reads(Some(identity));
-                        let change =
-                            Change::predicted(Action::Keep, planned, PlanReason::IdArgument);
-                        let row =
-                            plan.push_new(instance.address.clone(), change, Some(resource_id));
-                        plan.rows[row].lookup_name =
-                            self.lookup_name(&plan.rows[row], &instance.address, None);
+                let (instances, are_all_known) = self.instances_in(block, &modules);
+                if instances.is_empty() && rows.is_empty() && !are_all_known {
+                    self.plan_unknown_instances(id, &mut new);
+                }
+                let taken: FxHashSet<_> = rows.iter().map(|row| row.planned_address()).collect();
+                for (address, instance) in instances {
+                    match address.mode {
+                        _ if taken.contains(&address) => {}
+                        Mode::Data => new
+                            .readers
+                            .extend(self.plan_new_reader(id, address, &instance)),
+                        Mode::Managed => {
+                            self.plan_new_resource(id, (address, &instance), imported, &mut new)
+                        }
                     }
                 }
             }
+        }
+        drop(blocks);
+        plan.rows.extend(new.readers);
+        for (config, row) in new.resources {
+            let row = row.map(|row| plan.rows.push(row));
+            plan.resource_configs.push(ResourceConfig { row, ..config });
+        }
+        new.without_identity
+    }
+
+    /// Whether a new instance of a block may get a row, or have tags that checks need.
+    fn may_need_rows(&self, block: &MergedBlock) -> bool {
+        match block.base().resource() {
+            Some((Mode::Managed, resource_type, _)) => {
+                self.mentions_gantrycd
+                    || self.stack.completeness.is_deployed() && has_predictable_id(resource_type)
+                    || self.may_have_keys(resource_type)
+            }
+            Some((Mode::Data, ..)) => {
+                self.stack.completeness.is_root_module()
+                    && !block.base().is_opted_out()
+                    && lookup_argument(block).is_some_and(|name| block.contains_word(name))
+            }
+            None => false,
         }
     }
 
-    /// The known instances of a resource block, and whether these are all.
-    pub(super) fn instances(
+    fn may_have_keys(&self, resource_type: &str) -> bool {
+        let completeness = self.stack.completeness;
+        completeness.is_deployed()
+            && completeness.is_root_module()
+            && OverlapType::find(resource_type).is_some()
+    }
+
+    /// Whether each instance of a block has a row that certainly stays as it is. This holds for
+    /// nearly all blocks, and is faster to see than their addresses.
+    fn keeps_all_instances(
         &self,
-        resource: &MergedBlock,
-        module_instances: Option<&[(InstanceId, ModulePath)]>,
-    ) -> (Vec<ResourceInstance>, bool) {
-        let mut instances = Vec::new();
-        let mut are_all_known = module_instances.is_some();
-        let Some((mode, resource_type, name)) = resource.base().resource() else {
+        block: &MergedBlock,
+        rows: &[&ResolvedRow],
+        modules: &Option<InstancePaths>,
+    ) -> bool {
+        let kept = rows.iter().filter(|row| {
+            row.change.action == Action::Keep
+                && row.change.identity_after == IdentityAfter::Unchanged
+        });
+        let count = |modules: &InstancePaths| {
+            if is_repeated(block) {
+                self.evaluation.count_instances(block, modules)
+            } else {
+                Some(modules.len())
+            }
+        };
+        !rows.is_empty() && modules.as_ref().and_then(count) == Some(kept.count())
+    }
+
+    /// The known instances of a resource block, and whether these are all.
+    pub(super) fn instances(&self, id: ResourceId) -> (Vec<(Address, BlockInstance<'a>)>, bool) {
+        self.instances_in(
+            self.resource(id),
+            &self.evaluation.module_instances(id.module_node),
+        )
+    }
+
+    fn instances_in(
+        &self,
+        block: &'a MergedBlock,
+        modules: &Option<InstancePaths>,
+    ) -> (Vec<(Address, BlockInstance<'a>)>, bool) {
+        let (mut instances, mut are_all_known) = (Vec::new(), modules.is_some());
+        let Some((mode, resource_type, name)) = block.base().resource() else {
             return (instances, are_all_known);
         };
-        for (module_instance, path) in module_instances.into_iter().flatten() {
-            let block_instances = self.evaluation.block_instances(*module_instance, resource);
-            let BlockInstances::Known(known) = block_instances else {
+        for &(module_instance, ref path) in modules.iter().flatten() {
+            let BlockInstances::Known(known) =
+                self.evaluation.block_instances(module_instance, block)
+            else {
                 are_all_known = false;
                 if self.evaluation.lacks_room_for_instances() {
                     break;
                 }
                 continue;
             };
-            instances.extend(known.all.iter().map(|repetition| ResourceInstance {
-                module_instance: *module_instance,
-                repetition: repetition.clone(),
-                address: Address {
+            instances.extend(known.all.iter().cloned().map(|repetition| {
+                let address = Address {
                     module: path.clone(),
                     mode,
                     resource_type: resource_type.into(),
                     name: name.into(),
                     key: repetition.key().cloned(),
-                },
+                };
+                (
+                    address,
+                    BlockInstance {
+                        block,
+                        module_instance,
+                        repetition,
+                    },
+                )
             }));
         }
         (instances, are_all_known)
     }
 
-    /// The identity that a data source without a row will read.
-    fn new_data_source_identity(
-        &mut self,
-        resource_id: ResourceId,
-        instance: &ResourceInstance,
-    ) -> Option<Identity> {
-        let position = (instance.module_instance, &instance.repetition);
-        let resource = self.resource(resource_id);
-        let id = data_sources::configured_id(self.evaluation, position, resource)?;
-        let configured = self.instance_config(resource_id, instance);
-        let source = configured.provider.source.as_deref()?;
-        let shows_tags = shows_tags(self.stack, &instance.address.resource_type, source);
-        data_sources::planned_identity(
-            self.registry,
-            &instance.address,
-            &configured,
-            (&id, shows_tags),
-        )
-    }
-
-    fn instance_config(&mut self, id: ResourceId, instance: &ResourceInstance) -> ResourceConfig {
-        let module_instance = instance.module_instance;
-        self.reader
-            .instance_config(id, module_instance, &instance.repetition, None)
-    }
-
-    /// Adds resources without a row that will certainly claim a known object.
-    pub(super) fn plan_new_resources(
-        &mut self,
-        rows: &FxHashSet<Address>,
-        reusable: Option<&ReusableResults>,
-        plan: &mut StackPlan,
-    ) {
-        let kept_rows = count_kept_rows(&plan.rows.raw);
-        for (node, ModuleNode { module, .. }) in self.tree.current_nodes() {
-            if let Some(reusable) = reusable.filter(|it| it.can_reuse(node)) {
-                for configured in reusable.configs_without_record(node) {
-                    let row = configured
-                        .row
-                        .map(|at| plan.push_reused(reusable.planned_row(at)));
-                    let configured = configured.clone();
-                    plan.resource_configs
-                        .push(ResourceConfig { row, ..configured });
-                }
-                continue;
-            }
-            let module_instances = self.evaluation.module_instances(node);
-            for (at, resource) in module.resources().iter().enumerate() {
-                let Some((Mode::Managed, resource_type, _)) = resource.base().resource() else {
-                    continue;
-                };
-                if !self.mentions_gantrycd && !has_predictable_id(resource_type) {
-                    continue;
-                }
-                let resource_id = ResourceId {
-                    module_node: node,
-                    resource: at,
-                };
-                let kept = kept_rows.get(&resource_id).copied();
-                // Nearly all blocks have no new instance.
-                if kept.is_some()
-                    && kept == module_instances.as_ref().map(Vec::len)
-                    && !is_repeated(resource)
-                {
-                    continue;
-                }
-                let (instances, are_all_known) =
-                    self.instances(resource, module_instances.as_deref());
-                let has_instance = !instances.is_empty() || kept.is_some();
-                for instance in instances {
-                    if !rows.contains(&instance.address) {
-                        self.plan_new_resource(resource_id, instance, plan);
-                    }
-                }
-                if self.mentions_gantrycd && !has_instance && !are_all_known {
-                    let instance = self.evaluation.any_instance(node);
-                    let repetition = Repetition::Unknown;
-                    let configured =
-                        self.reader
-                            .instance_config(resource_id, instance, &repetition, None);
-                    plan.resource_configs.push(configured);
-                }
-            }
+    /// The checks of tags also need the resources whose instances are unknown.
+    fn plan_unknown_instances(&mut self, id: ResourceId, new: &mut NewRows) {
+        if self.mentions_gantrycd
+            && matches!(
+                self.resource(id).base().resource(),
+                Some((Mode::Managed, ..))
+            )
+        {
+            let instance = self.evaluation.any_resource_instance(id);
+            new.resources
+                .push((self.reader.instance_config(id, &instance, None), None));
         }
+    }
+
+    fn plan_new_reader(
+        &mut self,
+        id: ResourceId,
+        address: Address,
+        instance: &BlockInstance,
+    ) -> Option<ResolvedRow> {
+        let read =
+            |evaluation: &Evaluation| configured_id(evaluation, &evaluation.resource_at(&address)?);
+        let object = self.evaluations.prove(Option::is_some, read)?;
+        let configured = self.reader.instance_config(id, instance, None);
+        let source = configured.provider.source.as_deref()?;
+        let has_tags = shows_tags(self.stack, &address.resource_type, source);
+        let identity = planned_identity(self.registry, &address, &configured, (&object, has_tags))?;
+        let change = Change::predicted(
+            Action::Keep,
+            IdentityAfter::Reads(Some(identity)),
+            PlanReason::IdArgument,
+        );
+        let mut row = ResolvedRow::planned(address, change, Some(id));
+        row.lookup_name = self.lookup_name(&row, None);
+        Some(row)
     }
 
     fn plan_new_resource(
         &mut self,
         id: ResourceId,
-        instance: ResourceInstance,
-        plan: &mut StackPlan,
+        (address, instance): (Address, &BlockInstance),
+        imported: &FxHashSet<Address>,
+        new: &mut NewRows,
     ) {
-        let attributes = self.predict_attributes(&instance.address);
-        if attributes.is_none() && !self.mentions_gantrycd {
-            return;
+        let attributes = self.predict_attributes(&address);
+        if attributes.is_some() || self.mentions_gantrycd {
+            let configured = self.reader.instance_config(id, instance, None);
+            let claim = self.declared_claim(&address, &configured, attributes);
+            if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
+                let change = Change {
+                    on_conflict: self.on_conflict(&address),
+                    ..new_claim(claim, imported.contains(&address))
+                };
+                return new.resources.push((
+                    configured,
+                    Some(ResolvedRow::planned(address, change, Some(id))),
+                ));
+            }
+            new.resources.push((configured, None));
         }
-        let mut configured = self.instance_config(id, &instance);
-        let claim = self.declared_claim(&instance.address, &configured, attributes);
-        if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
-            let change = Change {
-                on_conflict: self.on_conflict(&instance.address),
-                ..new_claim(claim, plan.imported.contains(&instance.address))
+        if self.may_have_keys(&address.resource_type) {
+            let action = if self.stack.imports_of(&address).is_empty() {
+                Action::Create
+            } else {
+                Action::Import
             };
-            configured.row = Some(plan.push_new(instance.address, change, Some(id)));
+            let change = Change::predicted(action, IdentityAfter::UnknownId, PlanReason::OnlyKeys);
+            new.without_identity
+                .push(ResolvedRow::planned(address, change, Some(id)));
         }
-        plan.resource_configs.push(configured);
     }
 
     /// The identity that a new resource will claim: a declared id, or the id in `attributes`.
@@ -232,7 +283,7 @@ impl Planner<'_> {
         if attributes.is_none() && own.identity.is_none() {
             return None;
         }
-        let ignored = self.is_ignored(Some(configured.resource_id));
+        let ignored = self.stack.is_ignored(Some(configured.resource_id));
         self.new_resource_claim(address, source, attributes, (own, all), ignored)
     }
 
@@ -257,17 +308,20 @@ impl Planner<'_> {
     }
 }
 
-/// For each block with rows, the number of recorded rows that certainly stay as they are.
-pub(super) fn count_kept_rows(rows: &[ResolvedRow]) -> FxHashMap<ResourceId, usize> {
-    let mut counts = FxHashMap::default();
+/// The rows of each block that is planned again.
+fn group_by_block<'r>(
+    rows: &'r IndexSlice<RowId, [ResolvedRow]>,
+    reusable: Option<&ReusableResults>,
+) -> FxHashMap<ResourceId, SmallVec<[&'r ResolvedRow; 2]>> {
+    let mut blocks: FxHashMap<_, SmallVec<_>> = FxHashMap::default();
     for row in rows {
-        let is_kept = row.change.action == Action::Keep
-            && row.change.identity_after == IdentityAfter::Unchanged;
-        if let Some(id) = row.resource_id {
-            *counts.entry(id).or_default() += usize::from(is_kept);
+        if let Some(id) = row.resource_id
+            && !reusable.is_some_and(|it| it.can_reuse(id.module_node))
+        {
+            blocks.entry(id).or_default().push(row);
         }
     }
-    counts
+    blocks
 }
 
 /// The tags that a new row will have. `None` if it depends on whether the type takes tags, and this
@@ -302,19 +356,4 @@ pub(super) fn new_claim(claim: Identity, is_imported: bool) -> Change {
         IdOrigin::Declared | IdOrigin::Inventory => PlanReason::Declared,
     };
     Change::predicted(action, IdentityAfter::Changed(Ok(claim)), reason)
-}
-
-impl StackPlan {
-    /// Adds a row that does not exist yet, and returns its position.
-    pub(super) fn push_new(
-        &mut self,
-        address: Address,
-        change: Change,
-        resource_id: Option<ResourceId>,
-    ) -> RowId {
-        self.push_reused((
-            ResolvedRow::planned(change, resource_id),
-            PlannedRow { address },
-        ))
-    }
 }

@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 
 use arcstr::ArcStr;
+use index_vec::IndexSlice;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Repetition};
-use crate::engine::plan::{Change, PlanReason, ResolvedRow, Successor, SuccessorName};
+use crate::engine::plan::model::{Change, PlanReason, ResolvedRow, Successor, SuccessorName};
 use crate::identity::naming::{
     SCOPE_ARGUMENTS, SEARCH_ARGUMENTS, id_has_name, id_segments, is_name_argument,
 };
 use crate::identity::{Address, IdSource, Mode};
-use crate::inputs::project::ResourceId;
+use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
@@ -23,10 +24,9 @@ impl Planner<'_> {
     pub(super) fn lookup_name(
         &self,
         row: &ResolvedRow,
-        address: &Address,
         record: Option<&RecordedRow>,
     ) -> Option<ArcStr> {
-        let identity = row.planned_lookup()?;
+        let (identity, address) = (row.planned_lookup()?, row.planned_address());
         let record = record.filter(|_| row.lookup.as_deref() == Some(identity));
         // Only a recorded name can confirm the default of a variable.
         let evaluation = record.map_or(self.without_defaults, |_| self.evaluation);
@@ -59,11 +59,8 @@ impl Planner<'_> {
     }
 
     /// The possible successors of all objects that the next apply removes.
-    pub(super) fn successors(&self, rows: &[ResolvedRow]) -> Vec<Successor> {
-        let recorded = rows
-            .iter()
-            .zip(self.stack.records())
-            .map(|(row, record)| (row.moved_to.as_deref().unwrap_or(&record.row.address), row));
+    pub(super) fn successors(&self, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Vec<Successor> {
+        let recorded = rows.iter().map(|row| (row.planned_address(), row));
         let removed = recorded.clone().filter(|(_, row)| {
             row.change.action.removes_object() && row.recorded_claim().is_some()
         });
@@ -117,11 +114,10 @@ impl Planner<'_> {
         id: ResourceId,
         changes: &FxHashMap<&Address, &Change>,
     ) -> Vec<(Option<Address>, SuccessorName)> {
-        let (block, evaluation) = (self.resource(id), self.without_defaults);
-        let module_instances = self.evaluation.module_instances(id.module_node);
-        let (instances, are_all_known) = self.instances(block, module_instances.as_deref());
+        let evaluation = self.without_defaults;
+        let (instances, are_all_known) = self.instances(id);
         let mut names = Vec::new();
-        for address in instances.into_iter().map(|instance| instance.address) {
+        for (address, _) in instances {
             let change = changes.get(&address).copied();
             if change.is_none_or(|change| change.action.removes_object()) {
                 let instance = evaluation.resource_at(&address);
@@ -130,11 +126,7 @@ impl Planner<'_> {
             }
         }
         if !are_all_known {
-            let any = BlockInstance {
-                block,
-                module_instance: evaluation.any_instance(id.module_node),
-                repetition: Repetition::Unknown,
-            };
+            let any = evaluation.any_resource_instance(id);
             names.push((None, successor_name(evaluation, &any, None)));
         }
         names

@@ -1,8 +1,6 @@
 //! Decides whether the apply destroys an object that the configuration removes or replaces.
 
-use crate::engine::plan::change::{Action, Change, IdentityAfter};
-use crate::engine::plan::outcome::PlanReason;
-use crate::engine::plan::rows::ResolvedRow;
+use crate::engine::plan::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow};
 use crate::identity::{Address, Mode, ProviderRules};
 use crate::inputs::config::BlockRef;
 use crate::inputs::project::ResourceId;

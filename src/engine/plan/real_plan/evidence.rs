@@ -2,17 +2,11 @@
 
 use arcstr::ArcStr;
 
+use crate::engine::plan::model::PlanEvidence;
 use crate::inputs::state::saved_plan::ResourceChange;
 
 /// A cause names at most this many arguments.
 const MAX_ARGUMENTS: usize = 3;
-
-/// The cause that a real plan gives for a change.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct PlanEvidence {
-    /// A clause after "because". The deletions of `-destroy` have none.
-    pub(in crate::engine::plan) cause: Option<ArcStr>,
-}
 
 impl PlanEvidence {
     pub(super) fn new(entry: &ResourceChange) -> Self {

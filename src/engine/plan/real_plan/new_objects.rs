@@ -2,23 +2,21 @@
 
 use std::sync::Arc;
 
+use crate::engine::plan::config_reader::StackConfigReader;
 use crate::engine::plan::evaluation::Evaluation;
-use crate::engine::plan::planner::{change_to, has_gantrycd_tag, is_independent_of_id};
-use crate::engine::plan::resource_config::StackConfigReader;
-use crate::engine::plan::{IdentityAfter, ResolvedRow, Stack};
+use crate::engine::plan::model::{IdentityAfter, ResolvedRow, StackContext, has_gantrycd_tag};
 use crate::identity::{
     IdentityRegistry, IdentityResult, OnConflict, ProviderRules, RowAttributes, RowTags, StateRow,
 };
 use crate::inputs::state::saved_plan::{ChangedObject, ResourceChange, SavedPlan};
 
-use super::is_ignored;
 use super::placement::PlanPlacements;
 
 /// The own tags and all tags. `None` if the type has no such map.
 type TagMaps = [Option<Arc<RowTags>>; 2];
 
 pub(super) struct ObjectResolver<'a> {
-    pub(super) stack: &'a Stack,
+    pub(super) stack: &'a StackContext,
     pub(super) registry: &'a IdentityRegistry,
     pub(super) plan: &'a SavedPlan,
     pub(super) placements: PlanPlacements<'a>,
@@ -30,7 +28,7 @@ pub(super) struct ObjectResolver<'a> {
 impl<'a> ObjectResolver<'a> {
     /// `evaluation` has the variables of the plan.
     pub(super) fn new(
-        stack: &'a Stack,
+        stack: &'a StackContext,
         registry: &'a IdentityRegistry,
         plan: &'a SavedPlan,
         evaluation: Option<&'a Evaluation<'a>>,
@@ -67,7 +65,7 @@ impl<'a> ObjectResolver<'a> {
         if entry.is_import && claim.is_ok() {
             claim = self.claim(after, before.clone(), recorded, row).or(claim);
         }
-        change_to(claim, row)
+        row.change_to(claim)
     }
 
     /// The identity of a created or renamed object, and the result if it already exists.
@@ -81,8 +79,10 @@ impl<'a> ObjectResolver<'a> {
         let claim = self
             .planned_tags(after, row)
             .map(|tags| self.claim(after, attributes, tags, row));
-        let claim = claim.filter(|claim| claim.as_ref().err().is_none_or(is_independent_of_id));
-        let identity = claim.map_or(IdentityAfter::UnknownId, |claim| change_to(claim, row));
+
+        let identity = claim.map_or(IdentityAfter::UnknownId, |claim| {
+            row.change_to_new_id(claim)
+        });
         // If the plan found the object missing, the state of another stack is outdated.
         let may_exist =
             identity != IdentityAfter::Unchanged && !self.plan.vanished.contains(&entry.address);
@@ -110,7 +110,7 @@ impl<'a> ObjectResolver<'a> {
             attributes,
         );
         self.registry
-            .claim(&planned, is_ignored(self.stack, row.resource_id))
+            .claim(&planned, self.stack.is_ignored(row.resource_id))
     }
 
     /// `None` if a gantrycd tag is unknown. A provider may plan the whole map as unknown if it is

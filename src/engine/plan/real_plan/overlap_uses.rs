@@ -2,11 +2,9 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::Evaluation;
-use crate::engine::plan::overlaps::{
-    OverlapFinder, OverlapRow, OverlapUse, PlannedChange, StackConfiguration,
-};
-use crate::engine::plan::planner::StackPlan;
+use crate::engine::plan::evaluation::{Evaluation, Evaluations};
+use crate::engine::plan::model::{OverlapUse, StackPlan};
+use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, PlannedChange, StackConfiguration};
 use crate::inputs::project::RowId;
 
 use super::new_objects::ObjectResolver;
@@ -20,36 +18,29 @@ impl<'a> ObjectResolver<'a> {
         evaluation: Option<&'a Evaluation<'a>>,
     ) -> Vec<OverlapUse> {
         let (stack, uses_tags) = (self.stack, self.uses_tags());
-        let configuration = evaluation.map(|evaluation| {
-            StackConfiguration::new(
-                stack,
-                &resolved.rows.raw,
-                [evaluation; 2],
-                &|| false,
-                uses_tags,
-            )
+        // The plan has the values of all variables.
+        let evaluations =
+            evaluation.map(|evaluation| Evaluations::new([evaluation; 2], |_, _| false));
+        let configuration = evaluations.as_ref().map(|evaluations| {
+            StackConfiguration::new(stack, &resolved.rows, evaluations, uses_tags)
         });
         let mut finder = OverlapFinder::new(stack, self.registry, configuration.as_ref());
         let entries: FxHashMap<_, _> = positions.iter().zip(&self.plan.changes).collect();
-        let recorded = stack.records().map(|record| &record.row.address);
-        let addresses = recorded.chain(resolved.planned_rows.iter().map(|row| &row.address));
+
         let mut uses = Vec::new();
-        for ((position, resolved), address) in resolved.rows.iter_enumerated().zip(addresses) {
+        for (position, resolved) in resolved.rows.iter_enumerated() {
             // If the plan found the object missing, the state of another stack is outdated.
-            if self.plan.vanished.contains(address) {
+            if self.plan.vanished.contains(&resolved.address) {
                 continue;
             }
             let entry = entries.get(&position).copied();
             let placement = |part| self.placements.find_part(entry?, part);
             let row = OverlapRow {
-                position,
-                address,
-                resolved,
-                record: stack.record(position),
                 change: entry.map(|entry| PlannedChange {
                     entry,
                     placement: &placement,
                 }),
+                ..OverlapRow::new(stack, position, resolved)
             };
             finder.add_uses(&row, &mut uses);
         }

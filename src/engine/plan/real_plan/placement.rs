@@ -7,8 +7,8 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::Stack;
 use crate::engine::plan::evaluation::{Evaluation, InstanceId, PlacedProvider};
+use crate::engine::plan::model::StackContext;
 use crate::identity::{Address, Mode, PlacementPart, ProviderRules, RowAttributes, StateRow};
 use crate::inputs::config::{ProviderInstance, ProviderRef};
 use crate::inputs::state::saved_plan::{ChangedObject, ProviderKeys, ResourceChange};
@@ -19,7 +19,7 @@ type KeyAndPart<'a> = (&'a ArcStr, PlacementPart);
 
 /// Builds the ids of new objects.
 pub(super) struct PlanPlacements<'a> {
-    stack: &'a Stack,
+    stack: &'a StackContext,
     keys: &'a ProviderKeys,
     evaluation: Option<&'a Evaluation<'a>>,
     recorded: RefCell<FxHashMap<KeyAndPart<'a>, Option<&'a str>>>,
@@ -27,7 +27,7 @@ pub(super) struct PlanPlacements<'a> {
 
 impl<'a> PlanPlacements<'a> {
     pub(super) fn new(
-        stack: &'a Stack,
+        stack: &'a StackContext,
         keys: &'a ProviderKeys,
         evaluation: Option<&'a Evaluation<'a>>,
     ) -> Self {

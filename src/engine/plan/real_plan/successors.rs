@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::engine::plan::successor::{Successor, SuccessorName};
-use crate::engine::plan::{Action, ResolvedRow, Stack};
+use crate::engine::plan::model::{Action, ResolvedRow, StackContext, Successor, SuccessorName};
 use crate::identity::naming::is_name_argument;
 use crate::inputs::state::saved_plan::{ID_ATTRIBUTES, ResourceChange};
 
@@ -13,7 +12,7 @@ pub(super) fn is_successor_name(resource_type: &str, argument: &str) -> bool {
 }
 
 pub(super) fn find_successors(
-    stack: &Stack,
+    stack: &StackContext,
     changes: &[(&ResourceChange, &ResolvedRow)],
 ) -> Vec<Successor> {
     let removed = changes
@@ -49,7 +48,7 @@ pub(super) fn find_successors(
 }
 
 /// Whether the block certainly leaves an argument to the provider.
-fn is_unset(stack: &Stack, row: &ResolvedRow, argument: &str) -> bool {
+fn is_unset(stack: &StackContext, row: &ResolvedRow, argument: &str) -> bool {
     let block = row.resource_id.map(|id| stack.resource(id));
     block.is_some_and(|block| block.is_complete() && block.attribute(argument).is_none())
 }

@@ -425,7 +425,11 @@ fn an_import_uses_no_default_that_its_stack_may_override() {
             .plan_all()
             .find(|it| it.state.is_some())
             .unwrap();
-        assert_eq!(stack.planned_rows.len(), expected, "{directory}");
+        assert_eq!(
+            stack.rows.len() - stack.records().len(),
+            expected,
+            "{directory}"
+        );
     }
 }
 

@@ -5,79 +5,20 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use crate::identity::{
-    Address, DefaultTagsSyntax, IDENTITY_TAG, InstanceKey, REALM_TAG, TagScheme,
+    Address, DefaultTagsSyntax, IDENTITY_TAG, InstanceKey, LookalikeKey, REALM_TAG, TagScheme,
 };
-use crate::inputs::config::{
-    Argument, BlockRef, ConfigFile, MergedBlock, ProviderRef, provider_name,
-};
+use crate::inputs::config::{Argument, ConfigFile, MergedBlock, ProviderRef, provider_name};
 use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
-use crate::language::eval::{Location, Value, ValueData, ValueEntry};
+use crate::language::eval::{KeyLookup, Location, Value, ValueData, ValueEntry};
 use crate::language::syntax::{BlockId, Expression};
 
 use super::evaluation::{
     BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, ServingBlock,
 };
-use super::ignored_tags::IgnoredTags;
-use super::tags::{ResolvedTagValue, SectionTags, Tag};
-
-/// The evaluated tags of one resource instance.
-#[derive(Clone, Debug)]
-pub struct ResourceConfig {
-    pub resource_id: ResourceId,
-    /// Its row, if it has one.
-    pub row: Option<RowId>,
-    /// The spelling of its tags.
-    pub scheme: &'static TagScheme,
-    /// The resource's own tags.
-    pub own_tags: Arc<SectionTags>,
-    /// The gantrycd tags in `tag` blocks, which have no effect.
-    pub block_tags: Box<[(&'static str, Tag)]>,
-    pub provider: Arc<ServingProvider>,
-}
-
-impl ResourceConfig {
-    /// The identity tag that counts: its own before the default one.
-    pub(crate) fn identity_tag(&self) -> &Tag {
-        if self.own_tags.identity.is_absent() {
-            &self.provider.default_tags.identity
-        } else {
-            &self.own_tags.identity
-        }
-    }
-
-    /// The gantrycd tags in its `tags` argument and in its tag blocks, with their keys.
-    pub(crate) fn written_tags(&self) -> impl Iterator<Item = (&'static str, &Tag)> {
-        let in_blocks = self.block_tags.iter().map(|(key, tag)| (*key, tag));
-        self.own_tags
-            .with_keys(self.scheme)
-            .into_iter()
-            .chain(in_blocks)
-    }
-
-    /// The realm tag that counts: its own before the default one.
-    pub fn realm_tag(&self) -> &Tag {
-        if self.own_tags.realm.is_absent() {
-            &self.provider.default_tags.realm
-        } else {
-            &self.own_tags.realm
-        }
-    }
-}
-
-/// The evaluated tags of one provider block.
-#[derive(Clone, Debug)]
-pub struct ProviderConfig {
-    pub module_node: NodeId,
-    pub block: BlockRef,
-    /// The spelling of its tags.
-    pub scheme: &'static TagScheme,
-    pub default_tags: Arc<SectionTags>,
-    pub ignored_tags: Arc<IgnoredTags>,
-    /// The known addresses of its endpoints, in order.
-    pub endpoints: Vec<(Arc<str>, Location)>,
-    /// The full source of the provider, if it is known.
-    pub source: Option<Arc<str>>,
-}
+use super::model::{
+    IgnoredTags, ProviderConfig, ResolvedTagValue, ResourceConfig, SectionTags, ServingProvider,
+    Tag, UnrecognizedKey,
+};
 
 /// Evaluates the tags of one stack.
 pub(super) struct StackConfigReader<'a> {
@@ -110,18 +51,6 @@ struct ProviderTags {
     ignored_tags: Arc<IgnoredTags>,
 }
 
-/// The provider configuration that serves a resource.
-#[derive(Debug)]
-pub struct ServingProvider {
-    pub default_tags: Arc<SectionTags>,
-    /// `None` for the default configuration without a block.
-    pub block: Option<BlockRef>,
-    /// Its `ignore_tags`.
-    pub ignored_tags: Arc<IgnoredTags>,
-    /// The full source of the provider, if it is known.
-    pub source: Option<Arc<str>>,
-}
-
 impl<'a> StackConfigReader<'a> {
     pub(crate) fn new(tree: &'a ModuleTree, evaluation: &'a Evaluation<'a>) -> Self {
         Self {
@@ -149,29 +78,24 @@ impl<'a> StackConfigReader<'a> {
         let resource = &self.tree.nodes()[resource_id.module_node]
             .module
             .resources()[resource_id.resource];
-        let repetition = self
+        let instance = self
             .evaluation
-            .find_repetition(instance, resource, &address.key);
-        self.instance_config(resource_id, instance, &repetition, row)
+            .block_instance(instance, resource, &address.key);
+        self.instance_config(resource_id, &instance, row)
     }
 
     /// Evaluates the tags of one resource instance in a module instance.
     pub(super) fn instance_config(
         &mut self,
         resource_id: ResourceId,
-        instance: InstanceId,
-        repetition: &Repetition,
+        block: &BlockInstance,
         row: Option<RowId>,
     ) -> ResourceConfig {
-        let module = &self.tree.nodes()[resource_id.module_node].module;
-        let resource = &module.resources()[resource_id.resource];
+        let (resource, instance, repetition) =
+            (block.block, block.module_instance, &block.repetition);
         let scheme = resource.tag_scheme();
         let own_tags = self.tags_argument(resource, (scheme.own, scheme), instance, repetition);
-        let wanted = self.evaluation.provider_of(&BlockInstance {
-            block: resource,
-            module_instance: instance,
-            repetition: repetition.clone(),
-        });
+        let wanted = self.evaluation.provider_of(block);
         ResourceConfig {
             resource_id,
             row,
@@ -409,4 +333,58 @@ fn single_tag_map(argument: impl Fn(&str) -> Option<Value>) -> Option<Value> {
         key_location: key.origin.map(|origin| origin.location),
         value: argument("value").unwrap_or_else(Value::unknown),
     }]))
+}
+
+impl UnrecognizedKey {
+    fn from_entry(entry: &ValueEntry, scheme: &TagScheme) -> Option<Self> {
+        Some(Self {
+            intended_key: LookalikeKey::detect(&entry.key, scheme)?.intended,
+            location: entry.key_location.clone()?,
+            key: entry.key.clone(),
+        })
+    }
+}
+
+impl Tag {
+    fn from_map(tags: &Value, key: &str, evaluation: &Evaluation) -> Self {
+        let unknown = |marks| ResolvedTagValue::Unknown(evaluation.unknown_references(marks));
+        let entry = match tags.get(key) {
+            KeyLookup::Entry(entry) => entry,
+            KeyLookup::Absent => return Self::without_key(ResolvedTagValue::Absent),
+            KeyLookup::Unknown => return Self::without_key(unknown(tags.marks)),
+        };
+        let value = &entry.value;
+        let resolved = match &value.data {
+            ValueData::Null(_) => ResolvedTagValue::Absent,
+            _ if tags.is_sensitive() || value.is_sensitive() => ResolvedTagValue::Sensitive,
+            ValueData::Text(text) => ResolvedTagValue::Text(text.clone(), value.origin.clone()),
+            ValueData::Number(number) => {
+                ResolvedTagValue::Text(number.to_string().into(), value.origin.clone())
+            }
+            ValueData::Bool(it) => {
+                ResolvedTagValue::Text(it.to_string().into(), value.origin.clone())
+            }
+            _ if value.all_marks().has_references() => unknown(value.all_marks()),
+            _ => unknown(tags.marks),
+        };
+        Self {
+            value: resolved,
+            key: entry.key_location.clone(),
+        }
+    }
+}
+
+impl SectionTags {
+    /// Finds the gantrycd tags in a map.
+    fn from_map(tags: &Value, scheme: &TagScheme, evaluation: &Evaluation) -> Self {
+        Self {
+            identity: Tag::from_map(tags, scheme.identity_key, evaluation),
+            realm: Tag::from_map(tags, scheme.realm_key, evaluation),
+            unrecognized_keys: tags
+                .entries()
+                .iter()
+                .filter_map(|entry| UnrecognizedKey::from_entry(entry, scheme))
+                .collect(),
+        }
+    }
 }

@@ -1,13 +1,60 @@
-//! Data files: YAML files that the configuration decodes. Findings can be located in them.
+//! The files, modules and limits that the plan of a stack has used.
 
-use std::collections::BTreeMap;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::base::limits::Limit;
 use crate::base::text::Source;
+use crate::inputs::project::{FileStamp, NodeId};
+use crate::language::eval::Location;
+
+/// Decides which changes make a plan outdated.
+#[derive(Default, Debug)]
+pub(crate) struct Footprint {
+    pub files: FileStamps,
+    /// The decoded YAML files among `files`. Findings can be located in them.
+    pub data_files: DataFiles,
+    /// Whether a file or an input variable mentions a gantrycd tag, or a data file may have one.
+    pub mentions_gantrycd: bool,
+    /// Modules whose outputs are used elsewhere in the stack. An edit in one of them
+    /// invalidates the whole stack.
+    pub modules_with_used_outputs: BTreeSet<NodeId>,
+    /// Whether a result in one module depends on the resources of all others.
+    pub depends_on_all_modules: bool,
+    pub limit_use: LimitUse,
+}
+
+/// The files that expressions read, each with its stamp before the first read. `None` for a
+/// missing file.
+pub(crate) type FileStamps = BTreeMap<PathBuf, Option<FileStamp>>;
+
+pub(crate) fn are_unchanged(files: &FileStamps) -> bool {
+    files
+        .iter()
+        .all(|(path, stamp)| FileStamp::from_file_or_directory(path) == *stamp)
+}
 
 /// The saved text of each data file, by its absolute path.
 pub(crate) type DataFiles = BTreeMap<Arc<Path>, Source>;
+
+/// The first location at which a stack exceeds each limit.
+pub(crate) type ExceededLimits = BTreeMap<Limit, Location>;
+
+/// How near the plan of a stack came to the limits.
+#[derive(Default, Debug)]
+pub(crate) struct LimitUse {
+    pub exceeded: ExceededLimits,
+    /// An upper bound for the highest use of any per-stack limit. 1 means that the limit is used up.
+    pub share: f64,
+}
+
+impl LimitUse {
+    /// Whether no limit has influenced the results.
+    pub fn is_within_limits(&self) -> bool {
+        self.exceeded.is_empty() && self.share <= 1.0
+    }
+}
 
 #[cfg(test)]
 mod tests {

@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use index_vec::IndexSlice;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::identity::Address;
-use crate::identity::naming::{hash_name, id_has_name};
+use crate::identity::naming::{hash_name, id_has_name, id_segments};
+use crate::inputs::project::RowId;
 
-use super::{IdMention, Stack};
+use super::row::ResolvedRow;
 
 /// A new or renamed object that may take the place of one that the same apply removes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -28,36 +30,40 @@ pub(crate) enum SuccessorName {
     Unknown,
 }
 
-/// Positions in [`Stack::successors`], by the last segment of their name.
-pub(super) type SuccessorsByName = FxHashMap<IdMention, Vec<usize>>;
+/// The successors that have a known name and no row, by the last segment of their name.
+#[derive(Debug)]
+pub(crate) struct SuccessorIndex(FxHashMap<String, Vec<Successor>>);
 
-impl Stack {
-    /// The addresses of the successors that have no row and whose name may match `id`.
-    pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
-        let last_segment = |text: &str| IdMention::new(text.trim_end_matches('.'));
-        let by_name = self.unplanned_successors.get_or_init(|| {
-            let rows = self
-                .rows
-                .indices()
-                .filter(|row| !self.rows[*row].has_only_keys());
-            let rows: FxHashSet<_> = rows.map(|row| self.address(row)).collect();
-            let mut by_name = SuccessorsByName::default();
-            for (at, successor) in self.successors.iter().enumerate() {
-                if let (Some(address), SuccessorName::Known(name)) =
-                    (&successor.address, &successor.name)
-                    && !rows.contains(address)
-                {
-                    by_name.entry(last_segment(name)).or_default().push(at);
-                }
+impl SuccessorIndex {
+    pub(crate) fn new(successors: &[Successor], rows: &IndexSlice<RowId, [ResolvedRow]>) -> Self {
+        let rows = rows.iter().filter(|row| !row.has_only_keys());
+        let rows: FxHashSet<_> = rows.map(|row| &row.address).collect();
+        let mut by_name: FxHashMap<_, Vec<_>> = FxHashMap::default();
+        for successor in successors {
+            if let (Some(address), SuccessorName::Known(name)) =
+                (&successor.address, &successor.name)
+                && !rows.contains(address)
+            {
+                by_name
+                    .entry(last_segment(name))
+                    .or_default()
+                    .push(successor.clone());
             }
-            by_name
-        });
-        let candidates = by_name.get(&last_segment(id)).into_iter().flatten();
+        }
+        Self(by_name)
+    }
+
+    pub(crate) fn find(&self, id: &str) -> impl Iterator<Item = &Address> {
+        let candidates = self.0.get(&last_segment(id)).into_iter().flatten();
         candidates
-            .map(move |at| &self.successors[*at])
             .filter(move |successor| successor.name.may_match(id))
             .filter_map(|successor| successor.address.as_ref())
     }
+}
+
+fn last_segment(name: &str) -> String {
+    let mut segments = id_segments(name.trim_end_matches('.'));
+    segments.next_back().unwrap_or(name).to_ascii_lowercase()
 }
 
 impl SuccessorName {

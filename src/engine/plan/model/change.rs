@@ -1,11 +1,13 @@
 //! The change that the next apply makes to one resource.
 
+use std::hash::Hash;
+
+use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::{Identity, NoIdentity, OnConflict};
 
-use super::outcome::PlanReason;
-use super::real_plan::PlanEvidence;
+use super::reason::PlanReason;
 
 /// The change that the next apply makes to one resource.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -61,6 +63,13 @@ pub enum ChangeEvidence {
     Plan(PlanEvidence),
 }
 
+/// The cause that a real plan gives for a change.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct PlanEvidence {
+    /// A clause after "because". The deletions of `-destroy` have none.
+    pub(crate) cause: Option<ArcStr>,
+}
+
 impl Action {
     /// The verb for the action, and its name in JSON output.
     pub(crate) fn as_str(self) -> &'static str {
@@ -100,7 +109,7 @@ impl Change {
         }
     }
 
-    pub(super) fn predicted(
+    pub(crate) fn predicted(
         action: Action,
         identity_after: IdentityAfter,
         reason: PlanReason,

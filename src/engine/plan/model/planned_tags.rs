@@ -8,11 +8,11 @@
 
 use arcstr::ArcStr;
 
-use crate::identity::{RowAttributes, RowTags, opts_out};
+use crate::identity::{RowAttributes, RowTags, StateRow, opts_out};
 use crate::inputs::config::{IgnoredPart, MergedBlock};
 
-use super::outcome::PlanReason;
-use super::resource_config::ResourceConfig;
+use super::configs::ResourceConfig;
+use super::reason::PlanReason;
 use super::tags::{SectionTags, Tag};
 
 /// The values of one tag in `tags` and `tags_all`.
@@ -23,10 +23,10 @@ struct TagValues {
 }
 
 /// `tags` and `tags_all`, or why they are unknown.
-pub(super) type PlannedTags = Result<(RowTags, RowTags), PlanReason>;
+pub(crate) type PlannedTags = Result<(RowTags, RowTags), PlanReason>;
 
 /// An object that the apply updates in place.
-pub(super) struct UpdatedObject<'a> {
+pub(crate) struct UpdatedObject<'a> {
     pub recorded: &'a RowAttributes,
     pub block: &'a MergedBlock,
     /// Whether one of its tags may be empty, also one that is not gantrycd's.
@@ -42,7 +42,7 @@ struct TagSelector {
 
 impl ResourceConfig {
     /// The tags after the next apply. Without `updated`, the object is new.
-    pub(super) fn planned_tags(&self, updated: Option<&UpdatedObject>) -> PlannedTags {
+    pub(crate) fn planned_tags(&self, updated: Option<&UpdatedObject>) -> PlannedTags {
         let identity = TagSelector {
             key: self.scheme.identity_key,
             configured: |tags| &tags.identity,
@@ -137,4 +137,24 @@ fn is_ignored(block: &MergedBlock, attribute: &str, key: &str) -> Option<bool> {
     let is_unknown =
         block.may_ignore_changes(&|name, part| name == attribute && part == IgnoredPart::Unknown);
     (!is_unknown).then_some(false)
+}
+
+/// Whether `ignore_changes` of a resource may cover a gantrycd tag: a whole map of tags, or the
+/// tag's entry in it.
+pub fn may_ignore_tag_changes(resource: &MergedBlock) -> bool {
+    let scheme = resource.tag_scheme();
+    resource.may_ignore_changes(&|name, part| {
+        (name == scheme.own || name == scheme.sent)
+            && match part {
+                IgnoredPart::All | IgnoredPart::Unknown => true,
+                IgnoredPart::Entry(key) => scheme.keys().contains(&key),
+                IgnoredPart::Attribute => false,
+            }
+    })
+}
+
+pub(crate) fn has_gantrycd_tag(row: &StateRow) -> bool {
+    let attributes = &row.attributes;
+    let mut tags = attributes.tags.iter().chain(&attributes.tags_all);
+    tags.any(|tags| **tags != RowTags::default())
 }

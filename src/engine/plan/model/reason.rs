@@ -3,19 +3,6 @@
 use crate::identity;
 use crate::inputs::config::MissingFiles;
 
-use super::change::{Action, Change, IdentityAfter};
-use super::resource_config::ResourceConfig;
-
-/// The change of a resource, with the configuration behind it.
-#[derive(Debug)]
-pub struct PlannedOutcome {
-    pub change: Change,
-    /// The configuration of the resource, if it was needed.
-    pub config: Option<ResourceConfig>,
-    /// The row with its planned tags, if these decide its identity.
-    pub planned_row: Option<identity::StateRow>,
-}
-
 /// Why a resource will have its planned identity.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum PlanReason {
@@ -113,7 +100,7 @@ impl PlanReason {
     }
 
     /// See [`ChangeEvidence::describe_cause`](super::ChangeEvidence::describe_cause).
-    pub(super) fn describe_cause(self) -> Option<String> {
+    pub(crate) fn describe_cause(self) -> Option<String> {
         let cause = match self {
             PlanReason::Deposed => "it is deposed",
             PlanReason::InstanceExcluded(exclusion) => exclusion.describe(),
@@ -223,35 +210,6 @@ impl Exclusion {
             Exclusion::Disabled => "enabled is false",
             Exclusion::NoRepetition => "its block has no count or for_each",
             Exclusion::ModuleCall => "its module instance is gone",
-        }
-    }
-}
-
-impl PlannedOutcome {
-    pub(super) fn new(action: Action, identity_after: IdentityAfter, reason: PlanReason) -> Self {
-        Change::predicted(action, identity_after, reason).into()
-    }
-
-    pub(super) fn kept(reason: PlanReason) -> Self {
-        Self::new(Action::Keep, IdentityAfter::Unchanged, reason)
-    }
-
-    pub(super) fn destroyed(reason: PlanReason) -> Self {
-        Self::new(Action::Destroy, IdentityAfter::Gone, reason)
-    }
-
-    /// Without proof of a change, the recorded identity counts.
-    pub(super) fn unknown(reason: PlanReason) -> Self {
-        Self::new(Action::Unknown, IdentityAfter::Unchanged, reason)
-    }
-}
-
-impl From<Change> for PlannedOutcome {
-    fn from(change: Change) -> Self {
-        Self {
-            change,
-            config: None,
-            planned_row: None,
         }
     }
 }

@@ -5,9 +5,11 @@
 
 use std::fmt::Write as _;
 
+use index_vec::IndexSlice;
+
 use crate::inputs::project::RowId;
 
-use super::stack::Stack;
+use super::row::ResolvedRow;
 
 /// All names in lower case, each after a [`SearchIndex::SEPARATOR`]. Short names rank higher, so
 /// they come first, and a search can stop early.
@@ -57,8 +59,8 @@ impl SearchIndex {
     /// No UTF-8 text contains this byte.
     pub const SEPARATOR: u8 = 0xff;
 
-    pub(crate) fn new(stack: &Stack) -> Self {
-        let (unsorted, mut names) = write_names(stack);
+    pub(crate) fn new(stack: &str, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Self {
+        let (unsorted, mut names) = write_names(stack, rows);
         names.sort_unstable_by_key(|it| it.length);
         let mut text = Vec::with_capacity(unsorted.len() + names.len());
         for name in &mut names {
@@ -80,9 +82,9 @@ impl SearchIndex {
 }
 
 /// Writes the name of a stack. Then, for each row: its address, and its recorded and planned claim.
-fn write_names(stack: &Stack) -> (String, Vec<IndexedName>) {
-    let mut text = String::with_capacity(stack.rows.len() * 128);
-    let mut names = Vec::with_capacity(stack.rows.len() * 2 + 1);
+fn write_names(stack: &str, rows: &IndexSlice<RowId, [ResolvedRow]>) -> (String, Vec<IndexedName>) {
+    let mut text = String::with_capacity(rows.len() * 128);
+    let mut names = Vec::with_capacity(rows.len() * 2 + 1);
     let mut add = |row: RowId, kind, name: &str| {
         names.push(IndexedName {
             start: text.len() as u32,
@@ -92,11 +94,11 @@ fn write_names(stack: &Stack) -> (String, Vec<IndexedName>) {
         });
         text += name;
     };
-    add(RowId::new(0), IndexedNameKind::Stack, &stack.name);
+    add(RowId::new(0), IndexedNameKind::Stack, stack);
     let mut address = String::new();
-    for (at, row) in stack.rows.iter_enumerated() {
+    for (at, row) in rows.iter_enumerated() {
         address.clear();
-        _ = write!(address, "{}", stack.address(at));
+        _ = write!(address, "{}", row.address);
         add(at, IndexedNameKind::Address, &address);
         let recorded = row.recorded_claim();
         let planned = row.planned_claim().filter(|claim| Some(*claim) != recorded);

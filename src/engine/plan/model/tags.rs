@@ -5,10 +5,10 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 
 use crate::identity;
-use crate::identity::{LookalikeKey, SENSITIVE, TagScheme};
-use crate::language::eval::{KeyLookup, Location, Value, ValueData, ValueEntry, ValueOrigin};
+use crate::identity::{SENSITIVE, TagScheme};
+use crate::language::eval::{Location, ValueOrigin};
 
-use super::evaluation::{Evaluation, UnknownReference};
+use super::unknown_reference::UnknownReference;
 
 /// One gantrycd tag in one section.
 #[derive(Clone, Debug)]
@@ -53,16 +53,6 @@ pub struct UnrecognizedKey {
     pub intended_key: Option<&'static str>,
 }
 
-impl UnrecognizedKey {
-    fn from_entry(entry: &ValueEntry, scheme: &TagScheme) -> Option<Self> {
-        Some(Self {
-            intended_key: LookalikeKey::detect(&entry.key, scheme)?.intended,
-            location: entry.key_location.clone()?,
-            key: entry.key.clone(),
-        })
-    }
-}
-
 impl Tag {
     /// A valid realm, and where it is written.
     pub(crate) fn as_realm(&self, scheme: &TagScheme) -> Option<(&str, Option<Location>)> {
@@ -72,35 +62,8 @@ impl Tag {
         Some((realm, self.location().cloned()))
     }
 
-    const fn without_key(value: ResolvedTagValue) -> Self {
+    pub(crate) const fn without_key(value: ResolvedTagValue) -> Self {
         Self { value, key: None }
-    }
-
-    pub(super) fn from_map(tags: &Value, key: &str, evaluation: &Evaluation) -> Self {
-        let unknown = |marks| ResolvedTagValue::Unknown(evaluation.unknown_references(marks));
-        let entry = match tags.get(key) {
-            KeyLookup::Entry(entry) => entry,
-            KeyLookup::Absent => return Self::without_key(ResolvedTagValue::Absent),
-            KeyLookup::Unknown => return Self::without_key(unknown(tags.marks)),
-        };
-        let value = &entry.value;
-        let resolved = match &value.data {
-            ValueData::Null(_) => ResolvedTagValue::Absent,
-            _ if tags.is_sensitive() || value.is_sensitive() => ResolvedTagValue::Sensitive,
-            ValueData::Text(text) => ResolvedTagValue::Text(text.clone(), value.origin.clone()),
-            ValueData::Number(number) => {
-                ResolvedTagValue::Text(number.to_string().into(), value.origin.clone())
-            }
-            ValueData::Bool(it) => {
-                ResolvedTagValue::Text(it.to_string().into(), value.origin.clone())
-            }
-            _ if value.all_marks().has_references() => unknown(value.all_marks()),
-            _ => unknown(tags.marks),
-        };
-        Self {
-            value: resolved,
-            key: entry.key_location.clone(),
-        }
     }
 
     /// The text, if it is known.
@@ -142,7 +105,7 @@ impl Tag {
     }
 
     /// The value that the state will have. The outer `None` means unknown.
-    pub(super) fn planned_value(&self) -> Option<Option<ArcStr>> {
+    pub(crate) fn planned_value(&self) -> Option<Option<ArcStr>> {
         match &self.value {
             ResolvedTagValue::Absent => Some(None),
             ResolvedTagValue::Text(text, _) => Some(Some((&**text).into())),
@@ -180,19 +143,6 @@ impl SectionTags {
             (scheme.identity_key, &self.identity),
             (scheme.realm_key, &self.realm),
         ]
-    }
-
-    /// Finds the gantrycd tags in a map.
-    pub(super) fn from_map(tags: &Value, scheme: &TagScheme, evaluation: &Evaluation) -> Self {
-        Self {
-            identity: Tag::from_map(tags, scheme.identity_key, evaluation),
-            realm: Tag::from_map(tags, scheme.realm_key, evaluation),
-            unrecognized_keys: tags
-                .entries()
-                .iter()
-                .filter_map(|entry| UnrecognizedKey::from_entry(entry, scheme))
-                .collect(),
-        }
     }
 
     /// The tags that the state will have, with these own tags over `default`. `None` if a tag that

@@ -1,0 +1,104 @@
+//! Decides whether the default of a root variable counts.
+//!
+//! The user may pass other values with `-var` or the environment. So a result for a new object may
+//! use a default only if nothing shows that the stack gets other values. For an existing object,
+//! its state is stronger evidence than any default.
+
+use std::cell::OnceCell;
+
+use crate::engine::plan::model::Footprint;
+use crate::identity::StateRow;
+
+use super::Evaluation;
+
+/// The two evaluations of a stack. They are the same one if no variable needs its default.
+pub(in crate::engine::plan) struct Evaluations<'a> {
+    pub with_defaults: &'a Evaluation<'a>,
+    pub without_defaults: &'a Evaluation<'a>,
+    /// Whether an evaluation certainly gives a row another id than the recorded one.
+    has_other_id: fn(&Evaluation, &StateRow) -> bool,
+    /// Whether recorded ids contradict the defaults. Set when it is first needed, because it is slow.
+    are_contradicted: OnceCell<bool>,
+}
+
+impl<'a> Evaluations<'a> {
+    pub fn new(
+        [with_defaults, without_defaults]: [&'a Evaluation<'a>; 2],
+        has_other_id: fn(&Evaluation, &StateRow) -> bool,
+    ) -> Self {
+        Self {
+            with_defaults,
+            without_defaults,
+            has_other_id,
+            are_contradicted: OnceCell::new(),
+        }
+    }
+
+    /// Whether some variable has only a default.
+    pub fn have_defaults(&self) -> bool {
+        !std::ptr::eq(self.with_defaults, self.without_defaults)
+    }
+
+    /// Whether a result counts. One that may need a default does not if the inputs of the stack are
+    /// partial, or if its recorded ids contradict the defaults.
+    pub fn accepts(&self, needs_no_default: bool) -> bool {
+        let stack = self.with_defaults.stack;
+        let contradicts = |row| {
+            (self.has_other_id)(self.with_defaults, row)
+                && !(self.has_other_id)(self.without_defaults, row)
+        };
+        let are_contradicted = || stack.records().any(|record| contradicts(&record.row));
+        needs_no_default
+            || !stack.completeness.inputs.is_partial()
+                && (stack.state.is_none() || !*self.are_contradicted.get_or_init(are_contradicted))
+    }
+
+    /// The most complete result that counts.
+    pub fn prove<T: PartialEq>(
+        &self,
+        is_complete: impl Fn(&T) -> bool,
+        evaluate: impl Fn(&Evaluation) -> T,
+    ) -> T {
+        self.prove_in(
+            [self.with_defaults, self.without_defaults],
+            is_complete,
+            evaluate,
+        )
+    }
+
+    /// The same with two other evaluations, which have the inputs of these.
+    pub fn prove_in<T: PartialEq>(
+        &self,
+        [with_defaults, without_defaults]: [&Evaluation; 2],
+        is_complete: impl Fn(&T) -> bool,
+        evaluate: impl Fn(&Evaluation) -> T,
+    ) -> T {
+        let certain = evaluate(without_defaults);
+        if is_complete(&certain) || !self.have_defaults() {
+            return certain;
+        }
+        let likely = evaluate(with_defaults);
+        if self.accepts(likely == certain) {
+            likely
+        } else {
+            certain
+        }
+    }
+
+    /// Takes the record of everything that the results so far depend on.
+    pub fn take_footprint(&self, mentions_gantrycd: bool) -> Footprint {
+        let (both, other) = (self.with_defaults, self.without_defaults);
+        if self.have_defaults() {
+            both.add_dependencies(other);
+        }
+        Footprint {
+            files: both.file_dependencies(),
+            data_files: both.data_files.take(),
+            mentions_gantrycd,
+            modules_with_used_outputs: both.modules_with_used_outputs(),
+            depends_on_all_modules: self.are_contradicted.get().is_some()
+                || both.depends_on_all_modules(),
+            limit_use: both.limit_use(other),
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! The data types of a planned stack. They use no other part of `plan`, and evaluate nothing.
+
+mod change;
+mod configs;
+mod context;
+mod footprint;
+mod ignored_tags;
+mod outcome;
+mod outputs;
+mod overlap_use;
+mod planned_tags;
+mod reason;
+mod row;
+mod search_index;
+mod stack;
+mod successor;
+mod tags;
+mod unknown_reference;
+
+pub use change::{Action, Change, ChangeEvidence, IdentityAfter, PlanEvidence};
+pub use configs::{ProviderConfig, ResourceConfig, ServingProvider};
+pub use context::StackContext;
+pub(super) use context::TagObservation;
+pub(crate) use footprint::DataFiles;
+pub(super) use footprint::{ExceededLimits, FileStamps, Footprint, LimitUse};
+pub use ignored_tags::IgnoredTags;
+pub use outcome::PlannedOutcome;
+pub use outputs::RemoteState;
+pub(crate) use outputs::{OutputRead, ReadTarget, StackOutputs};
+pub(super) use overlap_use::UseDetails;
+pub(crate) use overlap_use::{OverlapUse, overlap_uses_of_row};
+pub use planned_tags::may_ignore_tag_changes;
+pub(super) use planned_tags::{PlannedTags, UpdatedObject, has_gantrycd_tag};
+pub use reason::{Exclusion, PlanReason};
+pub use row::ResolvedRow;
+pub(crate) use row::rule_input;
+pub use search_index::{IndexedName, IndexedNameKind, SearchIndex};
+pub use stack::Stack;
+pub(super) use stack::{IdArgument, StackPlan};
+pub(crate) use successor::{Successor, SuccessorName};
+pub use tags::{ResolvedTagValue, SectionTags, Tag, UnrecognizedKey};
+pub use unknown_reference::{UnknownReason, UnknownReference};

@@ -1,0 +1,115 @@
+//! The part of a stack that exists before it is planned.
+
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
+
+use arcstr::ArcStr;
+use parking_lot::Mutex;
+use rustc_hash::FxHashMap;
+
+use crate::identity::{Address, Mode, PlacementPart};
+use crate::inputs::config::BlockRef;
+use crate::inputs::project::{ResourceId, RowId, StackInput, StackTool};
+use crate::inputs::state::RecordedRow;
+
+/// The inputs of a stack, and the facts that follow from its state and its tool alone.
+#[derive(Debug)]
+pub struct StackContext {
+    pub(crate) input: StackInput,
+    /// The tag support of the types in the state.
+    pub(crate) observed_types: Arc<FxHashMap<ArcStr, TagObservation>>,
+    pub(crate) state_placement: Arc<StatePlacement>,
+    /// Read when a result first depends on it.
+    tool: OnceLock<Option<StackTool>>,
+}
+
+/// The value on which all rows of a provider agree, as far as it was needed.
+type StatePlacement = Mutex<FxHashMap<(&'static str, PlacementPart), Option<Arc<str>>>>;
+
+/// A recorded row that shows whether its type takes tags.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum TagObservation {
+    Taken { record: RowId },
+    NotTaken { record: RowId },
+}
+
+/// The fields of the input can be used like those of the context.
+impl Deref for StackContext {
+    type Target = StackInput;
+
+    fn deref(&self) -> &StackInput {
+        &self.input
+    }
+}
+
+impl StackContext {
+    /// Shares the facts from `before` an edit if the state is the same.
+    pub(crate) fn new(input: StackInput, before: Option<&Self>) -> Self {
+        let (observed_types, state_placement) = match before.filter(|it| input.has_same_state(it)) {
+            Some(before) => (
+                before.observed_types.clone(),
+                before.state_placement.clone(),
+            ),
+            None => (observe_types(&input).into(), Arc::default()),
+        };
+        Self {
+            input,
+            observed_types,
+            state_placement,
+            tool: OnceLock::new(),
+        }
+    }
+
+    /// The same with a tool that was read earlier.
+    pub(crate) fn with_tool(self, tool: Option<StackTool>) -> Self {
+        Self {
+            tool: tool.into(),
+            ..self
+        }
+    }
+
+    /// The tool that applies the stack. `None` if only `PATH` decides.
+    pub fn tool(&self) -> Option<StackTool> {
+        *self.tool.get_or_init(|| self.read_tool())
+    }
+
+    /// Whether the results so far are valid for a tool.
+    pub(crate) fn suits_tool(&self, tool: impl FnOnce() -> Option<StackTool>) -> bool {
+        self.tool.get().is_none_or(|used| *used == tool())
+    }
+
+    /// Whether an ignore comment opts out a resource.
+    pub(crate) fn is_ignored(&self, resource_id: Option<ResourceId>) -> bool {
+        resource_id.is_some_and(|id| self.resource(id).base().is_opted_out())
+    }
+
+    /// The `import` blocks that may name an address, in its module and in those above it.
+    pub(crate) fn imports_of(&self, address: &Address) -> Vec<BlockRef> {
+        let blocks = self
+            .tree
+            .iter()
+            .flat_map(|tree| tree.refactorings_of("import", address));
+        blocks.cloned().collect()
+    }
+}
+
+fn observe_types(input: &StackInput) -> FxHashMap<ArcStr, TagObservation> {
+    let mut observed = FxHashMap::default();
+    for (record, RecordedRow { row, .. }) in input.records_enumerated() {
+        let attributes = &row.attributes;
+        let shown = match (row.address.mode, &attributes.tags_all) {
+            (Mode::Managed, Some(_)) => TagObservation::Taken { record },
+            (Mode::Managed, None) if attributes.is_complete && attributes.tags.is_none() => {
+                TagObservation::NotTaken { record }
+            }
+            _ => continue,
+        };
+        let known = observed
+            .entry(row.address.resource_type.clone())
+            .or_insert(shown);
+        if let (TagObservation::NotTaken { .. }, TagObservation::Taken { .. }) = (*known, shown) {
+            *known = shown;
+        }
+    }
+    observed
+}

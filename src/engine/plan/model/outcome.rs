@@ -1,0 +1,45 @@
+//! The change of a resource, with the configuration behind it.
+
+use crate::identity::StateRow;
+
+use super::change::{Action, Change, IdentityAfter};
+use super::configs::ResourceConfig;
+use super::reason::PlanReason;
+
+#[derive(Debug)]
+pub struct PlannedOutcome {
+    pub change: Change,
+    /// The configuration of the resource, if it was needed.
+    pub config: Option<ResourceConfig>,
+    /// The row with its planned tags, if these decide its identity.
+    pub planned_row: Option<StateRow>,
+}
+
+impl PlannedOutcome {
+    pub(crate) fn new(action: Action, identity_after: IdentityAfter, reason: PlanReason) -> Self {
+        Change::predicted(action, identity_after, reason).into()
+    }
+
+    pub(crate) fn kept(reason: PlanReason) -> Self {
+        Self::new(Action::Keep, IdentityAfter::Unchanged, reason)
+    }
+
+    pub(crate) fn destroyed(reason: PlanReason) -> Self {
+        Self::new(Action::Destroy, IdentityAfter::Gone, reason)
+    }
+
+    /// Without proof of a change, the recorded identity counts.
+    pub(crate) fn unknown(reason: PlanReason) -> Self {
+        Self::new(Action::Unknown, IdentityAfter::Unchanged, reason)
+    }
+}
+
+impl From<Change> for PlannedOutcome {
+    fn from(change: Change) -> Self {
+        Self {
+            change,
+            config: None,
+            planned_row: None,
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! The outputs that a stack has, and those that it reads from other states.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::base::text::Span;
+use crate::inputs::project::{AddressGap, NodeId, ResourceId, RowId, StateAddress};
+use crate::inputs::terragrunt::{OutputFallback, Unit};
+use crate::language::eval::Location;
+
+use super::change::Action;
+use super::context::StackContext;
+use super::unknown_reference::UnknownReference;
+
+/// A data source that reads the outputs of a known state.
+#[derive(Debug)]
+pub struct RemoteState {
+    pub resource_id: ResourceId,
+    /// `None` if the block has no certain instance. Such a block is no dependency, but editors can
+    /// follow its references.
+    pub row: Option<RowId>,
+    /// The state that it reads.
+    pub address: StateAddress,
+}
+
+/// The state that one instance of a data source reads.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum ReadTarget {
+    Known {
+        state: StateAddress,
+        /// Whether a sensitive value is part of the address.
+        is_sensitive: bool,
+    },
+    /// The arguments do not locate a state.
+    Gap(AddressGap, Vec<UnknownReference>),
+    /// The state is known, but not whether the block has an instance.
+    UnknownInstances(Vec<UnknownReference>),
+    /// The block has a syntax error, or the syntax of Terraform 0.11.
+    Unreadable,
+    OutdatedModule,
+}
+
+/// The outputs of a stack's root module.
+#[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
+pub(crate) struct StackOutputs {
+    /// The action of the next apply on each declared or recorded output.
+    pub actions: BTreeMap<ArcStr, Action>,
+    /// The names in `actions` that the state may not have yet, sorted.
+    pub unrecorded: Box<[ArcStr]>,
+    /// Whether the configuration certainly declares no other output.
+    pub is_complete: bool,
+    /// Whether the outputs in the state are known.
+    pub are_recorded: bool,
+}
+
+/// A reference to an output of another state.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct OutputRead {
+    pub state: Arc<StateAddress>,
+    pub name: ArcStr,
+    /// The name without quotes, or the expression that computes it.
+    pub location: Location,
+    /// The whole reference, in the same file.
+    pub reference: Span,
+    /// Whether the name is written at `location`.
+    pub is_literal: bool,
+    /// Whether the reader's plan certainly fails without the output.
+    pub is_required: bool,
+    /// Whether a mock of Terragrunt replaces it if the state has no outputs at all.
+    pub is_mocked_without_outputs: bool,
+    /// `None` for a reference in a Terragrunt file.
+    pub module_node: Option<NodeId>,
+}
+
+impl OutputRead {
+    /// The references of a unit to the outputs of its dependencies.
+    pub(crate) fn find_in_unit(unit: &Unit) -> impl Iterator<Item = Self> {
+        unit.dependencies.iter().flat_map(|dependency| {
+            let state = Arc::new(StateAddress::Unit(dependency.directory.to_path_buf()));
+            dependency.reads.iter().map(move |(read, fallback)| Self {
+                state: state.clone(),
+                name: ArcStr::from(&*read.output),
+                location: read.location.clone(),
+                reference: read.reference,
+                is_literal: true,
+                is_required: *fallback != OutputFallback::Possible,
+                is_mocked_without_outputs: *fallback == OutputFallback::WithoutOutputs,
+                module_node: None,
+            })
+        })
+    }
+}
+
+impl StackOutputs {
+    /// Compares the declared outputs with the recorded ones.
+    pub(crate) fn predict(stack: &StackContext) -> Self {
+        let state = stack.state.as_ref();
+        let recorded = state.and_then(|state| state.file.outputs.as_deref());
+        let is_complete = declares_no_unseen_output(stack);
+        let undeclared = if is_complete {
+            Action::Destroy
+        } else {
+            Action::Unknown
+        };
+        let names = recorded.into_iter().flatten();
+        let mut actions: BTreeMap<_, _> = names.map(|name| (name.clone(), undeclared)).collect();
+        let unrecorded = recorded.map_or(Action::Unknown, |_| Action::Create);
+        for name in stack.module().iter().flat_map(|root| root.outputs.names()) {
+            match actions.get_mut(name) {
+                Some(action) => *action = Action::Keep,
+                None => _ = actions.insert(ArcStr::from(name), unrecorded),
+            }
+        }
+        Self::new(actions, is_complete, recorded.is_some())
+    }
+
+    pub(crate) fn new(
+        actions: BTreeMap<ArcStr, Action>,
+        is_complete: bool,
+        are_recorded: bool,
+    ) -> Self {
+        let unrecorded = actions
+            .iter()
+            .filter(|(_, action)| matches!(action, Action::Create | Action::Unknown));
+        Self {
+            unrecorded: unrecorded.map(|(name, _)| name.clone()).collect(),
+            actions,
+            is_complete,
+            are_recorded,
+        }
+    }
+
+    /// The outputs that the state may have after the next apply, sorted.
+    pub fn planned(&self) -> impl Iterator<Item = &str> {
+        let remaining = self
+            .actions
+            .iter()
+            .filter(|(_, action)| **action != Action::Destroy);
+        remaining.map(|(name, _)| name.as_str())
+    }
+
+    /// Whether the state certainly lacks an output after the next apply.
+    pub(crate) fn will_lack(&self, name: &str) -> bool {
+        self.actions
+            .get(name)
+            .map_or(self.is_complete, |action| *action == Action::Destroy)
+    }
+}
+
+fn declares_no_unseen_output(stack: &StackContext) -> bool {
+    let Some(root) = stack.module() else {
+        return false;
+    };
+    let depends_on_unknown_tool = root.without_tofu_files.as_ref().is_some_and(|other| {
+        stack.tool().is_none() && !other.outputs.names().eq(root.outputs.names())
+    });
+    root.is_complete() && !root.has_invalid_blocks && !depends_on_unknown_tool
+}

@@ -1,0 +1,188 @@
+//! A resource with its recorded and its planned identity.
+
+use arcstr::ArcStr;
+
+use crate::identity::{
+    Address, Identity, IdentityRegistry, IdentityResult, Mode, NoIdentity, RuleInput,
+};
+use crate::inputs::config::BlockRef;
+use crate::inputs::project::ResourceId;
+use crate::inputs::state::RecordedRow;
+
+use super::change::{Action, Change, IdentityAfter};
+use super::reason::PlanReason;
+
+/// A resource in the state, or one that the next apply adds to it.
+#[derive(Clone, Debug)]
+pub struct ResolvedRow {
+    /// The address in the state, or that of a new resource.
+    pub address: Address,
+    /// The recorded identity, or why there is none. `None` for a resource that does not exist yet.
+    pub claim: Option<Result<Identity, NoIdentity>>,
+    pub change: Change,
+    /// For a data source: the identity of the object that it reads.
+    pub lookup: Option<Box<Identity>>,
+    /// For a data source: the name or id by which it certainly asks for its object.
+    pub(crate) lookup_name: Option<ArcStr>,
+    /// The new address, if a `moved` block changes it.
+    pub moved_to: Option<Box<Address>>,
+    /// The block that declares it.
+    pub resource_id: Option<ResourceId>,
+    /// The `removed` or `import` block, if there is no `resource` block.
+    pub refactoring_block: Option<Box<BlockRef>>,
+    /// The position of its configuration in [`Stack::resource_configs`](super::Stack::resource_configs).
+    pub config_index: Option<usize>,
+}
+
+impl ResolvedRow {
+    /// Applies the identity rules to a recorded row. Its change is that of a stack without
+    /// configuration.
+    pub(crate) fn recorded(
+        registry: &IdentityRegistry,
+        record: &RecordedRow,
+        resource_id: Option<ResourceId>,
+        ignored: bool,
+    ) -> Self {
+        let address = record.row.address.clone();
+        let (claim, lookup) = match (
+            address.mode,
+            rule_input(registry, record, ignored).identity(),
+        ) {
+            (Mode::Data, Ok(identity)) => (Err(NoIdentity::DataSource), Some(Box::new(identity))),
+            (_, claim) => (claim, None),
+        };
+        let change = Change::predicted(
+            Action::Unknown,
+            IdentityAfter::Unchanged,
+            PlanReason::NoConfiguration,
+        );
+        Self {
+            claim: Some(claim),
+            lookup,
+            ..Self::planned(address, change, resource_id)
+        }
+    }
+
+    /// A row that is in no state yet.
+    pub(crate) fn planned(
+        address: Address,
+        change: Change,
+        resource_id: Option<ResourceId>,
+    ) -> Self {
+        Self {
+            address,
+            claim: None,
+            change,
+            lookup: None,
+            lookup_name: None,
+            moved_to: None,
+            resource_id,
+            refactoring_block: None,
+            config_index: None,
+        }
+    }
+
+    /// The address after `moved` blocks.
+    pub fn planned_address(&self) -> &Address {
+        self.moved_to.as_deref().unwrap_or(&self.address)
+    }
+
+    /// Compares a planned identity with the recorded one.
+    pub(crate) fn change_to(&self, planned: IdentityResult) -> IdentityAfter {
+        let is_same = match (&planned, &self.claim) {
+            (Ok(after), Some(Ok(recorded))) => {
+                (&after.id, &after.realm) == (&recorded.id, &recorded.realm)
+            }
+            (Err(after), Some(Err(recorded))) => after == recorded,
+            _ => false,
+        };
+        if is_same {
+            IdentityAfter::Unchanged
+        } else {
+            IdentityAfter::Changed(planned)
+        }
+    }
+
+    /// The same for an object with a new id. Most reasons for no identity only show that this id is
+    /// unknown.
+    pub(crate) fn change_to_new_id(&self, planned: IdentityResult) -> IdentityAfter {
+        match planned {
+            Ok(_)
+            | Err(
+                NoIdentity::OptedOutByTag(_)
+                | NoIdentity::IdentityInDefaultTags(_)
+                | NoIdentity::MalformedRealm(_),
+            ) => self.change_to(planned),
+            Err(_) => IdentityAfter::UnknownId,
+        }
+    }
+
+    /// Whether the row exists only for the slots, lists or parents of a new resource.
+    pub(crate) fn has_only_keys(&self) -> bool {
+        self.change.reason() == Some(PlanReason::OnlyKeys)
+    }
+
+    /// The identity that it claims in the state.
+    pub(crate) fn recorded_claim(&self) -> Option<&Identity> {
+        self.claim.as_ref()?.as_ref().ok()
+    }
+
+    /// The identity that it claims after the next apply.
+    pub fn planned_claim(&self) -> Option<&Identity> {
+        match &self.change.identity_after {
+            IdentityAfter::Unchanged => self.recorded_claim(),
+            IdentityAfter::Changed(claim) => claim.as_ref().ok(),
+            IdentityAfter::UnknownId | IdentityAfter::Reads(_) | IdentityAfter::Gone => None,
+        }
+    }
+
+    /// Whether its stack still manages the recorded object after the next apply, as far as is known.
+    pub(crate) fn keeps_object(&self) -> bool {
+        match self.change.action {
+            Action::Keep | Action::Update | Action::Rename | Action::Create | Action::Import => {
+                true
+            }
+            Action::Unknown => self.change.identity_after != IdentityAfter::Gone,
+            Action::Destroy | Action::Replace | Action::Forget => false,
+        }
+    }
+
+    /// For a data source: the identity that it reads after the next apply.
+    pub(crate) fn planned_lookup(&self) -> Option<&Identity> {
+        match &self.change.identity_after {
+            IdentityAfter::Unchanged => self.lookup.as_deref(),
+            IdentityAfter::Reads(identity) => identity.as_ref(),
+            IdentityAfter::Changed(_) | IdentityAfter::UnknownId | IdentityAfter::Gone => None,
+        }
+    }
+
+    /// All objects that it claims or reads, recorded and planned.
+    pub fn objects(&self) -> [Option<&Identity>; 4] {
+        [
+            self.recorded_claim(),
+            self.planned_claim(),
+            self.lookup.as_deref(),
+            self.planned_lookup(),
+        ]
+    }
+}
+
+/// The input of the identity rules for a recorded row.
+pub(crate) fn rule_input<'a>(
+    registry: &IdentityRegistry,
+    record: &'a RecordedRow,
+    ignored: bool,
+) -> RuleInput<'a> {
+    let is_off = || {
+        matches!(
+            registry.provider(&record.row.provider),
+            Err(NoIdentity::ProviderOff(_))
+        )
+    };
+    let Some(verdict) = record.inventory_verdict().filter(|_| !is_off()) else {
+        return registry.rule_input(&record.row, ignored);
+    };
+    let result = verdict.looks_up.as_ref().map(Ok);
+    let stated = result.unwrap_or(verdict.identity.as_ref());
+    RuleInput::from_inventory(&record.row, ignored, stated)
+}

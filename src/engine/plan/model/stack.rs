@@ -1,0 +1,250 @@
+//! A stack: a root module, one state of it, and the identity of each resource.
+
+use std::collections::{BTreeSet, HashMap};
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
+
+use index_vec::IndexVec;
+
+use crate::identity::{Address, Realm, TagScheme};
+use crate::inputs::project::{ResourceId, RowId, StateAddress};
+use crate::language::eval::Location;
+
+use super::configs::{ProviderConfig, ResourceConfig};
+use super::context::StackContext;
+use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
+use super::outputs::{OutputRead, RemoteState, StackOutputs};
+use super::overlap_use::OverlapUse;
+use super::row::ResolvedRow;
+use super::search_index::SearchIndex;
+use super::successor::{Successor, SuccessorIndex};
+
+/// A planned stack.
+#[derive(Debug)]
+pub struct Stack {
+    pub(crate) context: StackContext,
+    /// The recorded rows in the order of the state, then those that the next apply adds.
+    pub rows: IndexVec<RowId, ResolvedRow>,
+    /// The slots, lists and parents of its rows, sorted by row.
+    pub(crate) overlap_uses: Arc<[OverlapUse]>,
+    /// New objects that have the same type as a removed object.
+    pub(crate) successors: Box<[Successor]>,
+    /// The evaluated tags of the resources, if the configuration has gantrycd tags.
+    pub resource_configs: Vec<ResourceConfig>,
+    /// The evaluated tags of the provider blocks.
+    pub provider_configs: Vec<ProviderConfig>,
+    /// The address of its own state, if that is known.
+    pub state_address: Option<StateAddress>,
+    /// The states whose outputs its data sources read.
+    pub remote_states: Vec<RemoteState>,
+    /// Its references to the outputs of these states, sorted by location.
+    pub(crate) output_reads: Vec<OutputRead>,
+    /// Its own outputs.
+    pub(crate) outputs: StackOutputs,
+    /// All realms of its rows after the next apply.
+    pub realms: BTreeSet<Realm>,
+    pub(crate) footprint: Footprint,
+    /// The declared rows, sorted by resource.
+    rows_by_resource: Box<[RowId]>,
+    pub(in crate::engine::plan) indexes: LazyIndexes,
+    /// The strictest spelling that the realm at each location must suit. Built by the first fix.
+    pub(crate) realm_schemes: OnceLock<HashMap<Location, &'static TagScheme>>,
+    /// Whether its objects are in an emulator. Decided by the first fix.
+    pub(crate) uses_emulator: OnceLock<bool>,
+}
+
+/// The results that the planner collects for [`Stack::new`].
+#[derive(Default)]
+pub(crate) struct StackPlan {
+    pub rows: IndexVec<RowId, ResolvedRow>,
+    pub overlap_uses: Vec<OverlapUse>,
+    pub successors: Vec<Successor>,
+    pub resource_configs: Vec<ResourceConfig>,
+    pub provider_configs: Vec<ProviderConfig>,
+    pub remote_states: Vec<RemoteState>,
+    pub output_reads: Vec<OutputRead>,
+    pub footprint: Footprint,
+}
+
+/// Each is built by the first search that needs it.
+#[derive(Default, Debug)]
+pub(in crate::engine::plan) struct LazyIndexes {
+    /// With the files that their evaluation read.
+    pub id_arguments: OnceLock<(Vec<IdArgument>, FileStamps)>,
+    unplanned_successors: OnceLock<SuccessorIndex>,
+    /// The positions in `output_reads`, sorted by name.
+    reads_by_name: OnceLock<Box<[usize]>>,
+    names: OnceLock<SearchIndex>,
+}
+
+/// An argument of a recorded resource is a full id, or a list with it.
+#[derive(Debug)]
+pub(crate) struct IdArgument {
+    pub(crate) id: Arc<str>,
+    pub(crate) row: RowId,
+    pub(crate) name: Box<str>,
+    pub(crate) location: Location,
+}
+
+/// The fields of the context and of the input can be used like those of the stack.
+impl Deref for Stack {
+    type Target = StackContext;
+
+    fn deref(&self) -> &StackContext {
+        &self.context
+    }
+}
+
+impl Stack {
+    pub(in crate::engine::plan) fn new(
+        context: StackContext,
+        mut plan: StackPlan,
+        outputs: StackOutputs,
+    ) -> Self {
+        plan.rows.shrink_to_fit();
+        plan.resource_configs.shrink_to_fit();
+        for (position, config) in (0..).zip(&plan.resource_configs) {
+            if let Some(row) = config.row {
+                plan.rows[row].config_index = Some(position);
+            }
+        }
+        let rows = plan.rows.iter_enumerated();
+        let mut declared =
+            Vec::from_iter(rows.filter_map(|(id, row)| Some((row.resource_id?, id))));
+        declared.sort_unstable();
+        let claims = plan.rows.iter().filter_map(ResolvedRow::planned_claim);
+        Self {
+            state_address: context.find_state_address(),
+            context,
+            realms: claims.filter_map(|claim| claim.realm.clone()).collect(),
+            rows_by_resource: declared.into_iter().map(|(_, id)| id).collect(),
+            rows: plan.rows,
+            overlap_uses: plan.overlap_uses.into(),
+            successors: plan.successors.into(),
+            resource_configs: plan.resource_configs,
+            provider_configs: plan.provider_configs,
+            remote_states: plan.remote_states,
+            output_reads: plan.output_reads,
+            outputs,
+            footprint: plan.footprint,
+            indexes: LazyIndexes::default(),
+            realm_schemes: OnceLock::new(),
+            uses_emulator: OnceLock::new(),
+        }
+    }
+
+    pub(crate) fn file_dependencies_unchanged(&self) -> bool {
+        let id_arguments = self.indexes.id_arguments.get();
+        are_unchanged(&self.footprint.files)
+            && id_arguments.is_none_or(|(_, files)| are_unchanged(files))
+            && self.suits_tool(|| self.read_tool())
+    }
+
+    /// The evaluated tags of a row, if the plan needed them.
+    pub fn row_config(&self, row: RowId) -> Option<&ResourceConfig> {
+        Some(&self.resource_configs[self.rows[row].config_index?])
+    }
+
+    /// The rows that a resource block declares.
+    pub(crate) fn rows_of_resource(&self, resource: ResourceId) -> impl Iterator<Item = RowId> {
+        let resource_of = |at: &RowId| self.rows[*at].resource_id;
+        let from = self
+            .rows_by_resource
+            .partition_point(|row| resource_of(row) < Some(resource));
+        let rows = self.rows_by_resource[from..].iter();
+        let rows = rows.take_while(move |row| resource_of(row) == Some(resource));
+        rows.copied()
+    }
+
+    pub(crate) fn search_index(&self) -> &SearchIndex {
+        self.indexes
+            .names
+            .get_or_init(|| SearchIndex::new(&self.name, &self.rows))
+    }
+
+    pub fn address(&self, row: RowId) -> &Address {
+        &self.rows[row].address
+    }
+
+    /// The addresses of the successors that have no row and whose name may match `id`.
+    pub(crate) fn unplanned_successors(&self, id: &str) -> impl Iterator<Item = &Address> {
+        let index = &self.indexes.unplanned_successors;
+        index
+            .get_or_init(|| SuccessorIndex::new(&self.successors, &self.rows))
+            .find(id)
+    }
+
+    /// The references of this stack to one output of a state.
+    pub(crate) fn reads_of_output(
+        &self,
+        state: &StateAddress,
+        name: &str,
+    ) -> impl Iterator<Item = &OutputRead> {
+        let reads = &self.output_reads;
+        let by_name = self.indexes.reads_by_name.get_or_init(|| {
+            let mut positions: Box<[usize]> = (0..reads.len()).collect();
+            positions.sort_by_key(|at| &reads[*at].name);
+            positions
+        });
+        let first = by_name.partition_point(|at| *reads[*at].name < *name);
+        (by_name[first..].iter().map(move |at| &reads[*at]))
+            .take_while(move |read| read.name == name)
+            .filter(move |read| *read.state == *state)
+    }
+
+    /// The references to outputs whose name is at a location.
+    pub(crate) fn reads_at(&self, location: &Location) -> &[OutputRead] {
+        let reads = &self.output_reads;
+        let first = reads.partition_point(|read| read.location < *location);
+        let end = reads.partition_point(|read| read.location <= *location);
+        &reads[first..end]
+    }
+
+    /// The limits that make a part of the stack unknown.
+    pub(crate) fn exceeded_limits(&self) -> ExceededLimits {
+        let cut_call = self.tree.as_ref().and_then(|tree| {
+            let (node, limit) = tree.cut_node?;
+            let call = tree.nodes()[node].module.calls.blocks().next()?;
+            let location = tree.editable_location(node, call.base().header_location())?;
+            Some((limit, location))
+        });
+        let mut exceeded = self.footprint.limit_use.exceeded.clone();
+        exceeded.extend(cut_call);
+        exceeded
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::Fixture;
+    use crate::identity::Address;
+
+    #[test]
+    fn the_workspace_is_known_unless_a_service_keeps_the_state() {
+        let is_known = |settings: &str, name: &str| {
+            let text = format!(
+                r#"
+#- a/main.tf
+terraform {{
+  {settings} {{}}
+}}
+resource "aws_vpc" "v" {{
+  cidr_block = terraform.workspace
+}}
+#- .gantrycd/state/a.json
+{{"version": 1, "name": "{name}", "resources": [{{"address": "aws_vpc.v", "attributes": {{}}}}]}}
+"#
+            );
+            let snapshot = Fixture::new(&text).snapshot();
+            let at = snapshot.stack_id(name);
+            let address = Address::parse("aws_vpc.v").unwrap();
+            let value = snapshot.argument_value(at.unwrap(), &address, "cidr_block");
+            value.unwrap().is_wholly_known()
+        };
+        assert!(is_known("backend \"s3\"", "a"));
+        assert!(is_known("backend \"local\"", "a"));
+        assert!(is_known("cloud", "a@dev"));
+        assert!(!is_known("cloud", "a"));
+        assert!(!is_known("backend \"remote\"", "a"));
+    }
+}

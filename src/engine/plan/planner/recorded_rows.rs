@@ -1,0 +1,202 @@
+//! Plans the rows that are in the state, and explains the change of any row.
+
+use crate::engine::plan::data_sources::{configured_id, planned_identity};
+use crate::engine::plan::model::{
+    Action, IdentityAfter, PlanReason, PlannedOutcome, ResolvedRow, ResourceConfig, StackPlan,
+};
+use crate::engine::plan::moves::Moves;
+use crate::engine::plan::reuse::ReusableResults;
+use crate::identity::{Address, Mode, ProviderRules};
+use crate::inputs::project::{ResourceId, RowId};
+use crate::inputs::state::RecordedRow;
+
+use super::Planner;
+use super::existing_resources::ExistingResource;
+
+impl Planner<'_> {
+    pub(super) fn plan_recorded_rows(&mut self, reusable: Option<&ReusableResults>) -> StackPlan {
+        let (stack, mut plan) = (self.stack, StackPlan::default());
+        plan.rows.reserve(stack.records().len());
+        let reused = |at| reusable?.row(at);
+        let recomputed = stack
+            .records_enumerated()
+            .filter(|(at, _)| reused(*at).is_none());
+        let old = recomputed.map(|(_, record)| &record.row.address);
+        let mut moved = Moves::new(self.tree, stack)
+            .moved_addresses(old, &|it| self.is_declared(it))
+            .into_iter();
+        for (at, record) in stack.records_enumerated() {
+            let (row, config) = match reused(at) {
+                Some((row, config)) => (row.clone(), config.cloned()),
+                None => self.plan_recorded_row(at, record, moved.next().flatten()),
+            };
+            plan.rows.push(row);
+            plan.resource_configs.extend(config);
+        }
+        plan
+    }
+
+    fn plan_recorded_row(
+        &mut self,
+        at: RowId,
+        record: &RecordedRow,
+        moved_to: Option<Address>,
+    ) -> (ResolvedRow, Option<ResourceConfig>) {
+        let resource_id = self.find_resource(moved_to.as_ref().unwrap_or(&record.row.address));
+        let mut row = ResolvedRow::recorded(
+            self.registry,
+            record,
+            resource_id,
+            self.stack.is_ignored(resource_id),
+        );
+        row.moved_to = moved_to.map(Box::new);
+        if resource_id.is_none() {
+            row.refactoring_block = self.removed_block(row.planned_address()).map(Box::new);
+        }
+        let outcome = self.planned_outcome(at, record, &row);
+        row.change = outcome.change;
+        row.lookup_name = self.lookup_name(&row, Some(record));
+        (row, outcome.config)
+    }
+
+    fn planned_outcome(
+        &mut self,
+        at: RowId,
+        record: &RecordedRow,
+        row: &ResolvedRow,
+    ) -> PlannedOutcome {
+        let address = row.planned_address();
+        let mut outcome = match row.resource_id {
+            Some(resource_id) => self.declared_outcome(&ExistingResource {
+                at,
+                record,
+                row,
+                address,
+                resource_id,
+            }),
+            None if row.refactoring_block.is_some() => {
+                PlannedOutcome::destroyed(PlanReason::Removed)
+            }
+            None if self.is_undeclared(address) => {
+                PlannedOutcome::destroyed(PlanReason::Undeclared)
+            }
+            None => PlannedOutcome::unknown(PlanReason::BlockNotFound(self.missing_files())),
+        };
+        if record.row.deposed.is_some() {
+            outcome = PlannedOutcome {
+                config: outcome.config,
+                ..PlannedOutcome::destroyed(PlanReason::Deposed)
+            };
+        }
+        if matches!(outcome.change.action, Action::Destroy | Action::Replace) {
+            self.limit_removal(record, row, &mut outcome.change);
+        }
+        outcome
+    }
+
+    /// The outcome of a recorded row that has a block.
+    fn declared_outcome(&mut self, resource: &ExistingResource) -> PlannedOutcome {
+        let &ExistingResource {
+            record,
+            address,
+            resource_id,
+            ..
+        } = resource;
+        if self.tree.nodes()[resource_id.module_node].is_outdated {
+            return PlannedOutcome::unknown(PlanReason::OutdatedModule);
+        }
+        let presence = self.instance_presence(address, resource_id);
+        if presence == Some(false) {
+            return self.excluded_outcome(address, resource_id);
+        }
+        let mut outcome = match address.mode {
+            Mode::Data => self
+                .data_source_outcome(record, address, resource_id)
+                .unwrap_or_else(|| PlannedOutcome::kept(PlanReason::DataSource)),
+            Mode::Managed => self.existing_outcome(resource),
+        };
+        // An unknown `count` or `for_each` may exclude the instance.
+        if presence.is_none() && matches!(outcome.change.action, Action::Keep | Action::Update) {
+            outcome.change.action = Action::Unknown;
+        }
+        outcome
+    }
+
+    /// The outcome of a recorded instance that its block or a module call excludes.
+    fn excluded_outcome(&self, address: &Address, resource_id: ResourceId) -> PlannedOutcome {
+        if self.tree.has_unread_files_above(resource_id.module_node) {
+            PlannedOutcome::unknown(PlanReason::UnreadFiles(self.missing_files()))
+        } else if self.may_move_with_module(address) {
+            PlannedOutcome::unknown(PlanReason::UnknownTool)
+        } else {
+            PlannedOutcome::destroyed(PlanReason::InstanceExcluded(
+                self.find_exclusion(address, resource_id),
+            ))
+        }
+    }
+
+    /// The stored change of any row, always with its configuration.
+    pub(crate) fn explain_outcome(&mut self, at: RowId, row: &ResolvedRow) -> PlannedOutcome {
+        self.evaluation.collect_unknown_references();
+        let (stack, address) = (self.stack, row.planned_address());
+        let change = row.change.clone();
+        let mut outcome = match stack.record(at).filter(|_| change.reason().is_some()) {
+            // The planned tags behind a prediction are not stored.
+            Some(record) => PlannedOutcome {
+                change,
+                ..self.planned_outcome(at, record, row)
+            },
+            None => change.into(),
+        };
+        if let (None, Some(resource_id)) = (&outcome.config, row.resource_id) {
+            outcome.config = Some(self.reader.resource_config(resource_id, address, Some(at)));
+        }
+        outcome
+    }
+
+    /// The configuration of a resource instance without a row. `None` if no block declares it.
+    pub(crate) fn declared_config(&mut self, address: &Address) -> Option<ResourceConfig> {
+        self.evaluation.collect_unknown_references();
+        let resource_id = self.find_resource(address)?;
+        let mut keys = address.module.steps().iter().map(|(_, key)| key);
+        let has_key = address.key.is_some() || keys.any(Option::is_some);
+        // Without a key, the address stands for any instance.
+        if has_key && self.instance_presence(address, resource_id) == Some(false) {
+            return None;
+        }
+        Some(self.reader.resource_config(resource_id, address, None))
+    }
+
+    /// The outcome of a recorded data source that will certainly read another object.
+    fn data_source_outcome(
+        &mut self,
+        record: &RecordedRow,
+        address: &Address,
+        resource_id: ResourceId,
+    ) -> Option<PlannedOutcome> {
+        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
+        let verdict = record.inventory_verdict.as_ref();
+        let recorded_id = match verdict.and_then(|it| it.looks_up.as_ref()) {
+            Some(identity) => &identity.id,
+            None => record.row.attributes.text(behavior.lookup_argument()?)?,
+        };
+        let instance = self.instance_without_defaults(address, resource_id)?;
+
+        let id = configured_id(self.without_defaults, &instance)?;
+        if self.stack.is_ignored(Some(resource_id))
+            || !behavior.names_other_object(&id, recorded_id)
+        {
+            return None;
+        }
+        let configured = self
+            .reader_without_defaults
+            .resource_config(resource_id, address, None);
+        let shows_tags = record.row.attributes.tags.is_some();
+        let identity = planned_identity(self.registry, address, &configured, (&id, shows_tags));
+        Some(PlannedOutcome::new(
+            Action::Keep,
+            IdentityAfter::Reads(identity),
+            PlanReason::IdArgument,
+        ))
+    }
+}
