@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rayon::prelude::*;
-use rustc_hash::FxHashSet;
 
 use crate::engine::claims::{SharedKey, StackFacts};
 use crate::engine::plan::{IdMention, Stacks};
@@ -56,15 +55,16 @@ impl Snapshot {
         if removed.is_empty() {
             return Vec::new();
         }
-        let mentions: FxHashSet<&IdMention> = changed
+        let mentions: Vec<_> = changed
             .par_iter()
             .flat_map_iter(|&id| [previous.get_lazy(id), self.stacks.get_lazy(id)])
             .flatten()
-            .flat_map_iter(|stack| stack.id_mentions())
+            .map(|stack| stack.id_mentions())
             .collect();
-        let mentioned = removed
-            .iter()
-            .filter(|object| mentions.contains(&IdMention::new(&object.id)));
+        let mentioned = removed.iter().filter(|object| {
+            let id = IdMention::new(&object.id);
+            mentions.iter().any(|stack| stack.contains(&id))
+        });
         mentioned.cloned().map(SharedKey::Object).collect()
     }
 }

@@ -3,34 +3,20 @@
 //! To evaluate all arguments is slow. So a search in the text first shows which ids a stack may have,
 //! and both steps run only if some apply removes an object.
 
-use std::hash::{Hash, Hasher};
-use std::sync::{Arc, LazyLock};
+use std::hash::Hasher;
+use std::sync::Arc;
 
-use memchr::memmem::Finder;
-use rustc_hash::{FxHashSet, FxHasher};
+use rustc_hash::FxHashSet;
 
 use crate::identity::Mode;
-use crate::identity::naming::{id_prefixes, id_segments, is_free_text, is_same_id};
+use crate::identity::naming::{id_prefixes, is_free_text, is_same_id};
+use crate::inputs::config::IdMentions;
 use crate::inputs::project::{RowId, StackInput};
 use crate::language::eval::{Location, Value};
 use crate::language::syntax::Body;
 
 use super::evaluation::{BlockInstance, Evaluation};
 use super::model::{FileStamps, IdArgument, IdentityAfter, Stack};
-
-/// A hash of the last segment of an id, in lower case. The other segments are often interpolated.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct IdMention(u64);
-
-impl IdMention {
-    pub(crate) fn new(id: &str) -> Self {
-        let mut hasher = FxHasher::default();
-        for byte in id_segments(id).next_back().unwrap_or(id).bytes() {
-            hasher.write_u8(byte.to_ascii_lowercase());
-        }
-        Self(hasher.finish())
-    }
-}
 
 impl Stack {
     pub(crate) fn arguments_with_id<'a>(
@@ -51,33 +37,19 @@ fn starts_like_id(text: &str) -> bool {
     id_prefixes().any(|prefix| text.starts_with(prefix))
 }
 
-/// The quoted texts that start like an id.
-fn quoted_ids(text: &str) -> impl Iterator<Item = &str> {
-    static FINDERS: LazyLock<Vec<Finder>> = LazyLock::new(|| {
-        Vec::from_iter(id_prefixes().map(|prefix| Finder::new(&format!("\"{prefix}")).into_owned()))
-    });
-    let quotes = FINDERS
-        .iter()
-        .flat_map(|finder| finder.find_iter(text.as_bytes()));
-    quotes.filter_map(|quote| text[quote + 1..].split('"').next())
-}
-
-pub(super) fn find_mentions(stack: &StackInput) -> FxHashSet<IdMention> {
-    let mut mentions = FxHashSet::default();
+pub(super) fn find_mentions(stack: &StackInput) -> IdMentions {
+    let mut mentions = IdMentions::default();
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut seen = FxHashSet::default();
     let nodes = nodes.filter(|node| seen.insert(Arc::as_ptr(&node.module)));
     for file in nodes.flat_map(|node| &node.module.files) {
-        mentions.extend(quoted_ids(file.source().text()).map(IdMention::new));
+        mentions.add(file.id_mentions());
     }
     let mut values: Vec<&Value> = stack.input_variables.values.values().collect();
     while let Some(value) = values.pop() {
-        mentions.extend(
-            value
-                .as_text()
-                .filter(|text| starts_like_id(text))
-                .map(IdMention::new),
-        );
+        let keys = value.entries().iter().map(|entry| &*entry.key);
+        keys.chain(value.as_text())
+            .for_each(|text| mentions.add_text(text));
         values.extend(value.children());
     }
     mentions

@@ -3,13 +3,12 @@
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use rustc_hash::FxHashSet;
-
 use crate::base::cache::Digest;
 use crate::identity::IdentityRegistry;
+use crate::inputs::config::IdMentions;
 use crate::inputs::project::{StackInput, StackTool};
 
-use super::id_arguments::{IdMention, find_mentions};
+use super::id_arguments::find_mentions;
 use super::model::{DataFiles, Stack, StackContext};
 use super::outline::StackOutline;
 use super::planner::plan_in_context;
@@ -22,7 +21,7 @@ pub struct LazyStack {
     /// Stands for everything that planning reads. `None` if its results cannot be cached.
     pub(crate) digest: Option<Digest>,
     planning: Planning,
-    id_mentions: OnceLock<FxHashSet<IdMention>>,
+    id_mentions: OnceLock<IdMentions>,
 }
 
 enum Planning {
@@ -126,8 +125,8 @@ impl LazyStack {
         (!files.is_empty()).then_some(files)
     }
 
-    /// The texts in the files and variables of the stack that start like an id.
-    pub(crate) fn id_mentions(&self) -> &FxHashSet<IdMention> {
+    /// The ids that the files and variables of the stack may evaluate to.
+    pub(crate) fn id_mentions(&self) -> &IdMentions {
         self.id_mentions.get_or_init(|| find_mentions(self))
     }
 }

@@ -23,8 +23,9 @@ pub mod tag_support;
 
 pub use crate::identity::OnConflict;
 pub(crate) use crate::identity::object_noun;
+pub(crate) use crate::inputs::config::IdMention;
 pub(crate) use evaluation::{BlockInstances, Evaluation, InstanceId, Repetition, find_read_files};
-pub(crate) use id_arguments::IdMention;
+
 pub use lazy_stack::LazyStack;
 pub use model::{
     Action, Change, ChangeEvidence, Exclusion, IdentityAfter, IgnoredTags, IndexedName,

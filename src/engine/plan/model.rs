@@ -22,7 +22,7 @@ pub use configs::{ProviderConfig, ResourceConfig, ServingProvider};
 pub use context::StackContext;
 pub(super) use context::TagObservation;
 pub(crate) use footprint::DataFiles;
-pub(super) use footprint::{ExceededLimits, FileStamps, Footprint, LimitUse};
+pub(super) use footprint::{ExceededLimits, FileStamps, Footprint, LimitUse, TagMention};
 pub use ignored_tags::IgnoredTags;
 pub use outcome::PlannedOutcome;
 pub use outputs::RemoteState;

@@ -18,12 +18,14 @@ use std::rc::Rc;
 
 use crate::identity::{IdentityRegistry, ModulePath};
 use crate::inputs::config::{MergedBlock, mentions_gantrycd_tag};
-use crate::inputs::project::{ModuleTree, ResourceId, StackInput};
+use crate::inputs::project::{InputVariables, ModuleTree, ResourceId, StackInput};
 use crate::language::eval::Value;
 
 use super::config_reader::StackConfigReader;
 use super::evaluation::{Evaluation, Evaluations};
-use super::model::{OutputRead, ResolvedRow, Stack, StackContext, StackOutputs, StackPlan};
+use super::model::{
+    OutputRead, ResolvedRow, Stack, StackContext, StackOutputs, StackPlan, TagMention,
+};
 use super::overlaps::{OverlapFinder, OverlapRow};
 use super::real_plan::{resolve_outputs, resolve_rows};
 use super::reuse::ReusableResults;
@@ -51,7 +53,7 @@ pub(super) fn plan_in_context(
     }
     let reused = before.and_then(|before| {
         with_planner(&stack, registry, |mut planner| {
-            let reusable = ReusableResults::new(before, &stack, planner.mentions_gantrycd)?;
+            let reusable = ReusableResults::new(before, &stack, planner.tag_mention)?;
             Some(planner.plan(Some(&reusable)))
         })?
     });
@@ -101,7 +103,7 @@ pub(super) fn with_planner<T>(
     let evaluation = &Evaluation::new(tree, inputs, stack);
     let other = (known_inputs != *inputs).then(|| evaluation.with_inputs(&known_inputs));
     let without_defaults = other.as_ref().unwrap_or(evaluation);
-    let mut files = tree.nodes().iter().flat_map(|node| &node.module.files);
+
     Some(action(Planner {
         stack,
         tree,
@@ -111,8 +113,7 @@ pub(super) fn with_planner<T>(
         reader: StackConfigReader::new(tree, evaluation),
         without_defaults,
         reader_without_defaults: StackConfigReader::new(tree, without_defaults),
-        mentions_gantrycd: files.any(|file| file.mentions_gantrycd() || file.may_decode_data())
-            || inputs.values.values().any(value_mentions_gantrycd),
+        tag_mention: find_tag_mention(tree, inputs),
         last_module: RefCell::default(),
     }))
 }
@@ -129,8 +130,7 @@ pub(super) struct Planner<'a> {
     /// The other one. For an existing row, the state is stronger evidence than a default.
     without_defaults: &'a Evaluation<'a>,
     reader_without_defaults: StackConfigReader<'a>,
-    /// Whether the configuration may have a gantrycd tag. If not, most tags are not evaluated.
-    mentions_gantrycd: bool,
+    tag_mention: TagMention,
     /// The module of the last row. Neighbouring rows usually belong to the same module.
     last_module: RefCell<Option<(ModulePath, Rc<ModuleContext>)>>,
 }
@@ -138,6 +138,11 @@ pub(super) struct Planner<'a> {
 impl<'a> Planner<'a> {
     fn resource(&self, resource_id: ResourceId) -> &'a MergedBlock {
         self.stack.resource(resource_id)
+    }
+
+    /// Whether the checks need the tags of all resources.
+    fn needs_tags(&self) -> bool {
+        self.tag_mention != TagMention::None
     }
 
     /// Plans every row. Reuses the results of the last plan that are still valid.
@@ -154,7 +159,7 @@ impl<'a> Planner<'a> {
                     None => self.reader.provider_configs(node),
                 });
         }
-        plan.footprint = self.evaluations.take_footprint(self.mentions_gantrycd);
+        plan.footprint = self.evaluations.take_footprint(self.tag_mention);
         if let Some(reusable) = reusable {
             let footprint = &mut plan.footprint;
             footprint
@@ -172,6 +177,19 @@ impl<'a> Planner<'a> {
         let without_identity = self.plan_new_instances(&imported, reusable, &mut plan);
         self.plan_overlaps(without_identity, reusable, &mut plan);
         plan
+    }
+}
+
+fn find_tag_mention(tree: &ModuleTree, inputs: &InputVariables) -> TagMention {
+    let files = || tree.nodes().iter().flat_map(|node| &node.module.files);
+    if files().any(|file| file.code_mentions_gantrycd() || file.may_decode_data())
+        || inputs.values.values().any(value_mentions_gantrycd)
+    {
+        TagMention::InCode
+    } else if files().any(|file| file.mentions_gantrycd()) {
+        TagMention::OnlyInComments
+    } else {
+        TagMention::None
     }
 }
 

@@ -12,7 +12,7 @@ use index_vec::{IndexSlice, IndexVec};
 use crate::inputs::config::Module;
 use crate::inputs::project::{ModuleTree, NodeId, RowId};
 
-use super::model::{ProviderConfig, ResolvedRow, ResourceConfig, Stack, StackContext};
+use super::model::{ProviderConfig, ResolvedRow, ResourceConfig, Stack, StackContext, TagMention};
 
 /// The results of the last plan that are still valid.
 pub(super) struct ReusableResults<'a> {
@@ -23,11 +23,11 @@ pub(super) struct ReusableResults<'a> {
 
 impl<'a> ReusableResults<'a> {
     /// Compares a stack with its version `before` the edit. `None` if everything must be planned
-    /// again. `mentions_gantrycd` is the new value of the field in its footprint.
+    /// again. `tag_mention` is that after the edit.
     pub(crate) fn new(
         before: &'a Stack,
         stack: &StackContext,
-        mentions_gantrycd: bool,
+        tag_mention: TagMention,
     ) -> Option<Self> {
         let (old, new) = (before.tree.as_deref()?, stack.tree.as_deref()?);
         let is_same = stack.has_same_state(before)
@@ -38,7 +38,7 @@ impl<'a> ReusableResults<'a> {
             && before.suits_tool(|| stack.tool())
             && !before.footprint.depends_on_all_modules
             && before.footprint.limit_use.is_within_limits()
-            && mentions_gantrycd == before.footprint.mentions_gantrycd
+            && tag_mention == before.footprint.tag_mention
             // Every module may read the same file.
             && before.footprint.files.is_empty();
         if !is_same || !has_same_calls(new, old) {

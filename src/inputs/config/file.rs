@@ -18,6 +18,7 @@ use super::allow_comment::{AllowComment, find_allow_comments};
 use super::block::{BlockHeader, HeaderLabel};
 use super::block_outline::{BlockOutline, BlockOutlines};
 use super::body_cache::BodyCache;
+use super::id_mentions::IdMentions;
 use super::mentions::{Mentions, Topic};
 
 /// One configuration file.
@@ -36,6 +37,7 @@ pub struct ConfigFile {
     outlines: BlockOutlines,
     syntax_errors: OnceLock<Box<[SyntaxError]>>,
     pub(super) mentions: Mentions,
+    id_mentions: OnceLock<IdMentions>,
     digest: OnceLock<Digest>,
 }
 
@@ -84,6 +86,7 @@ impl ConfigFile {
             allow_comments: OnceLock::new(),
             outlines: BlockOutlines::default(),
             mentions,
+            id_mentions: OnceLock::new(),
             digest: OnceLock::new(),
             syntax_errors: OnceLock::new(),
         }
@@ -118,6 +121,7 @@ impl ConfigFile {
             allow_comments: OnceLock::new(),
             outlines: BlockOutlines::default(),
             mentions,
+            id_mentions: OnceLock::new(),
             digest: OnceLock::new(),
             syntax_errors: OnceLock::from(error.into_iter().collect::<Box<[_]>>()),
         }
@@ -399,6 +403,28 @@ impl ConfigFile {
         self.mentions.contains(Topic::Tag)
     }
 
+    /// The same as [`Self::mentions_gantrycd`], without comments.
+    pub(crate) fn code_mentions_gantrycd(&self) -> bool {
+        self.code_mentions(Topic::Tag)
+    }
+
+    fn code_mentions(&self, topic: Topic) -> bool {
+        let is_code = |offset: usize| {
+            let comments = self.syntax().map(|it| it.comments_near(offset as u32));
+            !comments
+                .iter()
+                .flatten()
+                .any(|it| it.span.range().contains(&offset))
+        };
+        self.mentions.contains(topic) && topic.find_offsets(self.source().text()).any(is_code)
+    }
+
+    /// The ids of objects that the expressions of the file may evaluate to.
+    pub(crate) fn id_mentions(&self) -> &IdMentions {
+        self.id_mentions
+            .get_or_init(|| IdMentions::find(self.source().text()))
+    }
+
     /// Whether the file may have a `backend` block. In JSON, escapes can hide the word.
     pub(crate) fn may_have_backend(&self) -> bool {
         self.mentions.contains(Topic::Backend) || self.syntax().is_none()
@@ -406,7 +432,7 @@ impl ConfigFile {
 
     /// Whether the file may take values from a YAML or JSON file.
     pub fn may_decode_data(&self) -> bool {
-        self.mentions.contains(Topic::DecodedData)
+        self.code_mentions(Topic::DecodedData)
     }
 }
 

@@ -7,7 +7,7 @@ use aho_corasick::{AhoCorasick, MatchKind};
 use crate::identity::IDENTITY_TAG;
 
 /// A topic that a text may have.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) enum Topic {
     /// A gantrycd tag, perhaps misspelt.
     Tag,
@@ -40,6 +40,15 @@ static SEARCHER: LazyLock<AhoCorasick> = LazyLock::new(|| {
     let searcher = builder.build(WORDS.map(|(word, _)| word));
     searcher.expect("the words are few and short")
 });
+
+impl Topic {
+    /// The offsets of the words of this topic in a text.
+    pub(super) fn find_offsets(self, text: &str) -> impl Iterator<Item = usize> {
+        let words = SEARCHER.find_iter(text);
+        let own = words.filter(move |word| WORDS[word.pattern().as_usize()].1.contains(&self));
+        own.map(|word| word.start())
+    }
+}
 
 /// The topics of one text.
 #[derive(Clone, Copy, Debug)]

@@ -9,7 +9,7 @@ const GAP: char = '\0';
 const MAX_LENGTH: usize = 4096;
 
 /// Known parts of a text, with gaps between them that can have any content.
-#[derive(Default, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub(crate) struct TextPattern(CompactString);
 
 impl From<&str> for TextPattern {
@@ -50,6 +50,11 @@ impl TextPattern {
     /// The text, if it has no gaps.
     pub(crate) fn as_whole_text(&self) -> Option<&str> {
         (!self.contains(GAP)).then_some(&self.0)
+    }
+
+    /// The text with `*` for each gap.
+    pub(crate) fn to_glob(&self) -> String {
+        self.0.replace(GAP, "*")
     }
 
     /// Whether a known part has this character.

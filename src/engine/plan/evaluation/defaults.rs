@@ -6,7 +6,7 @@
 
 use std::cell::OnceCell;
 
-use crate::engine::plan::model::Footprint;
+use crate::engine::plan::model::{Footprint, TagMention};
 use crate::identity::StateRow;
 
 use super::Evaluation;
@@ -86,7 +86,7 @@ impl<'a> Evaluations<'a> {
     }
 
     /// Takes the record of everything that the results so far depend on.
-    pub fn take_footprint(&self, mentions_gantrycd: bool) -> Footprint {
+    pub fn take_footprint(&self, tag_mention: TagMention) -> Footprint {
         let (both, other) = (self.with_defaults, self.without_defaults);
         if self.have_defaults() {
             both.add_dependencies(other);
@@ -94,7 +94,7 @@ impl<'a> Evaluations<'a> {
         Footprint {
             files: both.file_dependencies(),
             data_files: both.data_files.take(),
-            mentions_gantrycd,
+            tag_mention,
             modules_with_used_outputs: both.modules_with_used_outputs(),
             depends_on_all_modules: self.are_contradicted.get().is_some()
                 || both.depends_on_all_modules(),

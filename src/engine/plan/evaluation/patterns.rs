@@ -6,7 +6,7 @@ use std::cell::RefCell;
 
 use rustc_hash::FxHashMap;
 
-use crate::inputs::config::Argument;
+use crate::inputs::config::ConfigFile;
 use crate::language::eval::{Location, TextPattern, Value};
 use crate::language::syntax::{Call, Expression, ExpressionKind, TemplatePart};
 
@@ -24,23 +24,30 @@ impl Evaluation<'_> {
         name: &str,
     ) -> Option<TextPattern> {
         let argument = instance.block.attribute(name)?;
-        Some(self.pattern_in(instance.module_instance, &instance.repetition, &argument))
+        Some(self.pattern_in(
+            instance.module_instance,
+            &instance.repetition,
+            argument.file,
+            &argument.value,
+        ))
     }
 
-    fn pattern_in(
+    /// The known parts of an expression.
+    pub(super) fn pattern_in(
         &self,
         instance: InstanceId,
         repetition: &Repetition,
-        argument: &Argument,
+        file: &ConfigFile,
+        expression: &Expression,
     ) -> TextPattern {
         let scope = EvaluationScope {
             evaluation: self,
             instance,
             repetition,
-            file: argument.file,
+            file,
             loop_variables: &[],
         };
-        scope.pattern(&argument.value)
+        scope.pattern(expression)
     }
 
     fn append_symbol(&self, instance: InstanceId, symbol: ModuleSymbol, pattern: &mut TextPattern) {
@@ -67,14 +74,15 @@ impl Evaluation<'_> {
         let node = &self.tree.nodes()[called.module_node];
         match symbol {
             ModuleSymbol::Local(name) => {
-                Some(self.pattern_in(instance, &Repetition::Single, &node.module.local(name)?))
+                let local = node.module.local(name)?;
+                Some(self.pattern_in(instance, &Repetition::Single, local.file, &local.value))
             }
             ModuleSymbol::Variable(name) => {
                 let (input, caller) = (node.caller.as_ref()?.1.attribute(name)?, called.parent?);
                 let constraint = node.module.variables.get(name)?.attribute("type");
                 constraint
                     .is_none_or(|it| keeps_text(&it.value))
-                    .then(|| self.pattern_in(caller, &called.repetition, &input))
+                    .then(|| self.pattern_in(caller, &called.repetition, input.file, &input.value))
             }
             ModuleSymbol::Output(_) => None,
         }
@@ -140,13 +148,7 @@ impl EvaluationScope<'_> {
         if let ExpressionKind::Template(template) = &expression.kind
             && !template.parts.iter().any(is_directive)
         {
-            for part in &template.parts {
-                match part {
-                    TemplatePart::Literal(text, _) => pattern.push_text(text),
-                    TemplatePart::Interpolation(inner) => self.append(inner, pattern),
-                    TemplatePart::If(..) | TemplatePart::For(_) => pattern.push_gap(),
-                }
-            }
+            self.append_template(&template.parts, pattern);
         } else if let Some(symbol) = named_symbol(expression) {
             self.evaluation
                 .append_symbol(self.instance, symbol, pattern);
@@ -156,8 +158,23 @@ impl EvaluationScope<'_> {
         }
     }
 
+    fn append_template(&self, parts: &[TemplatePart], pattern: &mut TextPattern) {
+        for part in parts {
+            match part {
+                TemplatePart::Literal(text, _) => pattern.push_text(text),
+                TemplatePart::Interpolation(inner) => self.append(inner, pattern),
+                TemplatePart::If(..) | TemplatePart::For(_) => pattern.push_gap(),
+            }
+        }
+    }
+
     fn known_parts(&self, expression: &Expression) -> Option<TextPattern> {
         match &expression.kind {
+            ExpressionKind::Template(template) => {
+                let mut pattern = TextPattern::default();
+                self.append_template(&template.parts, &mut pattern);
+                Some(pattern)
+            }
             ExpressionKind::Parenthesis(inner) => Some(self.pattern(inner)),
             ExpressionKind::Conditional(parts) => {
                 let [condition, then, otherwise] = &**parts;
@@ -187,8 +204,13 @@ impl EvaluationScope<'_> {
                 let mut texts = format.split('%');
                 pattern.push_text(texts.next()?);
                 for (index, text) in texts.enumerate() {
+                    let Some(text) = text.strip_prefix('s') else {
+                        // Another verb may take any number of values.
+                        pattern.push_gap();
+                        break;
+                    };
                     self.append(values.get(index)?, &mut pattern);
-                    pattern.push_text(text.strip_prefix('s')?);
+                    pattern.push_text(text);
                 }
             }
             ("join", [separator, list]) => {

@@ -8,8 +8,7 @@ use std::sync::Arc;
 use crate::engine::plan::model::Stack;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::{NodeId, normalize};
-use crate::language::eval::Value;
-use crate::language::syntax::{Body, Call, Expression, ExpressionKind, TemplatePart};
+use crate::language::syntax::{Body, Call, Expression, ExpressionKind};
 
 use super::{BlockInstances, Evaluation, Repetition};
 
@@ -99,52 +98,16 @@ impl Evaluation<'_> {
                 _ => vec![Repetition::Unknown],
             };
             for repetition in &repetitions {
-                let evaluate = |value: &Expression| {
-                    self.evaluate_expression(instance, repetition, file, value)
-                };
+                let glob = |path| self.pattern_in(instance, repetition, file, path).to_glob();
                 patterns.extend(calls.iter().map(|call| {
                     // `fileset` takes a directory and a glob.
                     let count = if *call.name.text == *"fileset" { 2 } else { 1 };
                     let parts = call.arguments.iter().take(count);
-                    parts
-                        .map(|it| text_pattern(it, &evaluate))
-                        .collect::<Vec<_>>()
-                        .join("/")
+                    parts.map(glob).collect::<Vec<_>>().join("/")
                 }));
             }
         }
         patterns
-    }
-}
-
-/// The value of a text, with `*` for each unknown part.
-fn text_pattern(text: &Expression, evaluate: &dyn Fn(&Expression) -> Value) -> String {
-    if let Some(known) = evaluate(text).as_text() {
-        return known.to_owned();
-    }
-    match &text.kind {
-        ExpressionKind::Template(template) => {
-            let parts = template.parts.iter().map(|part| match part {
-                TemplatePart::Literal(literal, _) => literal.to_string(),
-                TemplatePart::Interpolation(value) => text_pattern(value, evaluate),
-                _ => "*".to_owned(),
-            });
-            parts.collect()
-        }
-        ExpressionKind::Call(call) if *call.name.text == *"format" => {
-            let mut arguments = call.arguments.iter().map(|it| text_pattern(it, evaluate));
-            let format = arguments.next().unwrap_or_default();
-            let mut pattern = String::new();
-            for literal in format.split("%s") {
-                if let Some((before_other_verb, _)) = literal.split_once('%') {
-                    return pattern + before_other_verb + "*";
-                }
-                pattern += literal;
-                pattern.extend(arguments.next());
-            }
-            pattern
-        }
-        _ => "*".to_owned(),
     }
 }
 

@@ -15,14 +15,25 @@ pub(crate) struct Footprint {
     pub files: FileStamps,
     /// The decoded YAML files among `files`. Findings can be located in them.
     pub data_files: DataFiles,
-    /// Whether a file or an input variable mentions a gantrycd tag, or a data file may have one.
-    pub mentions_gantrycd: bool,
+    pub tag_mention: TagMention,
     /// Modules whose outputs are used elsewhere in the stack. An edit in one of them
     /// invalidates the whole stack.
     pub modules_with_used_outputs: BTreeSet<NodeId>,
     /// Whether a result in one module depends on the resources of all others.
     pub depends_on_all_modules: bool,
     pub limit_use: LimitUse,
+}
+
+/// Where a stack mentions gantrycd.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(crate) enum TagMention {
+    /// Most tags need no evaluation.
+    #[default]
+    None,
+    /// The checks of ignore comments need the tags, but no tag is one of gantrycd's.
+    OnlyInComments,
+    /// An expression or an input variable mentions a gantrycd tag, or a data file may have one.
+    InCode,
 }
 
 /// The files that expressions read, each with its stamp before the first read. `None` for a

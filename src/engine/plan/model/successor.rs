@@ -28,6 +28,9 @@ pub(crate) enum SuccessorName {
     /// It is unknown, but certainly new. For example, the provider generates it.
     New,
     Unknown,
+    /// A module that was not read may create any object, or none. The text names the module and
+    /// the reason, such as `module.x is not installed`.
+    InUnreadModule(ArcStr),
 }
 
 /// The successors that have a known name and no row, by the last segment of their name.
@@ -73,7 +76,7 @@ impl SuccessorName {
         match self {
             SuccessorName::Known(name) => id_has_name(wanted, name) || wanted == hash_name(name),
             SuccessorName::New => false,
-            SuccessorName::Unknown => true,
+            SuccessorName::Unknown | SuccessorName::InUnreadModule(_) => true,
         }
     }
 }

@@ -9,10 +9,10 @@ use std::collections::BTreeSet;
 use crate::engine::plan::evaluation::{Evaluation, Evaluations, InstanceId, Repetition};
 use crate::engine::plan::model::{OutputRead, StackContext};
 use crate::engine::plan::reuse::ReusableResults;
-use crate::inputs::config::{BlockRef, MergedBlock, MissingFiles, Module, provider_name};
+use crate::inputs::config::{BlockRef, MergedBlock, MissingFiles, Module};
 use crate::inputs::project::{ModuleTree, NodeId, ProviderLookup};
 use crate::language::eval::{Value, ValueEntry};
-use crate::language::syntax::{Attribute, Body, ExpressionKind, NestedBlock};
+use crate::language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
 
 use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope, sources};
@@ -253,11 +253,9 @@ impl OutputTracer<'_> {
 
     /// Whether a resource uses a provider block. Terraform does not evaluate the others.
     fn is_used(&self, block: &MergedBlock) -> bool {
-        let name = provider_name(block);
         self.tree.current_nodes().any(|(at, node)| {
             let resources = node.module.resources().iter();
             resources
-                .filter(|resource| resource.contains_word(name))
                 .filter_map(|resource| node.module.provider_of(resource))
                 .any(|wanted| match self.tree.lookup_provider(at, wanted) {
                     ProviderLookup::Block { provider, .. } => std::ptr::eq(provider, block),
@@ -316,12 +314,7 @@ impl OutputTracer<'_> {
     }
 
     fn visit_attribute(&self, Attribute { name, value }: &Attribute, scope: &TraceScope) {
-        let may_have_dynamic_block = scope.file.syntax().is_none()
-            && scope
-                .file
-                .source()
-                .slice(value.span)
-                .contains("\"dynamic\"");
+        let may_have_dynamic_block = scope.file.syntax().is_none() && has_dynamic_key(value);
         self.trace(
             value,
             &scope.branch(!OPTIONAL_PARTS.contains(&&*name.text) && !may_have_dynamic_block),
@@ -358,6 +351,12 @@ impl OutputTracer<'_> {
     }
 }
 
+/// Whether a value in JSON has the key of a `dynamic` block, at any depth.
+fn has_dynamic_key(value: &Expression) -> bool {
+    matches!(&value.kind, ExpressionKind::Object(entries) if entries.iter().any(|entry| matches!(entry.key.literal(), Some(("dynamic", _)))))
+        || value.children().into_iter().any(has_dynamic_key)
+}
+
 /// The blocks whose text has a carrier.
 fn find_blocks(module: &Module, carriers: &BTreeSet<String>) -> impl Iterator<Item = BlockRef> {
     let files = module.files.iter();
@@ -371,9 +370,26 @@ fn find_blocks(module: &Module, carriers: &BTreeSet<String>) -> impl Iterator<It
 }
 
 fn has_carrier(text: &str, carriers: &BTreeSet<String>) -> bool {
-    carriers.iter().any(|carrier| text.contains(carrier))
+    carriers
+        .iter()
+        .any(|carrier| match carrier.split_once('.') {
+            Some((root, name)) => text.contains(name) && may_have_reference(text, root, name),
+            None => text.contains(carrier),
+        })
+}
+
+/// Whether a text may have `root.name`. Spaces and comments can stand between both.
+fn may_have_reference(text: &str, root: &str, name: &str) -> bool {
+    text.match_indices(root).any(|(start, _)| {
+        let rest = &text[start + root.len()..];
+        let rest = rest.strip_prefix('.').unwrap_or(rest);
+        rest.starts_with(name) || !rest.starts_with(|c: char| c.is_alphanumeric() || c == '_')
+    })
 }
 
 fn mentions(block: &MergedBlock, carriers: &BTreeSet<String>) -> bool {
-    carriers.iter().any(|carrier| block.contains_word(carrier))
+    let mut names = carriers
+        .iter()
+        .filter_map(|carrier| carrier.rsplit('.').next());
+    names.any(|name| block.contains_word(name))
 }

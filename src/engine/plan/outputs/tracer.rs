@@ -16,7 +16,7 @@ use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
 use crate::inputs::project::{ModuleTree, NodeId};
 use crate::language::eval::{Value, ValueEntry};
-use crate::language::syntax::Expression;
+use crate::language::syntax::{Expression, ExpressionKind};
 
 use super::OutputSource;
 use super::trace::{OutputTrace, RemoteOutputs};
@@ -298,9 +298,18 @@ fn may_add_attributes(variable: &MergedBlock) -> bool {
     !variable.is_complete()
         || variable
             .attribute("type")
-            .is_some_and(|Argument { file, value }| {
-                file.source().slice(value.span).contains("optional")
-            })
+            .is_some_and(|constraint| has_optional(&constraint.value))
+}
+
+fn has_optional(constraint: &Expression) -> bool {
+    match &constraint.kind {
+        ExpressionKind::Call(call) if *call.name.text == *"optional" => true,
+        // JSON has the type in a string.
+        ExpressionKind::Template(_) => constraint
+            .literal()
+            .is_none_or(|(text, _)| text.contains("optional")),
+        _ => constraint.children().into_iter().any(has_optional),
+    }
 }
 
 fn key_text(repetition: &Repetition) -> Option<String> {

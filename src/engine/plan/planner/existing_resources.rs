@@ -66,7 +66,7 @@ impl Planner<'_> {
             resource_id,
             ..
         } = resource;
-        if new_id.is_none() && !self.mentions_gantrycd && !has_gantrycd_tag(&record.row) {
+        if new_id.is_none() && !self.needs_tags() && !has_gantrycd_tag(&record.row) {
             return PlannedOutcome::kept(PlanReason::NoGantrycdTags);
         }
         let plan = |planner: &Self, configured: &ResourceConfig| match new_id {

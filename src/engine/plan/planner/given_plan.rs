@@ -18,7 +18,7 @@ impl Planner<'_> {
                 row.lookup_name = self.lookup_name(row, Some(record));
             }
             if let Some(id) = row.resource_id
-                && self.mentions_gantrycd
+                && self.needs_tags()
                 && row.address.mode == Mode::Managed
                 && row.change.identity_after != IdentityAfter::Gone
             {

@@ -109,7 +109,7 @@ impl<'a> Planner<'a> {
     fn may_need_rows(&self, block: &MergedBlock) -> bool {
         match block.base().resource() {
             Some((Mode::Managed, resource_type, _)) => {
-                self.mentions_gantrycd
+                self.needs_tags()
                     || self.stack.completeness.is_deployed() && has_predictable_id(resource_type)
                     || self.may_have_keys(resource_type)
             }
@@ -201,7 +201,7 @@ impl<'a> Planner<'a> {
 
     /// The checks of tags also need the resources whose instances are unknown.
     fn plan_unknown_instances(&mut self, id: ResourceId, new: &mut NewRows) {
-        if self.mentions_gantrycd
+        if self.needs_tags()
             && matches!(
                 self.resource(id).base().resource(),
                 Some((Mode::Managed, ..))
@@ -244,7 +244,7 @@ impl<'a> Planner<'a> {
         new: &mut NewRows,
     ) {
         let attributes = self.predict_attributes(&address);
-        if attributes.is_some() || self.mentions_gantrycd {
+        if attributes.is_some() || self.needs_tags() {
             let configured = self.reader.instance_config(id, instance, None);
             let claim = self.declared_claim(&address, &configured, attributes);
             if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {

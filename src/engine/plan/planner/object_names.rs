@@ -12,7 +12,7 @@ use crate::identity::naming::{
     SCOPE_ARGUMENTS, SEARCH_ARGUMENTS, id_has_name, id_segments, is_name_argument,
 };
 use crate::identity::{Address, IdSource, Mode};
-use crate::inputs::project::{ResourceId, RowId};
+use crate::inputs::project::{ResourceId, RowId, is_local};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Value;
 
@@ -70,21 +70,18 @@ impl Planner<'_> {
         if types.is_empty() {
             return Vec::new();
         }
-        if self.has_new_unread_module() {
-            return types
-                .into_iter()
-                .map(|resource_type| Successor {
-                    resource_type: resource_type.into(),
-                    address: None,
-                    name: SuccessorName::Unknown,
-                })
-                .collect();
-        }
         let changes = recorded
             .filter(|(address, _)| types.contains(&*address.resource_type))
             .map(|(address, row)| (address, &row.change))
             .collect();
         let mut successors = Vec::new();
+        if let Some(doubt) = self.find_new_unread_module() {
+            successors.extend(types.iter().map(|resource_type| Successor {
+                resource_type: (*resource_type).into(),
+                address: None,
+                name: SuccessorName::InUnreadModule(doubt.as_str().into()),
+            }));
+        }
         for (module_node, node) in self.tree.current_nodes() {
             for (resource, block) in node.module.resources().iter().enumerate() {
                 if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
@@ -132,18 +129,35 @@ impl Planner<'_> {
         names
     }
 
-    /// Whether the stack calls a module that may create any object: one that is outdated, or one that is
-    /// not installed and has no rows.
-    fn has_new_unread_module(&self) -> bool {
+    /// Describes a call of a module that may create any object: one that is outdated, or one that
+    /// was not read and has no rows.
+    fn find_new_unread_module(&self) -> Option<String> {
         let steps = self
             .stack
             .records()
             .flat_map(|record| record.row.address.module.steps());
         let applied: FxHashSet<&str> = steps.map(|(call, _)| &**call).collect();
-        self.tree.nodes().iter_enumerated().any(|(at, node)| {
-            let mut calls = node.module.calls.names();
-            node.is_outdated
-                || calls.any(|call| self.tree.child(at, call).is_none() && !applied.contains(call))
+        self.tree.nodes().iter_enumerated().find_map(|(id, node)| {
+            let mut unread = node
+                .module
+                .calls
+                .names()
+                .filter(|call| self.tree.child(id, call).is_none());
+            let (call, problem) = match unread.find(|call| !applied.contains(call)) {
+                _ if node.is_outdated => (None, "is outdated"),
+                Some(call)
+                    if node
+                        .module
+                        .call_source(call)
+                        .is_some_and(|it| !is_local(it)) =>
+                {
+                    (Some(call), "is not installed")
+                }
+                call => (Some(call?), "was not read"),
+            };
+            let mut path = self.tree.call_path(id);
+            path.extend(call.map(Box::from));
+            Some(format!("module.{} {problem}", path.join(".module.")))
         })
     }
 }

@@ -2,7 +2,9 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::model::{OverlapUse, ResolvedRow, StackPlan, overlap_uses_of_row};
+use crate::engine::plan::model::{
+    OverlapUse, ResolvedRow, StackPlan, TagMention, overlap_uses_of_row,
+};
 use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
 use crate::engine::plan::reuse::ReusableResults;
 use crate::inputs::project::RowId;
@@ -18,8 +20,12 @@ impl Planner<'_> {
         plan: &mut StackPlan,
     ) {
         let (stack, uses) = (self.stack, &mut plan.overlap_uses);
-        let configuration =
-            StackConfiguration::new(stack, &plan.rows, self.evaluations, self.mentions_gantrycd);
+        let configuration = StackConfiguration::new(
+            stack,
+            &plan.rows,
+            self.evaluations,
+            self.tag_mention == TagMention::InCode,
+        );
         let mut finder = OverlapFinder::new(stack, self.registry, Some(&configuration));
         let previous = reusable.iter().flat_map(|it| it.new_rows());
         let previous: FxHashMap<_, _> = previous.map(|(id, row)| (&row.address, id)).collect();

@@ -143,7 +143,7 @@ impl<'a> ObjectResolver<'a> {
                 .filter_map(|entry| Some(&entry.after.as_ref()?.row));
             nodes
                 .flat_map(|node| &node.module.files)
-                .any(|file| file.mentions_gantrycd())
+                .any(|file| file.code_mentions_gantrycd())
                 || self
                     .stack
                     .records()

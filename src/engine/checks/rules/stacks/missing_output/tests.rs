@@ -34,6 +34,28 @@ fn titles(text: &str) -> Vec<String> {
 }
 
 #[test]
+fn no_comment_decides_whether_a_read_is_required() {
+    let typed = "module \"m\" {\n  source = \"../m\"\n  net = local.net\n}\n#- m/main.tf\n\
+        variable \"net\" {\n  type = map( # nothing is optional\n  any)\n}\n\
+        output \"o\" { value = var.net.old }";
+    let spaced = "#- app/other.tf\noutput \"o\" { value = local /* shared */ .net.old }";
+    for reader in [typed, spaced] {
+        assert_eq!(titles(&workspace(reader, "")), [MISSING], "{reader}");
+    }
+}
+
+#[test]
+fn a_default_that_the_state_contradicts_proves_no_read() {
+    let reader = "variable \"name\" { default = \"old\" }\n\
+        output \"o\" { value = local.net[var.name] }\n\
+        resource \"aws_s3_bucket\" \"b\" { bucket = var.name }";
+    for (bucket, expected) in [("old", &[MISSING][..]), ("other", &[])] {
+        let state = format!("#- app/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::{bucket}");
+        assert_eq!(titles(&workspace(reader, &state)), expected, "{bucket}");
+    }
+}
+
+#[test]
 fn a_recorded_output_is_reported_in_both_stacks() {
     assert_eq!(
         titles(&workspace(READ, STATE)),

@@ -47,6 +47,25 @@ fn assert_harm(a: [&str; 2], b: [&str; 2], expected: &str) {
 }
 
 #[test]
+fn a_comment_about_gantrycd_hides_no_overlap() {
+    let owner = block("aws_s3_bucket_notification", "bucket = \"logs\"");
+    let provider = "provider \"aws\" {\n  default_tags {\n    tags = var.tags\n  }\n}\n";
+    let realm = "locals {\n  key = \"gantrycd:resource-identity-realm\"\n}";
+    for (more, expected) in [
+        ("", "b same-slot takes-over"),
+        (
+            "# gantrycd checks this, without yamldecode",
+            "b same-slot takes-over",
+        ),
+        // The unknown tags may have a realm.
+        (realm, ""),
+    ] {
+        let b = format!("{more}\n{provider}{owner}");
+        assert_harm([&owner, NOTIFICATION], [&b, ""], expected);
+    }
+}
+
+#[test]
 fn a_new_setting_is_found_through_references_modules_and_instances() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
     let owner = setting("bucket = \"logs\"");

@@ -143,6 +143,54 @@ fn only_a_whole_argument_uses_the_object() {
 }
 
 #[test]
+fn an_argument_is_found_by_its_value_and_no_comment_decides() {
+    const START: &str = "arn:aws:sns:eu-west-1:111122223333";
+    for (value, expected) in [
+        ("'START:${local.topic}'", DANGLES),
+        ("'${local.start}:sales'", DANGLES),
+        ("format('START:%s', local.topic)", DANGLES),
+        (
+            "join(':', ['arn', 'aws:sns:eu-west-1:111122223333', local.topic])",
+            DANGLES,
+        ),
+        ("replace('START:orders', 'orders', local.topic)", DANGLES),
+        ("lower('Arn:aws:sns:eu-west-1:111122223333:SALES')", DANGLES),
+        ("yamldecode(file('topics.yaml')).sales", DANGLES),
+        ("'START:${local.topic}-2'", ""),
+        ("'START:${random_pet.p.id}'", ""),
+    ] {
+        for comment in ["", "# 'arn:sales' 'ARN'"] {
+            let start = if value.contains("local.start") {
+                START
+            } else {
+                ""
+            };
+            let b = format!(
+                "{comment}\nresource 'aws_x' 'user' {{ target = {value} }}\n\
+                 locals {{\ntopic = 'sales'\nstart = '{start}'\n}}\n#- b/topics.yaml\nsales: ARN"
+            );
+            assert_eq!(topic("", &b.replace("START", START)), expected, "{b}");
+        }
+    }
+}
+
+#[test]
+fn a_saved_data_file_updates_the_finding() {
+    let b = "resource 'aws_x' 'user' { target = trimspace(file('t.txt')) }\n#- b/t.txt\nARN";
+    let fixture = stacks("aws_sns_topic.t arn=ARN", "", b);
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
+    assert_eq!(titles(findings.by_file().all()), DANGLES);
+    let path = fixture.path("b/t.txt");
+    std::fs::write(&path, "other").unwrap();
+    workspace.reload_paths(&[path].into());
+    let (snapshot, diff) = analyzer.update(&mut workspace);
+    findings.update_single_stack(&snapshot, &diff, &Default::default());
+    findings.update_cross_stack(&snapshot);
+    assert_eq!(titles(findings.by_file().all()), "");
+}
+
+#[test]
 fn google_and_azure_have_readers_too() {
     for (resource_type, id) in [
         ("google_pubsub_topic", "projects/shop-live/topics/sales"),
