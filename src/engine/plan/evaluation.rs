@@ -11,6 +11,7 @@ mod nested_blocks;
 mod object_references;
 mod patterns;
 mod placement;
+mod planned_object;
 mod read_files;
 mod references;
 mod scope;
@@ -46,6 +47,7 @@ pub(super) use instances::{InstancePaths, is_repeated};
 pub(super) use object_references::LastingObjects;
 pub(super) use placement::PlacedProvider;
 
+pub(super) use planned_object::{ConfiguredObject, PlannedObject};
 pub(crate) use read_files::find_read_files;
 
 /// A block in a module instance: the instance, the address of the file, and the block.

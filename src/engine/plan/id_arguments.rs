@@ -3,7 +3,6 @@
 //! To evaluate all arguments is slow. So a search in the text first shows which ids a stack may have,
 //! and both steps run only if some apply removes an object.
 
-use std::hash::Hasher;
 use std::sync::Arc;
 
 use rustc_hash::FxHashSet;

@@ -37,6 +37,7 @@ pub(crate) use row::rule_input;
 pub use search_index::{IndexedName, IndexedNameKind, SearchIndex};
 pub use stack::Stack;
 pub(super) use stack::{IdArgument, StackPlan};
+pub(super) use successor::removed_types;
 pub(crate) use successor::{Successor, SuccessorName};
 pub use tags::{ResolvedTagValue, SectionTags, Tag, UnrecognizedKey};
 pub use unknown_reference::{UnknownReason, UnknownReference};

@@ -95,12 +95,7 @@ pub(super) fn resolve_rows(
         }
         row.change = resolve_change(&mut resolver, entry, row);
     }
-    let changes: Vec<_> = plan
-        .changes
-        .iter()
-        .zip(positions.iter().map(|at| &rows[*at]))
-        .collect();
-    resolved.successors = successors::find_successors(stack, &changes);
+    resolved.successors = resolver.find_successors(&rows, &positions);
     resolved.rows = rows;
     resolved.overlap_uses = resolver.find_overlap_uses(&resolved, &positions, evaluation.as_ref());
     resolved

@@ -12,7 +12,7 @@ use crate::identity::overlap::OverlapType;
 use crate::identity::{Address, Mode, ModuleStep, RowAttributes};
 use crate::language::eval::Value;
 
-use super::{BlockInstance, Evaluation, Repetition};
+use super::{BlockInstance, Evaluation, PlannedObject, Repetition};
 
 /// The recorded attributes of the objects that stay, by their address after `moved` blocks.
 pub(in crate::engine::plan) type LastingObjects<'a> = Rc<FxHashMap<Address, &'a RowAttributes>>;
@@ -68,7 +68,9 @@ impl<'a> Evaluation<'a> {
             (_, None) => {
                 let recorded = objects.get(&self.instance_address(resource)?).copied();
                 let is_new = recorded.is_none() && mode == Mode::Managed;
-                let predicted = is_new.then(|| self.predict_id(resource)).flatten();
+                let predicted = is_new
+                    .then(|| self.object(resource.clone()).predict_id())
+                    .flatten();
                 OverlapType::recorded_reference(recorded.or(predicted.as_ref())?, name)
                     .map(Value::text)
             }

@@ -8,8 +8,7 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use crate::identity::{
-    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType,
-    RowAttributes, StateRow,
+    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType, StateRow,
 };
 use crate::inputs::config::{ProviderRef, provider_name};
 use crate::language::eval::Location;
@@ -111,22 +110,6 @@ impl<'a> Evaluation<'a> {
             .borrow_mut()
             .insert(key, provider.clone());
         Some(provider)
-    }
-
-    /// The attributes with the id of a new object, if its arguments and its provider decide that id.
-    pub(in crate::engine::plan) fn predict_id(
-        &self,
-        resource: &BlockInstance,
-    ) -> Option<RowAttributes> {
-        let (_, resource_type, _) = resource.block.base().resource()?;
-        let provider = self
-            .placed_provider(resource)
-            .filter(|it| !it.has_endpoints)?;
-        provider.rules.behavior.predict_id(
-            resource_type,
-            &|name| self.argument_or_blocks(resource, name),
-            &|part| self.placement(&provider, part),
-        )
     }
 
     /// Whether the provider configuration of an address may select another cloud with the same ids.

@@ -1,5 +1,6 @@
 //! New objects that a reader may find in place of a removed one.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
@@ -25,12 +26,21 @@ pub(crate) struct Successor {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum SuccessorName {
     Known(Arc<str>),
-    /// It is unknown, but certainly new. For example, the provider generates it.
-    New,
+
     Unknown,
     /// A module that was not read may create any object, or none. The text names the module and
     /// the reason, such as `module.x is not installed`.
     InUnreadModule(ArcStr),
+}
+
+/// The types of the objects that the next apply removes. Only these need successors.
+pub(crate) fn removed_types(rows: &IndexSlice<RowId, [ResolvedRow]>) -> BTreeSet<&str> {
+    let removed = rows
+        .iter()
+        .filter(|row| row.change.action.removes_object() && row.recorded_claim().is_some());
+    removed
+        .map(|row| &*row.planned_address().resource_type)
+        .collect()
 }
 
 /// The successors that have a known name and no row, by the last segment of their name.
@@ -75,7 +85,7 @@ impl SuccessorName {
     pub(crate) fn may_match(&self, wanted: &str) -> bool {
         match self {
             SuccessorName::Known(name) => id_has_name(wanted, name) || wanted == hash_name(name),
-            SuccessorName::New => false,
+
             SuccessorName::Unknown | SuccessorName::InUnreadModule(_) => true,
         }
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use smallvec::SmallVec;
 
+use crate::engine::plan::evaluation::PlannedObject;
 use crate::engine::plan::model::{
     Action, IdentityAfter, OverlapUse, ResolvedRow, StackContext, UseDetails,
 };
@@ -52,7 +53,7 @@ impl<'a> OverlapRow<'a> {
 #[derive(Clone, Copy)]
 pub(in crate::engine::plan) struct PlannedChange<'a> {
     pub entry: &'a ResourceChange,
-    pub placement: &'a dyn Fn(PlacementPart) -> Option<Arc<str>>,
+    pub object: &'a dyn PlannedObject,
 }
 
 /// Finds the uses of the rows of one stack.
@@ -412,7 +413,10 @@ impl<'a> RowReader<'a, '_> {
     }
 
     fn placement(&self, part: PlacementPart) -> KeyValues<'a> {
-        let planned = self.row.change.and_then(|change| (change.placement)(part));
+        let planned = self
+            .row
+            .change
+            .and_then(|change| change.object.placement(part));
         let value = planned.or_else(|| self.configuration?.placement(self.row.address, part));
         values::known(value.map(|text| text.to_string()))
     }

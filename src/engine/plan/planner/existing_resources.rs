@@ -168,16 +168,13 @@ impl Planner<'_> {
         let claim = self
             .registry
             .claim(&after, self.stack.is_ignored(resource.row.resource_id));
-        match resource.row.change_to(claim.clone()) {
-            IdentityAfter::Changed(_)
-                if resource.row.change_to_new_id(claim) == IdentityAfter::UnknownId =>
-            {
-                unknown
-            }
-            planned => PlannedOutcome {
-                planned_row: Some(after),
-                ..PlannedOutcome::new(action, planned, reason)
-            },
+        let planned = match resource.row.change_to(claim) {
+            IdentityAfter::Changed(claim) => resource.row.change_to_new_id(claim),
+            unchanged => unchanged,
+        };
+        PlannedOutcome {
+            planned_row: (planned != IdentityAfter::UnknownId).then_some(after),
+            ..PlannedOutcome::new(action, planned, reason)
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::cell::LazyCell;
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation};
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation, PlannedObject};
 use crate::identity::{
     Address, Mode, OnConflict, PlacementPart, ProviderBehavior, ProviderRules, RecordedName,
     ResourceType, RowAttributes, StateRow,
@@ -37,8 +37,7 @@ impl Planner<'_> {
         if !self.stack.completeness.is_deployed() || !has_predictable_id(&address.resource_type) {
             return None;
         }
-        let predict =
-            |evaluation: &Evaluation| evaluation.predict_id(&evaluation.resource_at(address)?);
+        let predict = |evaluation: &Evaluation| evaluation.object_at(address)?.predict_id();
         let attributes = self.evaluations.prove(Option::is_some, predict);
         attributes.filter(|_| self.is_certainly_created(address))
     }
@@ -46,13 +45,8 @@ impl Planner<'_> {
     /// The result of the apply if the new object at an address already exists. `None` if the result
     /// is unknown, or if the stack imports the object.
     pub(super) fn on_conflict(&self, address: &Address) -> Option<OnConflict> {
-        let resource = self.evaluation.resource_at(address)?;
-        let behavior = ProviderRules::for_type(&address.resource_type).behavior;
-        behavior
-            .on_conflict(&address.resource_type, &|name| {
-                self.evaluation.argument(&resource, name)
-            })
-            .filter(|_| self.stack.imports_of(address).is_empty())
+        let conflict = self.evaluation.object_at(address)?.on_conflict();
+        conflict.filter(|_| self.stack.imports_of(address).is_empty())
     }
 }
 

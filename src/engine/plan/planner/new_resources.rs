@@ -8,9 +8,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
 use crate::engine::plan::data_sources::{configured_id, lookup_argument, planned_identity};
-use crate::engine::plan::evaluation::{
-    BlockInstance, BlockInstances, Evaluation, InstancePaths, is_repeated,
-};
+use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, InstancePaths, is_repeated};
 use crate::engine::plan::model::{
     Action, Change, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, StackPlan,
 };
@@ -219,9 +217,8 @@ impl<'a> Planner<'a> {
         address: Address,
         instance: &BlockInstance,
     ) -> Option<ResolvedRow> {
-        let read =
-            |evaluation: &Evaluation| configured_id(evaluation, &evaluation.resource_at(&address)?);
-        let object = self.evaluations.prove(Option::is_some, read)?;
+        // Any default counts here: a dependency harms no stack, and `lookup_name` needs no default.
+        let object = configured_id(self.evaluation, instance)?;
         let configured = self.reader.instance_config(id, instance, None);
         let source = configured.provider.source.as_deref()?;
         let has_tags = shows_tags(self.stack, &address.resource_type, source);

@@ -1,13 +1,15 @@
 //! Evaluates the names that decide whether a reader still finds its object after an apply.
 
-use std::collections::BTreeSet;
-
 use arcstr::ArcStr;
 use index_vec::IndexSlice;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::evaluation::{BlockInstance, Evaluation, Repetition};
-use crate::engine::plan::model::{Change, PlanReason, ResolvedRow, Successor, SuccessorName};
+use crate::engine::plan::evaluation::{
+    BlockInstance, ConfiguredObject, Evaluation, PlannedObject, Repetition,
+};
+use crate::engine::plan::model::{
+    Change, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types,
+};
 use crate::identity::naming::{
     SCOPE_ARGUMENTS, SEARCH_ARGUMENTS, id_has_name, id_segments, is_name_argument,
 };
@@ -60,73 +62,63 @@ impl Planner<'_> {
 
     /// The possible successors of all objects that the next apply removes.
     pub(super) fn successors(&self, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Vec<Successor> {
-        let recorded = rows.iter().map(|row| (row.planned_address(), row));
-        let removed = recorded.clone().filter(|(_, row)| {
-            row.change.action.removes_object() && row.recorded_claim().is_some()
-        });
-        let types: BTreeSet<&str> = removed
-            .map(|(address, _)| &*address.resource_type)
-            .collect();
-        if types.is_empty() {
-            return Vec::new();
-        }
-        let changes = recorded
-            .filter(|(address, _)| types.contains(&*address.resource_type))
-            .map(|(address, row)| (address, &row.change))
-            .collect();
+        let types = removed_types(rows);
         let mut successors = Vec::new();
+        if types.is_empty() {
+            return successors;
+        }
         if let Some(doubt) = self.find_new_unread_module() {
-            successors.extend(types.iter().map(|resource_type| Successor {
-                resource_type: (*resource_type).into(),
+            successors.extend(types.iter().map(|&resource_type| Successor {
+                resource_type: resource_type.into(),
                 address: None,
                 name: SuccessorName::InUnreadModule(doubt.as_str().into()),
             }));
         }
+        let changes = rows
+            .iter()
+            .filter(|row| types.contains(&*row.planned_address().resource_type));
+        let changes = changes
+            .map(|row| (row.planned_address(), &row.change))
+            .collect();
         for (module_node, node) in self.tree.current_nodes() {
             for (resource, block) in node.module.resources().iter().enumerate() {
                 if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
                     && types.contains(resource_type)
                 {
-                    let names = self.new_names(
+                    self.add_successors(
                         ResourceId {
                             module_node,
                             resource,
                         },
                         &changes,
+                        &mut successors,
                     );
-                    successors.extend(names.into_iter().map(|(address, name)| Successor {
-                        resource_type: resource_type.into(),
-                        address,
-                        name,
-                    }));
                 }
             }
         }
         successors
     }
 
-    /// The instances of a block that get a new object or a new name.
-    fn new_names(
+    /// Adds the instances of a block that get a new object or a new name.
+    fn add_successors(
         &self,
         id: ResourceId,
         changes: &FxHashMap<&Address, &Change>,
-    ) -> Vec<(Option<Address>, SuccessorName)> {
+        successors: &mut Vec<Successor>,
+    ) {
         let evaluation = self.without_defaults;
+        let any_instance = || evaluation.object(evaluation.any_resource_instance(id));
         let (instances, are_all_known) = self.instances(id);
-        let mut names = Vec::new();
         for (address, _) in instances {
             let change = changes.get(&address).copied();
             if change.is_none_or(|change| change.action.removes_object()) {
-                let instance = evaluation.resource_at(&address);
-                let name = instance.map(|instance| successor_name(evaluation, &instance, change));
-                names.push((Some(address), name.unwrap_or(SuccessorName::Unknown)));
+                let object = evaluation.object_at(&address).unwrap_or_else(any_instance);
+                successors.extend(to_successor(&object, Some(&address), change));
             }
         }
         if !are_all_known {
-            let any = evaluation.any_resource_instance(id);
-            names.push((None, successor_name(evaluation, &any, None)));
+            successors.extend(to_successor(&any_instance(), None, None));
         }
-        names
     }
 
     /// Describes a call of a module that may create any object: one that is outdated, or one that
@@ -162,26 +154,27 @@ impl Planner<'_> {
     }
 }
 
-fn successor_name(
-    evaluation: &Evaluation,
-    instance: &BlockInstance,
+fn to_successor(
+    object: &ConfiguredObject,
+    address: Option<&Address>,
     change: Option<&Change>,
-) -> SuccessorName {
-    if !instance.block.is_complete() {
-        return SuccessorName::Unknown;
+) -> Option<Successor> {
+    if !object.resource.block.is_complete() {
+        let (resource_type, address) = (object.resource_type().into(), address.cloned());
+        return Some(Successor {
+            resource_type,
+            address,
+            name: SuccessorName::Unknown,
+        });
     }
-    let Some((argument, value)) = name_argument(evaluation, instance) else {
-        return SuccessorName::New;
-    };
-    match (value.to_visible_text(), change.and_then(Change::reason)) {
-        (Some(name), _) => SuccessorName::Known(name),
-        (None, Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)))
-            if *changed == *argument =>
-        {
-            SuccessorName::New
-        }
-        (None, _) => SuccessorName::Unknown,
-    }
+    let (argument, _) = name_argument(object.evaluation, &object.resource)?;
+    // An unknown name that causes the change is certainly not the old one.
+    let is_new = matches!(
+        change.and_then(Change::reason),
+        Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)) if *changed == *argument
+    );
+    let successor = object.to_successor(address, &argument)?;
+    (!is_new || successor.name != SuccessorName::Unknown).then_some(successor)
 }
 
 /// The argument that names the object of a block, and its value. Of several, `name` counts.

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use crate::engine::plan::config_reader::StackConfigReader;
-use crate::engine::plan::evaluation::Evaluation;
+use crate::engine::plan::evaluation::{Evaluation, PlannedObject};
 use crate::engine::plan::model::{IdentityAfter, ResolvedRow, StackContext, has_gantrycd_tag};
 use crate::identity::{
-    IdentityRegistry, IdentityResult, OnConflict, ProviderRules, RowAttributes, RowTags, StateRow,
+    IdentityRegistry, IdentityResult, OnConflict, RowAttributes, RowTags, StateRow,
 };
 use crate::inputs::state::saved_plan::{ChangedObject, ResourceChange, SavedPlan};
 
@@ -75,10 +75,12 @@ impl<'a> ObjectResolver<'a> {
         after: &ChangedObject,
         row: &ResolvedRow,
     ) -> (IdentityAfter, Option<OnConflict>) {
-        let attributes = self.placements.predict_id(entry, after).unwrap_or_default();
+        let object = self.placements.object(entry);
+        let (attributes, on_conflict) =
+            object.map_or((None, None), |it| (it.predict_id(), it.on_conflict()));
         let claim = self
             .planned_tags(after, row)
-            .map(|tags| self.claim(after, attributes, tags, row));
+            .map(|tags| self.claim(after, attributes.unwrap_or_default(), tags, row));
 
         let identity = claim.map_or(IdentityAfter::UnknownId, |claim| {
             row.change_to_new_id(claim)
@@ -86,9 +88,6 @@ impl<'a> ObjectResolver<'a> {
         // If the plan found the object missing, the state of another stack is outdated.
         let may_exist =
             identity != IdentityAfter::Unchanged && !self.plan.vanished.contains(&entry.address);
-        let behavior = ProviderRules::behavior_for(&after.row.provider);
-        let on_conflict =
-            behavior.on_conflict(&entry.address.resource_type, &|name| after.argument(name));
         (identity, on_conflict.filter(|_| may_exist))
     }
 

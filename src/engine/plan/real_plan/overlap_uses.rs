@@ -34,12 +34,11 @@ impl<'a> ObjectResolver<'a> {
                 continue;
             }
             let entry = entries.get(&position).copied();
-            let placement = |part| self.placements.find_part(entry?, part);
+            let object = entry.and_then(|entry| self.placements.object(entry));
             let row = OverlapRow {
-                change: entry.map(|entry| PlannedChange {
-                    entry,
-                    placement: &placement,
-                }),
+                change: entry
+                    .zip(object.as_ref())
+                    .map(|(entry, object)| PlannedChange { entry, object }),
                 ..OverlapRow::new(stack, position, resolved)
             };
             finder.add_uses(&row, &mut uses);

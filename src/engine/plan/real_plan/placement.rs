@@ -1,4 +1,5 @@
-//! Finds where in its cloud a plan creates an object. No field of a plan has the account.
+//! Reads the arguments of an object in a real plan, and finds where in its cloud the plan creates
+//! it. No field of a plan has the account.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -7,9 +8,9 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{Evaluation, InstanceId, PlacedProvider};
+use crate::engine::plan::evaluation::{Evaluation, InstanceId, PlacedProvider, PlannedObject};
 use crate::engine::plan::model::StackContext;
-use crate::identity::{Address, Mode, PlacementPart, ProviderRules, RowAttributes, StateRow};
+use crate::identity::{Address, Mode, PlacementPart, ProviderBehavior, ProviderRules, StateRow};
 use crate::inputs::config::{ProviderInstance, ProviderRef};
 use crate::inputs::state::saved_plan::{ChangedObject, ProviderKeys, ResourceChange};
 use crate::language::eval::Value;
@@ -17,12 +18,74 @@ use crate::language::eval::Value;
 /// The key of a provider configuration, and a part of its placement.
 type KeyAndPart<'a> = (&'a ArcStr, PlacementPart);
 
-/// Builds the ids of new objects.
+/// Completes the objects of a plan with the configuration and the state.
 pub(super) struct PlanPlacements<'a> {
     stack: &'a StackContext,
     keys: &'a ProviderKeys,
     evaluation: Option<&'a Evaluation<'a>>,
     recorded: RefCell<FxHashMap<KeyAndPart<'a>, Option<&'a str>>>,
+}
+
+/// The object that a change of a real plan leaves behind.
+pub(super) struct ObjectInPlan<'a, 'p> {
+    placements: &'a PlanPlacements<'p>,
+    entry: &'a ResourceChange,
+    after: &'a ChangedObject,
+}
+
+impl PlannedObject for ObjectInPlan<'_, '_> {
+    fn resource_type(&self) -> &str {
+        &self.entry.address.resource_type
+    }
+
+    /// A provider can plan an unknown region or zone for a block that sets none, and takes its own
+    /// in the apply. Such an argument is null here.
+    fn argument(&self, name: &str) -> Value {
+        let planned = self.after.argument(name);
+        let behavior = ProviderRules::behavior_for(&self.after.row.provider);
+        let is_placement = [PlacementPart::Region, PlacementPart::Zone]
+            .into_iter()
+            .any(|part| behavior.placement_argument(part) == Some(name));
+        let evaluation = self
+            .placements
+            .evaluation
+            .filter(|_| is_placement && !planned.is_known());
+        let configured = evaluation.and_then(|it| it.object_at(&self.entry.address));
+        configured
+            .map(|it| it.argument(name))
+            .filter(Value::is_null)
+            .unwrap_or(planned)
+    }
+
+    fn placement(&self, part: PlacementPart) -> Option<Arc<str>> {
+        let Self {
+            placements,
+            entry,
+            after,
+        } = self;
+        let provider = placements.find_provider(&entry.address);
+        let behavior = ProviderRules::behavior_for(&after.row.provider);
+        let own = behavior.configured_placement(&|name| after.argument(name));
+        let configured = own
+            .get(part)
+            .or_else(|| provider.as_ref()?.configured.get(part));
+        configured
+            .cloned()
+            .or_else(|| read_part(&entry.before.as_ref()?.row, part).map(Arc::from))
+            .or_else(|| placements.evaluation?.placement(provider.as_ref()?, part))
+            .or_else(|| {
+                placements
+                    .recorded_part(&entry.address, part)
+                    .map(Arc::from)
+            })
+    }
+
+    fn id_provider(&self) -> Option<&'static dyn ProviderBehavior> {
+        let provider = self.placements.find_provider(&self.entry.address);
+        let may_be_emulated =
+            self.entry.before.is_none() && provider.is_some_and(|it| it.has_endpoints);
+        (!may_be_emulated).then(|| ProviderRules::behavior_for(&self.after.row.provider))
+    }
 }
 
 impl<'a> PlanPlacements<'a> {
@@ -39,61 +102,13 @@ impl<'a> PlanPlacements<'a> {
         }
     }
 
-    /// The attributes with the id of a new or renamed object, if that id is certain.
-    pub(super) fn predict_id(
-        &self,
-        entry: &ResourceChange,
-        after: &ChangedObject,
-    ) -> Option<RowAttributes> {
-        let address = &entry.address;
-        let behavior = ProviderRules::behavior_for(&after.row.provider);
-        if !behavior.predicts_id(&address.resource_type) {
-            return None;
-        }
-        let provider = self.find_provider(address);
-        if entry.before.is_none() && provider.as_ref().is_some_and(|it| it.has_endpoints) {
-            return None;
-        }
-        behavior.predict_id(
-            &address.resource_type,
-            &|name| self.argument(address, after, name),
-            &|part| self.find_part(entry, part),
-        )
-    }
-
-    /// A part of the placement of the object that a change leaves behind.
-    pub(super) fn find_part(
-        &self,
-        entry: &ResourceChange,
-        part: PlacementPart,
-    ) -> Option<Arc<str>> {
-        let (after, provider) = (entry.after.as_ref()?, self.find_provider(&entry.address));
-        let behavior = ProviderRules::behavior_for(&after.row.provider);
-        let own = behavior.configured_placement(&|name| after.argument(name));
-        let configured = own
-            .get(part)
-            .or_else(|| provider.as_ref()?.configured.get(part));
-        configured
-            .cloned()
-            .or_else(|| read_part(&entry.before.as_ref()?.row, part).map(Arc::from))
-            .or_else(|| self.evaluation?.placement(provider.as_ref()?, part))
-            .or_else(|| self.recorded_part(&entry.address, part).map(Arc::from))
-    }
-
-    /// A planned argument. A provider can plan an unknown region or zone for a block that sets none,
-    /// and takes its own in the apply. Such an argument is null here.
-    fn argument(&self, address: &Address, after: &ChangedObject, name: &str) -> Value {
-        let planned = after.argument(name);
-        let behavior = ProviderRules::behavior_for(&after.row.provider);
-        let is_placement = [PlacementPart::Region, PlacementPart::Zone]
-            .into_iter()
-            .any(|part| behavior.placement_argument(part) == Some(name));
-        let evaluation = self
-            .evaluation
-            .filter(|_| is_placement && !planned.is_known());
-        let configured =
-            evaluation.and_then(|it| Some(it.argument(&it.resource_at(address)?, name)));
-        configured.filter(Value::is_null).unwrap_or(planned)
+    /// `None` if the change leaves no object behind.
+    pub(super) fn object<'s>(&'s self, entry: &'s ResourceChange) -> Option<ObjectInPlan<'s, 'a>> {
+        Some(ObjectInPlan {
+            placements: self,
+            entry,
+            after: entry.after.as_ref()?,
+        })
     }
 
     /// The provider configuration of a resource. If its module is not installed, the plan names it.

@@ -1,50 +1,55 @@
 //! Finds the names of the objects that a real plan creates in place of removed ones.
 
-use std::collections::BTreeSet;
+use index_vec::IndexSlice;
 
-use crate::engine::plan::model::{Action, ResolvedRow, StackContext, Successor, SuccessorName};
+use crate::engine::plan::evaluation::PlannedObject;
+use crate::engine::plan::model::{Action, ResolvedRow, StackContext, Successor, removed_types};
 use crate::identity::naming::is_name_argument;
-use crate::inputs::state::saved_plan::{ID_ATTRIBUTES, ResourceChange};
+use crate::inputs::project::RowId;
+use crate::inputs::state::saved_plan::ID_ATTRIBUTES;
+
+use super::new_objects::ObjectResolver;
 
 /// Whether an argument names a new object. Its planned id is unknown, or still the old one.
 pub(super) fn is_successor_name(resource_type: &str, argument: &str) -> bool {
     is_name_argument(resource_type, argument) && !ID_ATTRIBUTES.contains(&argument)
 }
 
-pub(super) fn find_successors(
-    stack: &StackContext,
-    changes: &[(&ResourceChange, &ResolvedRow)],
-) -> Vec<Successor> {
-    let removed = changes
-        .iter()
-        .filter(|(_, row)| row.change.action.removes_object());
-    let types: BTreeSet<_> = removed
-        .map(|(entry, _)| &entry.address.resource_type)
-        .collect();
-    let mut successors = Vec::new();
-    for (entry, row) in changes {
-        let resource_type = &entry.address.resource_type;
-        if !types.contains(resource_type)
-            || matches!(
+impl ObjectResolver<'_> {
+    /// `positions` has the row of each change.
+    pub(super) fn find_successors(
+        &self,
+        rows: &IndexSlice<RowId, [ResolvedRow]>,
+        positions: &[RowId],
+    ) -> Vec<Successor> {
+        let (types, mut successors) = (removed_types(rows), Vec::new());
+        for (entry, row) in self
+            .plan
+            .changes
+            .iter()
+            .zip(positions.iter().map(|id| &rows[*id]))
+        {
+            let resource_type = &*entry.address.resource_type;
+            let is_new = !matches!(
                 row.change.action,
                 Action::Keep | Action::Update | Action::Import
-            )
-        {
-            continue;
+            );
+            if is_new
+                && types.contains(resource_type)
+                && let Some(object) = self.placements.object(entry)
+            {
+                let arguments = entry.after.iter().flat_map(|after| &after.arguments);
+                let names = arguments.filter(|(name, value)| {
+                    is_successor_name(resource_type, name)
+                        && (value.is_some() || !is_unset(self.stack, row, name))
+                });
+                successors.extend(
+                    names.filter_map(|(name, _)| object.to_successor(Some(&entry.address), name)),
+                );
+            }
         }
-        let arguments = entry.after.iter().flat_map(|after| &after.arguments);
-        let names = arguments.filter(|(name, _)| is_successor_name(resource_type, name));
-        successors.extend(names.map(|(argument, value)| Successor {
-            resource_type: resource_type.clone(),
-            address: Some(entry.address.clone()),
-            name: match value.as_ref().and_then(|it| it.as_str()) {
-                Some(name) => SuccessorName::Known(name.into()),
-                None if value.is_some() || is_unset(stack, row, argument) => SuccessorName::New,
-                None => SuccessorName::Unknown,
-            },
-        }));
+        successors
     }
-    successors
 }
 
 /// Whether the block certainly leaves an argument to the provider.

@@ -1,0 +1,105 @@
+//! Derives the id, the conflict and the name of an object from its arguments, whether these come
+//! from its block or from a real plan.
+
+use std::sync::Arc;
+
+use crate::engine::plan::model::{Successor, SuccessorName};
+use crate::identity::{
+    Address, OnConflict, PlacementPart, ProviderBehavior, ProviderRules, RowAttributes,
+};
+use crate::language::eval::Value;
+
+use super::{BlockInstance, Evaluation};
+
+/// An object as the next apply leaves it.
+pub(in crate::engine::plan) trait PlannedObject {
+    fn resource_type(&self) -> &str;
+
+    /// An argument, or the nested blocks with this keyword. It is null if it is not set.
+    fn argument(&self, name: &str) -> Value;
+
+    fn placement(&self, part: PlacementPart) -> Option<Arc<str>>;
+
+    /// The provider that gives the object its id. `None` if it is unknown, or may use an emulator.
+    fn id_provider(&self) -> Option<&'static dyn ProviderBehavior>;
+
+    /// The attributes with the id of a new or renamed object, if that id is certain.
+    fn predict_id(&self) -> Option<RowAttributes> {
+        let (argument, placement) = (
+            |name: &str| self.argument(name),
+            |part| self.placement(part),
+        );
+        self.id_provider()?
+            .predict_id(self.resource_type(), &argument, &placement)
+    }
+
+    /// The result of the apply if a new object already exists. `None` if it is unknown.
+    fn on_conflict(&self) -> Option<OnConflict> {
+        let behavior = ProviderRules::for_type(self.resource_type()).behavior;
+        behavior.on_conflict(self.resource_type(), &|name| self.argument(name))
+    }
+
+    /// The object as a successor with the name in an argument. `None` if the provider generates the
+    /// name, because no reader asks for such a name yet.
+    fn to_successor(&self, address: Option<&Address>, name_argument: &str) -> Option<Successor> {
+        let name = Some(self.argument(name_argument)).filter(|name| !name.is_null())?;
+        Some(Successor {
+            resource_type: self.resource_type().into(),
+            address: address.cloned(),
+            name: name
+                .to_visible_text()
+                .map_or(SuccessorName::Unknown, SuccessorName::Known),
+        })
+    }
+}
+
+/// The object of a resource block.
+pub(in crate::engine::plan) struct ConfiguredObject<'a> {
+    pub evaluation: &'a Evaluation<'a>,
+    pub resource: BlockInstance<'a>,
+}
+
+impl Evaluation<'_> {
+    /// The object of the resource at an address. `None` if no block declares it.
+    pub(in crate::engine::plan) fn object_at(
+        &self,
+        address: &Address,
+    ) -> Option<ConfiguredObject<'_>> {
+        Some(self.object(self.resource_at(address)?))
+    }
+
+    pub(in crate::engine::plan) fn object<'s>(
+        &'s self,
+        resource: BlockInstance<'s>,
+    ) -> ConfiguredObject<'s> {
+        ConfiguredObject {
+            evaluation: self,
+            resource,
+        }
+    }
+}
+
+impl PlannedObject for ConfiguredObject<'_> {
+    fn resource_type(&self) -> &str {
+        self.resource
+            .block
+            .base()
+            .block()
+            .label()
+            .unwrap_or_default()
+    }
+
+    fn argument(&self, name: &str) -> Value {
+        self.evaluation.argument_or_blocks(&self.resource, name)
+    }
+
+    fn placement(&self, part: PlacementPart) -> Option<Arc<str>> {
+        let provider = self.evaluation.placed_provider(&self.resource)?;
+        self.evaluation.placement(&provider, part)
+    }
+
+    fn id_provider(&self) -> Option<&'static dyn ProviderBehavior> {
+        let provider = self.evaluation.placed_provider(&self.resource)?;
+        (!provider.has_endpoints).then_some(provider.rules.behavior)
+    }
+}
