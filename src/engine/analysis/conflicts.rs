@@ -59,6 +59,7 @@ impl Snapshot {
                         .into(),
                         part: Some(argument.name.to_string().into()),
                         is_new: record.is_none(),
+                        doubt: None,
                         location: Some(self.written_location(argument.location.clone())),
                     });
                 }

@@ -48,6 +48,8 @@ pub(crate) struct Victim {
     pub(crate) part: Option<ArcStr>,
     /// Whether it starts to use the subject only with its own next apply.
     pub(crate) is_new: bool,
+    /// The reason why its harm is not proven, such as `module.x is not installed`.
+    pub(crate) doubt: Option<ArcStr>,
     /// The text that uses the subject. The index has no spans, so the snapshot adds it.
     pub(crate) location: Option<Location>,
 }
@@ -58,6 +60,7 @@ impl Victim {
             party: party.into(),
             part: None,
             is_new,
+            doubt: None,
             location: None,
         }
     }

@@ -24,10 +24,14 @@ impl ClaimIndex {
                 let victim = Victim::new(reader.row(), !reader.object.timing.is_recorded());
                 Some((victim, reader.role.name.as_ref()?))
             });
+            let doubt = owner.stack.successors.iter().find_map(|it| it.name.doubt());
             let victims: Vec<_> = readers
                 .chain(arguments.iter().map(|victim| (victim.clone(), &key.id)))
                 .filter(|(victim, wanted)| self.breaks(owner, victim, wanted))
-                .map(|(victim, _)| victim)
+                .map(|(victim, _)| Victim {
+                    doubt: doubt.cloned(),
+                    ..victim
+                })
                 .collect();
             (!victims.is_empty()).then(|| Conflict {
                 subject: ConflictSubject::ReadObject(key.clone()),

@@ -86,7 +86,16 @@ impl SuccessorName {
         match self {
             SuccessorName::Known(name) => id_has_name(wanted, name) || wanted == hash_name(name),
 
-            SuccessorName::Unknown | SuccessorName::InUnreadModule(_) => true,
+            SuccessorName::Unknown => true,
+            SuccessorName::InUnreadModule(_) => false,
+        }
+    }
+
+    /// The reason why a successor may exist, although the files that were read show none.
+    pub(crate) fn doubt(&self) -> Option<&ArcStr> {
+        match self {
+            SuccessorName::InUnreadModule(reason) => Some(reason),
+            SuccessorName::Known(_) | SuccessorName::Unknown => None,
         }
     }
 }

@@ -7,7 +7,8 @@
 //!
 //! - A data source reads the object by its name or id. It is not reported if the data source
 //!   searches with a filter, if its block is deleted or changed too, or if a new object may get the
-//!   same name.
+//!   same name. It is a warning if the owner calls a new module that is not installed, or an
+//!   outdated one, because that module may create such an object.
 //! - A whole argument of a resource, or an element of its list, is the ARN or the full id. This is a
 //!   warning, because no plan fails. Tags, descriptions and policy documents do not count.
 //!

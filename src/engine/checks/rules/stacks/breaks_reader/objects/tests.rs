@@ -6,6 +6,7 @@ use crate::fixture::Fixture;
 const ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
 const BY_NAME: &str = "data 'aws_sns_topic' 't' {\n  name = 'sales'\n}\n";
 const BREAKS: &str = "error: The next apply destroys a topic that b reads";
+const MAY_BREAK: &str = "warning: The next apply destroys a topic that b reads";
 const DANGLES: &str = "warning: The next apply destroys a topic that b uses";
 
 /// `a` has the object of `row` in its state, and `b` has read it. `'` stands for `"`.
@@ -53,7 +54,11 @@ fn only_a_removal_without_a_successor_breaks_the_reader() {
             "resource 'aws_sns_topic' 'new' { name = random_pet.p.id }",
             "",
         ),
-        ("module 'new' { source = 'org/topic/aws' }", ""),
+        ("module 'new' { source = 'org/topic/aws' }", MAY_BREAK),
+        (
+            "module 'new' { source = 'org/topic/aws' }\nresource 'aws_sns_topic' 'new' { name = 'sales' }",
+            "",
+        ),
         (
             "removed {\n  from = aws_sns_topic.t\n  lifecycle { destroy = false }\n}",
             "",
@@ -61,6 +66,27 @@ fn only_a_removal_without_a_successor_breaks_the_reader() {
     ] {
         assert_eq!(topic(a, BY_NAME), expected, "{a}");
     }
+}
+
+#[test]
+fn an_unread_module_is_named_unless_it_has_rows() {
+    let row = "aws_sns_topic.t arn=ARN";
+    let remote = "module 'dns' { source = 'org/dns/aws' }";
+    let nested = format!("module 'net' {{ source = './net' }}\n#- a/net/main.tf\n{remote}");
+    for (a, expected) in [
+        (remote, "module.dns is not installed"),
+        (&nested, "module.net.module.dns is not installed"),
+        (
+            "module 'dns' { source = './missing' }",
+            "module.dns was not read",
+        ),
+    ] {
+        let findings = checks::run(&stacks(row, a, BY_NAME).snapshot(), &Default::default());
+        assert_eq!(titles(&findings), MAY_BREAK, "{a}");
+        assert!(format!("{findings:?}").contains(expected), "{findings:?}");
+    }
+    let applied = "aws_sns_topic.t arn=ARN\nmodule.dns.aws_x.y untaggable";
+    assert_eq!(run(applied, remote, BY_NAME), BREAKS);
 }
 
 #[test]
