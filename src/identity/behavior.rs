@@ -10,7 +10,7 @@ use smallvec::SmallVec;
 
 use crate::language::eval::Value;
 
-use super::{RecordedNames, ResourceType, RowAttributes, StateRow};
+use super::{EndpointRules, ResourceType, RowAttributes, StateRow};
 
 /// Finds an argument of a block, or its nested blocks, by name. An argument that is not set is null.
 pub(crate) type ArgumentLookup<'a> = &'a dyn Fn(&str) -> Value;
@@ -92,13 +92,9 @@ pub(crate) struct PlacementSource {
     pub selectors: Vec<&'static str>,
 }
 
-/// The behavior of a provider in an apply. By default, a hook knows only the row of a type.
+/// The behavior of a provider in an apply, as far as the [row of a type](ResourceType) does not have
+/// it. By default, a hook knows nothing more.
 pub(crate) trait ProviderBehavior: Sync {
-    /// Whether [`Self::predict_id`] can have a result for a type.
-    fn predicts_id(&self, resource_type: &str) -> bool {
-        ResourceType::find(resource_type).has_predictable_id()
-    }
-
     /// The attributes with the id of a new object, if that id is certain.
     fn predict_id(
         &self,
@@ -107,28 +103,6 @@ pub(crate) trait ProviderBehavior: Sync {
         _placement: PlacementLookup,
     ) -> Option<RowAttributes> {
         None
-    }
-
-    /// The result of the apply if a new object already exists.
-    fn on_conflict(&self, resource_type: &str, arguments: ArgumentLookup) -> Option<OnConflict> {
-        ResourceType::find(resource_type).on_conflict(arguments)
-    }
-
-    /// The arguments whose recorded values are part of the id of a managed row.
-    fn recorded_names<'a>(&self, row: &'a StateRow) -> RecordedNames<'a> {
-        ResourceType::find(&row.address.resource_type).recorded_names(row)
-    }
-
-    /// Whether a new value of an argument gives the same object another id.
-    fn renames(&self, resource_type: &str, argument: &str) -> bool {
-        ResourceType::find(resource_type)
-            .renames
-            .contains(&argument)
-    }
-
-    /// Whether the object stays when Terraform destroys its resource. `None` if it is unknown.
-    fn survives_destroy(&self, row: &StateRow) -> Option<bool> {
-        ResourceType::find(&row.address.resource_type).survives_destroy(row)
     }
 
     /// All arguments of a type that the hooks read.
@@ -153,9 +127,13 @@ pub(crate) trait ProviderBehavior: Sync {
         settings.map(|&(part, name)| (part, read(name))).collect()
     }
 
-    /// Whether an argument of a provider block may select another cloud with the same ids. The id
-    /// in an `import` block then identifies no object.
-    fn may_select_other_cloud(&self, _name: &str, _block: ArgumentLookup) -> bool {
+    /// `None` if a provider block cannot choose its servers.
+    fn endpoints(&self) -> Option<&'static EndpointRules> {
+        None
+    }
+
+    /// Whether a recorded row shows that its object is in an emulator.
+    fn is_in_emulator(&self, _row: &StateRow) -> bool {
         false
     }
 

@@ -17,7 +17,7 @@ pub enum IdSource {
 }
 
 /// The keys of the Terraform identity of a resource type, as in `resource_identity_schemas` of
-/// `terraform providers schema -json`.
+/// `terraform providers schema -json` for hashicorp/aws 6.58.0.
 #[derive(Default, PartialEq, Eq, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub struct IdentityKeys {

@@ -8,6 +8,7 @@
 //! - `resource_type` describes a row of `types.json`, and `tables` loads these files.
 //! - `template` is the language of the rows. `id_form` builds ids with it, and `overlap` keys.
 //! - `shared_rules` has the rules for tags, and `tag_scheme` their spelling in each provider.
+//! - `endpoint` tells a cloud from an emulator.
 //! - `behavior` is the interface through which the planner asks what a provider does in an apply.
 //! - `declaration` reads gantrycd's tags, `comment` its ignore comments.
 
@@ -18,6 +19,7 @@ mod behavior;
 pub mod comment;
 mod data_source_type;
 mod declaration;
+mod endpoint;
 mod google;
 mod id_form;
 mod id_source;
@@ -36,12 +38,14 @@ pub(crate) mod template;
 use arcstr::ArcStr;
 
 pub use address::{Address, InstanceKey, Mode, ModulePath, ModuleStep};
+pub(crate) use aws::EMULATOR_ACCOUNT;
 pub use aws::{Arn, ParentObject};
 pub use azurerm::normalize_azure_id;
 pub use behavior::OnConflict;
 pub(crate) use behavior::{ArgumentLookup, Placement, PlacementPart, ProviderBehavior};
 pub(crate) use data_source_type::{DataSourceType, IdPart};
 pub use declaration::{Declaration, IDENTITY_TAG, LookalikeKey, REALM_TAG, Section, opts_out};
+pub(crate) use endpoint::{EndpointKind, EndpointRules};
 pub(crate) use id_form::{RecordedName, RecordedNames};
 pub use id_source::{IdSource, IdentityKeys};
 use provider::ProviderTags;

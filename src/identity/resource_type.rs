@@ -22,7 +22,8 @@ pub(crate) struct ResourceType {
     /// The word for its objects in messages, if that is not the last word of the type.
     pub(super) noun: Option<&'static str>,
 
-    /// The attribute with the id, and then the others that the identity rules read.
+    /// The attribute with the id, and then the others that the identity rules read. It is empty for
+    /// a refused id, which can contain a ciphertext, a signature or the address of a person.
     id_from: Option<Vec<&'static str>>,
     /// For a type without an id of its own. Other types must not have it, because a state without
     /// Terraform identities must match one that has them.

@@ -9,7 +9,7 @@ use crate::identity::{
 };
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock, ProviderRef, provider_name};
 use crate::inputs::project::{ModuleTree, NodeId, ResourceId, RowId};
-use crate::language::eval::{KeyLookup, Location, Value, ValueData, ValueEntry};
+use crate::language::eval::{KeyLookup, Value, ValueData, ValueEntry};
 use crate::language::syntax::{BlockId, Expression};
 
 use super::evaluation::{
@@ -218,34 +218,6 @@ impl<'a> StackConfigReader<'a> {
         sections
     }
 
-    /// The addresses in the `endpoints` blocks and `*_custom_endpoint` arguments of a provider.
-    fn endpoints(
-        &self,
-        provider: &MergedBlock,
-        instance: InstanceId,
-        repetition: &Repetition,
-    ) -> Vec<(Arc<str>, Location)> {
-        let blocks = provider.blocks("endpoints");
-        let in_blocks = blocks.iter().flat_map(|(file, block)| {
-            let values = block.body.attributes.iter().map(|it| it.value.clone());
-            values.map(|value| Argument { file, value })
-        });
-        let names = provider.attribute_names().into_iter();
-        let custom = names
-            .filter(|it| it.ends_with("_custom_endpoint"))
-            .filter_map(|it| provider.attribute(&it));
-        let addresses = in_blocks.chain(custom).filter_map(|argument| {
-            let value = self.evaluation.evaluate(instance, repetition, argument);
-            match value.data {
-                ValueData::Text(text) if !value.marks.is_sensitive() => {
-                    Some((text, value.origin?.location))
-                }
-                _ => None,
-            }
-        });
-        addresses.collect()
-    }
-
     /// Evaluates every provider block of a module.
     pub(super) fn provider_configs(&mut self, node: NodeId) -> Vec<ProviderConfig> {
         let mut configs = Vec::new();
@@ -261,21 +233,21 @@ impl<'a> StackConfigReader<'a> {
                 BlockInstances::Unknown => vec![Repetition::Unknown],
             };
             for repetition in &each {
-                let sections = self.provider_tags(
-                    scheme,
-                    &BlockInstance {
-                        block: provider,
-                        module_instance: instance,
-                        repetition: repetition.clone(),
-                    },
-                );
+                let block = BlockInstance {
+                    block: provider,
+                    module_instance: instance,
+                    repetition: repetition.clone(),
+                };
+                let sections = self.provider_tags(scheme, &block);
                 configs.push(ProviderConfig {
                     module_node: node,
                     block: provider.base().clone(),
                     scheme,
                     default_tags: sections.default_tags,
                     ignored_tags: sections.ignored_tags,
-                    endpoints: self.endpoints(provider, instance, repetition),
+                    emulator: source
+                        .as_ref()
+                        .and_then(|it| self.evaluation.find_emulator(it, &block)),
                     source: source.clone(),
                 });
             }

@@ -6,6 +6,7 @@
 mod blocks;
 mod computed;
 mod defaults;
+mod endpoints;
 mod instances;
 mod nested_blocks;
 mod object_references;

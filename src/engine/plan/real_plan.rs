@@ -11,7 +11,7 @@ mod successors;
 use index_vec::IndexVec;
 
 use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, IdentityRegistry, ProviderRules};
+use crate::identity::{Address, IdentityRegistry, ProviderRules, ResourceType};
 use crate::inputs::config::BlockRef;
 use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange, SavedPlan};
@@ -169,11 +169,8 @@ fn classify_update(entry: &ResourceChange) -> (Action, Option<&'static str>) {
     let (Some(before), Some(after)) = (&entry.before, &entry.after) else {
         return (Action::Update, None);
     };
-    let resource_type = &entry.address.resource_type;
-    let behavior = ProviderRules::behavior_for(&before.row.provider);
     let mut action = Action::Update;
-    let arguments = behavior.used_arguments(resource_type).into_iter();
-    for name in arguments.filter(|name| behavior.renames(resource_type, name)) {
+    for &name in &ResourceType::find(&entry.address.resource_type).renames {
         let (old, new) = (before.argument(name), after.argument(name));
         if !new.is_known() {
             action = Action::Unknown;
@@ -191,7 +188,7 @@ fn classify_update(entry: &ResourceChange) -> (Action, Option<&'static str>) {
 /// A plan says `delete` also if the provider keeps the object.
 fn limit_removal(entry: &ResourceChange, removal: Action) -> Action {
     let row = entry.before.as_ref().map(|before| &before.row);
-    match row.and_then(|row| ProviderRules::behavior_for(&row.provider).survives_destroy(row)) {
+    match row.and_then(|row| ResourceType::find(&row.address.resource_type).survives_destroy(row)) {
         Some(false) => removal,
         Some(true) => Action::Forget,
         None => Action::Unknown,

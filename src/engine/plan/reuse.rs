@@ -289,7 +289,7 @@ output "name" {
             _ = writeln!(
                 out,
                 "{:?} {block:?} {:?} {:?}",
-                provider.module_node, provider.default_tags, provider.endpoints
+                provider.module_node, provider.default_tags, provider.emulator
             );
         }
         for resource_type in ["aws_sqs_queue", "aws_sns_topic"] {

@@ -1,17 +1,34 @@
 //! The behavior of hashicorp/aws in an apply.
 
 use crate::identity::behavior::PlacementLookup;
+use crate::identity::endpoint::is_in_domain;
 use crate::identity::{
-    ArgumentLookup, Mode, Placement, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
-    StateRow,
+    ArgumentLookup, EndpointRules, Mode, Placement, PlacementPart, ProviderBehavior, ResourceType,
+    RowAttributes, StateRow,
 };
 
 use super::arn::Arn;
-use super::terraform_identity::REGION;
-use super::{CATALOG, placement};
+use super::terraform_identity::{ACCOUNT, REGION};
+use super::{CATALOG, EMULATOR_ACCOUNT, placement};
 
 /// Arguments that can put an object into another account than that of its provider.
 const ACCOUNT_ARGUMENTS: [&str; 3] = ["account_id", CATALOG, "domain_owner"];
+
+/// The domains of all partitions.
+const DOMAINS: [&str; 9] = [
+    "amazonaws.com",
+    "amazonaws.com.cn",
+    "amazonaws.eu",
+    "amazonwebservices.com.cn",
+    "api.aws",
+    "c2s.ic.gov",
+    "cloud.adc-e.uk",
+    "csp.hci.ic.gov",
+    "sc2s.sgov.gov",
+];
+
+/// Hosts with one of these labels run the programs of customers, which can be emulators.
+const CUSTOMER_LABELS: [&str; 4] = ["compute", "compute-1", "elb", "execute-api"];
 
 pub(super) struct AwsBehavior;
 
@@ -49,6 +66,33 @@ impl ProviderBehavior for AwsBehavior {
 
     fn configured_placement(&self, block: ArgumentLookup) -> Placement {
         placement::read_block(block)
+    }
+
+    fn endpoints(&self) -> Option<&'static EndpointRules> {
+        Some(&EndpointRules {
+            block: Some("endpoints"),
+            is_endpoint_argument: |_| false,
+            is_own_host: |host| {
+                DOMAINS.iter().any(|domain| is_in_domain(host, domain))
+                    && !host
+                        .split('.')
+                        .any(|label| CUSTOMER_LABELS.contains(&label))
+            },
+            refuses_other_ids: false,
+        })
+    }
+
+    fn is_in_emulator(&self, row: &StateRow) -> bool {
+        let attributes = &row.attributes;
+        let account = match &attributes.terraform_identity {
+            Some(identity) => identity.get(ACCOUNT).map(|account| &**account),
+            None => attributes
+                .arn
+                .as_deref()
+                .and_then(Arn::split)
+                .map(|arn| arn.account),
+        };
+        account == Some(EMULATOR_ACCOUNT)
     }
 
     fn find_other_placement(&self, row: &StateRow, placement: &Placement) -> Option<PlacementPart> {

@@ -99,6 +99,9 @@ const RULES: &[IdentityRule] = &[
     },
 ];
 
+/// The account in the ARNs of emulators. AWS has no such account.
+pub(crate) const EMULATOR_ACCOUNT: &str = "000000000000";
+
 const QUEUE_URL: &str = "queue_url";
 
 /// An object of the Glue catalog is in the account with this name, but its ARN has the account of

@@ -4,7 +4,7 @@
 
 use crate::identity::behavior::PlacementLookup;
 use crate::identity::{
-    ArgumentLookup, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
+    ArgumentLookup, EndpointRules, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
 };
 
 use super::{BUCKET, check_id, is_google, is_project_id};
@@ -36,13 +36,15 @@ impl ProviderBehavior for GoogleBehavior {
         ]
     }
 
-    fn may_select_other_cloud(&self, name: &str, block: ArgumentLookup) -> bool {
-        if name != "universe_domain" && !name.ends_with("_custom_endpoint") {
-            return false;
-        }
-        let value = block(name);
-        let is_default = |text: &str| text.is_empty() || is_google(text);
-        !value.is_null() && !value.as_text().is_some_and(is_default)
+    fn endpoints(&self) -> Option<&'static EndpointRules> {
+        Some(&EndpointRules {
+            block: None,
+            is_endpoint_argument: |name| {
+                name == "universe_domain" || name.ends_with("_custom_endpoint")
+            },
+            is_own_host: is_google,
+            refuses_other_ids: true,
+        })
     }
 
     fn placement_argument(&self, part: PlacementPart) -> Option<&'static str> {

@@ -3,6 +3,7 @@
 mod behavior;
 
 use self::behavior::GoogleBehavior;
+use super::endpoint::{host, is_in_domain};
 use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
 use super::{DefaultTagsSyntax, IdentityRule, NoIdentity, ProviderRules, ProviderTags, TagScheme};
 
@@ -24,11 +25,9 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     behavior: &GoogleBehavior,
 };
 
-/// Whether a domain or a URL belongs to Google's own universe.
-fn is_google(address: &str) -> bool {
-    let location = address.split_once("://").map_or(address, |(_, rest)| rest);
-    let host = location.split('/').next().unwrap_or_default();
-    host == "googleapis.com" || host.ends_with(".googleapis.com")
+/// Whether a host belongs to Google's own universe.
+fn is_google(host: &str) -> bool {
+    is_in_domain(host, "googleapis.com")
 }
 
 /// `effective_labels` is never read: it also has the labels of other tools and other stacks.
@@ -66,7 +65,7 @@ const RULES: &[IdentityRule] = &[
             let link = input
                 .attribute("self_link")
                 .filter(|it| it.contains("://"))?;
-            (!is_google(link)).then_some(Err(NoIdentity::OtherUniverse))
+            (!is_google(&host(link))).then_some(Err(NoIdentity::OtherUniverse))
         },
     },
     IdentityRule {

@@ -163,7 +163,13 @@ fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
         (allowed, "444455556666", "", true),
         (&realm, "111122223333", "", true),
         (
-            &format!("{allowed}\nendpoints {{}}"),
+            &format!("{allowed}\nendpoints {{\niam = \"https://iam.amazonaws.com\"\n}}"),
+            "111122223333",
+            "fails",
+            true,
+        ),
+        (
+            &format!("{allowed}\nendpoints {{\niam = \"https://iam.example.com\"\n}}"),
             "111122223333",
             "",
             false,

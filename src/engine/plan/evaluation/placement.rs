@@ -8,7 +8,7 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use crate::identity::{
-    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType, StateRow,
+    InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType, StateRow,
 };
 use crate::inputs::config::{ProviderRef, provider_name};
 use crate::language::eval::Location;
@@ -22,8 +22,8 @@ pub(in crate::engine::plan) struct PlacedProvider {
     pub rules: &'static ProviderRules,
     /// The parts that its block sets to known values.
     pub configured: Placement,
-    /// Whether it names its own endpoints, so that its objects may be in an emulator.
-    pub has_endpoints: bool,
+    /// Whether an endpoint may be outside of its cloud.
+    pub may_be_emulated: bool,
 }
 
 /// The module instance, header and key of a provider block. `None` without a block.
@@ -91,10 +91,10 @@ impl<'a> Evaluation<'a> {
         {
             return Some(known.clone());
         }
-        let (configured, has_endpoints) = match &serving {
+        let (configured, may_be_emulated) = match &serving {
             ServingBlock::Known(it) => (
                 self.configured_placement(rules, it),
-                it.block.has_blocks(&["endpoints"]) || self.may_select_other_cloud(rules, it),
+                self.may_leave_cloud(rules, it),
             ),
             ServingBlock::Implicit | ServingBlock::Unknown => (Placement::default(), false),
         };
@@ -103,33 +103,13 @@ impl<'a> Evaluation<'a> {
             source,
             rules,
             configured,
-            has_endpoints,
+            may_be_emulated,
         });
         self.placements
             .blocks
             .borrow_mut()
             .insert(key, provider.clone());
         Some(provider)
-    }
-
-    /// Whether the provider configuration of an address may select another cloud with the same ids.
-    /// An address without a `resource` block uses the default configuration of the root module.
-    pub(in crate::engine::plan) fn may_be_in_other_cloud(&self, address: &Address) -> bool {
-        let rules = ProviderRules::for_type(&address.resource_type);
-        let (instance, wanted) = match self.resource_at(address) {
-            Some(resource) => (resource.module_instance, self.provider_of(&resource)),
-            None => (InstanceId::ROOT, Some(ProviderRef::from_name(rules.name))),
-        };
-        let ServingBlock::Known(provider) = self.serving_block(instance, wanted.as_ref()) else {
-            return false;
-        };
-        self.may_select_other_cloud(rules, &provider)
-    }
-
-    fn may_select_other_cloud(&self, rules: &ProviderRules, provider: &BlockInstance) -> bool {
-        let argument = |name: &str| self.argument(provider, name);
-        let mut names = provider.block.attribute_names().into_iter();
-        names.any(|name| rules.behavior.may_select_other_cloud(&name, &argument))
     }
 
     fn configured_placement(&self, rules: &ProviderRules, block: &BlockInstance) -> Placement {

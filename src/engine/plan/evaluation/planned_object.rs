@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::engine::plan::model::{Successor, SuccessorName};
 use crate::identity::{
-    Address, OnConflict, PlacementPart, ProviderBehavior, ProviderRules, RowAttributes,
+    Address, OnConflict, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
 };
 use crate::language::eval::Value;
 
@@ -35,8 +35,7 @@ pub(in crate::engine::plan) trait PlannedObject {
 
     /// The result of the apply if a new object already exists. `None` if it is unknown.
     fn on_conflict(&self) -> Option<OnConflict> {
-        let behavior = ProviderRules::for_type(self.resource_type()).behavior;
-        behavior.on_conflict(self.resource_type(), &|name| self.argument(name))
+        ResourceType::find(self.resource_type()).on_conflict(&|name| self.argument(name))
     }
 
     /// The object as a successor with the name in an argument. `None` if the provider generates the
@@ -100,6 +99,6 @@ impl PlannedObject for ConfiguredObject<'_> {
 
     fn id_provider(&self) -> Option<&'static dyn ProviderBehavior> {
         let provider = self.evaluation.placed_provider(&self.resource)?;
-        (!provider.has_endpoints).then_some(provider.rules.behavior)
+        (!provider.may_be_emulated).then_some(provider.rules.behavior)
     }
 }

@@ -63,8 +63,8 @@ pub struct ProviderConfig {
     pub scheme: &'static TagScheme,
     pub default_tags: Arc<SectionTags>,
     pub ignored_tags: Arc<IgnoredTags>,
-    /// The known addresses of its endpoints, in order.
-    pub endpoints: Vec<(Arc<str>, Location)>,
+    /// Its first endpoint that is an emulator.
+    pub emulator: Option<(Arc<str>, Location)>,
     /// The full source of the provider, if it is known.
     pub source: Option<Arc<str>>,
 }

@@ -7,9 +7,8 @@ use rustc_hash::FxHashMap;
 use crate::engine::plan::config_reader::StackConfigReader;
 use crate::engine::plan::model::{IdentityAfter, ProviderConfig, StackContext, Tag};
 use crate::identity::{
-    Declaration, IdOrigin, NoIdentity, PlacementPart, ProviderRules, Realm, StateRow, opts_out,
+    Declaration, IdOrigin, NoIdentity, ProviderRules, Realm, StateRow, opts_out,
 };
-use crate::language::eval::Value;
 
 use super::{OverlapRow, StackConfiguration};
 
@@ -89,12 +88,11 @@ impl<'a> RealmFinder<'a> {
     fn summarize(&mut self, rules: &'static ProviderRules) -> ProviderSummary {
         let rows = self.stack.records().map(|record| &record.row);
         let rows = rows.filter(|row| rules.has_source(&row.provider));
-        let account = rows.clone().find_map(|row| {
-            rules
-                .behavior
-                .recorded_placement(row, PlacementPart::Account)
-        });
-        let is_emulated = account == Some("000000000000");
+        let mut configurations = self.configuration.iter();
+        // The pipeline may pass another address than the default of a variable.
+        let may_be_emulated = rows.clone().any(|row| rules.behavior.is_in_emulator(row))
+            || configurations
+                .any(|(it, _)| it.evaluations.without_defaults.may_use_emulator(rules));
         let providers = self.provider_configs(rules);
         let mentions_gantrycd = self
             .configuration
@@ -120,10 +118,7 @@ impl<'a> RealmFinder<'a> {
                 .then(KeyTags::default)
         };
         ProviderSummary {
-            may_be_emulated: is_emulated
-                || providers
-                    .iter()
-                    .any(|provider| may_use_emulator(rules, provider)),
+            may_be_emulated,
             common_tags,
         }
     }
@@ -144,22 +139,6 @@ impl<'a> RealmFinder<'a> {
         })
         .collect()
     }
-}
-
-fn may_use_emulator(rules: &ProviderRules, provider: &ProviderConfig) -> bool {
-    let body = provider.block.body();
-    let mut names = body
-        .attributes
-        .iter()
-        .map(|attribute| &*attribute.name.text);
-    body.blocks
-        .iter()
-        .any(|block| block.effective_keyword() == "endpoints")
-        || names.any(|name| {
-            rules
-                .behavior
-                .may_select_other_cloud(name, &|_| Value::unknown())
-        })
 }
 
 /// Whether the rules for identities refuse the resource for a reason that also holds for keys.

@@ -14,9 +14,7 @@ use crate::identity::overlap::{
     OverlapType, RuleId,
 };
 use crate::identity::template::as_flag;
-use crate::identity::{
-    Address, IdentityRegistry, Mode, PlacementPart, ProviderRules, ResourceType,
-};
+use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType};
 use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 use crate::inputs::state::RecordedRow;
@@ -235,8 +233,8 @@ impl<'a> RowReader<'a, '_> {
             return true;
         };
         // The planner has compared the names in an id already.
-        let behavior = ProviderRules::behavior_for(&record.row.provider);
-        let compared = LazyCell::new(|| behavior.recorded_names(&record.row));
+        let known = ResourceType::find(&record.row.address.resource_type);
+        let compared = LazyCell::new(|| known.recorded_names(&record.row));
         let is_compared = |name| compared.iter().any(|it| it.argument == name);
         rule.role != OverlapRole::Parent && !rule.naming_arguments().all(is_compared)
     }

@@ -51,9 +51,7 @@ impl Planner<'_> {
 }
 
 pub(super) fn has_predictable_id(resource_type: &str) -> bool {
-    ProviderRules::for_type(resource_type)
-        .behavior
-        .predicts_id(resource_type)
+    ResourceType::find(resource_type).has_predictable_id()
 }
 
 pub(super) fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {
@@ -85,7 +83,8 @@ pub(super) fn find_id_change<'a>(
     resource: impl FnOnce() -> Option<BlockInstance<'a>>,
 ) -> Option<IdChange> {
     let behavior = ProviderRules::for_type(&row.address.resource_type).behavior;
-    let names = behavior.recorded_names(row);
+    let known = ResourceType::find(&row.address.resource_type);
+    let names = known.recorded_names(row);
     if names.is_empty() || row.address.mode == Mode::Data {
         return None;
     }
@@ -114,7 +113,7 @@ pub(super) fn find_id_change<'a>(
         {
             continue;
         }
-        if !behavior.renames(&row.address.resource_type, argument) {
+        if !known.renames.contains(&argument) {
             return Some(IdChange::Replaces(argument));
         }
         rename = Some(IdChange::Renames(argument));

@@ -1,7 +1,7 @@
 //! Decides whether the apply destroys an object that the configuration removes or replaces.
 
 use crate::engine::plan::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow};
-use crate::identity::{Address, Mode, ProviderRules};
+use crate::identity::{Address, Mode, ResourceType};
 use crate::inputs::config::BlockRef;
 use crate::inputs::project::ResourceId;
 use crate::inputs::settings::Tool;
@@ -71,8 +71,8 @@ impl Planner<'_> {
         if record.row.attributes.missing.lifecycle {
             return None;
         }
-        let behavior = ProviderRules::behavior_for(&record.row.provider);
-        Some(if behavior.survives_destroy(&record.row)? {
+        let known = ResourceType::find(&record.row.address.resource_type);
+        Some(if known.survives_destroy(&record.row)? {
             Protection::Survives
         } else {
             Protection::Unprotected

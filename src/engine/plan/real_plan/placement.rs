@@ -83,7 +83,7 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
     fn id_provider(&self) -> Option<&'static dyn ProviderBehavior> {
         let provider = self.placements.find_provider(&self.entry.address);
         let may_be_emulated =
-            self.entry.before.is_none() && provider.is_some_and(|it| it.has_endpoints);
+            self.entry.before.is_none() && provider.is_some_and(|it| it.may_be_emulated);
         (!may_be_emulated).then(|| ProviderRules::behavior_for(&self.after.row.provider))
     }
 }

@@ -38,17 +38,12 @@
 //! }
 //! ```
 
-use std::net::IpAddr;
-use std::sync::LazyLock;
-
-use memchr::memmem::Finder;
-
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::{self, tag_fix};
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{ProviderConfig, SectionTags, Stack};
-use crate::identity::{Arn, IdOrigin};
+use crate::identity::{Arn, EMULATOR_ACCOUNT, IdOrigin, ProviderRules};
 use crate::inputs::project::{ProviderLookup, StackId, is_editable};
 use crate::language::eval::Location;
 
@@ -61,9 +56,6 @@ pub(crate) const CHECK: Check = Check {
     scope: CheckScope::Stack(check),
     fixes,
 };
-
-/// The account in the ARNs of emulators. AWS has no such account.
-const EMULATOR_ACCOUNT: &str = "000000000000";
 
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack_id];
@@ -79,30 +71,26 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     endpoints.into_iter().for_each(|it| findings.report(it));
 }
 
-/// Whether an endpoint or the account of a recorded ARN shows that a stack uses an emulator.
+/// Whether an endpoint or a recorded row shows that a stack uses an emulator.
 pub(crate) fn uses_emulator(stack: &Stack) -> bool {
-    let mut endpoints = stack.provider_configs.iter().flat_map(|it| &it.endpoints);
-    let mut arns = stack
-        .records()
-        .filter_map(|it| it.row.attributes.arn.as_ref());
     *stack.uses_emulator.get_or_init(|| {
-        endpoints.any(|(endpoint, _)| is_local_endpoint(endpoint))
-            || arns.any(|arn| is_in_emulator_account(arn))
+        let (mut providers, mut rows) = (
+            stack.provider_configs.iter(),
+            stack.records().map(|it| &it.row),
+        );
+        providers.any(|provider| provider.emulator.is_some())
+            || rows.any(|row| {
+                ProviderRules::for_type(&row.address.resource_type)
+                    .behavior
+                    .is_in_emulator(row)
+            })
     })
-}
-
-fn is_in_emulator_account(id: &str) -> bool {
-    // This runs for every row, and the search is much faster than parsing.
-    static ACCOUNT: LazyLock<Finder> = LazyLock::new(|| Finder::new(EMULATOR_ACCOUNT));
-    ACCOUNT.find(id.as_bytes()).is_some()
-        && Arn::parse(id).is_ok_and(|arn| arn.account == EMULATOR_ACCOUNT)
 }
 
 /// Reports the first endpoint on this machine or in a private network, if its resources have no
 /// realm.
 fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding> {
-    let mut endpoints = provider.endpoints.iter();
-    let (endpoint, location) = endpoints.find(|(it, _)| is_local_endpoint(it))?;
+    let (endpoint, location) = provider.emulator.as_ref()?;
     let location = tag_keys::editable_location(location, provider)?;
     let mut claims = stack
         .rows
@@ -134,29 +122,6 @@ fn has_no_declaration(tags: &SectionTags) -> bool {
     tags.realm.is_absent() && tags.identity.opts_out() == Some(false)
 }
 
-/// Whether an endpoint is on this machine or in a private network.
-fn is_local_endpoint(endpoint: &str) -> bool {
-    let behind_scheme = endpoint.split_once("://").map_or(endpoint, |(_, it)| it);
-    let authority = behind_scheme.split(['/', '?', '#']).next().unwrap_or("");
-    let host = authority.rsplit_once('@').map_or(authority, |(_, it)| it);
-    let host = match host.strip_prefix('[') {
-        Some(ipv6) => ipv6.split(']').next().unwrap_or(""),
-        None => host.split(':').next().unwrap_or(""),
-    };
-    match host.parse::<IpAddr>() {
-        Ok(IpAddr::V4(it)) => it.is_loopback() || it.is_private() || it.is_link_local(),
-        Ok(IpAddr::V6(it)) => {
-            it.is_loopback() || it.is_unique_local() || it.is_unicast_link_local()
-        }
-        Err(_) => {
-            let host = host.trim_end_matches('.').to_ascii_lowercase();
-            let is_name = host.chars().any(|it| it.is_ascii_alphabetic());
-            let ends = [".local", ".internal", ".localhost"];
-            is_name && (!host.contains('.') || ends.iter().any(|it| host.ends_with(it)))
-        }
-    }
-}
-
 /// Reports the first resource of a stack that is in the account of emulators and has no realm.
 fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
     let rows = snapshot.stacks[stack].records_enumerated();
@@ -183,7 +148,7 @@ fn is_emulated(snapshot: &Snapshot, row_ref: RowRef) -> bool {
         return false;
     };
     let configured = row.config_index.map(|index| &stack.resource_configs[index]);
-    is_in_emulator_account(&recorded.id)
+    Arn::parse(&recorded.id).is_ok_and(|arn| arn.account == EMULATOR_ACCOUNT)
         && recorded.origin == IdOrigin::Discovered
         && recorded.realm.is_none()
         && planned.realm.is_none()
@@ -216,43 +181,7 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 
 #[cfg(test)]
 mod tests {
-    use super::is_local_endpoint;
     use crate::fixture::{TWO_STACKS, check, check_action};
-
-    #[test]
-    fn which_endpoints_are_local() {
-        for local in [
-            "http://localhost:4566",
-            "http://127.0.0.1:4566/x",
-            "https://user:secret@10.0.0.7",
-            "http://192.168.1.1",
-            "http://172.16.0.1",
-            "http://169.254.1.1",
-            "http://[::1]:4566",
-            "http://[fd00::1]",
-            "http://localstack:4566",
-            "http://MinIO.local",
-            "https://s3.internal:9000",
-            "http://s3.localhost",
-            "localhost:4566",
-        ] {
-            assert!(is_local_endpoint(local), "{local}");
-        }
-        for public in [
-            "https://s3.eu-west-1.amazonaws.com",
-            "https://8.8.8.8",
-            "https://172.32.0.1",
-            "https://[2001:db8::1]",
-            "https://localhost.example.com",
-            "https://vpce-1.s3.eu-west-1.vpce.amazonaws.com",
-            "https://s3.example.com/http://localhost",
-            "",
-            "http://",
-            "1",
-        ] {
-            assert!(!is_local_endpoint(public), "{public}");
-        }
-    }
 
     #[test]
     fn reported_at_the_first_local_endpoint() {

@@ -111,6 +111,42 @@ fn a_new_setting_is_found_through_references_modules_and_instances() {
 }
 
 #[test]
+fn only_the_endpoints_of_the_cloud_keep_the_keys() {
+    let owner = block("aws_s3_bucket_notification", "bucket = \"logs\"");
+    let with_provider = |body: &str| {
+        format!("variable \"url\" {{ default = null }}\nprovider \"aws\" {{\n{body}\n}}\n{owner}")
+    };
+    for (address, is_found) in [
+        (r#""https://sts.eu-west-1.amazonaws.com""#, true),
+        (r#""https://vpce-1.sts.eu-west-1.vpce.amazonaws.com""#, true),
+        (r#""https://sts.eu-west-1.api.aws""#, true),
+        ("null", true),
+        (r#""http://localhost:4566""#, false),
+        (r#""https://localhost.localstack.cloud:4566""#, false),
+        (r#""https://minio.example.com""#, false),
+        (r#""https://amazonaws.com.example.com""#, false),
+        (
+            r#""http://ec2-1-2-3-4.compute-1.amazonaws.com:4566""#,
+            false,
+        ),
+        ("var.url", false),
+    ] {
+        let configuration = with_provider(&format!("endpoints {{ sts = {address} }}"));
+        let expected = if is_found {
+            "b same-slot takes-over"
+        } else {
+            ""
+        };
+        assert_harm([&owner, NOTIFICATION], [&configuration, ""], expected);
+    }
+    let dynamic = with_provider("dynamic \"endpoints\" {\nfor_each = [1]\ncontent {}\n}");
+    assert_harm([&owner, NOTIFICATION], [&dynamic, ""], "");
+    let emulated =
+        format!("{NOTIFICATION} @account_id=000000000000 @region=eu-west-1 @bucket=logs");
+    assert_harm([&owner, NOTIFICATION], [&owner, &emulated], "");
+}
+
+#[test]
 fn the_edit_of_a_shared_setting_decides_its_harm() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
     let owner = setting("bucket = \"logs\"");

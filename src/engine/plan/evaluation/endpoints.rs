@@ -1,0 +1,85 @@
+//! Evaluates the endpoints that provider blocks set.
+
+use std::sync::Arc;
+
+use crate::identity::{Address, EndpointKind, EndpointRules, ProviderRules};
+use crate::inputs::config::{Argument, ProviderRef, provider_name};
+use crate::language::eval::{Location, Value};
+
+use super::{BlockInstance, Evaluation, InstanceId, ServingBlock};
+
+impl Evaluation<'_> {
+    /// The first endpoint of a provider block that is an emulator, and the origin of its address.
+    pub(in crate::engine::plan) fn find_emulator(
+        &self,
+        source: &str,
+        provider: &BlockInstance,
+    ) -> Option<(Arc<str>, Location)> {
+        let rules = ProviderRules::behavior_for(source).endpoints()?;
+        let mut addresses = self.endpoint_addresses(rules, provider);
+        addresses.retain(|address| rules.classify(address) == EndpointKind::Emulator);
+        let mut addresses = addresses.into_iter();
+        addresses.find_map(|address| Some((address.to_visible_text()?, address.origin?.location)))
+    }
+
+    /// Whether a provider block may talk to another server than its cloud.
+    pub(super) fn may_leave_cloud(&self, rules: &ProviderRules, provider: &BlockInstance) -> bool {
+        rules.behavior.endpoints().is_some_and(|rules| {
+            let addresses = self.endpoint_addresses(rules, provider);
+            addresses
+                .iter()
+                .any(|address| rules.classify(address) != EndpointKind::Cloud)
+        })
+    }
+
+    /// Whether any block of a provider may talk to another server than its cloud.
+    pub(in crate::engine::plan) fn may_use_emulator(&self, rules: &ProviderRules) -> bool {
+        self.tree.nodes().iter_enumerated().any(|(id, node)| {
+            node.module.providers().iter().any(|block| {
+                let source = node.module.provider_source(provider_name(block));
+                source.is_some_and(|source| rules.has_source(&source))
+                    && self.may_leave_cloud(
+                        rules,
+                        &self.block_instance(self.any_instance(id), block, &None),
+                    )
+            })
+        })
+    }
+
+    /// Whether the object at an address may be on a server whose ids the identity rules refuse. An
+    /// address without a `resource` block uses the default configuration of the root module.
+    pub(in crate::engine::plan) fn may_be_in_other_cloud(&self, address: &Address) -> bool {
+        let rules = ProviderRules::for_type(&address.resource_type);
+        let (instance, wanted) = match self.resource_at(address) {
+            Some(resource) => (resource.module_instance, self.provider_of(&resource)),
+            None => (InstanceId::ROOT, Some(ProviderRef::from_name(rules.name))),
+        };
+        let ServingBlock::Known(provider) = self.serving_block(instance, wanted.as_ref()) else {
+            return false;
+        };
+        let endpoints = rules.behavior.endpoints();
+        endpoints.is_some_and(|it| it.refuses_other_ids) && self.may_leave_cloud(rules, &provider)
+    }
+
+    /// The addresses in the order of the block. A `dynamic` block stands for an unknown one.
+    fn endpoint_addresses(&self, rules: &EndpointRules, provider: &BlockInstance) -> Vec<Value> {
+        let mut names = provider.block.attribute_names();
+        names.retain(|name| (rules.is_endpoint_argument)(name));
+        let mut addresses = Vec::from_iter(names.iter().map(|name| self.argument(provider, name)));
+        if let Some(keyword) = rules.block {
+            for (file, block) in provider.block.blocks(keyword) {
+                addresses.extend(block.body.attributes.iter().map(|attribute| {
+                    let argument = Argument {
+                        file,
+                        value: attribute.value.clone(),
+                    };
+                    self.evaluate(provider.module_instance, &provider.repetition, argument)
+                }));
+                addresses.extend((!block.body.errors.is_empty()).then(Value::unknown));
+            }
+            let dynamic = provider.block.dynamic_blocks(keyword);
+            addresses.extend(dynamic.iter().map(|_| Value::unknown()));
+        }
+        addresses
+    }
+}

@@ -1,0 +1,117 @@
+//! Decides whether a provider configuration talks to its cloud or to an emulator.
+//!
+//! Each user needs a proof: a finding needs [`EndpointKind::Emulator`], and keys and predicted ids
+//! need [`EndpointKind::Cloud`].
+
+use std::net::IpAddr;
+
+use crate::language::eval::Value;
+
+/// The server behind an endpoint.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum EndpointKind {
+    /// The cloud of the provider.
+    Cloud,
+    /// A server on this machine or in a private network.
+    Emulator,
+    /// The address is unknown, or another public one. It can be a proxy, an emulator or another cloud.
+    Unknown,
+}
+
+/// The way in which a provider block sets endpoints.
+pub(crate) struct EndpointRules {
+    /// The nested block in which each argument is an endpoint.
+    pub block: Option<&'static str>,
+    pub is_endpoint_argument: fn(&str) -> bool,
+    /// Whether a host name in lower case serves the cloud's own API.
+    pub(super) is_own_host: fn(&str) -> bool,
+    /// Whether the identity rules refuse the objects of other servers.
+    pub refuses_other_ids: bool,
+}
+
+impl EndpointRules {
+    pub(crate) fn classify(&self, address: &Value) -> EndpointKind {
+        if address.is_null() {
+            return EndpointKind::Cloud;
+        }
+        match address.to_visible_text() {
+            Some(text) if text.is_empty() || (self.is_own_host)(&host(&text)) => {
+                EndpointKind::Cloud
+            }
+            Some(text) if is_local(&host(&text)) => EndpointKind::Emulator,
+            _ => EndpointKind::Unknown,
+        }
+    }
+}
+
+/// Whether a host is this domain, or below it.
+pub(super) fn is_in_domain(host: &str, domain: &str) -> bool {
+    let rest = host.strip_suffix(domain);
+    rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+}
+
+/// The host of a URL or of a domain name, in lower case.
+pub(super) fn host(address: &str) -> String {
+    let behind_scheme = address.split_once("://").map_or(address, |(_, it)| it);
+    let authority = behind_scheme.split(['/', '?', '#']).next().unwrap_or("");
+    let host = authority.rsplit_once('@').map_or(authority, |(_, it)| it);
+    let host = match host.strip_prefix('[') {
+        Some(ipv6) => ipv6.split(']').next().unwrap_or(""),
+        None => host.split(':').next().unwrap_or(""),
+    };
+    host.trim_end_matches('.').to_ascii_lowercase()
+}
+
+fn is_local(host: &str) -> bool {
+    match host.parse::<IpAddr>() {
+        Ok(IpAddr::V4(it)) => it.is_loopback() || it.is_private() || it.is_link_local(),
+        Ok(IpAddr::V6(it)) => {
+            it.is_loopback() || it.is_unique_local() || it.is_unicast_link_local()
+        }
+        Err(_) => {
+            let is_name = host.chars().any(|it| it.is_ascii_alphabetic());
+            let ends = [".local", ".internal", ".localhost"];
+            is_name && (!host.contains('.') || ends.iter().any(|it| host.ends_with(it)))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn which_endpoints_are_local() {
+        for local in [
+            "http://localhost:4566",
+            "http://127.0.0.1:4566/x",
+            "https://user:secret@10.0.0.7",
+            "http://192.168.1.1",
+            "http://172.16.0.1",
+            "http://169.254.1.1",
+            "http://[::1]:4566",
+            "http://[fd00::1]",
+            "http://localstack:4566",
+            "http://MinIO.local",
+            "https://s3.internal:9000",
+            "http://s3.localhost",
+            "localhost:4566",
+        ] {
+            assert!(is_local(&host(local)), "{local}");
+        }
+        for public in [
+            "https://s3.eu-west-1.amazonaws.com",
+            "https://8.8.8.8",
+            "https://172.32.0.1",
+            "https://[2001:db8::1]",
+            "https://localhost.example.com",
+            "https://vpce-1.s3.eu-west-1.vpce.amazonaws.com",
+            "https://s3.example.com/http://localhost",
+            "",
+            "http://",
+            "1",
+        ] {
+            assert!(!is_local(&host(public)), "{public}");
+        }
+    }
+}
