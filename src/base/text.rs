@@ -127,21 +127,14 @@ pub struct Position {
 pub const REPLACEMENT: char = '\u{1a}';
 
 /// Why a file cannot be read as text.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DecodeError {
     /// Terraform does not read UTF-16.
+    #[error("the file is UTF-16; save it as UTF-8")]
     Utf16,
     /// The file has more than 4 GiB, the limit of a [`Span`].
+    #[error("the file is longer than 4 GiB")]
     TooLong,
-}
-
-impl std::fmt::Display for DecodeError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            DecodeError::Utf16 => "the file is UTF-16; save it as UTF-8",
-            DecodeError::TooLong => "the file is longer than 4 GiB",
-        })
-    }
 }
 
 /// An immutable text that is cheap to clone. Its line index is built when it is first needed,

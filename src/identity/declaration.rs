@@ -109,7 +109,7 @@ impl<'a> Declaration<'a> {
             .realm
             .map(|(value, _)| scheme.parse_realm(value))
             .transpose();
-        realm.map_err(|error| NoIdentity::MalformedRealm(error.into()))
+        realm.map_err(|error| NoIdentity::MalformedRealm(error.to_string().into()))
     }
 }
 

@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 
 use serde::Deserialize;
+use serde::de::value::Error as FormError;
 use smallvec::SmallVec;
 
 use crate::language::eval::{TextPattern, Value};
@@ -50,13 +51,14 @@ pub(crate) struct RecordedName<'a> {
 }
 
 impl TryFrom<&'static str> for IdForm {
-    type Error = String;
+    type Error = FormError;
 
-    fn try_from(form: &'static str) -> Result<Self, String> {
+    fn try_from(form: &'static str) -> Result<Self, FormError> {
         let (mut parts, mut end) = (Vec::new(), form);
         while let Some((prefix, rest)) = end.split_once('{') {
             let template;
-            (template, end) = rest.split_once('}').ok_or("a brace is not closed")?;
+            let unclosed = || serde::de::Error::custom("a brace is not closed");
+            (template, end) = rest.split_once('}').ok_or_else(unclosed)?;
             parts.push((prefix, template.try_into()?));
         }
         let is_path = !form.starts_with(ARN_PREFIX);

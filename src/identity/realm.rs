@@ -7,29 +7,38 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Realm(ArcStr);
 
+/// Why a text is no realm. The message continues "The realm is malformed: ".
+#[derive(PartialEq, Eq, Debug, thiserror::Error)]
+pub enum RealmError {
+    #[error("it is empty")]
+    Empty,
+    #[error("it has {0} of at most {max} characters", max = Realm::MAX_LENGTH)]
+    TooLong(usize),
+    #[error("it has a space")]
+    Space,
+    #[error("it has the control character U+{0:04X}")]
+    ControlCharacter(u32),
+    #[error("it has the character `{0}`")]
+    Character(char),
+    #[error("{0}")]
+    RefusedByCloud(String),
+}
+
 impl Realm {
     /// The maximum number of characters.
     pub const MAX_LENGTH: usize = 64;
 
     /// Parses a realm. It is accepted exactly as it is, or refused.
-    ///
-    /// # Errors
-    /// What is wrong with it, to continue a sentence like "The realm is malformed: ".
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, RealmError> {
         let count = text.chars().count();
         let is_allowed = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
-        if count > Self::MAX_LENGTH {
-            let max = Self::MAX_LENGTH;
-            return Err(format!("it has {count} of at most {max} characters"));
-        }
         match text.chars().find(|c| !is_allowed(c)) {
-            None if text.is_empty() => Err("it is empty".to_owned()),
+            _ if count > Self::MAX_LENGTH => Err(RealmError::TooLong(count)),
+            None if text.is_empty() => Err(RealmError::Empty),
             None => Ok(Self(text.into())),
-            Some(' ') => Err("it has a space".to_owned()),
-            Some(c) if c.is_control() => {
-                Err(format!("it has the control character U+{:04X}", c as u32))
-            }
-            Some(c) => Err(format!("it has the character `{c}`")),
+            Some(' ') => Err(RealmError::Space),
+            Some(c) if c.is_control() => Err(RealmError::ControlCharacter(c.into())),
+            Some(c) => Err(RealmError::Character(c)),
         }
     }
 
@@ -65,7 +74,11 @@ mod tests {
             ("${var.realm}", "it has the character `$`"),
             (&"é".repeat(65), "it has 65 of at most 64 characters"),
         ] {
-            assert_eq!(Realm::parse(invalid).unwrap_err(), reason, "{invalid:?}");
+            assert_eq!(
+                Realm::parse(invalid).unwrap_err().to_string(),
+                reason,
+                "{invalid:?}"
+            );
         }
     }
 }

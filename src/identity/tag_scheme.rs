@@ -1,5 +1,6 @@
 //! How a provider spells tags. The code says "tag" for Google's labels, too; texts for users do not.
 
+use super::realm::RealmError;
 use super::{IDENTITY_TAG, REALM_TAG, Realm, ResourceType};
 
 /// The names and limits of the tags that declare an identity.
@@ -87,12 +88,10 @@ impl TagScheme {
     }
 
     /// Parses a realm that the cloud accepts as the value of a tag.
-    ///
-    /// # Errors
-    /// As [`Realm::parse`].
-    pub fn parse_realm(&self, text: &str) -> Result<Realm, String> {
+    pub fn parse_realm(&self, text: &str) -> Result<Realm, RealmError> {
         let realm = Realm::parse(text)?;
-        self.refusal_by_cloud(text).map_or(Ok(realm), Err)
+        let refusal = self.refusal_by_cloud(text).map(RealmError::RefusedByCloud);
+        refusal.map_or(Ok(realm), Err)
     }
 
     /// Why the cloud refuses a value, so that the apply fails.

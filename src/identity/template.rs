@@ -13,6 +13,7 @@ mod normal_form;
 use std::borrow::Cow;
 
 use serde::Deserialize;
+use serde::de::value::Error as FormError;
 use smallvec::{SmallVec, smallvec};
 
 use crate::language::eval::{KeyLookup, Value, ValueData};
@@ -106,16 +107,16 @@ impl ValueTemplate {
 }
 
 impl TryFrom<&'static str> for ValueTemplate {
-    type Error = String;
+    type Error = FormError;
 
-    fn try_from(text: &'static str) -> Result<Self, String> {
+    fn try_from(text: &'static str) -> Result<Self, FormError> {
         let alternatives = text.split(", ");
         let terms = alternatives.map(|terms| terms.split(" + ").map(parse_term).collect());
         terms.collect::<Result<_, _>>().map(Self)
     }
 }
 
-fn parse_term(text: &'static str) -> Result<TemplateTerm, String> {
+fn parse_term(text: &'static str) -> Result<TemplateTerm, FormError> {
     match text.split_at_checked(1) {
         Some(("=", constant)) => return Ok(TemplateTerm::Constant(constant)),
         Some(("?", default)) => return Ok(TemplateTerm::InitialDefault(default)),

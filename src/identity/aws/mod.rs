@@ -116,10 +116,7 @@ fn identity_from_terraform_identity(input: &RuleInput) -> Option<IdentityResult>
         let has_foreign_arn = input.known_type.foreign_id.is_some();
         return (!has_foreign_arn).then_some(Err(NoIdentity::NoRecordedIdentity));
     };
-    Some(match terraform_identity::to_id(identity, keys) {
-        Ok(id) => input.discovered(id.into()),
-        Err(reason) => Err(NoIdentity::UnanchoredIdentity(reason.into())),
-    })
+    Some(terraform_identity::to_id(identity, keys).and_then(|id| input.discovered(id.into())))
 }
 
 fn consulted_terraform_identity(input: &RuleInput) -> ConsultedSection {

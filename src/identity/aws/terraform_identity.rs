@@ -4,33 +4,31 @@
 use percent_encoding::percent_encode_byte;
 
 use super::arn::{is_account, partition_of_region};
-use crate::identity::{IdentityKeys, NamedTexts, SENSITIVE};
+use crate::identity::{IdentityKeys, NamedTexts, NoIdentity, SENSITIVE};
 
 pub(super) const ACCOUNT: &str = "account_id";
 pub(super) const REGION: &str = "region";
 
 /// The id for a Terraform identity.
-///
-/// # Errors
-/// The reason why it is refused.
-pub(super) fn to_id(identity: &NamedTexts, keys: &IdentityKeys) -> Result<String, String> {
+pub(super) fn to_id(identity: &NamedTexts, keys: &IdentityKeys) -> Result<String, NoIdentity> {
+    let refuse = |reason: &str| Err(NoIdentity::UnanchoredIdentity(reason.into()));
     // In another schema, one of our ids could cover several objects.
     if let Some((key, _)) = identity.iter().find(|(key, _)| !keys.contains(key)) {
-        return Err(format!("it has the unknown key {key:?}"));
+        return refuse(&format!("it has the unknown key {key:?}"));
     }
     if let Some((key, _)) = identity.iter().find(|(_, value)| *value == SENSITIVE) {
-        return Err(format!("its {key} is sensitive"));
+        return refuse(&format!("its {key} is sensitive"));
     }
     let value = |key: &str| identity.get(key).map_or("", |it| it.as_str());
     if let Some(key) = keys.required.iter().find(|key| value(key).is_empty()) {
-        return Err(format!("it has no {key}"));
+        return refuse(&format!("it has no {key}"));
     }
     let (account, region) = (value(ACCOUNT), value(REGION));
     if !is_account(account) {
-        return Err("its account does not have twelve digits".to_owned());
+        return refuse("its account does not have twelve digits");
     }
     if !region.is_empty() && partition_of_region(region).is_none() {
-        return Err("its region is not a region of AWS".to_owned());
+        return refuse("its region is not a region of AWS");
     }
     let pairs: Vec<_> = identity
         .iter()
@@ -38,7 +36,7 @@ pub(super) fn to_id(identity: &NamedTexts, keys: &IdentityKeys) -> Result<String
         .map(|(key, value)| format!("{key}={}", escape(value)))
         .collect();
     if pairs.is_empty() && !keys.optional.is_empty() {
-        return Err(format!("it has no {}", keys.optional.join(" or ")));
+        return refuse(&format!("it has no {}", keys.optional.join(" or ")));
     }
     Ok(format!("aws:{account}:{region}:{}", pairs.join("&")))
 }

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use serde::Deserialize;
 use serde::de::IntoDeserializer;
+use serde::de::value::Error as FormError;
 use smallvec::smallvec;
 
 use crate::identity::{Arn, ResourceType};
@@ -84,13 +85,12 @@ pub(in crate::identity) fn normalize<'a>(
 }
 
 impl NormalForm {
-    pub(super) fn parse(word: &'static str) -> Result<Self, String> {
+    pub(super) fn parse(word: &'static str) -> Result<Self, FormError> {
         match word.split_once(':') {
             Some(("after", keyword)) => Ok(Self::After(keyword)),
             Some(("starts", start)) => Ok(Self::Starts(start)),
             Some(("id", resource_type)) => Ok(Self::Id(resource_type)),
-            _ => Self::deserialize(word.into_deserializer())
-                .map_err(|error: serde::de::value::Error| error.to_string()),
+            _ => Self::deserialize(word.into_deserializer()),
         }
     }
 

@@ -1,6 +1,5 @@
 //! Why a file cannot be read. Messages never quote the file, because any word in it may be a secret.
 
-use std::fmt;
 use std::io;
 
 use serde_json::error::Category;
@@ -17,31 +16,43 @@ pub enum ReadError {
 }
 
 /// What is wrong with a file.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Problem {
     /// The error of the operating system.
+    #[error("{0}")]
     Unreadable(Box<str>),
     /// A file that git-crypt has locked.
+    #[error("the file is encrypted by git-crypt: run `git-crypt unlock`")]
     GitCrypt,
     /// A Git LFS pointer.
+    #[error("the file is only a Git LFS pointer: run `git lfs pull`")]
     LfsPointer,
     /// The syntax error of the JSON parser, with line and column.
+    #[error("not JSON: {0}")]
     NotJson(Box<str>),
     /// The file ends too early.
+    #[error("truncated: the file ends before its JSON does")]
     Truncated,
     /// A state format before 4.
+    #[error("state format {0} is not read: run `terraform apply -refresh-only` once")]
     OldFormat(u64),
     /// A state format after 4.
+    #[error("state format {0} is newer than this gantrycd-ls: update it")]
     NewFormat(u64),
     /// An inventory with a version after 1.
+    #[error("inventory format {0} is newer than this gantrycd-ls: update it")]
     NewInventory(u64),
     /// The output of `show -json` with a major version after 1.
+    #[error("format {0} of `show -json` is newer than this gantrycd-ls: update it")]
     NewShowFormat(u64),
     /// A state that OpenTofu encrypted.
+    #[error("the state is encrypted: `tofu show -json > …` writes a readable copy")]
     Encrypted,
     /// JSON in none of the formats.
+    #[error("not a state: neither state format 4, nor `show -json`, nor an inventory")]
     NotAState,
     /// The format is known, but its list of resources has the wrong type.
+    #[error("its resources are malformed: get the state again")]
     Malformed,
 }
 
@@ -84,44 +95,3 @@ impl From<Problem> for ReadError {
         ReadError::Problem(problem)
     }
 }
-
-impl fmt::Display for Problem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Problem::Unreadable(reason) => f.write_str(reason),
-            Problem::GitCrypt => {
-                f.write_str("the file is encrypted by git-crypt: run `git-crypt unlock`")
-            }
-            Problem::Malformed => f.write_str("its resources are malformed: get the state again"),
-            Problem::LfsPointer => {
-                f.write_str("the file is only a Git LFS pointer: run `git lfs pull`")
-            }
-            Problem::NotJson(error) => write!(f, "not JSON: {error}"),
-            Problem::Truncated => f.write_str("truncated: the file ends before its JSON does"),
-            Problem::OldFormat(version) => write!(
-                f,
-                "state format {version} is not read: run `terraform apply -refresh-only` once"
-            ),
-            Problem::NewFormat(version) => write!(
-                f,
-                "state format {version} is newer than this gantrycd-ls: update it"
-            ),
-            Problem::NewInventory(version) => write!(
-                f,
-                "inventory format {version} is newer than this gantrycd-ls: update it"
-            ),
-            Problem::NewShowFormat(version) => write!(
-                f,
-                "format {version} of `show -json` is newer than this gantrycd-ls: update it"
-            ),
-            Problem::Encrypted => {
-                f.write_str("the state is encrypted: `tofu show -json > …` writes a readable copy")
-            }
-            Problem::NotAState => f.write_str(
-                "not a state: neither state format 4, nor `show -json`, nor an inventory",
-            ),
-        }
-    }
-}
-
-impl std::error::Error for Problem {}

@@ -17,22 +17,13 @@ pub(super) struct InstalledTools {
     programs: Vec<(Tool, PathBuf)>,
 }
 
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum MissingTool {
     /// With the reason why only this tool can be used.
+    #[error("`{tool}`, which {1}, is not on the path", tool = .0.as_str())]
     Required(Tool, &'static str),
+    #[error("neither `tofu` nor `terraform` is on the path")]
     Any,
-}
-
-impl std::fmt::Display for MissingTool {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            MissingTool::Required(tool, reason) => {
-                write!(f, "`{}`, which {reason}, is not on the path", tool.as_str())
-            }
-            MissingTool::Any => f.write_str("neither `tofu` nor `terraform` is on the path"),
-        }
-    }
 }
 
 impl InstalledTools {

@@ -155,7 +155,7 @@ fn finding(
     origin: &ValueOrigin,
     realm_use: RealmUse,
 ) -> Option<Finding> {
-    let error = scheme.parse_realm(realm).err()?;
+    let error = scheme.parse_realm(realm).err()?.to_string();
     // A computed realm does not appear literally in the text.
     let title = if origin.is_computed {
         format!("The realm evaluates to {realm:?}, which is malformed")
