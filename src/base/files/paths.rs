@@ -19,6 +19,31 @@ pub fn normalize(path: &Path) -> PathBuf {
     out
 }
 
+/// Removes empty parts, `.` and `..` from a path with `/`, as Terraform and its backends do. See
+/// <https://pkg.go.dev/path/filepath#Clean>.
+pub(crate) fn clean_path(path: &str) -> String {
+    let root = if path.starts_with('/') { "/" } else { "" };
+    let mut parts: Vec<&str> = Vec::new();
+    for part in path.split('/') {
+        match part {
+            "" | "." => {}
+            ".." if parts.last().is_some_and(|last| *last != "..") => _ = parts.pop(),
+            ".." if !root.is_empty() => {}
+            part => parts.push(part),
+        }
+    }
+    if root.is_empty() && parts.is_empty() {
+        return ".".into();
+    }
+    format!("{root}{}", parts.join("/"))
+}
+
+/// The last name of a path. It is empty if there is none, or if it is not UTF-8.
+pub(crate) fn file_name(path: &Path) -> &str {
+    let name = path.file_name().and_then(|name| name.to_str());
+    name.unwrap_or_default()
+}
+
 /// A path relative to `root`, with `/`. `.` for the root itself; unchanged for paths elsewhere.
 pub fn relative(root: &Path, path: &Path) -> Box<str> {
     if let Some(plain) = strip_plain_root(root, path) {

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::base::files::file_name;
 use crate::engine::plan::Stacks;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{StackId, WORKSPACE_FILE, Workspace};
@@ -57,8 +58,7 @@ impl Snapshot {
 
     /// Whether only Terragrunt reads a file. Its own tools check the syntax of such files.
     pub(crate) fn is_terragrunt_file(&self, path: &Path) -> bool {
-        let name = path.file_name().and_then(|name| name.to_str());
-        name.is_some_and(may_be_terragrunt_file)
+        may_be_terragrunt_file(file_name(path))
             && *path != *self.root.join(WORKSPACE_FILE)
             && !self.sources.is_passed(path)
             && self.github().of_file(path).is_none()

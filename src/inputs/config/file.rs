@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use smallvec::SmallVec;
 
 use crate::base::cache::{Cache, Digest};
+use crate::base::files::file_name;
 use crate::base::text::{Source, Span, without_hash_comments};
 use crate::identity::comment::{IgnoreDirective, parse_directives};
 use crate::language::syntax::{
@@ -66,14 +67,23 @@ impl ConfigFile {
     pub fn parse(path: Arc<Path>, source: Source) -> Self {
         let extension = path.extension().and_then(|extension| extension.to_str());
         let mentions = Mentions::find(source.text());
-        let (content, comments) = match extension {
-            Some("json") => return Self::parse_json(path, source, mentions),
-            Some("yml" | "yaml") => (Content::Yaml(source, OnceLock::new()), Box::default()),
+        let mut comments: Box<[IgnoreComment]> = Box::default();
+        let mut syntax_errors = OnceLock::new();
+        let content = match extension {
+            Some("json") => {
+                let blocks = parse_json_headers(&path, &source);
+                let errors: Box<[SyntaxError]> =
+                    blocks.as_ref().err().into_iter().copied().collect();
+                syntax_errors = OnceLock::from(errors);
+                Content::Json(source, blocks.unwrap_or_default().into())
+            }
+            Some("yml" | "yaml") => Content::Yaml(source, OnceLock::new()),
             _ => {
                 let syntax = syntax::HclFile::from_source(source);
-                let has_comments = mentions.contains(Topic::IgnoreComment);
-                let comments = has_comments.then(|| ignore_comments(&syntax));
-                (Content::Native(syntax), comments.unwrap_or_default())
+                if mentions.contains(Topic::IgnoreComment) {
+                    comments = ignore_comments(&syntax);
+                }
+                Content::Native(syntax)
             }
         };
         let opted_out = comments.iter().filter_map(IgnoreComment::opted_out_block);
@@ -88,7 +98,7 @@ impl ConfigFile {
             mentions,
             id_mentions: OnceLock::new(),
             digest: OnceLock::new(),
-            syntax_errors: OnceLock::new(),
+            syntax_errors,
         }
     }
 
@@ -99,32 +109,6 @@ impl ConfigFile {
             file.bodies = self.bodies.take_unchanged(old, new);
         }
         file
-    }
-
-    fn parse_json(path: Arc<Path>, source: Source, mentions: Mentions) -> Self {
-        let blocks = if is_json_tfvars(&path) {
-            parse_json_attributes(&source).map(|_| Vec::new())
-        } else {
-            parse_json_blocks(&source)
-        };
-        let error = blocks.as_ref().err().copied();
-        let mut blocks = blocks.unwrap_or_default();
-        for json_block in &mut blocks {
-            json_block.block.body = Body::default();
-        }
-        Self {
-            path,
-            comments: Box::default(),
-            opted_out_blocks: Box::default(),
-            content: Content::Json(source, blocks.into()),
-            bodies: BodyCache::default(),
-            allow_comments: OnceLock::new(),
-            outlines: BlockOutlines::default(),
-            mentions,
-            id_mentions: OnceLock::new(),
-            digest: OnceLock::new(),
-            syntax_errors: OnceLock::from(error.into_iter().collect::<Box<[_]>>()),
-        }
     }
 
     /// All syntax errors, in order. The first call parses all bodies that are not in memory.
@@ -468,9 +452,20 @@ fn root_error(errors: &[SyntaxError]) -> SyntaxError {
 }
 
 fn is_json_tfvars(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default();
     // `-var-file` accepts any name
-    !super::is_configuration(&name.to_string_lossy())
+    !super::is_configuration(file_name(path))
+}
+
+/// The blocks of a JSON file without their bodies.
+fn parse_json_headers(path: &Path, source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
+    if is_json_tfvars(path) {
+        return parse_json_attributes(source).map(|_| Vec::new());
+    }
+    let mut blocks = parse_json_blocks(source)?;
+    for json_block in &mut blocks {
+        json_block.block.body = Body::default();
+    }
+    Ok(blocks)
 }
 
 fn ignore_comments(file: &syntax::HclFile) -> Box<[IgnoreComment]> {

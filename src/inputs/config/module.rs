@@ -1,6 +1,5 @@
 //! The configuration files of one directory.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher as _;
 use std::path::Path;
@@ -11,6 +10,7 @@ use compact_str::CompactString;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::base::cache::Digest;
+use crate::base::files::file_name;
 use crate::identity::Mode;
 use crate::language::syntax::NestedBlock;
 
@@ -113,7 +113,7 @@ impl Module {
         let has_unknown_blocks = files.iter().any(|file| match file.syntax() {
             None => !file.is_complete(),
             // a broken block in an override file could change any other block
-            Some(_) => is_override(&file_name(file)) && file.may_have_unparsed_block(""),
+            Some(_) => is_override(file_name(&file.path)) && file.may_have_unparsed_block(""),
         });
         let without_tofu_files = files.iter().any(|it| is_tofu_file(it)).then(|| {
             let files = files.iter().filter(|it| !is_tofu_file(it)).cloned();
@@ -147,7 +147,7 @@ impl Module {
         let (mut overrides, mut unsorted) = (Vec::new(), UnsortedBlocks::default());
         let files = module.files.clone();
         for file in &files {
-            if is_override(&file_name(file)) {
+            if is_override(file_name(&file.path)) {
                 overrides.extend(file.block_ids().map(|id| BlockRef::new(file, id)));
             } else {
                 file.blocks()
@@ -486,12 +486,8 @@ fn hash_resource(resource: ResourceName) -> u32 {
     (FxBuildHasher.hash_one(resource) >> 32) as u32
 }
 
-fn file_name(file: &ConfigFile) -> Cow<'_, str> {
-    file.path.file_name().unwrap_or_default().to_string_lossy()
-}
-
 fn is_tofu_file(file: &ConfigFile) -> bool {
-    let name = file_name(file);
+    let name = file_name(&file.path);
     name.ends_with(".tofu") || name.ends_with(".tofu.json")
 }
 
@@ -500,11 +496,11 @@ fn sort_files(mut files: Vec<Arc<ConfigFile>>) -> Vec<Arc<ConfigFile>> {
     let replaced: BTreeSet<String> = files
         .iter()
         .filter(|file| is_tofu_file(file))
-        .map(|file| file_name(file).replace(".tofu", ".tf"))
+        .map(|file| file_name(&file.path).replace(".tofu", ".tf"))
         .collect();
-    files.retain(|file| !replaced.contains(&*file_name(file)));
+    files.retain(|file| !replaced.contains(file_name(&file.path)));
     files.sort_by_cached_key(|file| {
-        let name = file_name(file).into_owned();
+        let name = file_name(&file.path).to_owned();
         (is_override(&name), name)
     });
     files

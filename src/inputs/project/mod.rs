@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::base::cache::Cache;
-use crate::base::files::{is_companion, is_encrypted};
+use crate::base::files::{file_name, is_companion, is_encrypted};
 use crate::base::text::Source;
 use crate::identity::IdentityRegistry;
 use crate::inputs::config::ConfigFile;
@@ -294,9 +294,8 @@ impl Workspace {
 
     /// Whether a unit may include or read a file, by its path.
     fn may_be_terragrunt_file(&self, path: &Path) -> bool {
-        let name = path.file_name().and_then(|name| name.to_str());
         self.listing.uses_terragrunt
-            && name.is_some_and(may_be_terragrunt_file)
+            && may_be_terragrunt_file(file_name(path))
             && path
                 .strip_prefix(&self.root)
                 .is_ok_and(loading::disk::is_walked)
@@ -395,9 +394,7 @@ pub(crate) fn is_same_arc<T: ?Sized>(a: Option<&Arc<T>>, b: Option<&Arc<T>>) -> 
 /// Whether a file is read as configuration, by its name: a module file, a variables file, the
 /// workspace file at the root, or a file for GitHub.
 fn is_config_path(root: &Path, path: &Path) -> bool {
-    let Some(name) = path.file_name().and_then(|it| it.to_str()) else {
-        return false;
-    };
+    let name = file_name(path);
     let has_known_name = crate::inputs::config::is_configuration(name)
         || is_variables_file(name)
         || name == WORKSPACE_FILE && path.parent() == Some(root)

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use dashmap::DashMap;
 use rustc_hash::FxBuildHasher;
 
-use crate::base::files::{self, is_encrypted, relative};
+use crate::base::files::{self, file_name, is_encrypted, relative};
 use crate::base::limits::Limit;
 use crate::base::text::Source;
 use crate::inputs::config::{ConfigFile, Module};
@@ -305,11 +305,6 @@ pub(super) fn list_on_disk(directory: &Path) -> Vec<PathBuf> {
     let mut paths: Vec<_> = entries.map(|entry| entry.path()).collect();
     paths.sort();
     paths
-}
-
-pub(super) fn file_name(path: &Path) -> &str {
-    let name = path.file_name().and_then(|name| name.to_str());
-    name.unwrap_or_default()
 }
 
 /// Like [`Path::starts_with`] for normalized paths, which is much slower.

@@ -3,12 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::files::normalize;
+use crate::base::files::{file_name, normalize};
 use crate::base::text::Span;
 use crate::language::eval::{KeyLookup, Location, Value};
 use crate::language::syntax::{BinaryOperator, Body, Expression, ExpressionKind, TemplatePart};
 
-use super::context::file_name;
 use super::file::UNIT_FILES;
 use super::sections::{LabeledBlock, Sections, field, may_be_true, may_mention};
 

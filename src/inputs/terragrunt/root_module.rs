@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::base::files::file_name;
 use crate::base::limits::Limit;
 use crate::inputs::config::{
     ConfigFile, MissingFiles, Module, is_configuration, is_variables_file,
 };
 use crate::language::eval::{TextPiece, Value};
 
-use super::context::{UnitContext, file_name};
+use super::context::UnitContext;
 use super::download::find_download;
 use super::file_cache::TrackedFile;
 use super::gap::UnitGap;

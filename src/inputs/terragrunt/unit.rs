@@ -5,13 +5,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::base::cache::{Cache, Digest};
+use crate::base::files::file_name;
 use crate::base::text::{Source, Span};
 use crate::inputs::config::{BackendConfig, ConfigFile, Module};
 use crate::language::eval::{Location, Value};
 
 use super::arguments::{VariableArgument, find_environment, find_variable_arguments};
 use super::backend::find_backend;
-use super::context::{Mount, Reads, SharedContext, UnitContext, file_name};
+use super::context::{Mount, Reads, SharedContext, UnitContext};
 use super::dependencies::{DeclaredDependency, find_dependencies, find_unknown_dependencies};
 use super::file::{TerragruntFile, UNIT_FILES, is_entry_file};
 use super::file_cache::PathEntry;

@@ -8,12 +8,13 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::base::files::file_name;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::paths::find_repository_root;
 use crate::inputs::settings::Settings;
 use crate::language::eval::Location;
 
-use super::context::{SharedContext, file_name};
+use super::context::SharedContext;
 use super::file::{STACK_FILE, is_entry_file};
 use super::file_cache::{FileCache, PathEntry, TrackedFile};
 use super::stack_file::StackContents;

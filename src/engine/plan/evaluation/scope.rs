@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{self, is_encrypted};
+use crate::base::files::{self, clean_path, is_encrypted};
 use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
 use crate::identity::{InstanceKey, Mode};
@@ -232,19 +232,7 @@ impl Evaluation<'_> {
 
 /// Joins two paths without looking at the disk.
 fn join_module_path(base: &str, source: &str) -> String {
-    let mut names: Vec<&str> = Vec::new();
-    for name in base.split('/').chain(source.split(['/', '\\'])) {
-        match name {
-            "" | "." => {}
-            ".." if names.last().is_some_and(|last| *last != "..") => _ = names.pop(),
-            name => names.push(name),
-        }
-    }
-    if names.is_empty() {
-        ".".to_owned()
-    } else {
-        names.join("/")
-    }
+    clean_path(&format!("{base}/{}", source.replace('\\', "/")))
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use crate::base::files::file_name;
 pub use crate::base::files::{normalize, relative};
 use crate::inputs::terragrunt::CACHE_DIRECTORY;
 
@@ -19,6 +20,5 @@ pub fn is_editable(path: &Path) -> bool {
 
 /// Whether a file belongs to a module, by its name.
 pub(crate) fn is_module_file(path: &Path) -> bool {
-    let name = path.file_name().and_then(|it| it.to_str());
-    name.is_some_and(crate::inputs::config::is_configuration)
+    crate::inputs::config::is_configuration(file_name(path))
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::base::files::file_name;
 use crate::inputs::config::{BackendConfig, Module};
 use crate::inputs::state::{Problem, StateFormat};
 
@@ -88,10 +89,7 @@ pub(crate) fn states_by_directory<'a>(
         let Some(state @ (_, file)) = state.filter(|_| !taken.contains(path)) else {
             continue;
         };
-        let name = path
-            .file_name()
-            .and_then(|it| it.to_str())
-            .unwrap_or_default();
+        let name = file_name(path);
         let Some(parent) = path.parent() else {
             continue;
         };

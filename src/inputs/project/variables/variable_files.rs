@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::base::files::file_name;
 pub(crate) use crate::inputs::config::is_variables_file;
 use crate::inputs::config::{ConfigFile, Module};
 use crate::inputs::terragrunt::Unit;
@@ -30,11 +31,11 @@ impl VariableFiles {
     pub(crate) fn new(workspace: &Workspace) -> Self {
         let mut files = Self::default();
         for (path, tracked) in &workspace.config_files {
-            let name = path.file_name().unwrap_or_default().to_string_lossy();
-            let Some(directory) = path.parent().filter(|_| is_variables_file(&name)) else {
+            let name = file_name(path);
+            let Some(directory) = path.parent().filter(|_| is_variables_file(name)) else {
                 continue;
             };
-            match (load_order(&name), tracked.file()) {
+            match (load_order(name), tracked.file()) {
                 (Some(_), Some(file)) => {
                     let automatic = files.automatic.entry(directory.into()).or_default();
                     automatic.push(file.clone());
@@ -50,7 +51,7 @@ impl VariableFiles {
         }
         // The files are already sorted by name, and this sort is stable.
         for automatic in files.automatic.values_mut() {
-            automatic.sort_by_key(|file| load_order(&file.path.file_name()?.to_string_lossy()));
+            automatic.sort_by_key(|file| load_order(file_name(&file.path)));
         }
         files
     }
@@ -122,17 +123,17 @@ fn variable_names(file: &ConfigFile) -> Vec<Box<str>> {
 /// Whether a `.tfvars` file may set variables of a stack. Terraform loads some files automatically.
 /// Without `var_files`, the user may pass any file below the stack.
 pub(crate) fn may_set_variables(stack: &StackDefinition, path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let name = file_name(path);
     let is_automatic = is_loaded_automatically(path) && path.parent() == Some(&stack.directory);
     is_automatic
-        || is_variables_file(&name)
+        || is_variables_file(name)
             && stack.var_files.is_none()
             && path.starts_with(&stack.directory)
 }
 
 /// Whether Terraform reads a file with this name by itself, if it is in the stack's directory.
 pub(crate) fn is_loaded_automatically(path: &Path) -> bool {
-    load_order(&path.file_name().unwrap_or_default().to_string_lossy()).is_some()
+    load_order(file_name(path)).is_some()
 }
 
 /// The load order of the files that Terraform reads without `-var-file`: `terraform.tfvars`,

@@ -6,11 +6,12 @@ use std::path::Path;
 
 use serde_json::{Value as Json, json};
 
+use crate::base::files::file_name;
 use crate::base::text::{Source, Span};
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::{Evaluation, InstanceId, Repetition, Stack};
 use crate::fixture::Fixture;
-use crate::inputs::terragrunt::context::{SharedContext, UnitContext, file_name};
+use crate::inputs::terragrunt::context::{SharedContext, UnitContext};
 use crate::inputs::terragrunt::file::STACK_FILE;
 use crate::inputs::terragrunt::file_cache::FileCache;
 use crate::inputs::terragrunt::merge::MergeStrategy;

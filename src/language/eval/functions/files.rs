@@ -5,6 +5,7 @@ use std::sync::Arc;
 use globset::GlobBuilder;
 
 use super::*;
+use crate::base::files::clean_path;
 use crate::language::eval::budget::BYTES_PER_STEP;
 use crate::language::eval::set::build_set;
 
@@ -114,26 +115,6 @@ fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Opti
         .map(|it| Value::text(&it))
         .collect();
     (!files.is_empty()).then(|| build_set(Type::Text, files).into())
-}
-
-/// See <https://pkg.go.dev/path/filepath#Clean>.
-fn clean_path(path: &str) -> String {
-    let root = if path.starts_with('/') { "/" } else { "" };
-    let mut parts: Vec<&str> = Vec::new();
-    for part in path.split('/') {
-        match part {
-            "" | "." => {}
-            ".." if parts.last().is_some_and(|last| *last != "..") => {
-                parts.pop();
-            }
-            ".." if !root.is_empty() => {}
-            part => parts.push(part),
-        }
-    }
-    if root.is_empty() && parts.is_empty() {
-        return ".".into();
-    }
-    format!("{root}{}", parts.join("/"))
 }
 
 /// The content of a file. `None` if it is not known or too large.

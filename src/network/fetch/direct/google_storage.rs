@@ -5,6 +5,8 @@ use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
+use crate::base::files::clean_path;
+
 use super::arguments::{BackendArguments, missing_argument, unsupported_argument, variable};
 use super::client::{ServiceClient, ServiceRequest, ServiceResponse, escape, parse_url, query};
 use super::google_login::{find_token, is_google};
@@ -160,15 +162,10 @@ fn read_key(arguments: &BackendArguments) -> DirectResult<Option<Vec<u8>>> {
     key.map(Some).map_err(invalid)
 }
 
-/// Removes empty parts, `.` and `..`, as the backend does.
+/// A prefix that starts with a slash is relative too.
 fn clean_prefix(prefix: &str) -> String {
-    let mut parts = Vec::new();
-    for part in prefix.split('/') {
-        match part {
-            "" | "." => {}
-            ".." if parts.last().is_some_and(|last| *last != "..") => _ = parts.pop(),
-            part => parts.push(part),
-        }
+    match &*clean_path(prefix.trim_start_matches('/')) {
+        "." => String::new(),
+        path => format!("{path}/"),
     }
-    parts.into_iter().flat_map(|part| [part, "/"]).collect()
 }

@@ -3,6 +3,7 @@
 
 use memchr::memmem;
 
+use crate::base::files::file_name;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, StackFindings};
 use crate::engine::plan::Stack;
@@ -40,10 +41,10 @@ pub(super) fn mark_overridable(snapshot: &Snapshot, stack: &Stack, findings: &mu
     for node in stack.tree.iter().flat_map(|tree| tree.nodes()) {
         let files = &node.module.files;
         // override files are last
-        let last_name = files
+        if files
             .last()
-            .and_then(|file| file.path.file_name()?.to_str());
-        if last_name.is_some_and(is_override) {
+            .is_some_and(|file| is_override(file_name(&file.path)))
+        {
             for finding in files.iter().flat_map(|it| check_file(snapshot, it)) {
                 findings.mark_harmless(finding.location);
             }
