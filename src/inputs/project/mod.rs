@@ -23,6 +23,7 @@ use crate::inputs::terragrunt::{Units, may_be_terragrunt_file};
 use crate::language::eval::ValueEntry;
 
 pub(crate) use crate::base::files::FileStamp;
+pub use crate::base::files::{normalize, relative};
 pub(crate) use discovery::completeness::Completeness;
 pub(crate) use discovery::discover;
 pub(crate) use discovery::module_sources::{
@@ -37,10 +38,10 @@ pub(crate) use discovery::stack_trees::StackTrees;
 pub use discovery::tool::StackTool;
 pub(crate) use discovery::tool::{lock_file_tool, version_file_tool};
 pub use discovery::tree::{ModuleNode, ModuleTree, NodeId, ProviderLookup, ResourceId};
-pub(crate) use loading::all_files::list_all_files;
+pub(crate) use loading::disk::list_all_files;
 pub(crate) use loading::layout::find_pattern_matches;
+pub use loading::paths::is_editable;
 pub(crate) use loading::paths::is_module_file;
-pub use loading::paths::{is_editable, normalize, relative};
 pub(crate) use loading::pending_changes::PendingChanges;
 pub use loading::progress::{Phase, Progress};
 pub use loading::schemas::{

@@ -1,9 +1,8 @@
 //! How much of a stack is known: its files, its inputs and its state.
 
 use crate::inputs::config::{BackendConfig, MissingFiles, Module};
-use crate::inputs::settings::Settings;
-
 use crate::inputs::project::{DEFAULT_WORKSPACE, InputVariables, StackDefinition, StateAddress};
+use crate::inputs::settings::Settings;
 
 /// How much of a stack is known. No finding may depend on a part that is missing.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

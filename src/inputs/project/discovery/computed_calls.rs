@@ -45,7 +45,7 @@ pub(crate) struct CallEvaluator<'a> {
 
 impl CallEvaluator<'_> {
     /// The request of the call `name`. `path` leads from the root module to the caller.
-    pub(crate) fn evaluate(&self, path: &[&ModuleNode], name: &str) -> Option<ModuleRequest> {
+    pub(super) fn evaluate(&self, path: &[&ModuleNode], name: &str) -> Option<ModuleRequest> {
         let caller = &path.last()?.module;
         let call = caller.calls.get(name)?;
         let with_defaults = |name: &str| self.stack.input_variables.input(name);

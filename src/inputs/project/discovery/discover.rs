@@ -6,14 +6,15 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
+use crate::base::files::{normalize, relative};
 use crate::inputs::config::Module;
 use crate::inputs::github::inputs::SiblingStacks;
 
 use super::module_sources::{local_directories, source_patterns};
 use super::root_modules::RootModules;
-use crate::inputs::project::discovery::state_copies::remove_copies;
+use super::state_copies::remove_copies;
 use crate::inputs::project::loading::layout::BackendFiles;
-use crate::inputs::project::loading::paths::{is_editable, normalize, relative};
+use crate::inputs::project::loading::paths::is_editable;
 use crate::inputs::project::states::external;
 use crate::inputs::project::states::given_plans::{add_planned_workspaces, attach_plans};
 use crate::inputs::project::states::published_states::attach_published_states;

@@ -3,6 +3,7 @@
 pub(super) mod completeness;
 pub(super) mod computed_calls;
 pub(crate) mod discover;
+mod input_digest;
 pub(super) mod module_sources;
 pub(super) mod root_modules;
 pub(super) mod stack_definition;

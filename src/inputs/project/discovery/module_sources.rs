@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::base::files::{normalize, relative};
 use crate::inputs::config::{Module, SourceEnds};
-
-use crate::inputs::project::loading::paths::{normalize, relative};
 
 /// The directories that a module calls, by their source. Many calls usually share one. A computed
 /// source counts with the defaults of its variables.

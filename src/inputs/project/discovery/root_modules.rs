@@ -4,12 +4,13 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::base::files::relative;
 use crate::inputs::config::{MissingFiles, Module};
 
 use super::discover::called_directories;
 use super::module_sources::local_directories;
 use crate::inputs::project::Workspace;
-use crate::inputs::project::loading::paths::{is_editable, relative};
+use crate::inputs::project::loading::paths::is_editable;
 
 /// The facts about one module that decide whether it is a root module.
 #[derive(PartialEq)]

@@ -5,13 +5,12 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use crate::inputs::github::inputs::{AppliedStack, SiblingStacks};
-use crate::inputs::settings::{Settings, StackName, Tool};
-use crate::inputs::state::State;
-use crate::inputs::terragrunt::Unit;
-
 use crate::inputs::project::states::given_plans::AttachedPlan;
 use crate::inputs::project::states::published_states::PublishedState;
 use crate::inputs::project::{StackId, StackOrigin};
+use crate::inputs::settings::{Settings, StackName, Tool};
+use crate::inputs::state::State;
+use crate::inputs::terragrunt::Unit;
 
 /// A stack as it was discovered. Most edits of its configuration leave this valid.
 #[derive(Clone, PartialEq, Debug)]

@@ -3,9 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use crate::base::files;
-use crate::inputs::settings::Tool;
-
 use crate::inputs::project::loading::manifest::allows_only_older;
+use crate::inputs::settings::Tool;
 
 const LOCK_FILE: &str = ".terraform.lock.hcl";
 

@@ -11,13 +11,14 @@ use rayon::prelude::*;
 
 use crate::base::files;
 use crate::inputs::config::is_configuration;
+use crate::inputs::settings::Settings;
 use crate::inputs::state::may_be_show_output;
 use crate::inputs::terragrunt::{
     CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, may_be_terragrunt_file,
 };
 
 use super::layout::{PassedFiles, WorkspaceLayout};
-use crate::inputs::project::states::state_links::{StateLinks, is_workspace_directory};
+use super::state_links::{StateLinks, is_workspace_directory};
 
 /// Directories without the user's own files.
 const SKIPPED_DIRECTORIES: &[&str] = &[
@@ -403,4 +404,15 @@ mod tests {
         );
         assert!(listing.states.is_empty());
     }
+}
+
+/// The files in the directories that the analysis reads, sorted.
+pub(crate) fn list_all_files(root: &Path, settings: &Settings) -> Vec<PathBuf> {
+    let entries = walk(root, &WorkspaceLayout::new(settings))
+        .into_iter()
+        .flatten();
+    entries
+        .filter(may_be_file)
+        .map(|it| it.into_path())
+        .collect()
 }

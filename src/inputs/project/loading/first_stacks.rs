@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::inputs::config::Module;
-
 use crate::inputs::project::{Workspace, is_module_file, local_directories};
 
 /// With fewer files, reading all of them is fast enough.

@@ -5,12 +5,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::base::files::{normalize, relative};
 use crate::inputs::config::Module;
-use crate::inputs::settings::{Globs, Settings, StackBlocks};
-
-use super::paths::{normalize, relative};
 use crate::inputs::project::Workspace;
 use crate::inputs::project::discovery::stack_origin::StackOrigin;
+use crate::inputs::settings::{Globs, Settings, StackBlocks};
 
 /// The backend files of a directory without the setting `backend_files`.
 const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";

@@ -8,9 +8,8 @@ use crate::base::files::{self, FileStamp, is_encrypted};
 use crate::base::text::{DecodeError, Source};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::paths::owning_directory;
-use crate::inputs::state::{self, ReadError, State};
-
 use crate::inputs::project::{LoadedState, TrackedConfigFile, WORKSPACE_FILE};
+use crate::inputs::state::{self, ReadError, State};
 
 /// Does not parse a text again that `old` already has.
 pub(super) fn load_config_file(

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-use super::paths::normalize;
+use crate::base::files::normalize;
 
 /// The installed modules of one stack, by call path (`a.b`).
 #[derive(Debug, Default)]

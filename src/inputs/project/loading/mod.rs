@@ -1,10 +1,8 @@
 //! Lists and reads the files of a workspace, and reads changed files again.
 
-pub(super) mod all_files;
 pub(super) mod disk;
 pub(super) mod downloaded_modules;
 pub(super) mod first_stacks;
-pub(super) mod input_digest;
 pub(super) mod layout;
 pub(super) mod load;
 pub(super) mod manifest;
@@ -13,6 +11,8 @@ pub(super) mod pending_changes;
 pub(super) mod progress;
 pub(super) mod reload;
 pub(super) mod schemas;
+mod state_cache;
+mod state_links;
 pub(super) mod units;
 pub(super) mod unread;
 pub(super) mod workspace_file;

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use crate::base::files::file_name;
-pub use crate::base::files::{normalize, relative};
 use crate::inputs::terragrunt::CACHE_DIRECTORY;
 
 /// Whether the user may edit a file. Terraform and Terragrunt download modules into directories of

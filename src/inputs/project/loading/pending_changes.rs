@@ -1,9 +1,10 @@
+//! The changes of a workspace that the analysis has not seen yet.
+
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
 use crate::inputs::config::ConfigFile;
-
 use crate::inputs::project::is_same_arc;
 
 /// The inputs that changed since the last snapshot.

@@ -8,7 +8,7 @@ use std::time::{Instant, SystemTime};
 use rayon::prelude::*;
 
 use crate::base::cache::Cache;
-use crate::base::files::{self, FileStamp};
+use crate::base::files::{self, FileStamp, normalize};
 use crate::inputs::config::{Backend, BlockRef, ConfigFile, Module};
 use crate::inputs::github::cache::GithubCache;
 use crate::inputs::terragrunt::is_entry_file;
@@ -18,11 +18,11 @@ use super::disk::Listing;
 use super::layout::WorkspaceLayout;
 use super::load::{load_config_file, load_state, read_state};
 use super::manifest::Manifest;
-use super::paths::{is_module_file, normalize};
+use super::paths::is_module_file;
 use super::pending_changes::PendingChanges;
 use super::progress::Phase;
-use crate::inputs::project::states::state_cache::read_cached_state;
-use crate::inputs::project::states::state_links::is_workspace_directory;
+use super::state_cache::read_cached_state;
+use super::state_links::is_workspace_directory;
 use crate::inputs::project::{
     LoadedState, StateFile, TrackedConfigFile, Workspace, is_config_path, is_same_arc,
     local_state_path,

@@ -135,7 +135,7 @@ impl SchemaCache {
         has_changed
     }
 
-    pub(super) fn stamps(&self) -> impl Iterator<Item = Option<FileStamp>> {
+    pub(in crate::inputs::project) fn stamps(&self) -> impl Iterator<Item = Option<FileStamp>> {
         self.schemas.values().map(|(stamp, _)| *stamp)
     }
 

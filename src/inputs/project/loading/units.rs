@@ -8,10 +8,9 @@ use std::sync::Arc;
 use rustc_hash::FxBuildHasher;
 
 use crate::inputs::config::Module;
-use crate::inputs::terragrunt::{TrackedFile, Unit, UnitGap};
-
 use crate::inputs::project::discovery::discover::called_directories;
 use crate::inputs::project::{DEFAULT_WORKSPACE, StateAddress, Workspace};
+use crate::inputs::terragrunt::{TrackedFile, Unit, UnitGap};
 
 impl Workspace {
     /// Evaluates the units whose files have changed. Lists the states again if a unit names another.

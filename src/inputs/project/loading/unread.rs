@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::base::files::relative;
 use crate::inputs::github::cache::GithubCache;
 
-use super::paths::{is_editable, is_module_file, relative};
+use super::paths::{is_editable, is_module_file};
 use crate::inputs::project::{WORKSPACE_FILE, Workspace};
 
 /// A file or a directory in which resources or whole stacks may be hidden.

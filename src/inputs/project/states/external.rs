@@ -8,12 +8,11 @@ use std::sync::Arc;
 use globset::{GlobBuilder, GlobMatcher};
 use ignore::WalkBuilder;
 
-use crate::base::files::is_companion;
+use crate::base::files::{is_companion, normalize, relative};
 
 use super::state_files::to_stack_state;
 use crate::inputs::project::discovery::discover::FoundStack;
 use crate::inputs::project::loading::disk::{check_entry, may_be_file};
-use crate::inputs::project::loading::paths::{normalize, relative};
 use crate::inputs::project::{StackOrigin, Workspace};
 
 /// The search for the files of one block stops after this number of files and directories.

@@ -4,15 +4,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::identity::Address;
-use crate::inputs::state::State;
-use crate::inputs::state::saved_plan::SavedPlan;
-use crate::language::eval::Location;
-
 use crate::inputs::project::discovery::discover::FoundStack;
 use crate::inputs::project::{
     DEFAULT_WORKSPACE, NodeId, StackDefinition, StackInput, StackOrigin, StackState, Workspace,
     is_editable,
 };
+use crate::inputs::state::State;
+use crate::inputs::state::saved_plan::SavedPlan;
+use crate::language::eval::Location;
 
 /// A plan, and the stack that the user passes it for.
 #[derive(Debug)]

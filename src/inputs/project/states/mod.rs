@@ -5,7 +5,5 @@ pub(super) mod given_plans;
 pub(super) mod published_states;
 pub(super) mod same_state;
 pub(super) mod state_address;
-pub(super) mod state_cache;
 pub(super) mod state_files;
-pub(super) mod state_links;
 pub(super) mod state_selection;

@@ -11,10 +11,9 @@ use crate::identity::{
     Address, IdOrigin, IdSource, Identity, Mode, NoIdentity, ProviderRules, Realm, RowAttributes,
     StateRow,
 };
+use crate::inputs::project::{RowId, StackDefinition, StackState, Workspace};
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap};
 use crate::inputs::state::{RecordedRow, RowVerdict, State, StateFormat};
-
-use crate::inputs::project::{RowId, StackDefinition, StackState, Workspace};
 
 /// The published rows of stacks, by the name of the stack in the workspace.
 pub(crate) type PublishedRows = BTreeMap<Box<str>, Arc<[IndexRow]>>;

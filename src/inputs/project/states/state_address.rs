@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use crate::inputs::config::BackendConfig;
-
 use crate::inputs::project::{DEFAULT_WORKSPACE, StackInput, relative};
 
 /// Identifies a state by the arguments that locate it. Credentials, locks and encryption are left

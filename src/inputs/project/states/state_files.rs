@@ -6,9 +6,8 @@ use std::sync::Arc;
 
 use crate::base::files::file_name;
 use crate::inputs::config::{BackendConfig, Module};
-use crate::inputs::state::{Problem, StateFormat};
-
 use crate::inputs::project::{StackState, StateFile, UnreadableState, Workspace, normalize};
+use crate::inputs::state::{Problem, StateFormat};
 
 /// The state file that a `local` backend names. `None` for another backend or the default file.
 pub(crate) fn local_state_path(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {

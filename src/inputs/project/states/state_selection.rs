@@ -11,7 +11,6 @@ use crate::inputs::config::{BackendConfig, Module};
 use crate::inputs::github::inputs::SiblingStacks;
 use crate::inputs::github::repository::GithubRepository;
 use crate::inputs::github::workflows::SelectedWorkspace;
-
 use crate::inputs::project::{
     DEFAULT_WORKSPACE, StackDefinition, StackInput, StateAddress, Workspace,
 };

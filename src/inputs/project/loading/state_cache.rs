@@ -7,7 +7,7 @@ use crate::base::cache::{Cache, Digest};
 use crate::base::files::FileStamp;
 use crate::inputs::state::{ReadError, State, binary};
 
-use crate::inputs::project::loading::load::read_state;
+use super::load::read_state;
 
 /// The state in a file with this stamp. The stamp must be older than the call.
 pub(crate) fn read_cached_state(

@@ -5,7 +5,6 @@
 use std::hash::Hash;
 
 use crate::base::cache::{Cache, Digest, DigestBuilder};
-
 use crate::inputs::project::{ModuleNode, ModuleTree, StackDefinition, StackInput, Workspace};
 
 impl Workspace {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::inputs::project::loading::disk::real_path;
+use super::disk::real_path;
 
 const WORKSPACES_DIRECTORY: &str = "terraform.tfstate.d";
 
