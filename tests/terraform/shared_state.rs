@@ -44,6 +44,29 @@ fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
 }
 
 #[test]
+fn a_copy_with_the_same_blocks_can_destroy_the_original() {
+    with_each_tool("shared states", |tool| {
+        for names in [
+            r#"yamldecode(file("names.yaml"))"#,
+            r#"[basename(abspath(path.module)), "common"]"#,
+        ] {
+            let directory = tempfile::tempdir().unwrap();
+            let root = directory.path();
+            let original = ORIGINAL.replace("count = 2", &format!("for_each = toset({names})"))
+                + "#- audit/names.yaml\n[audit, common]\n";
+            let copy = original
+                .replace("audit/", "logs/")
+                .replace("[audit", "[logs");
+            write_files(root, &(original + &copy));
+            tool.run(&root.join("audit"), &["init"], &[]);
+            tool.run(&root.join("audit"), &["apply", "-auto-approve"], &[]);
+            tool.run(&root.join("logs"), &["init"], &[]);
+            assert_eq!(count_destroyed(tool, root), [1, 1], "{names}");
+        }
+    });
+}
+
+#[test]
 fn a_copy_destroys_the_original_until_it_gets_its_own_state() {
     with_each_tool("shared states", |tool| {
         let directory = tempfile::tempdir().unwrap();
