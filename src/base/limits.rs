@@ -84,12 +84,12 @@ impl Limit {
     }
 
     /// The largest allowed quantity.
-    pub const fn maximum(self) -> usize {
+    pub(crate) const fn maximum(self) -> usize {
         self.row().0
     }
 
     /// Whether a quantity is within the limit.
-    pub const fn allows(self, quantity: usize) -> bool {
+    pub(crate) const fn allows(self, quantity: usize) -> bool {
         quantity <= self.maximum()
     }
 }

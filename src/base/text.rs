@@ -3,7 +3,7 @@
 mod change;
 mod file_encoding;
 mod lists;
-pub mod nearest;
+pub(crate) mod nearest;
 
 use std::borrow::Cow;
 use std::hash::{Hash, Hasher};
@@ -14,8 +14,7 @@ use regex::{Captures, Regex};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use change::TextChange;
-pub use file_encoding::FileEncoding;
-pub(crate) use file_encoding::{to_utf8, with_unix_line_ends};
+pub(crate) use file_encoding::{FileEncoding, to_utf8, with_unix_line_ends};
 pub(crate) use lists::{MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with};
 
 /// A range of **bytes** in a text.
@@ -38,7 +37,7 @@ impl Span {
     }
 
     /// The empty span before byte `offset`.
-    pub fn empty_at(offset: usize) -> Self {
+    pub(crate) fn empty_at(offset: usize) -> Self {
         Self::new(offset, offset)
     }
 
@@ -67,7 +66,7 @@ impl Span {
 
     /// Whether a cursor at byte `offset` touches the span. A cursor is between two characters, so
     /// it also touches a span that ends there.
-    pub fn touches(self, offset: u32) -> bool {
+    pub(crate) fn touches(self, offset: u32) -> bool {
         self.start <= offset && offset <= self.end
     }
 
@@ -124,7 +123,7 @@ pub struct Position {
 }
 
 /// Replaces each byte that is not UTF-8. It has the same length, so all spans stay valid.
-pub const REPLACEMENT: char = '\u{1a}';
+pub(crate) const REPLACEMENT: char = '\u{1a}';
 
 /// Why a file cannot be read as text.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
@@ -216,7 +215,7 @@ impl Source {
     }
 
     /// Whether both sources were read from the same bytes.
-    pub fn is_same(&self, other: &Self) -> bool {
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
         let (a, b) = (&self.inner, &other.inner);
         a.text == b.text
             && a.file_encoding == b.file_encoding
@@ -240,7 +239,7 @@ impl Source {
     }
 
     /// Whether the file starts with the byte order mark of UTF-8.
-    pub fn has_bom(&self) -> bool {
+    pub(crate) fn has_bom(&self) -> bool {
         self.inner.file_encoding == FileEncoding::MarkedUtf8
     }
 
@@ -293,29 +292,29 @@ impl Source {
     }
 
     /// Whether the text has a line with this number, counted from 0.
-    pub fn has_line(&self, line: u32) -> bool {
+    pub(crate) fn has_line(&self, line: u32) -> bool {
         self.line_index().line(line).is_some()
     }
 
     /// The number of lines. An empty text has one.
-    pub fn line_count(&self) -> u32 {
+    pub(crate) fn line_count(&self) -> u32 {
         self.inner.text.bytes().filter(|b| *b == b'\n').count() as u32 + 1
     }
 
     /// The start of the line that contains byte `offset`.
-    pub fn line_start(&self, offset: u32) -> u32 {
+    pub(crate) fn line_start(&self, offset: u32) -> u32 {
         let before = &self.inner.text.as_bytes()[..(offset as usize).min(self.inner.text.len())];
         memchr::memrchr(b'\n', before).map_or(0, |at| at as u32 + 1)
     }
 
     /// The part of a span that is on its first line.
-    pub fn first_line(&self, span: Span) -> Span {
+    pub(crate) fn first_line(&self, span: Span) -> Span {
         let line = self.slice(span).lines().next().unwrap_or_default();
         (span.start..span.start + line.len() as u32).into()
     }
 
     /// The line ending that the text uses: that of its first line.
-    pub fn line_ending(&self) -> &'static str {
+    pub(crate) fn line_ending(&self) -> &'static str {
         let text = self.inner.text.as_bytes();
         match memchr::memchr(b'\n', text) {
             Some(at) if at > 0 && text[at - 1] == b'\r' => "\r\n",
@@ -373,7 +372,7 @@ pub(crate) fn end_sentence(mut text: String) -> String {
 }
 
 /// A phrase as the start of a sentence.
-pub fn capitalize(phrase: &str) -> String {
+pub(crate) fn capitalize(phrase: &str) -> String {
     let mut letters = phrase.chars();
     let first = letters.next().map(|it| it.to_ascii_uppercase());
     first.into_iter().chain(letters).collect()

@@ -39,7 +39,7 @@ pub enum InstanceKey {
 
 impl InstanceKey {
     /// The key that a literal expression stands for.
-    pub fn from_literal(expression: &Expression) -> Option<Self> {
+    pub(crate) fn from_literal(expression: &Expression) -> Option<Self> {
         Some(match &expression.kind {
             ExpressionKind::Number(number) => InstanceKey::Index(number.parse().ok()?),
             _ => InstanceKey::Name(expression.literal()?.0.into()),
@@ -51,7 +51,7 @@ impl InstanceKey {
 pub type ModuleStep = (CompactString, Option<InstanceKey>);
 
 /// The mode, type, name and instance of a resource.
-pub type ResourceStep = (Mode, Box<str>, Box<str>, Option<InstanceKey>);
+pub(crate) type ResourceStep = (Mode, Box<str>, Box<str>, Option<InstanceKey>);
 
 /// A module instance, as the path of module calls from the root module. It has only the size of a
 /// pointer, because every row has one, and few of them differ.
@@ -113,7 +113,7 @@ impl Address {
 
 /// The parts of an address that may also stand for a module.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct AddressParts {
+pub(crate) struct AddressParts {
     /// The module calls.
     pub module: Vec<ModuleStep>,
     /// The resource. `None` for a module.
@@ -130,7 +130,7 @@ impl AddressParts {
 
     /// Reads an address from configuration. `read_key` returns the key of an instance, `Some(None)`
     /// to ignore it, or `None` to refuse the address.
-    pub fn from_expression(
+    pub(crate) fn from_expression(
         expression: &Expression,
         read_key: &mut dyn FnMut(&Expression) -> Option<Option<InstanceKey>>,
     ) -> Option<Self> {

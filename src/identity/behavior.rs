@@ -71,7 +71,7 @@ impl FromIterator<(PlacementPart, Option<Arc<str>>)> for Placement {
 /// The result of an apply that creates an object that already exists.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum OnConflict {
+pub(crate) enum OnConflict {
     /// The cloud refuses.
     Fails,
     /// The apply succeeds, and both stacks manage the object.

@@ -11,7 +11,7 @@ use super::declaration::normalize_key;
 
 /// An instruction for gantrycd in a comment.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum IgnoreDirective {
+pub(crate) enum IgnoreDirective {
     /// `ignore=true` or `ignore=false`.
     Ignore {
         /// Whether it opts out.
@@ -31,10 +31,10 @@ pub enum IgnoreDirective {
 }
 
 /// The directive that opts out.
-pub const IGNORE_TRUE: &str = "gantrycd:resource-identity: ignore=true";
+pub(crate) const IGNORE_TRUE: &str = "gantrycd:resource-identity: ignore=true";
 
 /// The directive that has no effect.
-pub const IGNORE_FALSE: &str = "gantrycd:resource-identity: ignore=false";
+pub(crate) const IGNORE_FALSE: &str = "gantrycd:resource-identity: ignore=false";
 
 /// A key, a parameter and its value. This also matches many other texts.
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
@@ -47,7 +47,7 @@ static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Finds all directives in a comment. They may be surrounded by other text.
-pub fn parse_directives(comment: &str) -> Vec<IgnoreDirective> {
+pub(crate) fn parse_directives(comment: &str) -> Vec<IgnoreDirective> {
     let mut directives = Vec::new();
     let mut start = 0;
     while let Some(found) = DIRECTIVE.captures_at(comment, start) {

@@ -9,7 +9,7 @@ use super::{Mode, ResourceType, StateRow};
 
 /// The part of a row that contains its id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum IdSource {
+pub(crate) enum IdSource {
     /// The first attribute has the id. The rules read the others to decide whether to refuse it.
     Attributes(&'static [&'static str]),
     /// The `identity` beside the attributes.
@@ -20,7 +20,7 @@ pub enum IdSource {
 /// `terraform providers schema -json` for hashicorp/aws 6.58.0.
 #[derive(Default, PartialEq, Eq, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
-pub struct IdentityKeys {
+pub(crate) struct IdentityKeys {
     pub(super) required: Vec<&'static str>,
     pub(super) optional: Vec<&'static str>,
     /// The attribute with the id of a row that has no Terraform identity. It never wins, because
@@ -41,7 +41,7 @@ impl IdentityKeys {
 
 impl IdSource {
     /// The source for the resources or the data sources of a type.
-    pub fn for_type(resource_type: &str, mode: Mode) -> Self {
+    pub(crate) fn for_type(resource_type: &str, mode: Mode) -> Self {
         ResourceType::find(resource_type).id_source(mode)
     }
 

@@ -37,29 +37,28 @@ pub(crate) mod template;
 
 use arcstr::ArcStr;
 
-pub use address::{Address, InstanceKey, Mode, ModulePath, ModuleStep};
-pub(crate) use aws::EMULATOR_ACCOUNT;
-pub use aws::{Arn, ParentObject};
-pub use azurerm::normalize_azure_id;
-pub use behavior::OnConflict;
-pub(crate) use behavior::{ArgumentLookup, Placement, PlacementPart, ProviderBehavior};
+pub use address::{Address, InstanceKey, Mode};
+pub(crate) use address::{ModulePath, ModuleStep};
+pub(crate) use aws::{Arn, EMULATOR_ACCOUNT, ParentObject};
+pub(crate) use azurerm::normalize_azure_id;
+pub(crate) use behavior::{ArgumentLookup, OnConflict, Placement, PlacementPart, ProviderBehavior};
 pub(crate) use data_source_type::{DataSourceType, IdPart};
-pub use declaration::{Declaration, IDENTITY_TAG, LookalikeKey, REALM_TAG, Section, opts_out};
+pub(crate) use declaration::{Declaration, LookalikeKey, Section, opts_out};
+pub use declaration::{IDENTITY_TAG, REALM_TAG};
 pub(crate) use endpoint::{EndpointKind, EndpointRules};
 pub(crate) use id_form::{RecordedName, RecordedNames};
-pub use id_source::{IdSource, IdentityKeys};
+pub(crate) use id_source::{IdSource, IdentityKeys};
 use provider::ProviderTags;
-pub use provider::{CLOUDS, PROVIDERS, ProviderRules};
+pub(crate) use provider::{CLOUDS, PROVIDERS, ProviderRules};
 pub use realm::Realm;
 #[cfg(test)]
 pub(crate) use resource_type::schema_names::schema_names;
 pub(crate) use resource_type::{ResourceType, object_noun};
-pub use row::{MissingValues, NamedTexts, RowAttributes, RowTags, SENSITIVE, StateRow};
-pub use rule::{
-    ConsultedSection, IdentityResult, IdentityRule, InventoryVerdict, RuleInput, RuleStep,
-    SectionValue, Trace,
-};
-pub use tag_scheme::{DefaultTagsSyntax, TagScheme};
+pub(crate) use row::{MissingValues, NamedTexts, RowAttributes, StateRow};
+pub use row::{RowTags, SENSITIVE};
+pub use rule::IdentityResult;
+pub(crate) use rule::{ConsultedSection, IdentityRule, RuleInput, SectionValue, Trace};
+pub(crate) use tag_scheme::{DefaultTagsSyntax, TagScheme};
 
 /// Identifies a cloud object. Two managed rows are the same object if id, realm and resource type
 /// are equal. A realm never equals a missing realm.
@@ -160,7 +159,7 @@ impl NoIdentity {
     }
 
     /// The detail that some reasons have.
-    pub fn detail(&self) -> Option<&str> {
+    pub(crate) fn detail(&self) -> Option<&str> {
         match self {
             NoIdentity::MalformedRealm(detail)
             | NoIdentity::ForeignArn(detail)
@@ -176,7 +175,11 @@ impl NoIdentity {
 
     /// The reason with this name, as in an inventory. `None` for an unknown name, perhaps of a
     /// later version.
-    pub fn from_name(name: &str, detail: Option<&str>, scheme: &'static TagScheme) -> Option<Self> {
+    pub(crate) fn from_name(
+        name: &str,
+        detail: Option<&str>,
+        scheme: &'static TagScheme,
+    ) -> Option<Self> {
         let unsupported = detail.map_or(NoIdentity::UnsupportedProvider, |provider| {
             NoIdentity::ProviderOff(provider.into())
         });
@@ -282,7 +285,7 @@ impl IdentityRegistry {
     }
 
     /// Whether there are identity rules for this provider source.
-    pub fn supports(&self, source: &str) -> bool {
+    pub(crate) fn supports(&self, source: &str) -> bool {
         self.provider(source).is_ok()
     }
 
@@ -305,7 +308,7 @@ impl IdentityRegistry {
     }
 
     /// The spelling of tags in each provider that is on.
-    pub fn tag_schemes(&self) -> impl Iterator<Item = &'static TagScheme> {
+    pub(crate) fn tag_schemes(&self) -> impl Iterator<Item = &'static TagScheme> {
         self.names.iter().map(|it| TagScheme::for_provider(it))
     }
 
@@ -315,7 +318,7 @@ impl IdentityRegistry {
     }
 
     /// Prepares the rules for a row. `is_ignored`: the row's block has an ignore comment.
-    pub fn rule_input<'a>(&self, row: &'a StateRow, is_ignored: bool) -> RuleInput<'a> {
+    pub(crate) fn rule_input<'a>(&self, row: &'a StateRow, is_ignored: bool) -> RuleInput<'a> {
         let provider = self.provider(&row.provider);
         let known_type = ResourceType::find(&row.address.resource_type);
         RuleInput {

@@ -5,7 +5,7 @@ use super::tables::TABLES;
 use super::{IdSource, IdentityRule, Mode, ProviderBehavior, TagScheme, aws, azurerm, google};
 
 /// All known providers. Those with identity rules come first.
-pub const PROVIDERS: &[ProviderRules] = &[
+pub(crate) const PROVIDERS: &[ProviderRules] = &[
     aws::PROVIDER,
     google::PROVIDER,
     azurerm::PROVIDER,
@@ -15,7 +15,7 @@ pub const PROVIDERS: &[ProviderRules] = &[
 ];
 
 /// The providers with identity rules.
-pub const CLOUDS: &[ProviderRules] = {
+pub(crate) const CLOUDS: &[ProviderRules] = {
     let mut count = 0;
     while count < PROVIDERS.len() && PROVIDERS[count].has_identities() {
         count += 1;

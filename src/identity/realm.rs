@@ -26,7 +26,7 @@ pub enum RealmError {
 
 impl Realm {
     /// The maximum number of characters.
-    pub const MAX_LENGTH: usize = 64;
+    pub(crate) const MAX_LENGTH: usize = 64;
 
     /// Parses a realm. It is accepted exactly as it is, or refused.
     pub fn parse(text: &str) -> Result<Self, RealmError> {

@@ -45,13 +45,13 @@ impl StateRow {
     }
 
     /// Whether the row has these `tags` and `tags_all`.
-    pub fn has_tags(&self, own: &RowTags, all: &RowTags) -> bool {
+    pub(crate) fn has_tags(&self, own: &RowTags, all: &RowTags) -> bool {
         self.attributes.tags.as_deref() == Some(own)
             && self.attributes.tags_all.as_deref() == Some(all)
     }
 
     /// The same row with other `tags` and `tags_all`.
-    pub fn with_tags(&self, own: RowTags, all: RowTags) -> Self {
+    pub(crate) fn with_tags(&self, own: RowTags, all: RowTags) -> Self {
         Self {
             attributes: RowAttributes {
                 tags: Some(own.into()),
@@ -72,7 +72,7 @@ pub struct RowAttributes {
     /// absent or null.
     pub others: NamedTexts,
     /// The Terraform identity, if it is the type's [`IdSource`]. A null value is empty.
-    pub terraform_identity: Option<NamedTexts>,
+    pub(crate) terraform_identity: Option<NamedTexts>,
     /// The resource's own tags or labels. `None` if the row has no such map.
     pub tags: Option<Arc<RowTags>>,
     /// The resource's own tags and, if the provider has any, its default tags.
@@ -81,7 +81,7 @@ pub struct RowAttributes {
     /// also has attributes that are null, but its tags are not null.
     pub is_complete: bool,
     /// Whether an argument makes the provider keep the object when Terraform destroys the resource.
-    pub survives_destroy: bool,
+    pub(crate) survives_destroy: bool,
     /// The values that an inventory lacks.
     pub missing: MissingValues,
 }
@@ -94,12 +94,12 @@ pub struct MissingValues {
     /// `is_tainted`, `skip_destroy` and `survives_destroy`.
     pub lifecycle: bool,
     /// The attributes in the keys of slots, lists and parents.
-    pub overlaps: bool,
+    pub(crate) overlaps: bool,
 }
 
 impl RowAttributes {
     /// The values that `source` names, without tags. `attribute` finds an attribute by its name.
-    pub fn with_id(
+    pub(crate) fn with_id(
         source: IdSource,
         attribute: impl Fn(&str) -> Option<ArcStr>,
         terraform_identity: Option<BTreeMap<ArcStr, ArcStr>>,
@@ -137,7 +137,7 @@ impl RowAttributes {
     }
 
     /// The names and values in [`Self::others`] and in the Terraform identity.
-    pub fn named_texts_mut(&mut self) -> impl Iterator<Item = &mut (ArcStr, ArcStr)> {
+    pub(crate) fn named_texts_mut(&mut self) -> impl Iterator<Item = &mut (ArcStr, ArcStr)> {
         let identity = self.terraform_identity.iter_mut().flat_map(|it| &mut it.0);
         self.others.0.iter_mut().chain(identity)
     }

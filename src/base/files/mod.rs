@@ -17,8 +17,8 @@ use serde::de::DeserializeOwned;
 use crate::base::text::{FileEncoding, to_utf8};
 
 pub(crate) use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
-pub(crate) use paths::{clean_path, file_name};
-pub use paths::{normalize, relative};
+pub use paths::relative;
+pub(crate) use paths::{clean_path, file_name, normalize};
 pub(crate) use stamp::FileStamp;
 pub(crate) use write::{create, create_replacement, write, write_privately};
 

@@ -6,7 +6,7 @@ const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// The encoding of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum FileEncoding {
+pub(crate) enum FileEncoding {
     Utf8,
     /// UTF-8 after a byte order mark.
     MarkedUtf8,

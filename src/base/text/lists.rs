@@ -3,10 +3,10 @@
 use std::fmt::Display;
 
 /// The maximum number of names in a list. Further names are only counted.
-pub const MAX_NAMES: usize = 10;
+pub(crate) const MAX_NAMES: usize = 10;
 
 /// `1 stack`, `2 stacks`, `2 directories`.
-pub fn count_noun(count: usize, noun: &str) -> String {
+pub(crate) fn count_noun(count: usize, noun: &str) -> String {
     match noun.strip_suffix('y') {
         _ if count == 1 => format!("1 {noun}"),
         Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{count} {stem}ies"),
@@ -15,7 +15,7 @@ pub fn count_noun(count: usize, noun: &str) -> String {
 }
 
 /// A list that stands on its own: the first [`MAX_NAMES`] names, then `and 7 more`.
-pub fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str) -> String {
+pub(crate) fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str) -> String {
     let omitted = names.len().saturating_sub(MAX_NAMES);
     let mut listed = Vec::from_iter(names.take(MAX_NAMES).map(|it| it.to_string()));
     listed.extend((omitted > 0).then(|| format!("and {omitted} more")));
@@ -23,7 +23,7 @@ pub fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str)
 }
 
 /// A list within a sentence: `a, b and c`, or `a, b or c`.
-pub fn join_with(conjunction: &str, names: impl IntoIterator<Item: Display>) -> String {
+pub(crate) fn join_with(conjunction: &str, names: impl IntoIterator<Item: Display>) -> String {
     match &Vec::from_iter(names.into_iter().map(|it| it.to_string()))[..] {
         [first @ .., last] if !first.is_empty() => {
             format!("{} {conjunction} {last}", first.join(", "))
@@ -34,14 +34,18 @@ pub fn join_with(conjunction: &str, names: impl IntoIterator<Item: Display>) -> 
 
 /// The first `shown` of `count` names within a sentence: `a, b and 7 more`. Takes only these names
 /// from the iterator.
-pub fn join_first(shown: usize, count: usize, names: impl IntoIterator<Item: Display>) -> String {
+pub(crate) fn join_first(
+    shown: usize,
+    count: usize,
+    names: impl IntoIterator<Item: Display>,
+) -> String {
     let names = names.into_iter().take(shown.min(count));
     let omitted = (count > shown).then(|| format!("{} more", count - shown));
     join_with("and", names.map(|it| it.to_string()).chain(omitted))
 }
 
 /// At most three parts, for the title of a finding: `a, b and c`, or `a, b and 7 more`.
-pub fn join_briefly(count: usize, names: impl IntoIterator<Item: Display>) -> String {
+pub(crate) fn join_briefly(count: usize, names: impl IntoIterator<Item: Display>) -> String {
     join_first(if count > 3 { 2 } else { 3 }, count, names)
 }
 

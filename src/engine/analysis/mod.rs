@@ -20,7 +20,9 @@ mod update;
 
 pub use diff::SnapshotDiff;
 pub(crate) use preview::Preview;
-pub use snapshot::{ModuleNodeRef, Snapshot};
+pub(crate) use snapshot::ModuleNodeRef;
+pub use snapshot::Snapshot;
 
-pub use tag_destination::TagDestination;
-pub use update::{Analyzer, MAX_ACTIVE_STACKS, analyze};
+pub(crate) use tag_destination::TagDestination;
+pub(crate) use update::MAX_ACTIVE_STACKS;
+pub use update::{Analyzer, analyze};

@@ -70,7 +70,7 @@ pub struct Snapshot {
 
 impl Snapshot {
     /// Whether a provider with this source has identity rules.
-    pub fn supports(&self, source: Option<&str>) -> bool {
+    pub(crate) fn supports(&self, source: Option<&str>) -> bool {
         source.is_some_and(|it| self.registry.supports(it))
     }
 

@@ -27,7 +27,7 @@ const MAX_INSTANCES: usize = 64;
 
 /// Where a tag ends up.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub struct TagDestination {
+pub(crate) struct TagDestination {
     /// In the `tags` of a resource whose type takes tags.
     pub own_tags: bool,
     /// In the `default_tags` of a provider.

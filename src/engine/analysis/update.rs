@@ -29,7 +29,7 @@ use super::units::UnitIndex;
 
 /// If an update touches more stacks than this, it is a branch switch, not an edit: the parsed bodies
 /// of their blocks are dropped.
-pub const MAX_ACTIVE_STACKS: usize = 64;
+pub(crate) const MAX_ACTIVE_STACKS: usize = 64;
 
 /// Analyses a workspace once.
 pub fn analyze(workspace: &mut Workspace) -> Snapshot {

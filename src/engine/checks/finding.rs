@@ -69,14 +69,14 @@ pub struct Finding {
     /// The sorted stacks that depend on each other. Text output joins the findings of one cycle.
     pub(crate) cycle: Option<Arc<[StackId]>>,
     /// Other locations that explain the problem.
-    pub related: Vec<RelatedLocation>,
+    pub(crate) related: Vec<RelatedLocation>,
     /// The resources of other repositories that explain the problem.
     #[serde(skip)]
     pub(crate) elsewhere: Box<[Arc<IndexRow>]>,
     /// The stacks whose states prove the problem, besides the parties of its conflict.
     pub(super) further_sources: Vec<StackId>,
     /// Whether the underlined text has no effect, so that editors may fade it.
-    pub is_unnecessary: bool,
+    pub(crate) is_unnecessary: bool,
     /// Whether the severity comes from the settings.
     pub(super) has_custom_severity: bool,
     pub(super) fix_data: FixData,
@@ -106,7 +106,7 @@ pub(super) enum FixData {
 
 /// A location that explains a finding.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct RelatedLocation {
+pub(crate) struct RelatedLocation {
     /// How the location is related to the finding.
     pub message: String,
     /// The location.
@@ -191,7 +191,7 @@ impl Finding {
         Some(self.parties.first()?.stack)
     }
 
-    pub fn stack_name(&self) -> Option<&'static str> {
+    pub(crate) fn stack_name(&self) -> Option<&'static str> {
         self.stack().map(StackId::name)
     }
 

@@ -21,7 +21,7 @@ use super::stack_findings::{MergedFindings, Reporter, StackFindings};
 use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
 
 /// All findings of a workspace.
-pub struct Findings {
+pub(crate) struct Findings {
     settings: Settings,
     /// The checks that the settings leave on.
     checks: Vec<&'static Check>,

@@ -25,18 +25,20 @@ use std::path::Path;
 use std::sync::Arc;
 
 pub(crate) use conflict::published_age;
-pub use finding::{Finding, RelatedLocation, Severity};
+pub use finding::Severity;
+pub(crate) use finding::{Finding, RelatedLocation};
 pub(crate) use finding_cache::FindingCache;
-pub use finding_store::FindingsByFile;
-pub use findings::Findings;
-pub use fixes::{Edit, Fix, ignore_comment_fix};
-pub(crate) use fixes::{FixLister, list_fixes};
+pub(crate) use finding_store::FindingsByFile;
+pub(crate) use findings::Findings;
+pub use fixes::Fix;
+pub(crate) use fixes::{Edit, FixLister, ignore_comment_fix, list_fixes};
 pub(crate) use preview::preview_findings;
+pub use rules::ALL;
 pub(crate) use rules::tags::emulator_without_realm::uses_emulator;
-pub use rules::{ALL, UnreachedTag, find_cycles, unreached_tag};
+pub(crate) use rules::{UnreachedTag, find_cycles, unreached_tag};
 pub use settings::CHECK_CODES;
 pub(crate) use settings::has_settings_errors;
-pub use state_age::format_age;
+pub(crate) use state_age::format_age;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::Conflict;
@@ -93,7 +95,7 @@ impl Check {
     }
 
     /// What the check finds and why it matters: the introduction of its help page, in Markdown.
-    pub fn description(&self) -> &'static str {
+    pub(crate) fn description(&self) -> &'static str {
         let text = self.page.split_once("\n\n").map_or("", |(_, it)| it);
         let end = text.find("\n\nIts severity is");
         &text[..end.unwrap_or(text.len())]
@@ -124,7 +126,7 @@ pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
 /// Removes findings that are repeated because a file is also reachable by symbolic links. Prefers
 /// the finding at the real path. Editors need all of them, since they know a file by the path that
 /// was opened.
-pub fn dedup_symlinks(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
+pub(crate) fn dedup_symlinks(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
     if snapshot.symlinks.is_empty() {
         return;
     }

@@ -103,7 +103,7 @@ impl SeveritySetting {
 
 impl StateSettings {
     /// The maximum age in days, if the cached state of a stack is older.
-    pub fn is_old(&self, stack: &StackDefinition, now: SystemTime) -> Option<u64> {
+    pub(crate) fn is_old(&self, stack: &StackDefinition, now: SystemTime) -> Option<u64> {
         self.exceeded_days(now.duration_since(stack.state.as_ref()?.modified?).ok()?)
     }
 

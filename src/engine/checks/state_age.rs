@@ -10,7 +10,7 @@ use crate::inputs::settings::StateSettings;
 use super::{Finding, published_age};
 
 /// Formats an age: `less than a minute`, `one hour`, `3 days`.
-pub fn format_age(age: Duration) -> String {
+pub(crate) fn format_age(age: Duration) -> String {
     let minutes = age.as_secs() / 60;
     let (count, unit) = match minutes {
         0..60 => (minutes, "minute"),

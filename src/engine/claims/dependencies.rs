@@ -23,12 +23,12 @@ pub struct StackDependency {
     pub timing: Timing,
     /// Whether the state is that of another Terraform workspace of the owner. The dependencies of
     /// that workspace are unknown, so this one proves no cycle.
-    pub reads_unfetched_workspace: bool,
+    pub(crate) reads_unfetched_workspace: bool,
 }
 
 impl StackDependency {
     /// Whether it comes from a Terragrunt block.
-    pub fn is_declared(&self) -> bool {
+    pub(crate) fn is_declared(&self) -> bool {
         self.reader.row().is_none()
     }
 

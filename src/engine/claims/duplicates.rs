@@ -30,7 +30,7 @@ pub struct Claimants {
     /// One row for each address, sorted by stack and address.
     pub rows: Vec<RowRef>,
     /// Whether the rows belong to several stacks.
-    pub across_stacks: bool,
+    pub(crate) across_stacks: bool,
 }
 
 impl Duplicate {
@@ -83,7 +83,7 @@ impl Duplicate {
     }
 
     /// The worst harm of any next apply. `None` if the applies certainly end the duplicate.
-    pub fn harm(&self) -> Option<Harm> {
+    pub(crate) fn harm(&self) -> Option<Harm> {
         self.conflicts[0].harm
     }
 
@@ -126,7 +126,7 @@ impl Duplicate {
     }
 
     /// The claims that a finding names.
-    pub fn claimants(&self) -> &Claimants {
+    pub(crate) fn claimants(&self) -> &Claimants {
         match self.timing() {
             _ if self.is_loss() => &self.existing,
             Timing::UntilApply => &self.recorded,
@@ -221,7 +221,7 @@ impl Claimants {
         }
     }
 
-    pub fn are_several(&self) -> bool {
+    pub(crate) fn are_several(&self) -> bool {
         self.rows.len() > 1
     }
 }

@@ -7,7 +7,7 @@ use crate::engine::plan::{Action, OnConflict};
 /// The result of one stack's apply for another stack. Ordered from the mildest to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Harm {
+pub(crate) enum Harm {
     /// Each apply overwrites the changes of the other stack.
     Overwrites,
     /// The apply fails, because the object of the other stack exists.

@@ -25,16 +25,16 @@ mod table;
 mod timing;
 
 pub(crate) use conflict::{Conflict, ConflictSubject, Victim};
-pub use dependencies::StackDependency;
-pub use duplicates::{Claimants, Duplicate};
+pub(crate) use dependencies::StackDependency;
+pub(crate) use duplicates::Duplicate;
 pub(crate) use facts::StackFacts;
-pub use harm::Harm;
-pub(crate) use harm::{Usage, harm};
+pub(crate) use harm::{Harm, Usage, harm};
 pub(crate) use index::ClaimIndex;
-pub use keys::{ObjectKey, RowOrStack, RowRef, SharedKey};
-pub use object_uses::IdentityMatches;
+pub use keys::{ObjectKey, RowRef};
+pub(crate) use keys::{RowOrStack, SharedKey};
+pub(crate) use object_uses::IdentityMatches;
 pub(crate) use outputs::MissingOutput;
 
 pub(crate) use published::{IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedUse};
 
-pub use timing::Timing;
+pub(crate) use timing::Timing;

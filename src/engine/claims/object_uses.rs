@@ -43,7 +43,7 @@ impl Claimant<'_> {
 
 /// All rows that claim or read an id, in any realm and of any type. Sorted by stack and row.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct IdentityMatches {
+pub(crate) struct IdentityMatches {
     /// Rows that claim it now.
     pub recorded: Vec<RowRef>,
     /// Rows that claim it only after the next apply.

@@ -39,7 +39,7 @@ impl Timing {
         }
     }
 
-    pub fn is_recorded(self) -> bool {
+    pub(crate) fn is_recorded(self) -> bool {
         self != Timing::AfterApply
     }
 

@@ -15,7 +15,7 @@ use super::planner::plan_in_context;
 
 /// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned until
 /// a query needs its rows.
-pub struct LazyStack {
+pub(crate) struct LazyStack {
     input: StackInput,
     pub(crate) outline: StackOutline,
     /// Stands for everything that planning reads. `None` if its results cannot be cached.

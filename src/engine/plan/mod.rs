@@ -19,27 +19,25 @@ mod real_plan;
 mod reuse;
 pub(crate) mod rows;
 mod stacks;
-pub mod tag_support;
+pub(crate) mod tag_support;
 
-pub use crate::identity::OnConflict;
-pub(crate) use crate::identity::object_noun;
+pub(crate) use crate::identity::{OnConflict, object_noun};
 pub(crate) use crate::inputs::config::IdMention;
 pub(crate) use evaluation::{BlockInstances, Evaluation, InstanceId, Repetition, find_read_files};
 
-pub use lazy_stack::LazyStack;
-pub use model::{
-    Action, Change, ChangeEvidence, Exclusion, IdentityAfter, IgnoredTags, IndexedName,
-    IndexedNameKind, PlanReason, PlannedOutcome, ProviderConfig, RemoteState, ResolvedRow,
-    ResolvedTagValue, ResourceConfig, SearchIndex, SectionTags, Stack, Tag, UnknownReason,
-    UnknownReference, UnrecognizedKey, may_ignore_tag_changes,
-};
+pub(crate) use lazy_stack::LazyStack;
+pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
-    DataFiles, OutputRead, OverlapUse, ReadTarget, StackOutputs, Successor, overlap_uses_of_row,
+    Change, ChangeEvidence, DataFiles, IgnoredTags, IndexedName, IndexedNameKind, OutputRead,
+    OverlapUse, PlannedOutcome, ProviderConfig, ReadTarget, ResolvedTagValue, ResourceConfig,
+    SearchIndex, SectionTags, StackOutputs, Successor, UnknownReference, UnrecognizedKey,
+    may_ignore_tag_changes, overlap_uses_of_row,
 };
 pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputSource, find_output_reads_in_block};
 pub(crate) use planner::plan_stack;
 pub(crate) use real_plan::is_needed_argument;
-pub use stacks::Stacks;
-pub(crate) use tag_support::known_resource_types;
-pub use tag_support::{Evidence, find_support, missing_support, takes_tags};
+pub(crate) use stacks::Stacks;
+pub(crate) use tag_support::{
+    Evidence, find_support, known_resource_types, missing_support, takes_tags,
+};

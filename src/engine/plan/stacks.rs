@@ -68,7 +68,7 @@ impl Stacks {
         &self.sorted[self.position(id)]
     }
 
-    pub fn iter_lazy(&self) -> std::slice::Iter<'_, Arc<LazyStack>> {
+    pub(crate) fn iter_lazy(&self) -> std::slice::Iter<'_, Arc<LazyStack>> {
         self.sorted.iter()
     }
 

@@ -54,7 +54,7 @@ struct TagSupportEntry {
 
 /// The source of a fact about a resource type.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Evidence {
+pub(crate) enum Evidence {
     /// The address of a row with tags, or of a complete row without them.
     Row(String),
     /// Name and version of an installed provider.
@@ -99,7 +99,7 @@ impl TagSupport {
 
 /// How a resource type takes tags, if identity tags cannot work there, and the evidence. `None` if
 /// they work or nothing is known. `source` is the full provider source.
-pub fn missing_support(
+pub(crate) fn missing_support(
     stack: &StackContext,
     resource_type: &str,
     source: &str,
@@ -109,7 +109,7 @@ pub fn missing_support(
 }
 
 /// Whether a resource type takes a map of tags that reaches the state. `None` if nothing is known.
-pub fn takes_tags(stack: &StackContext, resource_type: &str, source: &str) -> Option<bool> {
+pub(crate) fn takes_tags(stack: &StackContext, resource_type: &str, source: &str) -> Option<bool> {
     let (takes, _) = known_support(stack, resource_type, source)?;
     Some(takes == TagSupport::Map)
 }
@@ -128,7 +128,7 @@ pub(super) fn shows_tags(stack: &StackContext, data_type: &str, source: &str) ->
 }
 
 /// How a resource type takes tags, and the evidence. `None` if nothing is known.
-pub fn find_support(
+pub(crate) fn find_support(
     stack: &StackContext,
     resource_type: &str,
     source: &str,

@@ -3,7 +3,7 @@
 
 /// The fields of an ARN that identifies one object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Arn<'a> {
+pub(crate) struct Arn<'a> {
     /// `aws`, `aws-cn`, …
     pub partition: &'a str,
     /// `s3`, `iam`, …

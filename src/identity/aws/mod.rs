@@ -13,8 +13,8 @@ use super::{
 };
 use arn::{is_account, partition_of_region};
 
-pub use arn::Arn;
-pub use parents::ParentObject;
+pub(crate) use arn::Arn;
+pub(crate) use parents::ParentObject;
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "aws",
@@ -364,7 +364,7 @@ mod tests {
             let trace = IdentityRegistry::built_in()
                 .rule_input(row, ignored)
                 .trace();
-            let step = |rule_step: &super::super::RuleStep| {
+            let step = |rule_step: &crate::identity::rule::RuleStep| {
                 let consulted = rule_step.consulted.iter().map(|section| {
                     let heard = match &section.value {
                         SectionValue::Text(text) => text,

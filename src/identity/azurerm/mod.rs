@@ -51,7 +51,7 @@ const PREFIX: &str = "/subscriptions/";
 ///
 /// # Errors
 /// The reason why the id is refused.
-pub fn normalize_azure_id(id: &str) -> Result<ArcStr, &'static str> {
+pub(crate) fn normalize_azure_id(id: &str) -> Result<ArcStr, &'static str> {
     let parts =
         id.split('|')
             .enumerate()

@@ -42,7 +42,7 @@ pub(crate) enum OverlapRole {
 
 /// The way in which two resources overlap.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum OverlapRelation {
+pub(crate) enum OverlapRelation {
     Slot,
     List,
     Parent,

@@ -34,7 +34,7 @@ pub struct BackendConfig {
 
 impl Backend {
     /// Reads the backend of a `terraform` block.
-    pub fn from_settings(settings: &BlockRef) -> Option<Self> {
+    pub(crate) fn from_settings(settings: &BlockRef) -> Option<Self> {
         let body = settings.parse_body_uncached();
         body.blocks.iter().find_map(|block| {
             let kind = match (&*block.keyword.text, &block.labels[..]) {
@@ -66,7 +66,7 @@ impl Backend {
 impl BackendConfig {
     /// Adds the arguments of a backend file, as `init -backend-config=FILE` does. `None` is a file
     /// that cannot be read, which may replace any argument.
-    pub fn add_file(&mut self, file: Option<&ConfigFile>) {
+    pub(crate) fn add_file(&mut self, file: Option<&ConfigFile>) {
         let Some(file) = file.filter(|it| it.is_complete()) else {
             self.arguments.values_mut().for_each(|value| *value = None);
             self.is_complete = false;
@@ -90,22 +90,22 @@ impl BackendConfig {
     }
 
     /// Whether the state is a file on this disk.
-    pub fn is_local(&self) -> bool {
+    pub(crate) fn is_local(&self) -> bool {
         *self.kind == *"local"
     }
 
     /// Whether the state is in a service such as HCP Terraform, which has no default workspace.
-    pub fn is_cloud(&self) -> bool {
+    pub(crate) fn is_cloud(&self) -> bool {
         matches!(&*self.kind, "cloud" | "remote")
     }
 
     /// Whether it names a location outside of the stack's directory.
-    pub fn has_remote_location(&self) -> bool {
+    pub(crate) fn has_remote_location(&self) -> bool {
         !self.is_local() && !self.arguments.is_empty()
     }
 
     /// Whether it is a `local` backend with a `path`, so that `terraform.tfstate` is not the state.
-    pub fn has_local_path(&self) -> bool {
+    pub(crate) fn has_local_path(&self) -> bool {
         self.is_local() && self.arguments.contains_key("path")
     }
 

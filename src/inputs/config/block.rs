@@ -25,7 +25,7 @@ pub struct BlockHeader<'a> {
     /// The whole block.
     pub span: Span,
     /// Whether a valid ignore comment opts the block out.
-    pub is_opted_out: bool,
+    pub(crate) is_opted_out: bool,
 }
 
 /// A label of a block, without quotes.
@@ -79,7 +79,7 @@ impl BlockRef {
     }
 
     /// The location of the header.
-    pub fn header_location(&self) -> Location {
+    pub(crate) fn header_location(&self) -> Location {
         Location::new(&self.file.path, self.block().header)
     }
 
@@ -97,7 +97,7 @@ impl BlockRef {
     }
 
     /// Whether a valid ignore comment opts the block out.
-    pub fn is_opted_out(&self) -> bool {
+    pub(crate) fn is_opted_out(&self) -> bool {
         self.file.is_opted_out(self.id)
     }
 
@@ -126,7 +126,7 @@ impl BlockRef {
     }
 
     /// The body, without adding it to the cache.
-    pub fn parse_body_uncached(&self) -> Arc<Body> {
+    pub(crate) fn parse_body_uncached(&self) -> Arc<Body> {
         self.file.parse_body_uncached(self.id)
     }
 }

@@ -55,11 +55,11 @@ enum Content {
 #[derive(Clone, Debug)]
 pub struct IgnoreComment {
     /// The directive in the comment.
-    pub directive: IgnoreDirective,
+    pub(crate) directive: IgnoreDirective,
     /// The span of the directive in the file.
     pub span: Span,
     /// Where the comment is, relative to the blocks around it.
-    pub placement: CommentPosition,
+    pub(crate) placement: CommentPosition,
 }
 
 impl ConfigFile {
@@ -215,7 +215,7 @@ impl ConfigFile {
     }
 
     /// Whether a part that could not be parsed contains `word`, so that it may be a block with it.
-    pub fn may_have_unparsed_block(&self, word: &str) -> bool {
+    pub(crate) fn may_have_unparsed_block(&self, word: &str) -> bool {
         let Content::Native(syntax) = &self.content else {
             return !self.is_complete();
         };
@@ -324,7 +324,7 @@ impl ConfigFile {
     }
 
     /// The body of a block, without adding it to the cache.
-    pub fn parse_body_uncached(&self, block: BlockId) -> Arc<Body> {
+    pub(crate) fn parse_body_uncached(&self, block: BlockId) -> Arc<Body> {
         let cached = self.bodies.get(block.index());
         cached.unwrap_or_else(|| match &self.content {
             Content::Native(syntax) => syntax.parse_body(block).into(),
@@ -352,7 +352,7 @@ impl ConfigFile {
     }
 
     /// The entry of an object whose key or value has exactly this span.
-    pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
+    pub(crate) fn entry_at(&self, span: Span) -> Option<EntryRef> {
         match self.block_at(span.start) {
             Some(block) => self.body(block.id).entry_at(span),
             None => self.top_level().entry_at(span),
@@ -373,7 +373,7 @@ impl ConfigFile {
     }
 
     /// The block with this id, if the file still has it.
-    pub fn find_block(&self, id: BlockId) -> Option<BlockHeader<'_>> {
+    pub(crate) fn find_block(&self, id: BlockId) -> Option<BlockHeader<'_>> {
         let exists = match &self.content {
             Content::Native(syntax) => syntax.has_block(id),
             Content::Json(_, blocks) => id.index() < blocks.len(),
@@ -383,7 +383,7 @@ impl ConfigFile {
     }
 
     /// Whether the file may have a gantrycd tag, perhaps misspelt.
-    pub fn mentions_gantrycd(&self) -> bool {
+    pub(crate) fn mentions_gantrycd(&self) -> bool {
         self.mentions.contains(Topic::Tag)
     }
 
@@ -415,14 +415,14 @@ impl ConfigFile {
     }
 
     /// Whether the file may take values from a YAML or JSON file.
-    pub fn may_decode_data(&self) -> bool {
+    pub(crate) fn may_decode_data(&self) -> bool {
         self.code_mentions(Topic::DecodedData)
     }
 }
 
 impl IgnoreComment {
     /// The block that the comment applies to.
-    pub fn target_block(&self) -> Option<BlockId> {
+    pub(crate) fn target_block(&self) -> Option<BlockId> {
         match self.placement {
             CommentPosition::Above(id)
             | CommentPosition::HeaderLine(id)

@@ -68,6 +68,6 @@ impl Mentions {
 }
 
 /// Whether a text may have a gantrycd tag, perhaps misspelt.
-pub fn mentions_gantrycd_tag(text: &str) -> bool {
+pub(crate) fn mentions_gantrycd_tag(text: &str) -> bool {
     Mentions::find(text).contains(Topic::Tag)
 }

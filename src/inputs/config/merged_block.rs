@@ -41,7 +41,7 @@ impl MergedBlock {
     }
 
     /// Adds a block of an override file.
-    pub fn add_override(&mut self, part: BlockRef) {
+    pub(crate) fn add_override(&mut self, part: BlockRef) {
         let overrides = std::mem::take(&mut self.overrides).into_iter();
         self.overrides = overrides.chain([part]).collect();
     }
@@ -52,7 +52,7 @@ impl MergedBlock {
     }
 
     /// Whether an override file changes it.
-    pub fn has_overrides(&self) -> bool {
+    pub(crate) fn has_overrides(&self) -> bool {
         !self.overrides.is_empty()
     }
 
@@ -84,12 +84,12 @@ impl MergedBlock {
     }
 
     /// Whether the text contains a word. Without the name of an argument, no body has to be parsed.
-    pub fn contains_word(&self, word: &str) -> bool {
+    pub(crate) fn contains_word(&self, word: &str) -> bool {
         self.parts().any(|part| part.text().contains(word))
     }
 
     /// The names of all arguments.
-    pub fn attribute_names(&self) -> BTreeSet<Box<str>> {
+    pub(crate) fn attribute_names(&self) -> BTreeSet<Box<str>> {
         let mut names = BTreeSet::new();
         for part in self.parts() {
             let body = part.body();
@@ -103,7 +103,7 @@ impl MergedBlock {
     }
 
     /// Whether it has any argument or nested block.
-    pub fn has_content(&self) -> bool {
+    pub(crate) fn has_content(&self) -> bool {
         self.parts().any(|part| {
             let body = part.parse_body_uncached();
             !body.attributes.is_empty() || !body.blocks.is_empty()
@@ -116,12 +116,15 @@ impl MergedBlock {
     }
 
     /// The `dynamic` blocks that create nested blocks with this keyword.
-    pub fn dynamic_blocks(&self, keyword: &str) -> Vec<(&Arc<ConfigFile>, Arc<NestedBlock>)> {
+    pub(crate) fn dynamic_blocks(
+        &self,
+        keyword: &str,
+    ) -> Vec<(&Arc<ConfigFile>, Arc<NestedBlock>)> {
         self.effective_blocks(keyword, true)
     }
 
     /// Whether it has nested blocks with one of these keywords, dynamic or not.
-    pub fn has_blocks(&self, keywords: &[&str]) -> bool {
+    pub(crate) fn has_blocks(&self, keywords: &[&str]) -> bool {
         keywords.iter().any(|keyword| {
             let mut bodies = self.parts().filter_map(|part| part.body_with(keyword));
             bodies.any(|body| {
@@ -155,7 +158,7 @@ impl MergedBlock {
     }
 
     /// For a resource: the spelling of its tags.
-    pub fn tag_scheme(&self) -> &'static TagScheme {
+    pub(crate) fn tag_scheme(&self) -> &'static TagScheme {
         let resource = self.base().resource();
         TagScheme::for_type(resource.map_or("", |(_, resource_type, _)| resource_type))
     }
@@ -177,7 +180,7 @@ impl MergedBlock {
     /// Whether Terraform may ignore an edit, because `ignore_changes` is `all`, is unknown, or has
     /// an entry for which `matches` returns true. `matches` gets the argument that the entry names,
     /// and the part of that argument.
-    pub fn may_ignore_changes(&self, matches: &dyn Fn(&str, IgnoredPart) -> bool) -> bool {
+    pub(crate) fn may_ignore_changes(&self, matches: &dyn Fn(&str, IgnoredPart) -> bool) -> bool {
         let Some(ignored) = self.lifecycle("ignore_changes") else {
             return false;
         };
@@ -191,7 +194,7 @@ impl MergedBlock {
 
     /// The entry of `ignore_changes` that makes Terraform ignore edits of one key of a map: `all`, the
     /// argument, or `argument["key"]`.
-    pub fn ignore_changes_entry(&self, argument: &str, key: &str) -> Option<Argument<'_>> {
+    pub(crate) fn ignore_changes_entry(&self, argument: &str, key: &str) -> Option<Argument<'_>> {
         let ignored = self.lifecycle("ignore_changes")?;
         let covers_key = |expression: &&Expression| match ignored_argument(&unquote(expression)) {
             Some((name, IgnoredPart::All)) => name == argument,
@@ -227,7 +230,7 @@ fn is_named(expression: &Expression, name: &str) -> bool {
 
 /// The part of an argument that an entry of `ignore_changes` names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum IgnoredPart<'a> {
+pub(crate) enum IgnoredPart<'a> {
     /// `tags`: the whole argument.
     All,
     /// `tags["key"]`: one entry of a map.

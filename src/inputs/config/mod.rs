@@ -26,22 +26,22 @@ mod variable;
 
 pub(crate) use address_index::AddressIndex;
 pub(crate) use allow_comment::{ALLOW, AllowComment};
-pub use backend::{Backend, BackendConfig};
-pub use block::{BlockHeader, BlockRef, HeaderLabel};
+pub(crate) use backend::{Backend, BackendConfig};
+pub(crate) use block::{BlockHeader, BlockRef};
 pub(crate) use computed_source::{ComputedSource, SourceEnds};
-pub use file::{ConfigFile, IgnoreComment};
+pub use file::ConfigFile;
+pub(crate) use file::IgnoreComment;
 pub use generator::Generator;
 pub(crate) use id_mentions::{IdMention, IdMentions};
-pub use mentions::mentions_gantrycd_tag;
-pub use merged_block::{Argument, IgnoredPart, MergedBlock};
-pub(crate) use module::is_variables_file;
-pub use module::{MissingFiles, Module, is_configuration, is_ignored, is_override, provider_name};
-pub use named_blocks::NamedBlocks;
-pub use provider::{
+pub(crate) use mentions::mentions_gantrycd_tag;
+pub(crate) use merged_block::{Argument, IgnoredPart, MergedBlock};
+pub(crate) use module::{MissingFiles, is_override, is_variables_file, provider_name};
+pub use module::{Module, is_configuration};
+pub(crate) use named_blocks::NamedBlocks;
+pub(crate) use provider::{
     Alias, PassedProviders, ProviderInstance, ProviderRef, normalize_provider_source,
     passed_providers,
 };
-pub use refactoring::{MoveEndpoint, MoveScope, MovedBlock};
-pub(crate) use references::UsedNames;
-pub use references::{ReferencedPart, ResourceReference};
+pub(crate) use refactoring::{MoveEndpoint, MovedBlock};
+pub(crate) use references::{ReferencedPart, UsedNames};
 pub(crate) use static_scope::StaticScope;

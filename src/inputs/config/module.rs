@@ -99,7 +99,7 @@ pub(crate) fn is_variables_file(name: &str) -> bool {
 
 /// Whether Terraform ignores a file with this name, such as a backup of an editor
 /// (`configs.IsIgnoredFile`).
-pub fn is_ignored(name: &str) -> bool {
+pub(crate) fn is_ignored(name: &str) -> bool {
     name.starts_with('.') || name.ends_with('~') || (name.starts_with('#') && name.ends_with('#'))
 }
 
@@ -285,7 +285,7 @@ impl Module {
     }
 
     /// The `data` blocks, with their indexes in [`Module::resources`].
-    pub fn data_sources(&self) -> impl Iterator<Item = (usize, &MergedBlock)> {
+    pub(crate) fn data_sources(&self) -> impl Iterator<Item = (usize, &MergedBlock)> {
         self.resources
             .iter()
             .enumerate()
@@ -293,7 +293,7 @@ impl Module {
     }
 
     /// Whether a `data` block has this type and name, also inside a `check` block.
-    pub fn has_data_source(&self, resource_type: &str, name: &str) -> bool {
+    pub(crate) fn has_data_source(&self, resource_type: &str, name: &str) -> bool {
         let mut checks = self.checks.iter().map(BlockRef::parse_body_uncached);
         let is_named = |data: &Arc<NestedBlock>| {
             data.labels
@@ -306,7 +306,7 @@ impl Module {
     }
 
     /// The resource that a block declares. `None` if the block overrides or repeats another.
-    pub fn declared_resource(
+    pub(crate) fn declared_resource(
         &self,
         file: &ConfigFile,
         block: &BlockHeader,
@@ -316,7 +316,11 @@ impl Module {
     }
 
     /// The index of that resource in [`Module::resources`].
-    pub fn declared_resource_index(&self, file: &ConfigFile, block: &BlockHeader) -> Option<usize> {
+    pub(crate) fn declared_resource_index(
+        &self,
+        file: &ConfigFile,
+        block: &BlockHeader,
+    ) -> Option<usize> {
         let (mode, resource_type, name) = block.resource()?;
         let index = self.resource_index(mode, resource_type, name)?;
         let base = self.resources[index].base();
@@ -330,7 +334,7 @@ impl Module {
 
     /// The provider blocks of the provider at `source` with this alias, whatever their local names.
     /// `None` if there may be others.
-    pub fn providers_for_source(
+    pub(crate) fn providers_for_source(
         &self,
         source: &str,
         alias: Option<&str>,
@@ -378,7 +382,7 @@ impl Module {
     }
 
     /// The full source of the provider with this local name. `None` if it is unknown.
-    pub fn provider_source(&self, local_name: &str) -> Option<String> {
+    pub(crate) fn provider_source(&self, local_name: &str) -> Option<String> {
         if let Some(source) = self.facts.provider_sources.get(local_name) {
             return source.as_deref().map(normalize_provider_source);
         }
@@ -391,7 +395,7 @@ impl Module {
 
     /// Like [`Self::provider_source`], but as if there were no other files than those that were
     /// read. `None` if one of them has a broken block.
-    pub fn provider_source_in_read_files(&self, local_name: &str) -> Option<String> {
+    pub(crate) fn provider_source_in_read_files(&self, local_name: &str) -> Option<String> {
         self.provider_source(local_name).or_else(|| {
             let has_default_source = self.facts.has_all_sources
                 && !self.facts.provider_sources.contains_key(local_name)
@@ -401,7 +405,7 @@ impl Module {
     }
 
     /// The source of a module call, if it is a literal.
-    pub fn call_source(&self, name: &str) -> Option<&ArcStr> {
+    pub(crate) fn call_source(&self, name: &str) -> Option<&ArcStr> {
         self.facts.call_literals[self.calls.position(name)?]
             .source
             .as_ref()
@@ -413,7 +417,7 @@ impl Module {
     }
 
     /// The version constraint of a module call, if it is a literal.
-    pub fn call_version(&self, name: &str) -> Option<&ArcStr> {
+    pub(crate) fn call_version(&self, name: &str) -> Option<&ArcStr> {
         self.facts.call_literals[self.calls.position(name)?]
             .version
             .as_ref()
@@ -434,7 +438,7 @@ impl Module {
 
     /// Whether a provider block has content. An empty one only declares that the caller passes a
     /// configuration.
-    pub fn configures_provider(&self) -> bool {
+    pub(crate) fn configures_provider(&self) -> bool {
         self.facts.configures_provider
     }
 
@@ -449,7 +453,7 @@ impl Module {
     }
 
     /// The constraints in `required_version`.
-    pub fn required_versions(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn required_versions(&self) -> impl Iterator<Item = &str> {
         self.facts.required_versions.iter().map(|it| &**it)
     }
 
@@ -460,14 +464,14 @@ impl Module {
 }
 
 /// Whether a file with this name is an override file.
-pub fn is_override(name: &str) -> bool {
+pub(crate) fn is_override(name: &str) -> bool {
     let mut extensions = [".tf.json", ".tofu.json", ".tf", ".tofu"].iter();
     let stem = extensions.find_map(|extension| name.strip_suffix(extension));
     stem.is_some_and(|stem| stem == "override" || stem.ends_with("_override"))
 }
 
 /// The label of a provider block.
-pub fn provider_name(provider: &MergedBlock) -> &str {
+pub(crate) fn provider_name(provider: &MergedBlock) -> &str {
     provider.base().block().label().unwrap_or_default()
 }
 

@@ -32,7 +32,7 @@ pub enum ProviderInstance {
 
 /// The alias of a provider block.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Alias {
+pub(crate) enum Alias {
     /// The default configuration.
     None,
     /// `alias = "…"`
@@ -54,7 +54,7 @@ impl Alias {
 
 /// The `providers` argument of a module call.
 #[derive(Debug)]
-pub enum PassedProviders {
+pub(crate) enum PassedProviders {
     /// Missing: the module inherits the default configurations.
     Inherited,
     /// Configurations of the module, each with the caller's configuration that it gets.
@@ -66,7 +66,7 @@ pub enum PassedProviders {
 /// The full form of a provider source: `Hashicorp/aws` is `registry.terraform.io/hashicorp/aws`. Case
 /// does not matter: <https://github.com/hashicorp/terraform-registry-address/blob/v0.2.4/provider.go>,
 /// `ParseProviderPart`.
-pub fn normalize_provider_source(source: &str) -> String {
+pub(crate) fn normalize_provider_source(source: &str) -> String {
     let prefix = match source.bytes().filter(|byte| *byte == b'/').count() {
         0 => "registry.terraform.io/hashicorp/",
         1 => "registry.terraform.io/",
@@ -79,7 +79,7 @@ pub fn normalize_provider_source(source: &str) -> String {
 
 impl ProviderRef {
     /// The default configuration of a provider.
-    pub fn from_name(name: &str) -> Self {
+    pub(crate) fn from_name(name: &str) -> Self {
         Self {
             name: name.into(),
             alias: None,
@@ -88,7 +88,7 @@ impl ProviderRef {
     }
 
     /// Reads `aws`, `aws.west`, `"aws.west"` (Terraform 0.11) and `aws.by_region[key]` (OpenTofu).
-    pub fn from_expression(expression: &Expression) -> Option<Self> {
+    pub(crate) fn from_expression(expression: &Expression) -> Option<Self> {
         let (name, alias) = match &expression.kind {
             ExpressionKind::Variable(name) => (&**name, None),
             ExpressionKind::Attribute(source, alias) => match &source.kind {
@@ -118,7 +118,7 @@ impl ProviderRef {
 }
 
 /// Reads the `providers` argument of a module call.
-pub fn passed_providers(call: &MergedBlock) -> PassedProviders {
+pub(crate) fn passed_providers(call: &MergedBlock) -> PassedProviders {
     let Some(providers) = call.attribute("providers") else {
         // a block with this name is a mistake
         return if call.is_complete() && call.blocks("providers").is_empty() {

@@ -10,14 +10,14 @@ use super::{BlockRef, Module};
 /// The address in a refactoring block: a module, a resource, or an instance of either, relative to the
 /// module of the block.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct MoveEndpoint {
+pub(crate) struct MoveEndpoint {
     module: Vec<ModuleStep>,
     resource: Option<ResourceStep>,
 }
 
 /// A `moved` block.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct MovedBlock {
+pub(crate) struct MovedBlock {
     from: MoveEndpoint,
     to: MoveEndpoint,
 }
@@ -81,20 +81,20 @@ impl MoveEndpoint {
 
     /// Reads `module.a["k"].aws_s3_bucket.b[0]`. `None` if it is not an address, or if a key is not a
     /// literal.
-    pub fn from_expression(expression: &Expression) -> Option<Self> {
+    pub(crate) fn from_expression(expression: &Expression) -> Option<Self> {
         Self::from_expression_with(expression, &mut |key| {
             InstanceKey::from_literal(key).map(Some)
         })
     }
 
     /// Reads an address. A key that is not a literal stands for all instances.
-    pub fn from_expression_any_key(expression: &Expression) -> Option<Self> {
+    pub(crate) fn from_expression_any_key(expression: &Expression) -> Option<Self> {
         Self::from_expression_with(expression, &mut |key| Some(InstanceKey::from_literal(key)))
     }
 
     /// Reads an address. `read_key` evaluates its keys: the outer `None` refuses the address, the inner
     /// one stands for all instances.
-    pub fn from_expression_with(
+    pub(crate) fn from_expression_with(
         expression: &Expression,
         read_key: &mut dyn FnMut(&Expression) -> Option<Option<InstanceKey>>,
     ) -> Option<Self> {
@@ -122,7 +122,7 @@ impl MoveEndpoint {
     /// Whether a `moved` block with this address, in the module instance `block_module`, names the
     /// resource of `address` or an instance of it. A module without a key is the instance without a
     /// key.
-    pub fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
+    pub(crate) fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
         let split = self.split(block_module, address);
         split.is_some_and(|(module, rest)| {
             *module == self.module[..] && self.is_resource(rest, address)
@@ -159,7 +159,7 @@ impl MoveEndpoint {
 
     /// The address of the instance that it names, in the module instance `block_module`. `None` for a
     /// module.
-    pub fn instance_address(&self, block_module: &ModulePath) -> Option<Address> {
+    pub(crate) fn instance_address(&self, block_module: &ModulePath) -> Option<Address> {
         let (mode, resource_type, name, key) = self.resource.clone()?;
         let steps = block_module.steps().iter().cloned();
         Some(Address {
@@ -174,7 +174,7 @@ impl MoveEndpoint {
 
 impl MovedBlock {
     /// Reads a `moved` block.
-    pub fn from_block(block: &BlockRef) -> Option<Self> {
+    pub(crate) fn from_block(block: &BlockRef) -> Option<Self> {
         let body = block.body();
         Some(Self {
             from: MoveEndpoint::from_expression(body.attribute("from")?)?,
@@ -189,19 +189,19 @@ impl MovedBlock {
     }
 
     /// Whether it moves a module with all its resources.
-    pub fn moves_module(&self) -> bool {
+    pub(crate) fn moves_module(&self) -> bool {
         self.from.resource.is_none()
     }
 
     /// Whether it moves one instance. Otherwise each instance keeps its key.
-    pub fn moves_instance(&self) -> bool {
+    pub(crate) fn moves_instance(&self) -> bool {
         // if one side has a key, the other is the instance without a key
         self.from.has_key() || self.to.has_key()
     }
 
     /// Whether the block moves the resource of `address`, or an instance of it, to or from that
     /// address.
-    pub fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
+    pub(crate) fn matches_resource(&self, block_module: &ModulePath, address: &Address) -> bool {
         self.from.matches_resource(block_module, address)
             || self.to.matches_resource(block_module, address)
     }
@@ -284,7 +284,7 @@ impl MovedBlock {
 }
 
 /// The addresses that a `moved` block affects in the whole configuration.
-pub struct MoveScope {
+pub(crate) struct MoveScope {
     from: AddressPattern,
     to: AddressPattern,
 }
@@ -293,7 +293,7 @@ impl MoveScope {
     /// Whether Terraform applies this block after the other.
     ///
     /// <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/refactoring/move_execute.go#L218>
-    pub fn runs_after(&self, other: &Self) -> bool {
+    pub(crate) fn runs_after(&self, other: &Self) -> bool {
         self.from.matches(&other.to)
             || self.from.is_inside(&other.to)
             || self.to.is_inside(&other.to)

@@ -16,7 +16,7 @@ use super::{BlockRef, Module};
 
 /// A reference to a managed resource.
 #[derive(Clone, Debug)]
-pub struct ResourceReference {
+pub(crate) struct ResourceReference {
     /// The type and the name of the resource.
     pub location: Location,
     /// What it refers to.
@@ -25,7 +25,7 @@ pub struct ResourceReference {
 
 /// The part of a resource that a reference uses.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum ReferencedPart {
+pub(crate) enum ReferencedPart {
     /// None: the reference is in `depends_on`, or only counts the instances.
     Nothing,
     /// One attribute.
@@ -73,7 +73,7 @@ impl Module {
     }
 
     /// Whether a `data` or `module` block has a module call in its `depends_on`.
-    pub fn data_may_wait_for_call(&self, call: &str) -> bool {
+    pub(crate) fn data_may_wait_for_call(&self, call: &str) -> bool {
         let blocks = self
             .data_sources()
             .map(|(_, block)| block)
@@ -89,7 +89,7 @@ impl Module {
     }
 
     /// Whether an expression of this module refers directly to a managed resource.
-    pub fn refers_to_resource(&self, expression: &Expression) -> bool {
+    pub(crate) fn refers_to_resource(&self, expression: &Expression) -> bool {
         has_reference(expression, &mut |root, name| {
             self.resource(Mode::Managed, root, name).is_some()
         })
@@ -97,7 +97,7 @@ impl Module {
 
     /// The references to a resource from other blocks. Addresses in `moved`, `removed` and `import`
     /// blocks are no references. `None` if there may be more: in JSON, or in text that was not read.
-    pub fn references_to(&self, resource: &BlockRef) -> Option<Vec<ResourceReference>> {
+    pub(crate) fn references_to(&self, resource: &BlockRef) -> Option<Vec<ResourceReference>> {
         let (_, resource_type, name) = resource.resource()?;
         let mut index = self.reference_index.0.lock();
         let by_name = index

@@ -19,7 +19,7 @@ pub struct GithubCache {
     pub repository: String,
     /// Whether the repository is on a GitHub Enterprise Server, which has other limits.
     #[serde(default)]
-    pub is_enterprise_server: bool,
+    pub(crate) is_enterprise_server: bool,
     scopes: Vec<CachedScope>,
 }
 
@@ -94,7 +94,7 @@ impl GithubCache {
     }
 
     /// Changes or removes one variable, if its scope is known.
-    pub fn set_variable(&mut self, scope: &SettingScope, name: &str, value: Option<&str>) {
+    pub(crate) fn set_variable(&mut self, scope: &SettingScope, name: &str, value: Option<&str>) {
         if let Some(cached) = self
             .scopes
             .iter_mut()
@@ -109,7 +109,7 @@ impl GithubCache {
     }
 
     /// Forgets all environments except these.
-    pub fn retain_environments(&mut self, names: &[String]) {
+    pub(crate) fn retain_environments(&mut self, names: &[String]) {
         let keys: Vec<_> = names.iter().map(|name| environment_key(name)).collect();
         self.scopes
             .retain(|cached| cached.scope().key().is_none_or(|key| keys.contains(&key)));

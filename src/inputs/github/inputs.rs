@@ -21,13 +21,13 @@ pub struct AppliedStack<'a> {
     pub directory: &'a Path,
     /// The Terraform workspace.
     pub workspace: &'a str,
-    pub siblings: SiblingStacks,
+    pub(crate) siblings: SiblingStacks,
 }
 
 /// The other stacks of a directory. If there are any, the directory of a step does not identify its
 /// stack.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum SiblingStacks {
+pub(crate) enum SiblingStacks {
     None,
     /// Each has another Terraform workspace.
     OtherWorkspaces,
@@ -41,9 +41,9 @@ pub struct WorkflowInputs {
     /// The text of each `TF_VAR_NAME`, or `None` if it is unknown. `.tfvars` files override these.
     pub entries: BTreeMap<Box<str>, Option<(String, ValueOrigin)>>,
     /// The inputs that `-var-file` sets. They are unknown, unless `var_files` gives their values.
-    pub set_by_files: BTreeSet<Box<str>>,
+    pub(crate) set_by_files: BTreeSet<Box<str>>,
     /// The inputs that `-var` sets. They override all `.tfvars` files, and are unknown.
-    pub overridden: BTreeSet<Box<str>>,
+    pub(crate) overridden: BTreeSet<Box<str>>,
     unknown_sources: BTreeSet<UnknownSource>,
     may_get_unknown_variable: bool,
     may_get_unknown_file: bool,
@@ -56,13 +56,13 @@ impl WorkflowInputs {
     }
 
     /// Whether a workflow may override any default with an environment variable.
-    pub fn may_override_defaults(&self) -> bool {
+    pub(crate) fn may_override_defaults(&self) -> bool {
         self.unknown_sources.contains(&UnknownSource::Environment)
     }
 
     /// Whether a workflow may override any value, also those of `.tfvars` files. If the stack has
     /// `var_files`, an unknown `-var-file` is assumed to be one of them.
-    pub fn may_override_files(&self, has_var_files: bool) -> bool {
+    pub(crate) fn may_override_files(&self, has_var_files: bool) -> bool {
         self.unknown_sources.contains(&UnknownSource::Options)
             || self.unknown_sources.contains(&UnknownSource::VariableFile) && !has_var_files
     }
@@ -70,7 +70,7 @@ impl WorkflowInputs {
 
 impl StackApply {
     /// Whether this step applies a stack of its directory. `None` if that is not known.
-    pub fn applies_to(&self, stack: &AppliedStack) -> Option<bool> {
+    pub(crate) fn applies_to(&self, stack: &AppliedStack) -> Option<bool> {
         match (&self.workspace, stack.siblings) {
             // the only stack of a directory may stand for a workspace whose state is not here
             (SelectedWorkspace::Named(name), SiblingStacks::None) if name != stack.workspace => {

@@ -43,8 +43,8 @@ pub struct DeclaredVariable {
     pub scope: SettingScope,
     pub name: String,
     pub value: String,
-    pub name_location: Location,
-    pub value_location: Location,
+    pub(crate) name_location: Location,
+    pub(crate) value_location: Location,
 }
 
 impl GithubRepositories {
@@ -54,7 +54,7 @@ impl GithubRepositories {
 
     /// Reads the settings files and workflows among `files`, which are sorted by path. Reuses the
     /// unchanged workflows of `self`.
-    pub fn updated<'a>(
+    pub(crate) fn updated<'a>(
         &self,
         files: impl Iterator<Item = &'a Arc<ConfigFile>>,
         cache: Option<&Arc<GithubCache>>,
@@ -98,7 +98,7 @@ impl GithubRepositories {
     }
 
     /// Whether a workflow passes one of these files to a directory, with `-var-file`.
-    pub fn passes_any(&self, directory: &Path, paths: &BTreeSet<Arc<Path>>) -> bool {
+    pub(crate) fn passes_any(&self, directory: &Path, paths: &BTreeSet<Arc<Path>>) -> bool {
         self.applying(directory).is_some_and(|repository| {
             let steps = repository.applies.get(directory).into_iter().flatten();
             let mut files = steps.flat_map(|(_, step)| &step.variable_files);
@@ -112,7 +112,7 @@ impl GithubRepositories {
     }
 
     /// The repository whose workflows apply a directory, or else the nearest one above it.
-    pub fn applying(&self, directory: &Path) -> Option<&GithubRepository> {
+    pub(crate) fn applying(&self, directory: &Path) -> Option<&GithubRepository> {
         let above = self
             .by_root
             .values()
@@ -150,7 +150,7 @@ impl GithubRepository {
     }
 
     /// The name of each declared environment, and its location.
-    pub fn environments(&self) -> impl Iterator<Item = (&str, Location)> {
+    pub(crate) fn environments(&self) -> impl Iterator<Item = (&str, Location)> {
         self.settings.iter().flat_map(|file| {
             let declared = file.settings.declared_environments().iter().enumerate();
             declared.map(|(index, environment)| {
@@ -161,7 +161,7 @@ impl GithubRepository {
     }
 
     /// The location at which an environment is declared.
-    pub fn find_environment(&self, name: &str) -> Option<Location> {
+    pub(crate) fn find_environment(&self, name: &str) -> Option<Location> {
         let found = self
             .environments()
             .find(|(declared, _)| is_same_environment(declared, name));
@@ -169,13 +169,17 @@ impl GithubRepository {
     }
 
     /// The declarations of a name in all scopes.
-    pub fn variables_named(&self, name: &str) -> impl Iterator<Item = &DeclaredVariable> {
+    pub(crate) fn variables_named(&self, name: &str) -> impl Iterator<Item = &DeclaredVariable> {
         self.variables
             .iter()
             .filter(|variable| variable.name.eq_ignore_ascii_case(name))
     }
 
-    pub fn find_variable(&self, scope: &SettingScope, name: &str) -> Option<&DeclaredVariable> {
+    pub(crate) fn find_variable(
+        &self,
+        scope: &SettingScope,
+        name: &str,
+    ) -> Option<&DeclaredVariable> {
         self.variables_named(name)
             .find(|variable| variable.scope.is_same(scope))
     }

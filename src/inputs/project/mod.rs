@@ -22,31 +22,30 @@ use crate::inputs::state::{Problem, State};
 use crate::inputs::terragrunt::{Units, may_be_terragrunt_file};
 use crate::language::eval::ValueEntry;
 
-pub(crate) use crate::base::files::FileStamp;
-pub use crate::base::files::{normalize, relative};
+pub use crate::base::files::relative;
+pub(crate) use crate::base::files::{FileStamp, normalize};
 pub(crate) use discovery::completeness::Completeness;
 pub(crate) use discovery::discover;
 pub(crate) use discovery::module_sources::{
     SourcePattern, is_local, local_directories, source_patterns,
 };
 pub(crate) use discovery::root_modules::RootEvidence;
-pub use discovery::stack_definition::{StackDefinition, StackState, UnreadableState};
-pub use discovery::stack_id::StackId;
-pub use discovery::stack_input::{RowId, StackInput};
+pub(crate) use discovery::stack_definition::{StackDefinition, StackState, UnreadableState};
+pub(crate) use discovery::stack_id::StackId;
+pub(crate) use discovery::stack_input::{RowId, StackInput};
 pub(crate) use discovery::stack_origin::{DEFAULT_WORKSPACE, StackOrigin};
 pub(crate) use discovery::stack_trees::StackTrees;
-pub use discovery::tool::StackTool;
-pub(crate) use discovery::tool::{lock_file_tool, version_file_tool};
-pub use discovery::tree::{ModuleNode, ModuleTree, NodeId, ProviderLookup, ResourceId};
+pub(crate) use discovery::tool::{StackTool, lock_file_tool, version_file_tool};
+pub(crate) use discovery::tree::{ModuleNode, ResourceId};
+pub use discovery::tree::{ModuleTree, NodeId, ProviderLookup};
 pub(crate) use loading::disk::list_all_files;
 pub(crate) use loading::layout::find_pattern_matches;
-pub use loading::paths::is_editable;
-pub(crate) use loading::paths::is_module_file;
+pub(crate) use loading::paths::{is_editable, is_module_file};
 pub(crate) use loading::pending_changes::PendingChanges;
-pub use loading::progress::{Phase, Progress};
-pub use loading::schemas::{
-    LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
-    locked_providers,
+pub(crate) use loading::progress::{Phase, Progress};
+pub use loading::schemas::ProviderSchema;
+pub(crate) use loading::schemas::{
+    LockedProvider, ResourceTypeSchema, SCHEMA_VERSION, TagSupport, locked_providers,
 };
 pub(crate) use loading::unread::UnreadPath;
 pub(crate) use states::given_plans::GivenPlan;
@@ -54,8 +53,7 @@ pub(crate) use states::published_states::PublishedRows;
 pub(crate) use states::same_state::{
     CheckoutPosition, OtherClaim, SameState, SameStateReason, StateIdentity,
 };
-pub(crate) use states::state_address::AddressGap;
-pub use states::state_address::StateAddress;
+pub(crate) use states::state_address::{AddressGap, StateAddress};
 pub(crate) use states::state_files::{local_state_path, workspace_dir};
 pub(crate) use states::state_selection::{WrittenStates, locating_arguments};
 pub(crate) use variables::input_sources::InputSources;
@@ -80,7 +78,7 @@ pub(crate) const INVENTORY_DIRECTORY: &str = ".gantrycd/state";
 
 /// Finds the workspace root at or above a directory: the nearest directory with a `gantrycd.hcl`,
 /// else the nearest with a `.git`, else the directory itself.
-pub fn find_root(directory: &Path) -> PathBuf {
+pub(crate) fn find_root(directory: &Path) -> PathBuf {
     let mut above = directory.ancestors();
     let marked = above.find(|directory| directory.join(WORKSPACE_FILE).is_file());
     let root = marked.or_else(|| find_repository_root(directory));
@@ -169,7 +167,7 @@ impl Workspace {
     }
 
     /// Reads the configuration but no states. `progress` counts what was read.
-    pub fn open_without_states(
+    pub(crate) fn open_without_states(
         root: &Path,
         registry: Arc<IdentityRegistry>,
         progress: Arc<Progress>,
@@ -345,13 +343,13 @@ impl Workspace {
 
     /// Sets root variables from the editor's settings. They override the values that `gantrycd.hcl`
     /// sets for all stacks.
-    pub fn set_variables(&mut self, variables: &Arc<[ValueEntry]>) {
+    pub(crate) fn set_variables(&mut self, variables: &Arc<[ValueEntry]>) {
         self.pending_changes.editor_variables |= *self.editor_variables != **variables;
         self.editor_variables = variables.clone();
     }
 
     /// Counts of read files, and the time that each phase took.
-    pub fn progress(&self) -> &Progress {
+    pub(crate) fn progress(&self) -> &Progress {
         &self.progress
     }
 

@@ -7,8 +7,8 @@ mod usage;
 
 pub use key::IndexKey;
 pub(crate) use links::is_web_link;
-pub(crate) use row::sanitize;
-pub use row::{IndexRow, IndexStack, PublishedObject};
+pub use row::PublishedObject;
+pub(crate) use row::{IndexRow, IndexStack, sanitize};
 pub use usage::RowDetails;
 pub(crate) use usage::{IndexUsage, PublishedLifecycle, PublishedOverlap, ReadBy};
 

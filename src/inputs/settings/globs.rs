@@ -14,7 +14,7 @@ pub struct Globs {
 
 impl Globs {
     /// Whether one of them matches a path relative to the workspace root.
-    pub fn is_match(&self, path: &str) -> bool {
+    pub(crate) fn is_match(&self, path: &str) -> bool {
         self.set.is_match(path)
     }
 }
@@ -42,17 +42,17 @@ impl TryFrom<Vec<String>> for Globs {
 ///
 /// # Errors
 /// If the glob is not valid.
-pub fn parse_glob(text: &str) -> Result<globset::Glob, globset::Error> {
+pub(crate) fn parse_glob(text: &str) -> Result<globset::Glob, globset::Error> {
     GlobBuilder::new(text).literal_separator(true).build()
 }
 
 /// A glob for the names of stacks is not valid.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{} is not a valid glob: {}", .0.glob().unwrap_or_default(), .0.kind())]
-pub struct InvalidGlob(#[from] globset::Error);
+pub(crate) struct InvalidGlob(#[from] globset::Error);
 
 /// Parses a glob that selects stacks by name.
-pub fn compile_glob(text: &str) -> Result<GlobMatcher, InvalidGlob> {
+pub(crate) fn compile_glob(text: &str) -> Result<GlobMatcher, InvalidGlob> {
     Ok(parse_glob(text)?.compile_matcher())
 }
 

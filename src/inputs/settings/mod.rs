@@ -19,11 +19,10 @@ use serde::Deserialize;
 
 use crate::language::eval::{Location, ValueEntry};
 
-pub use globs::{Globs, InvalidGlob, compile_glob};
-pub use stack_blocks::{StackBlocks, StackSettings};
-pub(crate) use stack_blocks::{StackName, label_directory};
-pub(crate) use validate::find_unknown;
-pub use validate::{SettingsFix, SettingsProblem};
+pub use globs::Globs;
+pub(crate) use globs::{InvalidGlob, compile_glob};
+pub(crate) use stack_blocks::{StackBlocks, StackName, StackSettings, label_directory};
+pub(crate) use validate::{SettingsFix, SettingsProblem, find_unknown};
 
 /// Settings of one source, or of both merged.
 #[derive(Clone, Default, Debug, Deserialize)]
@@ -87,7 +86,7 @@ impl Settings {
     }
 
     /// Whether both settings lead to the same findings.
-    pub fn has_same_checks(&self, other: &Settings, codes: &[&str]) -> bool {
+    pub(crate) fn has_same_checks(&self, other: &Settings, codes: &[&str]) -> bool {
         let is_same = |code: &&str| self.written_check(code) == other.written_check(code);
         self.states.max_age_days == other.states.max_age_days && codes.iter().all(is_same)
     }
@@ -101,18 +100,18 @@ impl Settings {
     }
 
     /// Whether both settings lead to the same code lenses and inlay hints.
-    pub fn has_same_decorations(&self, other: &Settings) -> bool {
+    pub(crate) fn has_same_decorations(&self, other: &Settings) -> bool {
         self.shows_code_lenses() == other.shows_code_lenses()
             && self.shows_inlay_hints() == other.shows_inlay_hints()
     }
 
     /// Whether editors show code lenses: lines above blocks.
-    pub fn shows_code_lenses(&self) -> bool {
+    pub(crate) fn shows_code_lenses(&self) -> bool {
         self.code_lens.enable.unwrap_or(keys::CODE_LENS)
     }
 
     /// Whether editors show inlay hints: identities after the headers of blocks.
-    pub fn shows_inlay_hints(&self) -> bool {
+    pub(crate) fn shows_inlay_hints(&self) -> bool {
         self.inlay_hints.enable.unwrap_or(keys::INLAY_HINTS)
     }
 }
@@ -124,7 +123,7 @@ pub struct IdentitySettings(BTreeMap<String, String>);
 
 impl IdentitySettings {
     /// Whether the identity rules of a provider are turned off.
-    pub fn is_off(&self, provider: &str) -> bool {
+    pub(crate) fn is_off(&self, provider: &str) -> bool {
         self.0.get(provider).is_some_and(|value| value == "off")
     }
 }
@@ -197,14 +196,14 @@ pub struct StateSettings {
     #[serde(skip)]
     stack_blocks: StackBlocks,
     /// How many stacks are fetched at the same time.
-    pub parallelism: usize,
+    pub(crate) parallelism: usize,
     timeout_seconds: u64,
     /// Whether all Terraform workspaces of a directory are fetched if the command names none.
-    pub all_workspaces: bool,
+    pub(crate) all_workspaces: bool,
     /// Findings that depend on a state older than this mention its age.
-    pub max_age_days: Option<u64>,
+    pub(crate) max_age_days: Option<u64>,
     /// Whether saving a file fetches the states of its stacks.
-    pub refresh_on_save: bool,
+    pub(crate) refresh_on_save: bool,
     refresh_interval_minutes: u64,
     external: hcl::Map<String, ExternalSettings>,
 }
@@ -249,12 +248,12 @@ impl StateSettings {
     }
 
     /// Time limit for fetching one stack. An `Instant` cannot hold any number of years.
-    pub fn timeout(&self) -> Duration {
+    pub(crate) fn timeout(&self) -> Duration {
         Duration::from_secs(self.timeout_seconds).min(YEAR)
     }
 
     /// Interval at which all states are fetched.
-    pub fn refresh_interval(&self) -> Option<Duration> {
+    pub(crate) fn refresh_interval(&self) -> Option<Duration> {
         let minutes = Some(self.refresh_interval_minutes).filter(|minutes| *minutes > 0)?;
         Some(Duration::from_secs(minutes.saturating_mul(60)))
     }

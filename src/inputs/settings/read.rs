@@ -94,7 +94,10 @@ impl Settings {
     }
 
     /// Reads the settings of an editor. Also returns a sentence for each mistake in them.
-    pub fn read_editor(json: &Json, check_codes: &'static [&'static str]) -> (Self, Vec<String>) {
+    pub(crate) fn read_editor(
+        json: &Json,
+        check_codes: &'static [&'static str],
+    ) -> (Self, Vec<String>) {
         let keys = SettingsKeys::new(SettingsSource::Editor, check_codes);
         let Some(body) = editor_body(json, Some(keys)) else {
             let message = format!("The settings must be an object, not `{json}`.");
@@ -120,7 +123,7 @@ impl Settings {
     }
 
     /// Whether JSON from a client is meant for gantrycd: it has one of the keys, perhaps misspelt.
-    pub fn are_meant(json: &Json) -> bool {
+    pub(crate) fn are_meant(json: &Json) -> bool {
         let keys = SettingsKeys::new(SettingsSource::Editor, &[]);
         let mut names = json
             .as_object()
@@ -130,7 +133,7 @@ impl Settings {
     }
 
     /// These settings with those of an editor, which win key by key.
-    pub fn with_editor(mut self, editor: &Settings) -> Self {
+    pub(crate) fn with_editor(mut self, editor: &Settings) -> Self {
         merge_settings(&mut self.values, editor.values.clone());
         self.locations.extend(editor.locations.clone());
         Self {

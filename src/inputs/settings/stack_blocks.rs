@@ -35,9 +35,9 @@ pub struct StackSettings {
     pub(super) tool: Option<Tool>,
     pub(super) environment: BTreeMap<String, String>,
     /// The files for `-backend-config`, relative to the stack's directory.
-    pub backend_files: Option<Vec<String>>,
+    pub(crate) backend_files: Option<Vec<String>>,
     /// The files for `-var-file`, relative to the stack's directory.
-    pub var_files: Option<Vec<String>>,
+    pub(crate) var_files: Option<Vec<String>>,
 }
 
 impl From<hcl::Map<String, StackSettings>> for StackBlocks {
@@ -71,7 +71,7 @@ impl StackBlocks {
     }
 
     /// The blocks for all stacks of a directory, which is relative to the workspace root.
-    pub fn for_directory(&self, directory: &str) -> impl Iterator<Item = &StackSettings> {
+    pub(crate) fn for_directory(&self, directory: &str) -> impl Iterator<Item = &StackSettings> {
         self.0.iter().filter(move |block| {
             block.label == directory
                 || block.names.is_match(directory)

@@ -20,7 +20,7 @@ use super::keys::{SettingsKey, SettingsKeys, SettingsLabel};
 use super::{StackName, label_directory};
 
 /// Something wrong in the settings.
-pub struct SettingsProblem {
+pub(crate) struct SettingsProblem {
     /// What to underline; empty for settings of an editor.
     pub span: Span,
     /// The mistake. Like the other texts, it has no full stop.
@@ -70,7 +70,7 @@ pub struct SettingsFix {
     /// The text to insert.
     pub new_text: String,
     /// Whether the user can have meant nothing else.
-    pub is_safe: bool,
+    pub(crate) is_safe: bool,
 }
 
 /// Checks the settings of one file or editor.

@@ -18,7 +18,7 @@ pub(super) struct Interner {
 }
 
 impl Interner {
-    pub fn intern_text(&mut self, text: &str) -> ArcStr {
+    pub(crate) fn intern_text(&mut self, text: &str) -> ArcStr {
         if let Some(shared) = self.texts.get(text) {
             return shared.clone();
         }
@@ -28,7 +28,7 @@ impl Interner {
     }
 
     /// Parses the address of a module instance. `None` if it is not valid.
-    pub fn intern_module(&mut self, address: &str) -> Option<ModulePath> {
+    pub(crate) fn intern_module(&mut self, address: &str) -> Option<ModulePath> {
         if let Some(shared) = self.modules.get(address) {
             return Some(shared.clone());
         }
@@ -45,7 +45,7 @@ impl Interner {
         }
     }
 
-    pub fn intern_attributes(&mut self, attributes: &mut RowAttributes) {
+    pub(crate) fn intern_attributes(&mut self, attributes: &mut RowAttributes) {
         for (name, text) in attributes.named_texts_mut() {
             self.share(name);
             self.share(text);

@@ -30,7 +30,7 @@ pub struct RowVerdict {
     /// For a data source: the identity of the object that it reads.
     pub looks_up: Option<Identity>,
     /// Whether the inventory has the row's attributes, and only an ignore comment decided.
-    pub is_by_comment: bool,
+    pub(crate) is_by_comment: bool,
 }
 
 impl RowVerdict {
@@ -100,7 +100,7 @@ json_object! {
 }
 
 impl Inventory {
-    pub fn into_state(self) -> Result<State, Problem> {
+    pub(crate) fn into_state(self) -> Result<State, Problem> {
         let missing_facts: Box<[_]> = InventoryFact::ALL
             .into_iter()
             .filter(|fact| !self.has_fact(*fact))

@@ -11,7 +11,7 @@ use super::{InventoryFact, RowVerdict, State, inventory};
 use crate::identity::{Identity, NoIdentity, RowTags, StateRow, TagScheme};
 
 /// Joins JSON objects. Other values are left out.
-pub fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
+pub(crate) fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
     let members = parts.into_iter().filter_map(|part| match part {
         Value::Object(members) => Some(members),
         _ => None,
@@ -20,7 +20,7 @@ pub fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
 }
 
 /// The id and the realm of an identity. Both are null without one.
-pub fn identity_json(identity: Option<&Identity>) -> Value {
+pub(crate) fn identity_json(identity: Option<&Identity>) -> Value {
     let realm = identity.and_then(|identity| identity.realm.as_ref());
     json!({
         "cloud_identity_id": identity.map(|identity| &*identity.id),
@@ -29,13 +29,13 @@ pub fn identity_json(identity: Option<&Identity>) -> Value {
 }
 
 /// The reason for a missing identity.
-pub fn no_identity_json(reason: &NoIdentity) -> Value {
+pub(crate) fn no_identity_json(reason: &NoIdentity) -> Value {
     json!({ "reason": reason.name(), "detail": reason.detail() })
 }
 
 /// A row with its identity. `looks_up` is the identity of the object that a data source reads, and
 /// `source` the location of its block.
-pub fn resource_json(
+pub(crate) fn resource_json(
     row: &StateRow,
     identity: Result<&Identity, &NoIdentity>,
     looks_up: Option<&Identity>,
@@ -55,12 +55,12 @@ pub fn resource_json(
 }
 
 /// The order of resources in JSON documents.
-pub fn resource_order(row: &StateRow) -> (String, Option<ArcStr>) {
+pub(crate) fn resource_order(row: &StateRow) -> (String, Option<ArcStr>) {
     (row.address.to_string(), row.deposed.clone())
 }
 
 /// An inventory to write.
-pub struct InventoryWriter<'a> {
+pub(crate) struct InventoryWriter<'a> {
     /// The name of the stack.
     pub name: &'a str,
     /// The directory of the stack, relative to the workspace root.

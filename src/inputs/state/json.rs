@@ -38,7 +38,7 @@ impl<T> Field<T> {
     }
 
     /// The value of an optional key. The outer `None` means that it is malformed.
-    pub fn optional(self) -> Option<Option<T>> {
+    pub(crate) fn optional(self) -> Option<Option<T>> {
         match self {
             Field::Value(value) => Some(Some(value)),
             Field::Absent => Some(None),

@@ -32,14 +32,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::Deserializer;
 
 pub use error::{Problem, ReadError};
-pub use inventory::RowVerdict;
-pub use inventory_facts::InventoryFact;
-pub use inventory_writer::{
+pub(crate) use inventory::RowVerdict;
+pub(crate) use inventory_facts::InventoryFact;
+pub(crate) use inventory_writer::{
     InventoryWriter, identity_json, merge_objects, no_identity_json, resource_json, resource_order,
 };
 
 pub(crate) use recognise::may_be_show_output;
-pub use rows::RecordedRows;
+pub(crate) use rows::RecordedRows;
 pub use saved_plan::read_whole_plan;
 
 use crate::base::cache::Digest;
@@ -148,7 +148,7 @@ impl RecordedRow {
 
     /// Whether an ignore comment opted the row out when the inventory was made. It counts only if the
     /// stack has no configuration here.
-    pub fn is_ignored_by_comment(&self) -> bool {
+    pub(crate) fn is_ignored_by_comment(&self) -> bool {
         let verdict = self.inventory_verdict.as_ref();
         verdict.is_some_and(|verdict| verdict.is_by_comment)
     }

@@ -10,7 +10,7 @@ use super::json::{Field, FromJson, Key};
 pub(super) struct OutputNames(Vec<ArcStr>);
 
 impl OutputNames {
-    pub fn into_sorted(mut self) -> Box<[ArcStr]> {
+    pub(crate) fn into_sorted(mut self) -> Box<[ArcStr]> {
         self.0.sort_unstable();
         self.0.dedup();
         self.0.into()

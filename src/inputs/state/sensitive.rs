@@ -64,7 +64,7 @@ json_object! {
 }
 
 impl Field<SensitivePaths> {
-    pub fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
+    pub(crate) fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
         let Some(paths) = self.or_default() else {
             return hide(address, attributes, |_| true);
         };
@@ -150,7 +150,7 @@ impl FromJson for SensitivityMarks {
 
 impl SensitivityMarks {
     /// Whether a part that `is_wanted` accepts is marked as a whole.
-    pub fn marks_any(&self, is_wanted: fn(&str) -> bool) -> bool {
+    pub(crate) fn marks_any(&self, is_wanted: fn(&str) -> bool) -> bool {
         match self {
             Self::Whole(is_sensitive) | Self::List(is_sensitive) => *is_sensitive,
             Self::Parts(parts) => parts.iter().any(|(name, part)| {
@@ -162,7 +162,7 @@ impl SensitivityMarks {
 }
 
 impl Field<SensitivityMarks> {
-    pub fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
+    pub(crate) fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
         hide(address, attributes, |path| self.covers(path));
     }
 

@@ -55,7 +55,7 @@ json_object! {
 }
 
 impl PriorState {
-    pub fn into_rows(self) -> Result<ReadRows, Problem> {
+    pub(crate) fn into_rows(self) -> Result<ReadRows, Problem> {
         self.values
             .or_default()
             .ok_or(Problem::Malformed)?
@@ -64,16 +64,16 @@ impl PriorState {
 }
 
 impl ShowValues {
-    pub fn has_root_module(&self) -> bool {
+    pub(crate) fn has_root_module(&self) -> bool {
         !matches!(self.root_module, Field::Absent)
     }
 
     /// `None` if they are malformed.
-    pub fn take_outputs(&mut self) -> Option<OutputNames> {
+    pub(crate) fn take_outputs(&mut self) -> Option<OutputNames> {
         std::mem::take(&mut self.outputs).or_default()
     }
 
-    pub fn into_rows(self) -> Result<ReadRows, Problem> {
+    pub(crate) fn into_rows(self) -> Result<ReadRows, Problem> {
         let mut interner = Interner::default();
         let mut rows = ReadRows::default();
         let mut modules = vec![self.root_module.or_default().ok_or(Problem::Malformed)?];
@@ -106,18 +106,18 @@ impl ShowValues {
 }
 
 impl ShowResource {
-    pub fn is_ephemeral(&self) -> bool {
+    pub(crate) fn is_ephemeral(&self) -> bool {
         EntryMode::is_ephemeral(&self.mode)
     }
 
     /// Whether an attribute that `is_wanted` accepts is marked as a whole.
-    pub fn has_sensitive_attribute(&self, is_wanted: fn(&str) -> bool) -> bool {
+    pub(crate) fn has_sensitive_attribute(&self, is_wanted: fn(&str) -> bool) -> bool {
         self.sensitive
             .value()
             .is_some_and(|marks| marks.marks_any(is_wanted))
     }
 
-    pub fn into_row(self, module: &ModulePath, interner: &mut Interner) -> Option<StateRow> {
+    pub(crate) fn into_row(self, module: &ModulePath, interner: &mut Interner) -> Option<StateRow> {
         let address = Address {
             module: module.clone(),
             mode: self.mode.get()?.0?,

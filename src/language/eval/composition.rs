@@ -10,14 +10,14 @@ use crate::language::syntax::{Template, TemplatePart};
 
 /// The pieces of a text, in order.
 #[derive(PartialEq, Debug)]
-pub struct Composition {
+pub(crate) struct Composition {
     /// Pieces of nested templates are part of this list.
     pub pieces: Vec<TextPiece>,
 }
 
 /// A part of a text.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct TextPiece {
+pub(crate) struct TextPiece {
     /// The content.
     pub text: PieceText,
     /// The literal text in its template, or the expression in `${…}` or `%{…}`.
@@ -26,7 +26,7 @@ pub struct TextPiece {
 
 /// The content of a [`TextPiece`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub enum PieceText {
+pub(crate) enum PieceText {
     /// Text of the template itself, after escapes and indents were removed.
     Literal(Arc<str>),
     /// The value of an interpolation, and where that value was written or computed.
@@ -54,7 +54,7 @@ impl TextPiece {
     }
 
     /// The text. `None` if it is unknown.
-    pub fn known_text(&self) -> Option<&str> {
+    pub(crate) fn known_text(&self) -> Option<&str> {
         match &self.text {
             PieceText::Literal(text) | PieceText::Value(text, _) => Some(text),
             PieceText::UnknownValue | PieceText::UnknownDirective => None,

@@ -52,7 +52,7 @@ impl TypeConstraint {
     }
 
     /// The type of the converted values.
-    pub fn ty(&self) -> Type {
+    pub(crate) fn ty(&self) -> Type {
         match self.target() {
             Type::Any => Type::Unknown,
             ty => ty,

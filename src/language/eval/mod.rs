@@ -25,16 +25,16 @@ mod unify;
 pub mod value;
 
 pub use budget::Budget;
-pub use composition::{Composition, PieceText, TextPiece};
-pub use constraint::{TypeConstraint, parse_type_constraint};
-pub use convert::{EvalError, EvalResult};
+pub(crate) use composition::{PieceText, TextPiece};
+pub(crate) use constraint::TypeConstraint;
+pub use constraint::parse_type_constraint;
+pub(crate) use convert::{EvalError, EvalResult};
 pub use evaluate::{constant, evaluate};
-pub use functions::json::{encode as encode_json, json_to_value, value_to_json};
+pub(crate) use functions::json::encode as encode_json;
+pub use functions::json::{json_to_value, value_to_json};
 pub use number::Number;
 pub use scope::{ResolvedReference, Scope};
 pub(crate) use text_pattern::TextPattern;
 pub use types::Type;
-pub use value::{
-    KeyLookup, Location, Marks, PartialObject, ReferenceStep, Value, ValueData, ValueEntry,
-    ValueOrigin,
-};
+pub use value::{KeyLookup, Marks, Value, ValueData};
+pub(crate) use value::{Location, ReferenceStep, ValueEntry, ValueOrigin};

@@ -38,7 +38,7 @@ impl Number {
     }
 
     /// A whole number.
-    pub fn integer(digits: i64) -> Self {
+    pub(crate) fn integer(digits: i64) -> Self {
         Self { digits, scale: 0 }
     }
 
@@ -150,7 +150,7 @@ impl Number {
     }
 
     /// The number as an integer. `None` if it is not whole.
-    pub fn as_integer(self) -> Option<i64> {
+    pub(crate) fn as_integer(self) -> Option<i64> {
         (self.scale == 0).then_some(self.digits)
     }
 }

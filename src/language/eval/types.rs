@@ -72,12 +72,12 @@ impl Type {
     }
 
     /// Whether it is `bool`, `number` or `string`.
-    pub fn is_primitive(&self) -> bool {
+    pub(crate) fn is_primitive(&self) -> bool {
         matches!(self, Type::Bool | Type::Number | Type::Text)
     }
 
     /// Whether values of it can have elements, as far as the type is known.
-    pub fn may_be_sequence(&self) -> bool {
+    pub(crate) fn may_be_sequence(&self) -> bool {
         matches!(
             self,
             Type::Unknown | Type::Any | Type::List(_) | Type::Set(_) | Type::Tuple(_)
@@ -85,7 +85,7 @@ impl Type {
     }
 
     /// Whether values of it can have keys, as far as the type is known.
-    pub fn may_be_object(&self) -> bool {
+    pub(crate) fn may_be_object(&self) -> bool {
         matches!(
             self,
             Type::Unknown | Type::Any | Type::Map(_) | Type::Object(_)
@@ -93,12 +93,12 @@ impl Type {
     }
 
     /// Whether it, or a type in it, is not known.
-    pub fn contains_unknown(&self) -> bool {
+    pub(crate) fn contains_unknown(&self) -> bool {
         *self == Type::Unknown || self.children().any(Type::contains_unknown)
     }
 
     /// Whether it, or a type in it, is [`Type::Any`] or not known.
-    pub fn is_dynamic(&self) -> bool {
+    pub(crate) fn is_dynamic(&self) -> bool {
         matches!(self, Type::Unknown | Type::Any) || self.children().any(Type::is_dynamic)
     }
 }
@@ -106,7 +106,7 @@ impl Type {
 /// Whether some values of type `from` can be converted to type `to`.
 ///
 /// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/convert/conversion.go>.
-pub fn is_convertible(from: &Type, to: &Type) -> bool {
+pub(crate) fn is_convertible(from: &Type, to: &Type) -> bool {
     match (from, to) {
         _ if from == to => true,
         (Type::Any | Type::Unknown, _) | (_, Type::Any | Type::Unknown) => true,

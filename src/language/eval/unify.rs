@@ -6,7 +6,7 @@
 use super::types::{Type, is_convertible};
 
 /// The type that values of all `types` can be converted to.
-pub fn unify(types: &[Type]) -> Option<Type> {
+pub(crate) fn unify(types: &[Type]) -> Option<Type> {
     let mut distinct: Vec<&Type> = Vec::new();
     for ty in types {
         if !distinct.contains(&ty) {

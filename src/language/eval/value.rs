@@ -37,7 +37,7 @@ impl Marks {
     pub const SENSITIVE: Self = Self(1);
 
     /// The value depends on the unknown reference with this number. Only the first 63 have a mark.
-    pub fn unknown_reference(number: usize) -> Self {
+    pub(crate) fn unknown_reference(number: usize) -> Self {
         Self(2_u64.checked_shl(number as u32).unwrap_or(0))
     }
 
@@ -57,12 +57,12 @@ impl Marks {
     }
 
     /// Whether the value depends on an unknown reference that has a mark.
-    pub fn has_references(self) -> bool {
+    pub(crate) fn has_references(self) -> bool {
         self.only_references() != Self::default()
     }
 
     /// The numbers of the unknown references that the value depends on.
-    pub fn reference_numbers(self) -> impl Iterator<Item = usize> {
+    pub(crate) fn reference_numbers(self) -> impl Iterator<Item = usize> {
         (0..63).filter(move |number| self.0 & Self::unknown_reference(*number).0 != 0)
     }
 }
@@ -120,14 +120,14 @@ pub struct PartialObject {
     /// Entries that certainly exist, sorted by key. Their values can be unknown.
     pub entries: Arc<[ValueEntry]>,
     /// Other keys that may exist, sorted.
-    pub possible_keys: Arc<[Arc<str>]>,
+    pub(crate) possible_keys: Arc<[Arc<str>]>,
     /// Whether there may be keys that are in neither list.
-    pub may_have_more: bool,
+    pub(crate) may_have_more: bool,
 }
 
 impl PartialObject {
     /// Whether the entries are complete.
-    pub fn all_keys_known(&self) -> bool {
+    pub(crate) fn all_keys_known(&self) -> bool {
         !self.may_have_more && self.possible_keys.is_empty()
     }
 
@@ -177,11 +177,11 @@ pub struct ValueOrigin {
     /// The literal, without quotes unless it is empty, or the expression that computed the value.
     pub location: Location,
     /// The last reference that the value passed through.
-    pub last_reference: Option<Arc<ReferenceStep>>,
+    pub(crate) last_reference: Option<Arc<ReferenceStep>>,
     /// Whether an expression computed the value, so that it is written nowhere.
     pub is_computed: bool,
     /// The pieces of a text that may be code, if the [`Scope`](super::Scope) asks for them.
-    pub composition: Option<Arc<Composition>>,
+    pub(crate) composition: Option<Arc<Composition>>,
 }
 
 /// Leaves out earlier references and pieces, which can be too many for a recursion.
@@ -292,12 +292,12 @@ impl Value {
     }
 
     /// A whole number.
-    pub fn integer(value: i64) -> Self {
+    pub(crate) fn integer(value: i64) -> Self {
         Number::integer(value).into()
     }
 
     /// `[a, b]`
-    pub fn tuple(elements: impl Into<Arc<[Value]>>) -> Self {
+    pub(crate) fn tuple(elements: impl Into<Arc<[Value]>>) -> Self {
         ValueData::Tuple(elements.into()).into()
     }
 
@@ -312,7 +312,7 @@ impl Value {
     }
 
     /// An object or a map with these entries and perhaps more.
-    pub fn partial(entries: Vec<ValueEntry>, may_have_more: bool) -> Self {
+    pub(crate) fn partial(entries: Vec<ValueEntry>, may_have_more: bool) -> Self {
         ValueData::Partial(Arc::new(PartialObject {
             entries: sort_entries(entries),
             possible_keys: Arc::default(),
@@ -322,7 +322,7 @@ impl Value {
     }
 
     /// The same value with another origin.
-    pub fn with_origin(self, origin: ValueOrigin) -> Self {
+    pub(crate) fn with_origin(self, origin: ValueOrigin) -> Self {
         Self {
             origin: Some(origin),
             ..self
@@ -339,7 +339,7 @@ impl Value {
     }
 
     /// The same value, but nothing in it is sensitive.
-    pub fn to_nonsensitive(&self) -> Self {
+    pub(crate) fn to_nonsensitive(&self) -> Self {
         self.map_all(&mut |value| Value {
             marks: value.marks.only_references(),
             ..value
@@ -382,7 +382,7 @@ impl Value {
     }
 
     /// The marks of it and of everything in it.
-    pub fn all_marks(&self) -> Marks {
+    pub(crate) fn all_marks(&self) -> Marks {
         self.children().map(Value::all_marks).collect::<Marks>() | self.marks
     }
 
@@ -434,7 +434,7 @@ impl Value {
     }
 
     /// The value of a key that certainly exists.
-    pub fn entry_value(&self, key: &str) -> Option<&Value> {
+    pub(crate) fn entry_value(&self, key: &str) -> Option<&Value> {
         match self.get(key) {
             KeyLookup::Entry(entry) => Some(&entry.value),
             KeyLookup::Absent | KeyLookup::Unknown => None,
@@ -450,7 +450,7 @@ impl Value {
     }
 
     /// The value as a text, converted if necessary. `None` if it is sensitive.
-    pub fn to_visible_text(&self) -> Option<Arc<str>> {
+    pub(crate) fn to_visible_text(&self) -> Option<Arc<str>> {
         match convert(self, &Type::Text).ok()?.data {
             ValueData::Text(text) if !self.is_sensitive() => Some(text),
             _ => None,
@@ -463,7 +463,7 @@ impl Value {
     }
 
     /// The value as a whole number, converted from text if necessary.
-    pub fn as_integer(&self) -> Option<i64> {
+    pub(crate) fn as_integer(&self) -> Option<i64> {
         match &self.data {
             ValueData::Number(number) => number.as_integer(),
             ValueData::Text(text) => text.parse().ok(),
@@ -472,7 +472,7 @@ impl Value {
     }
 
     /// Its type.
-    pub fn ty(&self) -> Type {
+    pub(crate) fn ty(&self) -> Type {
         match &self.data {
             ValueData::Null(ty) | ValueData::Unknown(ty) => ty.clone(),
             ValueData::Bool(_) => Type::Bool,
@@ -495,7 +495,7 @@ impl Value {
     }
 
     /// Applies `change` to everything in the value, then to the value itself.
-    pub fn map_all(&self, change: &mut dyn FnMut(Value) -> Value) -> Value {
+    pub(crate) fn map_all(&self, change: &mut dyn FnMut(Value) -> Value) -> Value {
         let data = self.map_children(&mut |child| child.map_all(change));
         change(self.with_data(data))
     }
@@ -528,7 +528,7 @@ impl Value {
     }
 
     /// Removes the marks at all levels. Returns the plain value and the removed marks.
-    pub fn split_marks(&self) -> (Value, Marks) {
+    pub(crate) fn split_marks(&self) -> (Value, Marks) {
         let marks = self.all_marks();
         if marks == Marks::default() {
             return (self.clone(), marks);
@@ -552,7 +552,7 @@ impl ValueEntry {
     }
 
     /// The same key with another value.
-    pub fn with_value(&self, value: Value) -> Self {
+    pub(crate) fn with_value(&self, value: Value) -> Self {
         Self {
             key: self.key.clone(),
             key_location: self.key_location.clone(),

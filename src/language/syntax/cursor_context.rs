@@ -11,16 +11,16 @@ use super::{HclFile, header};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CursorContext {
     /// The open brackets, outermost first.
-    pub open_brackets: Vec<OpenBracket>,
+    pub(crate) open_brackets: Vec<OpenBracket>,
     /// The words before the cursor in the current item.
-    pub words_before: Vec<CursorWord>,
+    pub(crate) words_before: Vec<CursorWord>,
     /// The word that the cursor touches, or an empty word.
     pub word: CursorWord,
 }
 
 /// An open bracket.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct OpenBracket {
+pub(crate) struct OpenBracket {
     /// `(`, `[` or `{`.
     pub bracket: u8,
     /// The words before it in its item.

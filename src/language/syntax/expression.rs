@@ -130,7 +130,7 @@ pub struct EntryExpression {
 
 /// An entry together with its object.
 #[derive(Clone, Debug)]
-pub struct EntryRef {
+pub(crate) struct EntryRef {
     /// The object.
     pub object: Expression,
     /// The index of the entry.
@@ -169,7 +169,7 @@ pub struct Template {
     /// The text between the quotes, or the lines between the markers of a heredoc.
     pub inner: Span,
     /// Whether it is a heredoc.
-    pub is_heredoc: bool,
+    pub(crate) is_heredoc: bool,
 }
 
 /// One part of a template.
@@ -280,7 +280,7 @@ impl Body {
     }
 
     /// The object entry whose key or value has exactly this span, also in nested blocks.
-    pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
+    pub(crate) fn entry_at(&self, span: Span) -> Option<EntryRef> {
         let mut attributes = self.attributes.iter();
         let found = attributes.find_map(|attribute| attribute.value.entry_at(span));
         found.or_else(|| {
@@ -291,7 +291,7 @@ impl Body {
     }
 
     /// Appends all syntax errors, including those of nested blocks.
-    pub fn collect_errors(&self, errors: &mut Vec<SyntaxError>) {
+    pub(crate) fn collect_errors(&self, errors: &mut Vec<SyntaxError>) {
         errors.extend(&self.errors);
         for block in &self.blocks {
             block.body.collect_errors(errors);
@@ -349,7 +349,7 @@ pub(super) fn unreadable(span: Span) -> Expression {
 
 impl Expression {
     /// See [`Body::entry_at`].
-    pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
+    pub(crate) fn entry_at(&self, span: Span) -> Option<EntryRef> {
         if !self.span.contains(span) {
             return None;
         }

@@ -19,7 +19,7 @@ use super::{JsonSize, SyntaxError, parse_expression, parse_template};
 
 /// A top-level block of a JSON file.
 #[derive(Debug)]
-pub struct JsonBlock {
+pub(crate) struct JsonBlock {
     /// The block. Its header is the name of its last label, with quotes.
     pub block: NestedBlock,
     /// From the header to the end of the object.
@@ -70,7 +70,7 @@ impl StringSyntax {
 ///
 /// # Errors
 /// If the text is not a JSON object.
-pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
+pub(crate) fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
     let reader = JsonConfigReader::for_terraform(source);
     let root = reader.parse_root()?;
     let properties = root.properties.iter();
@@ -85,7 +85,7 @@ pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError>
 ///
 /// # Errors
 /// If the text is not a JSON object.
-pub fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxError> {
+pub(crate) fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxError> {
     let reader = JsonConfigReader::for_terraform(source);
     let root = reader.parse_root()?;
     let attributes =
@@ -98,7 +98,7 @@ pub fn parse_json_attributes(source: &Source) -> Result<Vec<Attribute>, SyntaxEr
 ///
 /// # Errors
 /// If the text is not a JSON object.
-pub fn parse_json_body(
+pub(crate) fn parse_json_body(
     source: &Source,
     label_count: fn(&str) -> Option<usize>,
 ) -> Result<Body, SyntaxError> {

@@ -130,7 +130,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
     }
 
     /// Prepares for an item that is indented by `indent` bytes. Forgets open delimiters and errors.
-    pub fn reset(&mut self, indent: usize, stops_at_header: bool) {
+    pub(crate) fn reset(&mut self, indent: usize, stops_at_header: bool) {
         self.error = None;
         self.stops_at_header = stops_at_header;
         self.indent = indent;
@@ -140,14 +140,14 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
     }
 
     /// The first line within brackets that looks like a header.
-    pub fn first_header(&self) -> Option<ResumePoint> {
+    pub(crate) fn first_header(&self) -> Option<ResumePoint> {
         self.resume_points.header
     }
 
     /// The line from which to continue if the open brackets never close. `is_indented`: the item's
     /// own lines are indented deeper than its start, so a line that has the form of an item and is
     /// not indented starts the next item.
-    pub fn resume_point(&self, is_indented: bool) -> Option<ResumePoint> {
+    pub(crate) fn resume_point(&self, is_indented: bool) -> Option<ResumePoint> {
         let ResumePoints { header, item } = self.resume_points;
         let mut heredocs = self.heredocs.iter().map(|heredoc| heredoc.resume_points);
         // items are noted only up to the first header
@@ -160,7 +160,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
 
     /// The error for an item that ends before `resume` or with the text: its innermost open
     /// bracket.
-    pub fn unclosed_error(&self, resume: Option<ResumePoint>) -> Option<SyntaxError> {
+    pub(crate) fn unclosed_error(&self, resume: Option<ResumePoint>) -> Option<SyntaxError> {
         let innermost = match resume {
             Some(point) => point.innermost,
             None => self.innermost(),
@@ -439,7 +439,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
 
     /// The end of the code between `floor` and the next byte to read, without white space and
     /// comments after it.
-    pub fn code_end(&self, floor: usize) -> usize {
+    pub(crate) fn code_end(&self, floor: usize) -> usize {
         let comments = self.last_comments.range();
         let behind = self.text.get(comments.end..self.pos);
         let end = match behind {
@@ -450,13 +450,13 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
     }
 
     /// Whether a bracket, a string or a heredoc is open.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         !self.stack.is_empty()
     }
 
     /// The end of the comment whose `/*` is at byte `at`. `None` if it is not closed, or if `/*`
     /// seems to be part of a string whose quote is missing.
-    pub fn block_comment_end(&mut self, at: usize) -> Option<usize> {
+    pub(crate) fn block_comment_end(&mut self, at: usize) -> Option<usize> {
         let (searched_from, found) = self.comment_end;
         let start = at + 2;
         if start < searched_from || found.is_some_and(|end| end < start) {
@@ -479,7 +479,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
     }
 
     /// The end of the line of byte `at`, before its `\n` or `\r\n`.
-    pub fn line_end(&self, at: usize) -> usize {
+    pub(crate) fn line_end(&self, at: usize) -> usize {
         let newline = memchr(b'\n', &self.text[at..]);
         let end = newline.map_or(self.text.len(), |length| at + length);
         let has_return = newline.is_some() && self.text[at..end].ends_with(b"\r");

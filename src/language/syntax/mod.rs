@@ -27,19 +27,23 @@ use crate::base::text::{Source, Span};
 
 use chunk_index::ChunkIndex;
 
-pub use comments::{Comment, CommentPosition};
-pub use cursor_context::{CursorContext, CursorWord, OpenBracket, WordKind};
+pub(crate) use comments::Comment;
+pub use comments::CommentPosition;
+pub(crate) use cursor_context::{CursorContext, CursorWord, WordKind};
 pub use expression::{
-    Attribute, BinaryOperator, Body, Call, EntryExpression, EntryRef, Expression, ExpressionKind,
-    ForExpression, KeyExpression, Name, NestedBlock, Splat, Template, TemplateFor, TemplatePart,
-    UnaryOperator,
+    Attribute, BinaryOperator, Body, Call, Expression, ExpressionKind, KeyExpression, Name, Splat,
+    Template, TemplatePart, UnaryOperator,
 };
-pub use json::{JsonBlock, parse_json_attributes, parse_json_blocks, parse_json_body};
+pub(crate) use expression::{EntryExpression, EntryRef, ForExpression, NestedBlock};
+pub(crate) use json::{JsonBlock, parse_json_attributes, parse_json_blocks, parse_json_body};
 pub(crate) use json_size::JsonSize;
-pub use parser::{parse_expression, parse_template, parsed_block_count};
+pub use parser::parse_expression;
+pub(crate) use parser::{parse_template, parsed_block_count};
 pub use string_literal::{string_literal, yaml_string};
-pub use yaml::{IgnoredYaml, find_ignored_yaml, parse_yaml};
-pub use yaml_cursor::{KeyPath, LIST_ITEM, yaml_key_path};
+pub(crate) use yaml::IgnoredYaml;
+pub use yaml::{find_ignored_yaml, parse_yaml};
+pub use yaml_cursor::yaml_key_path;
+pub(crate) use yaml_cursor::{KeyPath, LIST_ITEM};
 
 /// An HCL text and the spans of its chunks.
 #[derive(Clone, Debug)]
@@ -54,7 +58,7 @@ pub struct BlockId(u32);
 
 impl BlockId {
     /// The block at `index` of a JSON file, which has no chunks.
-    pub fn from_json_index(index: usize) -> Self {
+    pub(crate) fn from_json_index(index: usize) -> Self {
         Self(index as u32)
     }
 
@@ -239,7 +243,7 @@ impl HclFile {
     }
 
     /// Whether splitting found no syntax error.
-    pub fn is_well_formed(&self) -> bool {
+    pub(crate) fn is_well_formed(&self) -> bool {
         self.index.is_well_formed()
     }
 
@@ -316,7 +320,7 @@ impl HclFile {
     }
 
     /// If byte `offset` is in the space before a block: that block.
-    pub fn block_after_space(&self, offset: u32) -> Option<BlockId> {
+    pub(crate) fn block_after_space(&self, offset: u32) -> Option<BlockId> {
         let next = self.index.count_started(offset);
         self.index.block(next)?;
         let previous = next.checked_sub(1).map(|index| self.index.span(index));

@@ -31,7 +31,7 @@ static PARSED_BLOCKS: AtomicUsize = AtomicUsize::new(0);
 
 /// The number of block bodies that this process has parsed. A body that was dropped and parsed
 /// again counts twice.
-pub fn parsed_block_count() -> usize {
+pub(crate) fn parsed_block_count() -> usize {
     PARSED_BLOCKS.load(Relaxed)
 }
 
@@ -98,7 +98,10 @@ impl HclFile {
     }
 
     /// Like [`Self::syntax_errors`], for a caller that has parsed some bodies already.
-    pub fn syntax_errors_with(&self, body: impl Fn(BlockId) -> Arc<Body>) -> Vec<SyntaxError> {
+    pub(crate) fn syntax_errors_with(
+        &self,
+        body: impl Fn(BlockId) -> Arc<Body>,
+    ) -> Vec<SyntaxError> {
         let mut errors = self.top_level().errors;
         for index in 0..=self.index.len() {
             let space = self.index.space_before(&self.source, index);
@@ -158,7 +161,7 @@ pub fn parse_expression(source: &Source, span: Span) -> Expression {
 
 /// Parses the template in `span` of `source`. It has no quotes around it, and its escapes are those
 /// of a heredoc, like a string of a JSON file after JSON's own escapes are decoded.
-pub fn parse_template(source: &Source, span: Span) -> Expression {
+pub(crate) fn parse_template(source: &Source, span: Span) -> Expression {
     Parser::new(source, span).parse_bare_template()
 }
 

@@ -14,7 +14,7 @@ use super::targets::find_target;
 ///
 /// # Errors
 /// If the stack does not exist, the state cannot be read, or the cache cannot be written.
-pub fn import_state(
+pub(crate) fn import_state(
     snapshot: &Snapshot,
     names: &[Box<str>],
     file: Option<&Path>,

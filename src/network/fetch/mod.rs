@@ -21,12 +21,12 @@ mod tool;
 mod tool_errors;
 mod workspaces;
 
-pub use import::import_state;
-pub use pull::FetchOutcome;
-pub use run::{FetchProgress, FetchRun, FetchSummary};
-pub use status::stack_states_json;
+pub(crate) use import::import_state;
+pub(crate) use pull::FetchOutcome;
+pub(crate) use run::{FetchProgress, FetchRun, FetchSummary};
+pub(crate) use status::stack_states_json;
 pub(crate) use store::write_private;
-pub use targets::{
+pub(crate) use targets::{
     FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, select_targets,
 };
 /// Cancels a fetch. All programs that it has started end.

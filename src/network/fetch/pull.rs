@@ -46,7 +46,7 @@ pub(super) struct FetchContext {
 
 /// The result of fetching one stack.
 #[derive(Debug)]
-pub struct StackResult {
+pub(crate) struct StackResult {
     /// The stack's name.
     pub name: Box<str>,
     /// What happened to its state.
@@ -59,7 +59,7 @@ pub struct StackResult {
 
 /// What happened to the state of a stack.
 #[derive(Debug)]
-pub enum FetchOutcome {
+pub(crate) enum FetchOutcome {
     /// The state is cached.
     Fetched {
         /// The absolute path of the inventory.
@@ -83,7 +83,7 @@ pub enum FetchOutcome {
 
 /// Why a state could not be fetched.
 #[derive(Clone, Debug)]
-pub struct FetchFailure {
+pub(crate) struct FetchFailure {
     /// The kind of failure.
     pub kind: FailureKind,
     /// What is wrong and what to do, without a full stop.
@@ -105,7 +105,7 @@ impl std::fmt::Display for FetchFailure {
 /// The kinds of failures.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[allow(missing_docs)] // the names say it
-pub enum FailureKind {
+pub(crate) enum FailureKind {
     NotInitialised,
     NoCredentials,
     TimedOut,

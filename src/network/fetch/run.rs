@@ -24,7 +24,7 @@ use super::workspaces::{
 };
 
 /// The parameters of one run.
-pub struct FetchRun {
+pub(crate) struct FetchRun {
     /// The workspace.
     pub snapshot: Snapshot,
     /// The stacks whose states are fetched.
@@ -40,7 +40,7 @@ pub struct FetchRun {
 }
 
 /// The progress of a run.
-pub struct FetchProgress<'a> {
+pub(crate) struct FetchProgress<'a> {
     /// How many stacks are done.
     pub done: usize,
     /// How many stacks there are.
@@ -51,7 +51,7 @@ pub struct FetchProgress<'a> {
 
 /// The result of a run.
 #[derive(Debug)]
-pub struct FetchSummary {
+pub(crate) struct FetchSummary {
     /// Sorted by the names of the stacks.
     pub results: Vec<StackResult>,
 }
@@ -111,12 +111,12 @@ impl FetchSummary {
     }
 
     /// How many states were fetched.
-    pub fn fetched_count(&self) -> usize {
+    pub(crate) fn fetched_count(&self) -> usize {
         self.count(|outcome| matches!(outcome, FetchOutcome::Fetched { .. }))
     }
 
     /// The names of the stacks that failed, and why.
-    pub fn failures(&self) -> impl Iterator<Item = (&str, &FetchFailure)> {
+    pub(crate) fn failures(&self) -> impl Iterator<Item = (&str, &FetchFailure)> {
         self.results
             .iter()
             .filter_map(|result| match &result.outcome {
@@ -130,7 +130,7 @@ impl FetchSummary {
     }
 
     /// Whether the run was cancelled before all stacks were done.
-    pub fn is_cancelled(&self) -> bool {
+    pub(crate) fn is_cancelled(&self) -> bool {
         self.cancelled_count() > 0
     }
 }

@@ -12,7 +12,7 @@ use crate::inputs::state::merge_objects;
 use crate::views::report::json::timed_state_json;
 
 /// The state of each stack at a time, sorted by stack.
-pub fn stack_states_json(
+pub(crate) fn stack_states_json(
     snapshot: &Snapshot,
     settings: &StateSettings,
     now: SystemTime,

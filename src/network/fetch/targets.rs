@@ -20,7 +20,7 @@ use super::workspaces::WorkspaceScheme;
 
 /// The stacks that the user selects.
 #[derive(Clone, Debug)]
-pub enum StackFilter {
+pub(crate) enum StackFilter {
     /// Stacks that match these names or globs, or are below these paths. Paths are absolute, or
     /// relative to the workspace root.
     Named(Vec<String>),
@@ -33,7 +33,7 @@ pub enum StackFilter {
 
 /// The Terraform workspaces that the user selects.
 #[derive(Clone, Debug, Default)]
-pub enum WorkspaceFilter {
+pub(crate) enum WorkspaceFilter {
     /// The default workspace and those with a cached state.
     #[default]
     Known,
@@ -45,7 +45,7 @@ pub enum WorkspaceFilter {
 
 /// The states that the user selects.
 #[derive(Clone, Debug)]
-pub struct TargetSelection {
+pub(crate) struct TargetSelection {
     /// The selected stacks.
     pub stacks: StackFilter,
     /// The selected Terraform workspaces of these stacks.
@@ -54,7 +54,7 @@ pub struct TargetSelection {
 
 /// A stack whose state is fetched.
 #[derive(Clone, Debug)]
-pub struct FetchTarget {
+pub(crate) struct FetchTarget {
     /// The stack's name.
     pub name: Box<str>,
     /// Its absolute directory.
@@ -107,7 +107,7 @@ impl FetchTarget {
 
 /// Why a name or a glob selects no stack.
 #[derive(Debug, thiserror::Error)]
-pub enum TargetError {
+pub(crate) enum TargetError {
     #[error(transparent)]
     InvalidGlob(#[from] InvalidGlob),
     #[error("{0} has no configuration, so its backend is not known")]
@@ -117,7 +117,7 @@ pub enum TargetError {
 }
 
 /// The selected stacks, sorted by name.
-pub fn select_targets(
+pub(crate) fn select_targets(
     snapshot: &Snapshot,
     settings: &StateSettings,
     selection: &TargetSelection,

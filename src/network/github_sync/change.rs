@@ -12,7 +12,7 @@ use crate::inputs::github::scope::SettingScope;
 
 /// The creation, update or deletion of one environment or variable.
 #[derive(Clone, PartialEq, Debug)]
-pub struct SettingChange {
+pub(crate) struct SettingChange {
     pub kind: KindId,
     pub action: ChangeAction,
     /// The owner. Environments belong to the repository.
@@ -25,7 +25,7 @@ pub struct SettingChange {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum ChangeAction {
+pub(crate) enum ChangeAction {
     Create,
     Update,
     Delete,

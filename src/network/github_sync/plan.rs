@@ -10,7 +10,7 @@ use crate::inputs::github::file::{RepositorySettings, max_variables};
 use crate::inputs::github::scope::SettingScope;
 
 /// The changes that make GitHub match a settings file.
-pub struct SettingsPlan<'a> {
+pub(crate) struct SettingsPlan<'a> {
     settings: &'a RepositorySettings,
     /// In the order in which they are applied.
     pub changes: Vec<SettingChange>,
@@ -19,13 +19,13 @@ pub struct SettingsPlan<'a> {
 }
 
 /// The numbers of settings that GitHub deletes with an environment.
-pub struct EnvironmentContents {
+pub(crate) struct EnvironmentContents {
     pub variables: usize,
     pub secrets: usize,
 }
 
 /// The change at which an apply stopped. All changes before it are applied, and none after it.
-pub struct FailedChange {
+pub(crate) struct FailedChange {
     /// The position in [`SettingsPlan::changes`].
     pub index: usize,
     pub error: ApiError,
@@ -65,7 +65,7 @@ impl<'a> SettingsPlan<'a> {
     }
 
     /// The number of requests that apply the plan, including those for branch patterns.
-    pub fn count_writes(&self, api: &dyn SettingsApi) -> ApiResult<usize> {
+    pub(crate) fn count_writes(&self, api: &dyn SettingsApi) -> ApiResult<usize> {
         let mut count = self.changes.len();
         if self
             .changes

@@ -33,7 +33,7 @@ pub struct IndexQuery {
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct IndexAnswers {
     pub by_key: BTreeMap<IndexKey, IndexAnswer>,
-    pub by_stack: BTreeMap<IndexKey, IndexAnswer>,
+    pub(crate) by_stack: BTreeMap<IndexKey, IndexAnswer>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

@@ -24,7 +24,7 @@ fn create_role(name: &str) -> String {
 
 impl IndexConnection {
     /// Runs the missing migrations in one transaction. Returns the version before them.
-    pub async fn migrate(&self) -> Result<i32, IndexError> {
+    pub(crate) async fn migrate(&self) -> Result<i32, IndexError> {
         let version = match self.schema_version().await {
             Err(IndexError::NoSchema) => 0,
             version => version?,

@@ -14,8 +14,8 @@ mod unowned_readers;
 use std::collections::BTreeMap;
 
 use clap::ValueEnum;
-pub use page::DEFAULT_LINKS;
-pub use selection::{DEFAULT_DEPTH, Selection, SelectionError};
+pub(crate) use page::DEFAULT_LINKS;
+pub(crate) use selection::{DEFAULT_DEPTH, Selection, SelectionError};
 use serde::{Deserialize, Serialize};
 
 use crate::base::text::count_noun;
@@ -29,7 +29,7 @@ use crate::views::report;
 /// The formats of a graph. The comments of the variants are help texts of the command line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
-pub enum GraphFormat {
+pub(crate) enum GraphFormat {
     /// For Graphviz
     Dot,
     /// For Mermaid, for example in GitHub comments
@@ -61,7 +61,7 @@ const MAX_FULLY_JOINED: usize = 6;
 
 /// The stacks of a workspace and the lines between them. The same snapshot always gives the same
 /// graph.
-pub struct Graph<'a> {
+pub(crate) struct Graph<'a> {
     snapshot: &'a Snapshot,
     claims: &'a ClaimIndex,
     /// The harm that the next applies do to the stacks or that they do, the worst first.
@@ -84,7 +84,7 @@ pub struct Graph<'a> {
 
 /// A stack of the graph.
 #[derive(Debug)]
-pub struct GraphNode {
+pub(crate) struct GraphNode {
     pub stack: StackId,
     /// How many rows of its state claim an object.
     pub claims: usize,
@@ -94,7 +94,7 @@ pub struct GraphNode {
 
 /// A stack reads objects that another stack owns, or its state.
 #[derive(Debug)]
-pub struct GraphDependency {
+pub(crate) struct GraphDependency {
     /// An index in [`Graph::stacks`].
     pub reader: usize,
     /// An index in [`Graph::stacks`].
@@ -107,7 +107,7 @@ pub struct GraphDependency {
 
 /// Two stacks manage the same objects, or overlap.
 #[derive(Debug)]
-pub struct DuplicateLine {
+pub(crate) struct DuplicateLine {
     /// Indices in [`Graph::stacks`], the smaller one first.
     pub stacks: [usize; 2],
     /// Indices in [`Graph::duplicates`].
@@ -185,7 +185,7 @@ impl<'a> Graph<'a> {
     }
 
     /// Renders the graph. `links` is the template for links to sources in an HTML page.
-    pub fn render(&self, format: GraphFormat, links: &str) -> String {
+    pub(crate) fn render(&self, format: GraphFormat, links: &str) -> String {
         match format {
             GraphFormat::Dot => dot::render(self),
             GraphFormat::Mermaid => mermaid::render(self),

@@ -34,7 +34,7 @@ const STYLE: &str = concat!(
 
 /// The default template for links to sources. `{path}` is absolute, `{relative}` is relative to the
 /// workspace root, `{line}` and `{column}` count from 1.
-pub const DEFAULT_LINKS: &str = "file://{path}";
+pub(crate) const DEFAULT_LINKS: &str = "file://{path}";
 
 /// Renders the page. `links` is the template for links to sources.
 pub(super) fn render(graph: &Graph, links: &str) -> String {

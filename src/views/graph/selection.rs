@@ -10,11 +10,11 @@ use crate::inputs::project::StackId;
 use crate::inputs::settings::{InvalidGlob, compile_glob};
 
 /// The default of `depth`.
-pub const DEFAULT_DEPTH: usize = 1;
+pub(crate) const DEFAULT_DEPTH: usize = 1;
 
 /// Selects a part of a workspace's graph. The default selects everything.
 #[derive(Clone, Default, Debug)]
-pub struct Selection {
+pub(crate) struct Selection {
     /// Globs for the names of stacks. Without any, all stacks are selected.
     stacks: Vec<GlobMatcher>,
     /// The longest distance of other stacks from a selected one, in lines.
@@ -27,7 +27,7 @@ pub struct Selection {
 
 /// Why nothing can be selected.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum SelectionError {
+pub(crate) enum SelectionError {
     #[error(transparent)]
     InvalidGlob(#[from] InvalidGlob),
     #[error("no stack is called {0}")]

@@ -12,7 +12,7 @@ use crate::views::report::ResourceReport;
 
 /// An action that the editor offers.
 #[derive(Debug)]
-pub struct OfferedFix<'a> {
+pub(crate) struct OfferedFix<'a> {
     /// Its title and edits.
     pub fix: Fix,
     /// The finding that it fixes; `None` for an action that opts a resource out.
@@ -21,7 +21,7 @@ pub struct OfferedFix<'a> {
 
 /// The actions for the findings and blocks that `span` touches, with different titles. `findings`
 /// are those of the snapshot.
-pub fn actions<'a>(
+pub(crate) fn actions<'a>(
     snapshot: &Snapshot,
     findings: impl IntoIterator<Item = &'a Finding>,
     path: &Path,
@@ -84,7 +84,7 @@ fn make_titles_unique(snapshot: &Snapshot, actions: &mut Vec<OfferedFix>) {
 
 /// Merges all safe fixes that change only this file. If two overlap, the first one wins. `findings`
 /// are those of the snapshot.
-pub fn fix_all<'a>(
+pub(crate) fn fix_all<'a>(
     snapshot: &Snapshot,
     findings: impl IntoIterator<Item = &'a Finding>,
     path: &Path,

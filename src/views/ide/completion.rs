@@ -17,7 +17,7 @@ use super::settings;
 
 /// A completion item.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Completion {
+pub(crate) struct Completion {
     /// The text in the list, also used as filter.
     pub name: String,
     /// Its kind, which decides the icon.
@@ -51,7 +51,7 @@ impl Completion {
 
 /// The kind of a [`Completion`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum CompletionKind {
+pub(crate) enum CompletionKind {
     /// A block.
     Block,
     /// A setting or a tag.
@@ -65,7 +65,7 @@ pub enum CompletionKind {
 }
 
 /// The completions at byte `offset` of a file, the best first.
-pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completion> {
+pub(crate) fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completion> {
     if let Some(file) = snapshot.workspace_file()
         && *file.path == *path
     {

@@ -15,7 +15,7 @@ use super::target::{NavigationTarget, targets};
 
 /// The definition of an object.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Definition {
+pub(crate) struct Definition {
     /// The text that names the object, in bytes of the file.
     pub span: Span,
     /// The resources that own it, sorted.
@@ -24,7 +24,7 @@ pub struct Definition {
 
 /// The owner of the object that is named at byte `offset` of a file: by the header of a data source,
 /// by one of its arguments, or by an ARN. For an output of a remote state, its `output` block.
-pub fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Definition> {
+pub(crate) fn definition(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Definition> {
     let file = snapshot.file(path)?;
     if let Some(repository) = snapshot.github().of_file(path) {
         return super::github::definition(repository, path, offset);

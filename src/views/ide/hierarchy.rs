@@ -13,7 +13,7 @@ use super::target::{NavigationTarget, block_at_header, reader_targets, targets};
 
 /// A stack that reads from another, or is read by it.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct RelatedStack {
+pub(crate) struct RelatedStack {
     /// Position of the other stack in [`Snapshot::stacks`].
     pub stack: StackId,
     /// Where the editor shows it.
@@ -25,7 +25,7 @@ pub struct RelatedStack {
 }
 
 /// The stacks that use the block whose header is at `offset`, and the location of the block.
-pub fn stacks_at(
+pub(crate) fn stacks_at(
     snapshot: &Snapshot,
     path: &Path,
     offset: u32,
@@ -46,7 +46,7 @@ pub fn stacks_at(
 
 /// The stacks that read from a stack, sorted. A stack appears once for each file with such data
 /// sources, because the protocol allows only calls in the file of the caller.
-pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
+pub(crate) fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
     let mut readers: BTreeMap<_, Vec<&StackDependency>> = BTreeMap::new();
     for dependency in snapshot.dependencies_on_stack(stack) {
         let Some(target) = reader_targets(snapshot, [dependency]).pop() else {
@@ -75,7 +75,7 @@ pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
 /// The stacks that a stack reads from, sorted, each at the first resource that is read. `path` is
 /// the file where the reader is shown. Data sources in other files are left out. If none remain,
 /// `fallback_span` takes their place.
-pub fn owner_stacks(
+pub(crate) fn owner_stacks(
     snapshot: &Snapshot,
     stack: StackId,
     path: &Path,

@@ -16,7 +16,7 @@ pub struct Hint {
     /// The short identity.
     pub label: String,
     /// The full identity.
-    pub tooltip: String,
+    pub(crate) tooltip: String,
 }
 
 /// The middle of a longer id is replaced by `…`.

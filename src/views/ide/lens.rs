@@ -21,7 +21,7 @@ pub struct Lens {
     /// The header of the block, in bytes of the file.
     pub span: Span,
     /// The relation of the targets to the block.
-    pub relation: RowRelation,
+    pub(crate) relation: RowRelation,
     /// The text of the lens.
     pub title: String,
     /// The related resources, sorted.
@@ -31,7 +31,7 @@ pub struct Lens {
 }
 
 /// The lenses of a file, without their texts, which are costly.
-pub fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRelation)> {
+pub(crate) fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRelation)> {
     let Some(file) = snapshot.file(path) else {
         return Vec::new();
     };

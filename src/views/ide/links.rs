@@ -21,7 +21,7 @@ pub struct ArnLink {
     /// The block of the owner.
     pub target: NavigationTarget,
     /// The names of the owners.
-    pub tooltip: String,
+    pub(crate) tooltip: String,
 }
 
 /// The links of a file, in order. An ARN has no link if blocks in several places own it, for example

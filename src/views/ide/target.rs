@@ -27,7 +27,7 @@ impl NavigationTarget {
     }
 
     /// The location of the whole block.
-    pub fn block_location(&self) -> Location {
+    pub(crate) fn block_location(&self) -> Location {
         Location::new(&self.location.path, self.block_span)
     }
 }

@@ -27,7 +27,7 @@ use item::{
 };
 
 /// A longer list is split into pages of this length.
-pub const PAGE_SIZE: usize = 200;
+pub(crate) const PAGE_SIZE: usize = 200;
 
 /// A node with children. It stays valid in later snapshots, where it may have no children any more.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, Debug)]
@@ -81,15 +81,15 @@ pub struct TreeLine {
     /// Its text.
     pub label: String,
     /// The dimmed text behind the label.
-    pub description: String,
+    pub(crate) description: String,
     /// The text under the mouse pointer.
-    pub tooltip: String,
+    pub(crate) tooltip: String,
     /// Its kind, which decides the icon.
     pub kind: TreeLineKind,
     /// The location that a click opens.
     pub location: Option<Location>,
     /// Whether it is open at first.
-    pub is_open: bool,
+    pub(crate) is_open: bool,
 }
 
 /// The kind of a line.

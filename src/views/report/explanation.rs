@@ -22,7 +22,7 @@ use crate::inputs::state::RecordedRow;
 use crate::language::eval::Location;
 
 /// Everything known about a resource, for `explain`.
-pub struct Explanation<'a> {
+pub(crate) struct Explanation<'a> {
     pub stack: StackId,
     /// Its address; without keys if no state has an instance of its block.
     pub address: Address,
@@ -63,7 +63,7 @@ pub struct Explanation<'a> {
 }
 
 /// The gantrycd tags that the configuration gives a resource.
-pub struct ConfiguredTags {
+pub(crate) struct ConfiguredTags {
     /// Both tags in both sections: own before default, identity before realm.
     pub tags: [ConfiguredTag; 4],
     /// The provider block of the resource.
@@ -75,7 +75,7 @@ pub struct ConfiguredTags {
 }
 
 /// One tag in one section of the configuration.
-pub struct ConfiguredTag {
+pub(crate) struct ConfiguredTag {
     /// The section.
     pub section: Section,
     /// The key of the tag.

@@ -14,7 +14,7 @@ use super::json::{location_json, row_name_json, timed_state_json};
 use super::{ConfiguredTag, Explanation, MissingOwner, RowRelation};
 
 /// Everything known about a resource.
-pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value {
+pub(crate) fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value {
     let location = |it: &Location| location_json(snapshot, it);
     let related = |relation, has_timing: fn(Timing) -> bool| -> Vec<Value> {
         let rows = explanation.related(relation, has_timing);

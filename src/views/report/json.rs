@@ -16,7 +16,7 @@ use crate::inputs::state::{identity_json, merge_objects};
 use crate::language::eval::Location;
 
 /// The version of the output format.
-pub const FORMAT_VERSION: u32 = 1;
+pub(crate) const FORMAT_VERSION: u32 = 1;
 
 /// A path and a range. The fields of such types are sorted, like the keys of a [`Value`].
 #[derive(Serialize)]
@@ -60,23 +60,23 @@ impl JsonRange {
     }
 }
 
-pub fn location_json(snapshot: &Snapshot, location: &Location) -> Value {
+pub(crate) fn location_json(snapshot: &Snapshot, location: &Location) -> Value {
     json!(JsonLocation::new(snapshot, location))
 }
 
-pub fn range_json(source: Option<&Source>, span: Span) -> Value {
+pub(crate) fn range_json(source: Option<&Source>, span: Span) -> Value {
     json!(JsonRange::new(source, span))
 }
 
 /// The name of a row. The address of a whole stack is null.
-pub fn row_name_json(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> Value {
+pub(crate) fn row_name_json(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> Value {
     let row = row.into();
     let address = row.row().map(|row| snapshot.address(row).to_string());
     json!({ "stack": row.stack.name(), "address": address })
 }
 
 /// The kind of a dependency, and the identity and type of its object. A state has neither.
-pub fn dependency_object_json(snapshot: &Snapshot, dependency: &StackDependency) -> Value {
+pub(crate) fn dependency_object_json(snapshot: &Snapshot, dependency: &StackDependency) -> Value {
     // The reader has the type of the owner, and only one of them can be in another repository.
     let rows = dependency.owner.row().zip(dependency.reader.row());
     let row = rows.map(|(owner, reader)| {
@@ -92,7 +92,7 @@ pub fn dependency_object_json(snapshot: &Snapshot, dependency: &StackDependency)
 }
 
 /// The state of a stack.
-pub fn state_json(snapshot: &Snapshot, state: &StackState) -> Value {
+pub(crate) fn state_json(snapshot: &Snapshot, state: &StackState) -> Value {
     json!({
         "path": snapshot.relative(&state.path),
         "format": state.file.format.as_str(),
@@ -102,7 +102,7 @@ pub fn state_json(snapshot: &Snapshot, state: &StackState) -> Value {
 }
 
 /// The state of a stack. The member `time_key` is when its file was last written.
-pub fn timed_state_json(snapshot: &Snapshot, state: &StackState, time_key: &str) -> Value {
+pub(crate) fn timed_state_json(snapshot: &Snapshot, state: &StackState, time_key: &str) -> Value {
     let modified = state.modified;
     let since_epoch = modified.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
     let time = json!({ time_key: since_epoch.map(|it| it.as_secs()) });
@@ -110,6 +110,6 @@ pub fn timed_state_json(snapshot: &Snapshot, state: &StackState, time_key: &str)
 }
 
 /// Formats a JSON document.
-pub fn format_json(document: &Value) -> String {
+pub(crate) fn format_json(document: &Value) -> String {
     format!("{document:#}\n")
 }

@@ -26,7 +26,7 @@ pub fn code(name: impl Display) -> String {
 
 /// A sentence that may contain names, such as the title of a finding. Its inline code stays, and
 /// each word that could be markup becomes inline code.
-pub fn prose(sentence: &str) -> String {
+pub(crate) fn prose(sentence: &str) -> String {
     static WORD: LazyLock<Regex> = LazyLock::new(|| {
         let word = r"(?:(?<open>\(?)`(?<code>[^`]+)`(?<close>\)?)|(?<word>[^ ]+?))";
         Regex::new(&format!("{word}(?<end>[,.:;]?(?: |$))")).unwrap()
@@ -72,7 +72,7 @@ pub fn link(label: &str, uri: &str) -> String {
 }
 
 /// Markdown from this module as a cell of a table. A `|` ends a cell even within code.
-pub fn table_cell(markdown: &str) -> String {
+pub(crate) fn table_cell(markdown: &str) -> String {
     // Parsers disagree about an escaped `|` behind a backslash.
     markdown.replace(r"\|", r"\\u{7c}").replace('|', r"\|")
 }

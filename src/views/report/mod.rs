@@ -20,22 +20,23 @@ mod suggestions;
 mod text;
 
 pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
-pub use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
-pub use explanation_json::explanation_json;
+pub(crate) use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
+pub(crate) use explanation_json::explanation_json;
 pub(crate) use harms::{harmful_findings, summarise_harms};
 pub(crate) use missing_owner::MissingOwner;
-pub use phrases::{
-    Markup, describe_dependency, describe_state, name_in_stack, row_name, timing_prefix,
+pub(crate) use phrases::{
+    Markup, describe_dependency, describe_gap, describe_state, name_in_stack, row_name,
+    suggest_stacks_in, timing_prefix,
 };
-pub(crate) use phrases::{describe_gap, suggest_stacks_in};
-pub use pipeline_log::{OutputSyntax, escape_output};
-pub use query::{QueryError, QueryKind, Relation, ResourceMatch, ResourceMatches, find_resources};
-pub use related::{
+pub(crate) use pipeline_log::{OutputSyntax, escape_output};
+pub(crate) use query::{
+    QueryError, QueryKind, Relation, ResourceMatch, ResourceMatches, find_resources,
+};
+pub(crate) use related::{
     OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_rows,
 };
 pub(crate) use stack_report::StackReport;
-pub(crate) use text::render_stacks;
-pub use text::render_text;
+pub(crate) use text::{render_stacks, render_text};
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
@@ -43,7 +44,7 @@ use crate::engine::plan::IdentityAfter;
 use crate::identity::{Identity, NoIdentity};
 
 /// The identity of a resource, recorded and planned.
-pub struct ResourceReport<'a> {
+pub(crate) struct ResourceReport<'a> {
     snapshot: &'a Snapshot,
     /// Its row.
     pub row: RowRef,
@@ -55,7 +56,7 @@ pub struct ResourceReport<'a> {
 
 /// The identity of a resource at one time.
 #[derive(Clone, Copy)]
-pub enum IdentityStatus<'a> {
+pub(crate) enum IdentityStatus<'a> {
     /// It claims this identity.
     Claims(&'a Identity),
     /// A data source that reads the object with this identity.

@@ -15,7 +15,7 @@ use super::{IdentityStatus, ResourceReport};
 
 /// How identities and reasons are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Markup {
+pub(crate) enum Markup {
     /// Without markup.
     Plain,
     /// As Markdown, with identities as inline code.
@@ -66,14 +66,14 @@ impl ResourceReport<'_> {
     }
 
     /// `after the next apply: STATUS`; `None` if the next apply does not change the identity.
-    pub fn describe_planned(&self, markup: Markup) -> Option<String> {
+    pub(crate) fn describe_planned(&self, markup: Markup) -> Option<String> {
         let planned = self.planned?.describe(markup);
         Some(timing_prefix(Timing::AfterApply).to_owned() + &planned)
     }
 }
 
 /// The words before a fact that holds only until the next apply, or only after it.
-pub fn timing_prefix(timing: Timing) -> &'static str {
+pub(crate) fn timing_prefix(timing: Timing) -> &'static str {
     match timing {
         Timing::Always => "",
         Timing::UntilApply => "until the next apply: ",
@@ -82,13 +82,13 @@ pub fn timing_prefix(timing: Timing) -> &'static str {
 }
 
 /// `ADDRESS of STACK`, or `the state of STACK` for a whole stack.
-pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
+pub(crate) fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
     let row = row.into();
     format!("{} of {}", name_in_stack(snapshot, row), row.stack)
 }
 
 /// `READER of STACK reads OWNER of STACK`.
-pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) -> String {
+pub(crate) fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) -> String {
     let (reader, stack) = (snapshot.reader_name(dependency), dependency.reader.stack);
     format!(
         "{reader} of {stack} reads {}",
@@ -97,7 +97,7 @@ pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) ->
 }
 
 /// `ADDRESS`, or `the state` for a whole stack.
-pub fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
+pub(crate) fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
     match row.row() {
         Some(row) => (snapshot.address_text(row)).unwrap_or_else(|| "a resource".to_owned()),
         None => "the state".to_owned(),
@@ -106,7 +106,7 @@ pub fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
 
 /// The serial and the age of a stack's state, each after a comma. `settings` decide whether the
 /// state is too old.
-pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>) -> String {
+pub(crate) fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>) -> String {
     let Some(state) = &stack.state else {
         return String::new();
     };

@@ -12,7 +12,7 @@ use crate::base::text::is_control_character;
 
 /// The format of an output. It decides how a character is escaped.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum OutputSyntax {
+pub(crate) enum OutputSyntax {
     /// Text for people. It may have colours, so names in it must have no control characters.
     Text,
     /// Our own commands for GitHub Actions, one on each line.
@@ -24,7 +24,7 @@ pub enum OutputSyntax {
 }
 
 /// Escapes pipeline commands, and control characters that are not part of the layout.
-pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
+pub(crate) fn escape_output(output: &str, syntax: OutputSyntax) -> String {
     let bytes = output.as_bytes();
     let (mut escaped, mut copied) = (String::with_capacity(output.len()), 0);
     for position in find_suspects(output) {

@@ -13,7 +13,7 @@ use crate::inputs::project::{NodeId, StackId, normalize};
 
 /// How a query was understood.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum QueryKind {
+pub(crate) enum QueryKind {
     /// An address, of one stack or of any.
     Address,
     /// An ARN, or the id of an identity tag.
@@ -24,7 +24,7 @@ pub enum QueryKind {
 
 /// How a resource is related to a query.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Relation {
+pub(crate) enum Relation {
     /// It claims the identity.
     Claims,
     /// It will claim it after the next apply.
@@ -67,7 +67,7 @@ impl Relation {
 
 /// The result of a query.
 #[derive(Debug)]
-pub struct ResourceMatches {
+pub(crate) struct ResourceMatches {
     /// How the query was understood.
     pub query_kind: QueryKind,
     /// The resources, sorted by relation, stack and row.
@@ -78,7 +78,7 @@ pub struct ResourceMatches {
 
 /// A resource that matches a query.
 #[derive(Clone, Debug)]
-pub struct ResourceMatch {
+pub(crate) struct ResourceMatch {
     pub stack: StackId,
     /// Its address; without keys if its block has no row.
     pub address: Address,
@@ -93,7 +93,7 @@ const MAX_MATCHES: usize = 10;
 
 /// Why a query finds no resource.
 #[derive(Debug, thiserror::Error)]
-pub enum QueryError {
+pub(crate) enum QueryError {
     #[error("there is no stack {0}")]
     NoStack(String),
     #[error("there is no stack {0}; did you mean {1}?")]
@@ -119,7 +119,7 @@ pub enum QueryError {
 /// ARN, the id of an identity tag, or `ID in realm REALM`. An address without a key matches all
 /// instances. A file is relative to `directory` or to the workspace root. With `stack`, only the
 /// stack with this name is searched.
-pub fn find_resources(
+pub(crate) fn find_resources(
     snapshot: &Snapshot,
     text: &str,
     directory: &Path,

@@ -14,7 +14,7 @@ use super::{IdentityStatus, Relation, ResourceReport, timing_prefix};
 
 /// A row that claims, reads or owns the object of another row.
 #[derive(Clone, Copy)]
-pub struct RelatedRow {
+pub(crate) struct RelatedRow {
     /// The related row.
     pub row: RowRef,
     /// How it uses the object.
@@ -27,7 +27,7 @@ pub struct RelatedRow {
 
 impl RelatedRow {
     /// The timing for users: see [`Timing::unless_harmful`].
-    pub fn shown_timing(&self) -> Timing {
+    pub(crate) fn shown_timing(&self) -> Timing {
         self.timing.unless_harmful(self.ends_with_harm)
     }
 }
@@ -50,7 +50,7 @@ impl RowRelation {
     pub const ALL: [Self; 4] = [Self::Reader, Self::Claimant, Self::Overlapping, Self::Owner];
 
     /// `also claimed by`, `read by`, `owned by` or `overlaps with`.
-    pub fn phrase(self) -> &'static str {
+    pub(crate) fn phrase(self) -> &'static str {
         match self {
             RowRelation::Claimant => "also claimed by",
             RowRelation::Reader => "read by",
@@ -61,7 +61,7 @@ impl RowRelation {
 }
 
 /// The rows that claim, read or own the objects of `own`. A row occurs once for each relation.
-pub fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
+pub(crate) fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
     related_rows_in(snapshot, &snapshot.claims, own)
 }
 
@@ -140,7 +140,7 @@ fn other_claims(group: &Duplicate, own: Timing) -> impl Iterator<Item = (RowRef,
 }
 
 /// Groups related rows by their phrase, such as `after the next apply: read by`.
-pub fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<RowRef>)> {
+pub(crate) fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<RowRef>)> {
     let mut groups: BTreeMap<_, Vec<RowRef>> = BTreeMap::new();
     for resource in related {
         let group = groups
@@ -157,7 +157,7 @@ pub fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<RowRef>)> {
 }
 
 /// The stacks whose states some data sources read, and when they do.
-pub struct ReadStates(pub BTreeMap<RowOrStack, Timing>);
+pub(crate) struct ReadStates(pub BTreeMap<RowOrStack, Timing>);
 
 impl ReadStates {
     /// `None` if the rows read no state of this workspace.
@@ -186,7 +186,7 @@ impl ReadStates {
 }
 
 /// A row with the same id and type in another realm: not a duplicate, owner or reader.
-pub struct OtherRealmRow<'a> {
+pub(crate) struct OtherRealmRow<'a> {
     /// The row.
     pub row: RowRef,
     /// How it uses the id.
@@ -208,7 +208,7 @@ impl OtherRealmRow<'_> {
 
 impl<'a> ResourceReport<'a> {
     /// The rows with the same id in another realm. Two data sources are not related.
-    pub fn other_realms(&self) -> Vec<OtherRealmRow<'a>> {
+    pub(crate) fn other_realms(&self) -> Vec<OtherRealmRow<'a>> {
         let Some(own) = self.identity() else {
             return Vec::new();
         };

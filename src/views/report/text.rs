@@ -22,7 +22,7 @@ const WIDTH: usize = 96;
 
 /// Prints explanations: first a list if there are several, then each one. `coloured` adds escape
 /// codes for a terminal.
-pub fn render_text(
+pub(crate) fn render_text(
     snapshot: &Snapshot,
     subject: &str,
     matches: &ResourceMatches,

@@ -36,7 +36,7 @@ pub struct Fix {
     pub edits: Vec<Edit>,
     /// Whether the fix keeps the meaning that the user intended, so that it can be applied without
     /// asking.
-    pub is_safe: bool,
+    pub(crate) is_safe: bool,
 }
 
 impl Fix {
@@ -129,7 +129,7 @@ pub(super) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 /// Adds an ignore comment above a block and above its other comments. `None` if the block is
 /// already ignored, if the file is not editable or is an override file, or if the block does not
 /// start its line.
-pub fn ignore_comment_fix(block: &BlockRef) -> Option<Fix> {
+pub(crate) fn ignore_comment_fix(block: &BlockRef) -> Option<Fix> {
     if !takes_declarations(block) {
         return None;
     }

@@ -7,8 +7,8 @@ pub(super) mod inputs;
 pub(super) mod stacks;
 pub(super) mod tags;
 
-pub use stacks::dependency_cycle::find_cycles;
-pub use tags::declaration_does_not_reach::{UnreachedTag, unreached_tag};
+pub(crate) use stacks::dependency_cycle::find_cycles;
+pub(crate) use tags::declaration_does_not_reach::{UnreachedTag, unreached_tag};
 
 use super::Check;
 

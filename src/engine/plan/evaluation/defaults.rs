@@ -35,13 +35,13 @@ impl<'a> Evaluations<'a> {
     }
 
     /// Whether some variable has only a default.
-    pub fn have_defaults(&self) -> bool {
+    pub(crate) fn have_defaults(&self) -> bool {
         !std::ptr::eq(self.with_defaults, self.without_defaults)
     }
 
     /// Whether a result counts. One that may need a default does not if the inputs of the stack are
     /// partial, or if its recorded ids contradict the defaults.
-    pub fn accepts(&self, needs_no_default: bool) -> bool {
+    pub(crate) fn accepts(&self, needs_no_default: bool) -> bool {
         let stack = self.with_defaults.stack;
         let contradicts = |row| {
             (self.has_other_id)(self.with_defaults, row)
@@ -54,7 +54,7 @@ impl<'a> Evaluations<'a> {
     }
 
     /// The most complete result that counts.
-    pub fn prove<T: PartialEq>(
+    pub(crate) fn prove<T: PartialEq>(
         &self,
         is_complete: impl Fn(&T) -> bool,
         evaluate: impl Fn(&Evaluation) -> T,
@@ -67,7 +67,7 @@ impl<'a> Evaluations<'a> {
     }
 
     /// The same with two other evaluations, which have the inputs of these.
-    pub fn prove_in<T: PartialEq>(
+    pub(crate) fn prove_in<T: PartialEq>(
         &self,
         [with_defaults, without_defaults]: [&Evaluation; 2],
         is_complete: impl Fn(&T) -> bool,
@@ -86,7 +86,7 @@ impl<'a> Evaluations<'a> {
     }
 
     /// Takes the record of everything that the results so far depend on.
-    pub fn take_footprint(&self, tag_mention: TagMention) -> Footprint {
+    pub(crate) fn take_footprint(&self, tag_mention: TagMention) -> Footprint {
         let (both, other) = (self.with_defaults, self.without_defaults);
         if self.have_defaults() {
             both.add_dependencies(other);

@@ -15,8 +15,8 @@ pub struct Change {
     pub action: Action,
     pub identity_after: IdentityAfter,
     /// The result if the apply creates an object, and an object with `identity_after` exists.
-    pub on_conflict: Option<OnConflict>,
-    pub evidence: ChangeEvidence,
+    pub(crate) on_conflict: Option<OnConflict>,
+    pub(crate) evidence: ChangeEvidence,
 }
 
 /// The action of the next apply on the object of a resource, or on an output.
@@ -56,7 +56,7 @@ pub enum IdentityAfter {
 
 /// The source of a change.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum ChangeEvidence {
+pub(crate) enum ChangeEvidence {
     /// It is predicted from the configuration and the state.
     Prediction(PlanReason),
     /// A real plan has it, or leaves the resource alone.
@@ -65,7 +65,7 @@ pub enum ChangeEvidence {
 
 /// The cause that a real plan gives for a change.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct PlanEvidence {
+pub(crate) struct PlanEvidence {
     /// A clause after "because". The deletions of `-destroy` have none.
     pub(crate) cause: Option<ArcStr>,
 }

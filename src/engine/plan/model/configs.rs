@@ -17,11 +17,11 @@ pub struct ResourceConfig {
     /// Its row, if it has one.
     pub row: Option<RowId>,
     /// The spelling of its tags.
-    pub scheme: &'static TagScheme,
+    pub(crate) scheme: &'static TagScheme,
     /// The resource's own tags.
     pub own_tags: Arc<SectionTags>,
     /// The gantrycd tags in `tag` blocks, which have no effect.
-    pub block_tags: Box<[(&'static str, Tag)]>,
+    pub(crate) block_tags: Box<[(&'static str, Tag)]>,
     pub provider: Arc<ServingProvider>,
 }
 
@@ -57,14 +57,14 @@ impl ResourceConfig {
 /// The evaluated tags of one provider block.
 #[derive(Clone, Debug)]
 pub struct ProviderConfig {
-    pub module_node: NodeId,
+    pub(crate) module_node: NodeId,
     pub block: BlockRef,
     /// The spelling of its tags.
-    pub scheme: &'static TagScheme,
+    pub(crate) scheme: &'static TagScheme,
     pub default_tags: Arc<SectionTags>,
     pub ignored_tags: Arc<IgnoredTags>,
     /// Its first endpoint that is an emulator.
-    pub emulator: Option<(Arc<str>, Location)>,
+    pub(crate) emulator: Option<(Arc<str>, Location)>,
     /// The full source of the provider, if it is known.
     pub source: Option<Arc<str>>,
 }

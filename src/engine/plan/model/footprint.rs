@@ -62,7 +62,7 @@ pub(crate) struct LimitUse {
 
 impl LimitUse {
     /// Whether no limit has influenced the results.
-    pub fn is_within_limits(&self) -> bool {
+    pub(crate) fn is_within_limits(&self) -> bool {
         self.exceeded.is_empty() && self.share <= 1.0
     }
 }

@@ -12,7 +12,7 @@ pub struct PlannedOutcome {
     /// The configuration of the resource, if it was needed.
     pub config: Option<ResourceConfig>,
     /// The row with its planned tags, if these decide its identity.
-    pub planned_row: Option<StateRow>,
+    pub(crate) planned_row: Option<StateRow>,
 }
 
 impl PlannedOutcome {

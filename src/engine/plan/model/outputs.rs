@@ -17,7 +17,7 @@ use super::unknown_reference::UnknownReference;
 
 /// A data source that reads the outputs of a known state.
 #[derive(Debug)]
-pub struct RemoteState {
+pub(crate) struct RemoteState {
     pub resource_id: ResourceId,
     /// `None` if the block has no certain instance. Such a block is no dependency, but editors can
     /// follow its references.

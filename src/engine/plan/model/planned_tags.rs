@@ -141,7 +141,7 @@ fn is_ignored(block: &MergedBlock, attribute: &str, key: &str) -> Option<bool> {
 
 /// Whether `ignore_changes` of a resource may cover a gantrycd tag: a whole map of tags, or the
 /// tag's entry in it.
-pub fn may_ignore_tag_changes(resource: &MergedBlock) -> bool {
+pub(crate) fn may_ignore_tag_changes(resource: &MergedBlock) -> bool {
     let scheme = resource.tag_scheme();
     resource.may_ignore_changes(&|name, part| {
         (name == scheme.own || name == scheme.sent)

@@ -31,7 +31,7 @@ pub struct ResolvedRow {
     /// The `removed` or `import` block, if there is no `resource` block.
     pub refactoring_block: Option<Box<BlockRef>>,
     /// The position of its configuration in [`Stack::resource_configs`](super::Stack::resource_configs).
-    pub config_index: Option<usize>,
+    pub(crate) config_index: Option<usize>,
 }
 
 impl ResolvedRow {
@@ -83,7 +83,7 @@ impl ResolvedRow {
     }
 
     /// The address after `moved` blocks.
-    pub fn planned_address(&self) -> &Address {
+    pub(crate) fn planned_address(&self) -> &Address {
         self.moved_to.as_deref().unwrap_or(&self.address)
     }
 

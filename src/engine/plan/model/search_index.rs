@@ -14,7 +14,7 @@ use super::row::ResolvedRow;
 /// All names in lower case, each after a [`SearchIndex::SEPARATOR`]. Short names rank higher, so
 /// they come first, and a search can stop early.
 #[derive(Debug)]
-pub struct SearchIndex {
+pub(crate) struct SearchIndex {
     text: Box<[u8]>,
     /// In the order of the text.
     pub names: Box<[IndexedName]>,
@@ -22,7 +22,7 @@ pub struct SearchIndex {
 
 /// A name in the text of a [`SearchIndex`].
 #[derive(Clone, Copy, Debug)]
-pub struct IndexedName {
+pub(crate) struct IndexedName {
     start: u32,
     /// The length in bytes. Only the first `u16::MAX` bytes of a name are searched.
     pub length: u16,
@@ -31,7 +31,7 @@ pub struct IndexedName {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum IndexedNameKind {
+pub(crate) enum IndexedNameKind {
     Stack,
     Address,
     Id,
@@ -57,7 +57,7 @@ impl IndexedName {
 
 impl SearchIndex {
     /// No UTF-8 text contains this byte.
-    pub const SEPARATOR: u8 = 0xff;
+    pub(crate) const SEPARATOR: u8 = 0xff;
 
     pub(crate) fn new(stack: &str, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Self {
         let (unsorted, mut names) = write_names(stack, rows);

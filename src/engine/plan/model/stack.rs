@@ -34,9 +34,9 @@ pub struct Stack {
     /// The evaluated tags of the provider blocks.
     pub provider_configs: Vec<ProviderConfig>,
     /// The address of its own state, if that is known.
-    pub state_address: Option<StateAddress>,
+    pub(crate) state_address: Option<StateAddress>,
     /// The states whose outputs its data sources read.
-    pub remote_states: Vec<RemoteState>,
+    pub(crate) remote_states: Vec<RemoteState>,
     /// Its references to the outputs of these states, sorted by location.
     pub(crate) output_reads: Vec<OutputRead>,
     /// Its own outputs.
@@ -141,7 +141,7 @@ impl Stack {
     }
 
     /// The evaluated tags of a row, if the plan needed them.
-    pub fn row_config(&self, row: RowId) -> Option<&ResourceConfig> {
+    pub(crate) fn row_config(&self, row: RowId) -> Option<&ResourceConfig> {
         Some(&self.resource_configs[self.rows[row].config_index?])
     }
 

@@ -40,12 +40,12 @@ pub struct SectionTags {
     /// `gantrycd:resource-identity-realm`
     pub realm: Tag,
     /// Keys that look like gantrycd tags but have no effect.
-    pub unrecognized_keys: Vec<UnrecognizedKey>,
+    pub(crate) unrecognized_keys: Vec<UnrecognizedKey>,
 }
 
 /// A key that looks like a gantrycd tag but has no effect.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct UnrecognizedKey {
+pub(crate) struct UnrecognizedKey {
     /// The location of the key, with quotes.
     pub location: Location,
     pub key: Arc<str>,
@@ -125,7 +125,7 @@ impl SectionTags {
     }
 
     /// A section without gantrycd tags.
-    pub const ABSENT: Self = Self {
+    pub(crate) const ABSENT: Self = Self {
         identity: Tag::without_key(ResolvedTagValue::Absent),
         realm: Tag::without_key(ResolvedTagValue::Absent),
         unrecognized_keys: Vec::new(),

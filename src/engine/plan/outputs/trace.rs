@@ -55,7 +55,7 @@ impl OutputTrace {
         Self::object(elements.map(|(index, trace)| (index.to_string(), trace)))
     }
 
-    pub fn repeated(element: OutputTrace) -> Self {
+    pub(crate) fn repeated(element: OutputTrace) -> Self {
         if element.is_empty() {
             Self::Empty
         } else {

@@ -84,7 +84,7 @@ impl<'a> TraceScope<'a> {
     }
 
     /// The scope of a part whose reads are optional, unless Terraform certainly evaluates it.
-    pub fn branch(&self, is_certain: bool) -> Self {
+    pub(crate) fn branch(&self, is_certain: bool) -> Self {
         self.at_most(if is_certain {
             ReadMode::Required
         } else {
@@ -92,7 +92,7 @@ impl<'a> TraceScope<'a> {
         })
     }
 
-    pub fn bind(&mut self, name: &'a str, value: Value, trace: OutputTrace) {
+    pub(crate) fn bind(&mut self, name: &'a str, value: Value, trace: OutputTrace) {
         self.values.push(ValueEntry::new(name, value));
         self.traces.push((name, trace));
     }

@@ -12,7 +12,7 @@ pub(super) const MAX_WIDTH: usize = 100;
 
 /// The language of a settings file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-pub enum SettingsFormat {
+pub(crate) enum SettingsFormat {
     Hcl,
     Yaml,
 }
@@ -35,7 +35,7 @@ impl SettingsFormat {
     }
 
     /// A value on one line.
-    pub fn inline(self, value: &Value) -> String {
+    pub(crate) fn inline(self, value: &Value) -> String {
         match value {
             Value::String(text) if self == Self::Yaml => yaml_string(text),
             Value::String(text) => string_literal(text),

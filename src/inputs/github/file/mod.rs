@@ -24,17 +24,18 @@ use crate::language::syntax::Expression;
 
 use super::scope::SettingScope;
 
-pub use environment::{BranchPolicy, Environment, Reviewer};
-pub use field_diff::FieldDiff;
-pub use format::SettingsFormat;
+pub use environment::Environment;
+pub(crate) use environment::{BranchPolicy, Reviewer};
+pub(crate) use field_diff::FieldDiff;
+pub(crate) use format::SettingsFormat;
 pub(crate) use limits::max_variables;
 pub(crate) use other_tools::is_for_other_tool;
-pub use path::SettingPath;
+pub(crate) use path::SettingPath;
 
 use path::Provenance;
 
 /// The error for a YAML file beside an HCL file.
-pub const TWO_SETTINGS_FILES: &str = "The repository has two settings files, so `github apply` \
+pub(crate) const TWO_SETTINGS_FILES: &str = "The repository has two settings files, so `github apply` \
     rejects both. Move these settings to `settings.hcl`, then delete this file.";
 
 /// A settings file of a repository.
@@ -61,7 +62,7 @@ pub struct DeclarationProblem {
     /// Tells the user what to do. Starts in lower case, and has no full stop.
     pub(crate) help: String,
     /// The first declaration of something that is declared twice.
-    pub first_declaration: Option<Span>,
+    pub(crate) first_declaration: Option<Span>,
     /// The correction, if there is only one.
     pub fix: Option<SettingsFix>,
 }
@@ -93,7 +94,7 @@ impl SettingsFile {
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct RepositorySettings {
     /// `None` if the file has no section `environments`.
-    pub environments: Option<SettingsSection<Environment>>,
+    pub(crate) environments: Option<SettingsSection<Environment>>,
     /// The variables of the repository. `None` if the file has no section `variables`.
     pub variables: Option<SettingsSection<Variable>>,
 }
@@ -102,14 +103,14 @@ pub struct RepositorySettings {
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct SettingsSection<T> {
     /// Whether `github apply` deletes what exists on GitHub, but not in `items`.
-    pub prune: bool,
+    pub(crate) prune: bool,
     /// In the order of the file.
     pub items: Vec<T>,
 }
 
 /// A scope whose variables the file declares.
 #[derive(Debug)]
-pub struct ManagedScope {
+pub(crate) struct ManagedScope {
     pub scope: SettingScope,
     /// The logical path of the list.
     pub path: SettingPath,
@@ -118,21 +119,21 @@ pub struct ManagedScope {
 }
 
 impl RepositorySettings {
-    pub fn declared_environments(&self) -> &[Environment] {
+    pub(crate) fn declared_environments(&self) -> &[Environment] {
         self.environments
             .as_ref()
             .map_or(&[], |section| &section.items)
     }
 
     /// Whether the section `environments` has `prune = true`.
-    pub fn prunes_environments(&self) -> bool {
+    pub(crate) fn prunes_environments(&self) -> bool {
         self.environments
             .as_ref()
             .is_some_and(|section| section.prune)
     }
 
     /// The repository and the environments that have a list of variables, in this order.
-    pub fn managed_scopes(&self) -> Vec<ManagedScope> {
+    pub(crate) fn managed_scopes(&self) -> Vec<ManagedScope> {
         let repository = self.variables.clone().map(|variables| ManagedScope {
             scope: SettingScope::Repository,
             path: SettingPath::new("variables"),

@@ -21,7 +21,7 @@ use super::{SettingPath, SettingsFile};
 
 /// Why a settings file cannot be updated.
 #[derive(Debug, thiserror::Error)]
-pub enum UpdateError {
+pub(crate) enum UpdateError {
     #[error("it has YAML aliases, so one edit could change several settings")]
     Aliases,
     #[error("the result has an error: {0}")]
@@ -37,7 +37,11 @@ pub enum UpdateError {
 impl SettingsFile {
     /// The text with the exported settings. With `prune`, it lacks the environments and variables
     /// that are not exported.
-    pub fn updated_text(&self, exported: &Value, prune: bool) -> Result<String, UpdateError> {
+    pub(crate) fn updated_text(
+        &self,
+        exported: &Value,
+        prune: bool,
+    ) -> Result<String, UpdateError> {
         if has_alias(&self.tree) {
             return Err(UpdateError::Aliases);
         }

@@ -26,10 +26,10 @@ use crate::inputs::config::ConfigFile;
 use super::scope::SettingScope;
 
 pub(crate) use mentions::MentionedInputs;
-pub use references::JobReferences;
+pub(crate) use references::JobReferences;
 pub use shell::split_commands;
 pub(crate) use terraform_call::passed_files;
-pub use text::{TextPart, WorkflowText};
+pub(crate) use text::{TextPart, WorkflowText};
 
 use scripts::{ScriptFiles, ScriptReader};
 
@@ -37,7 +37,7 @@ use scripts::{ScriptFiles, ScriptReader};
 pub struct Workflow {
     pub file: Arc<ConfigFile>,
     /// Whether other workflows can call it, also those of other repositories.
-    pub is_reusable: bool,
+    pub(crate) is_reusable: bool,
     pub applies: Vec<StackApply>,
     pub(crate) mentioned: MentionedInputs,
     pub jobs: Vec<JobReferences>,
@@ -52,31 +52,31 @@ pub struct StackApply {
     /// The directory of the stack, relative to the root of the repository.
     pub directory: PathBuf,
     /// Whether only the start of the path is known, so the stack may be anywhere below `directory`.
-    pub may_be_below: bool,
+    pub(crate) may_be_below: bool,
     /// False after `cd`, and for a computed directory.
-    pub is_directory_known: bool,
+    pub(crate) is_directory_known: bool,
     /// Whether an `if` may prevent that the step runs with these values.
-    pub may_be_skipped: bool,
+    pub(crate) may_be_skipped: bool,
     /// The Terraform workspace.
     pub workspace: SelectedWorkspace,
     /// The environment of the job on GitHub.
-    pub environment: JobEnvironment,
+    pub(crate) environment: JobEnvironment,
     /// The values of `TF_VAR_NAME`, by the name of the input variable.
     pub inputs: BTreeMap<Box<str>, InputValue>,
     /// The input variables that `-var` or the script sets.
-    pub overridden: BTreeSet<String>,
+    pub(crate) overridden: BTreeSet<String>,
     /// Files of `-var-file`, relative to the root of the repository. They override the inputs.
-    pub variable_files: Vec<PathBuf>,
+    pub(crate) variable_files: Vec<PathBuf>,
     /// The backend files of the last `init` in the directory, relative to the same root.
     pub(crate) backend_files: Vec<PathBuf>,
     /// Whether the values of `inputs` may differ when the workflow runs.
-    pub may_have_other_inputs: bool,
-    pub unknown_sources: BTreeSet<UnknownSource>,
+    pub(crate) may_have_other_inputs: bool,
+    pub(crate) unknown_sources: BTreeSet<UnknownSource>,
 }
 
 /// A source that may set any input variable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum UnknownSource {
+pub(crate) enum UnknownSource {
     /// Environment variables with unknown names. They override only defaults.
     Environment,
     /// An unknown file for `-var-file`.
@@ -98,7 +98,7 @@ pub enum SelectedWorkspace {
 
 /// The environment on GitHub that a job uses.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum JobEnvironment {
+pub(crate) enum JobEnvironment {
     /// The job has none.
     None,
     /// As written.
@@ -113,7 +113,7 @@ pub struct InputValue {
     /// The value of the `env` entry.
     pub text: WorkflowText,
     /// Whether the entry belongs to the step. Otherwise it belongs to the job or the workflow.
-    pub is_of_step: bool,
+    pub(crate) is_of_step: bool,
 }
 
 impl JobEnvironment {

@@ -22,7 +22,7 @@ static VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
 pub struct JobReferences {
     pub span: Span,
     /// The environments of all runs of the job.
-    pub environments: BTreeSet<JobEnvironment>,
+    pub(crate) environments: BTreeSet<JobEnvironment>,
     /// The text that names the environment.
     pub environment_span: Option<Span>,
     /// The `NAME` of each `vars.NAME`.

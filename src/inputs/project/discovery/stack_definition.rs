@@ -103,7 +103,7 @@ pub struct StackState {
     pub path: Arc<Path>,
     pub file: Arc<State>,
     /// When this was the current state: the time in the inventory, or the file's modification time.
-    pub modified: Option<SystemTime>,
+    pub(crate) modified: Option<SystemTime>,
 }
 
 impl StackState {
@@ -147,9 +147,9 @@ pub struct UnreadableState {
     /// One line with the reason and the remedy.
     pub problem: String,
     /// The file's modification time.
-    pub modified: Option<SystemTime>,
+    pub(crate) modified: Option<SystemTime>,
     /// Whether only some of its entries could not be read.
-    pub is_partly_read: bool,
+    pub(crate) is_partly_read: bool,
 }
 
 impl UnreadableState {

@@ -126,7 +126,7 @@ impl StackInput {
     }
 
     /// The recorded rows with their ids.
-    pub fn records_enumerated(&self) -> impl Iterator<Item = (RowId, &RecordedRow)> + Clone {
+    pub(crate) fn records_enumerated(&self) -> impl Iterator<Item = (RowId, &RecordedRow)> + Clone {
         (0..).map(RowId::new).zip(self.records())
     }
 

@@ -37,7 +37,7 @@ impl NodeId {
 /// A resource block, by its module in the stack's tree.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ResourceId {
-    pub module_node: NodeId,
+    pub(crate) module_node: NodeId,
     /// Position in the module's resources.
     pub resource: usize,
 }

@@ -7,7 +7,7 @@ use crate::inputs::terragrunt::CACHE_DIRECTORY;
 
 /// Whether the user may edit a file. Terraform and Terragrunt download modules into directories of
 /// their own.
-pub fn is_editable(path: &Path) -> bool {
+pub(crate) fn is_editable(path: &Path) -> bool {
     // Most paths have only the dot of their extension, and components are slow.
     let bytes = path.as_os_str().as_encoded_bytes();
     let mut dots = memchr::memchr_iter(b'.', bytes);

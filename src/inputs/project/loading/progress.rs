@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 /// Counts files while they are read. The number of states is only known after the configuration was
 /// read.
 #[derive(Default, Debug)]
-pub struct Progress {
+pub(crate) struct Progress {
     files_found: AtomicUsize,
     files_read: AtomicUsize,
     /// In nanoseconds, by [`Phase`].
@@ -15,7 +15,7 @@ pub struct Progress {
 
 /// A phase of reading a workspace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Phase {
+pub(crate) enum Phase {
     /// Finding the files.
     Listing,
     /// Reading configuration files.

@@ -270,7 +270,7 @@ impl Workspace {
     }
 
     /// Loads all remaining modules and states.
-    pub fn load_all(&mut self) {
+    pub(crate) fn load_all(&mut self) {
         while !self.is_loaded() {
             self.load_some(usize::MAX);
         }

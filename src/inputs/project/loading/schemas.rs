@@ -36,7 +36,7 @@ pub struct ProviderSchema {
     pub version: u32,
     /// The full source of the provider.
     pub provider: Box<str>,
-    pub provider_version: Box<str>,
+    pub(crate) provider_version: Box<str>,
     /// By resource type.
     pub resources: BTreeMap<Box<str>, ResourceTypeSchema>,
 }
@@ -50,11 +50,11 @@ pub struct ResourceTypeSchema {
 }
 
 /// The layout of a cached [`ProviderSchema`].
-pub const SCHEMA_VERSION: u32 = 1;
+pub(crate) const SCHEMA_VERSION: u32 = 1;
 
 /// A provider version from a dependency lock file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct LockedProvider {
+pub(crate) struct LockedProvider {
     /// The full source of the provider.
     pub provider: Box<str>,
     pub version: Box<str>,
@@ -77,7 +77,7 @@ impl LockedProvider {
 }
 
 /// The provider versions in a directory's lock file.
-pub fn locked_providers(directory: &Path) -> Vec<LockedProvider> {
+pub(crate) fn locked_providers(directory: &Path) -> Vec<LockedProvider> {
     let path: Arc<Path> = directory.join(".terraform.lock.hcl").into();
     let Some(source) = files::read(&path)
         .ok()

@@ -64,7 +64,7 @@ impl Workspace {
 
     /// One line for each thing that was not read, except states, and for each path in the settings
     /// that matches nothing.
-    pub fn warnings(&self) -> Vec<String> {
+    pub(crate) fn warnings(&self) -> Vec<String> {
         let line = |path: &Path, reason: &str| format!("{}: {reason}", relative(&self.root, path));
         let files = self.problems().filter(|(path, _)| still_exists(path));
         let mut warnings: Vec<_> = files.map(|(path, reason)| line(path, reason)).collect();

@@ -9,7 +9,7 @@ use crate::network::fetch::program_output;
 
 /// The target and the credentials of all requests. It has no `Debug`, so that no code prints the
 /// token by accident.
-pub struct GithubConnection {
+pub(crate) struct GithubConnection {
     /// `OWNER/NAME`.
     pub repository: String,
     /// Whether `origin` names this repository. Without that remote, `GITHUB_REPOSITORY` counts.
@@ -22,7 +22,7 @@ pub struct GithubConnection {
 
 /// Why no request can be sent.
 #[derive(Debug, thiserror::Error)]
-pub enum ConnectionError {
+pub(crate) enum ConnectionError {
     #[error("the Git remote `origin` names no repository. Pass `--repo OWNER/NAME`.")]
     NoRepository,
     #[error("the name of the repository is not valid. Pass `--repo OWNER/NAME`.")]

@@ -18,7 +18,7 @@ use crate::inputs::github::cache::GithubCache;
 use crate::inputs::github::file::{Environment, Variable};
 use crate::inputs::github::scope::SettingScope;
 
-pub use connection::GithubConnection;
+pub(crate) use connection::GithubConnection;
 
 use http::Freshness::{Cached, Fresh};
 use http::{Freshness, HttpClient};
@@ -28,7 +28,7 @@ use response::ApiResponse;
 const MAX_WRITES_AT_ONCE: usize = 60;
 
 /// The client of one command.
-pub struct GithubClient {
+pub(crate) struct GithubClient {
     http: HttpClient,
     /// Updated by each read and write of variables.
     cache: Mutex<GithubCache>,
@@ -56,14 +56,14 @@ impl GithubClient {
     }
 
     /// Slows writes down if their number would reach GitHub's limit.
-    pub fn expect_writes(&mut self, count: usize) {
+    pub(crate) fn expect_writes(&mut self, count: usize) {
         if count > MAX_WRITES_AT_ONCE {
             self.http.pause_before_write = Duration::from_secs(1);
         }
     }
 
     /// The cache with everything that this client read and wrote.
-    pub fn into_cache(self) -> GithubCache {
+    pub(crate) fn into_cache(self) -> GithubCache {
         self.cache.into_inner()
     }
 

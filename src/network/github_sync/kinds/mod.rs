@@ -14,7 +14,7 @@ use crate::inputs::github::scope::SettingScope;
 
 /// The name of a kind: in `--only`, and as a section of the file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, clap::ValueEnum)]
-pub enum KindId {
+pub(crate) enum KindId {
     Environments,
     Variables,
 }
@@ -28,14 +28,14 @@ impl KindId {
     }
 
     /// The word for one setting of this kind.
-    pub fn noun(self) -> &'static str {
+    pub(crate) fn noun(self) -> &'static str {
         self.as_str().trim_end_matches('s')
     }
 }
 
 /// Decides whether undeclared settings of managed scopes are deleted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Prune {
+pub(crate) enum Prune {
     /// The flag of each section decides.
     AsDeclared,
     Always,

@@ -12,11 +12,11 @@ use crate::identity::Mode;
 use crate::language::eval::Location;
 use crate::views::report::{Markup, ResourceReport};
 
-pub use search::{Rank, SymbolMatch};
+pub(crate) use search::{Rank, SymbolMatch};
 use search::{SearchHit, search};
 
 /// The largest number of symbols in a result.
-pub const MAX_SYMBOLS: usize = 256;
+pub(crate) const MAX_SYMBOLS: usize = 256;
 
 /// A resource or stack that matches a query.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -24,13 +24,13 @@ pub struct FoundSymbol {
     /// An address, or the name of a stack.
     pub name: String,
     /// For a resource: its stack and its identity.
-    pub container: Option<String>,
+    pub(crate) container: Option<String>,
     /// Its kind.
     pub kind: SymbolKind,
     /// Its location.
     pub location: Location,
     /// How well it matches: lower is better.
-    pub rank: Rank,
+    pub(crate) rank: Rank,
 }
 
 /// The kind of a [`FoundSymbol`].

@@ -11,11 +11,11 @@ use crate::inputs::project::RowId;
 use super::MAX_SYMBOLS;
 
 /// How well a text matches, and its length. Lower is better.
-pub type Rank = (SymbolMatch, u32);
+pub(crate) type Rank = (SymbolMatch, u32);
 
 /// The kind of a match, the best first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum SymbolMatch {
+pub(crate) enum SymbolMatch {
     /// The query is the id.
     Id,
     /// The query is the address, or the name of the stack.

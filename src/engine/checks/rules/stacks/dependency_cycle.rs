@@ -196,7 +196,7 @@ impl<'a> Cycles<'a> {
 
 /// Finds the stacks that depend on each other, by pairs of reader and owner. Cycles that share a
 /// stack are one. The cycles and their stacks are sorted.
-pub fn find_cycles(dependencies: &[(StackId, StackId)]) -> Vec<Vec<StackId>> {
+pub(crate) fn find_cycles(dependencies: &[(StackId, StackId)]) -> Vec<Vec<StackId>> {
     let graph: DiGraphMap<StackId, (), FxBuildHasher> = dependencies.iter().copied().collect();
     let mut cycles = tarjan_scc(&graph);
     cycles.retain(|cycle| cycle.len() > 1);

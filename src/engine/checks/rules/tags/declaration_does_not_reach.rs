@@ -91,7 +91,7 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
 }
 
 /// A realm or an opt-out in `default_tags` or a shared map that has no effect on a resource.
-pub struct UnreachedTag {
+pub(crate) struct UnreachedTag {
     /// `realm NAME` or `opt-out`.
     pub declaration: String,
     scheme: &'static TagScheme,
@@ -119,7 +119,7 @@ impl UnreachedTag {
 
 /// The realm or the opt-out that a row would get from `default_tags` or a shared map if its type
 /// had tags. `None` if the row has no identity, or one that does not come from its recorded id alone.
-pub fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<UnreachedTag> {
+pub(crate) fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<UnreachedTag> {
     let is_effective = |key: &Location| {
         let stacks = [row.stack]
             .into_iter()
