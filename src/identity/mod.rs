@@ -48,7 +48,7 @@ pub use declaration::{IDENTITY_TAG, REALM_TAG};
 pub(crate) use endpoint::{EndpointKind, EndpointRules};
 pub(crate) use id_form::{RecordedName, RecordedNames};
 pub(crate) use id_source::{IdSource, IdentityKeys};
-use provider::ProviderTags;
+use provider::TagRules;
 pub(crate) use provider::{CLOUDS, PROVIDERS, ProviderRules};
 pub use realm::Realm;
 #[cfg(test)]

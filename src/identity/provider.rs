@@ -39,7 +39,7 @@ pub struct ProviderRules {
     /// The start of a full id in an argument.
     pub(super) id_prefix: Option<&'static str>,
     /// `None` if its resources cannot declare an identity or a realm.
-    pub(crate) tags: Option<ProviderTags>,
+    pub(crate) tags: Option<TagRules>,
     /// Pairs of argument and value that make the provider keep the object of a destroyed resource.
     pub(crate) keeping_arguments: &'static [(&'static str, &'static str)],
     /// The hooks for the next apply.
@@ -47,7 +47,7 @@ pub struct ProviderRules {
 }
 
 /// The tags of one provider.
-pub(crate) struct ProviderTags {
+pub(crate) struct TagRules {
     pub scheme: &'static TagScheme,
     /// The text of its `tags.json`, which has the types that take tags.
     pub table: fn() -> &'static str,

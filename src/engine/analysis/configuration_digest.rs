@@ -36,10 +36,10 @@ impl ConfigurationDigest {
             for (position, node) in tree.current_nodes() {
                 let used = node.module.used_names();
                 if node.caller.is_none() {
-                    digest.add_inputs(stack, &node.module, &used);
+                    digest.add_inputs(stack, &node.module, used);
                 }
                 let files = node.module.files.iter();
-                let mut hashes = Vec::from_iter(files.flat_map(|file| hash_blocks(file, &used)));
+                let mut hashes = Vec::from_iter(files.flat_map(|file| hash_blocks(file, used)));
                 hashes.sort_unstable();
                 digest.add(("blocks", tree.call_path(position)), hashes);
                 for (instance, path) in evaluation.module_instances(position).unwrap_or_default() {

@@ -181,13 +181,13 @@ impl<'a> Planner<'a> {
 }
 
 fn find_tag_mention(tree: &ModuleTree, inputs: &InputVariables) -> TagMention {
-    let files = || tree.nodes().iter().flat_map(|node| &node.module.files);
-    if files().any(|file| file.code_mentions_gantrycd() || file.may_decode_data())
+    let modules = || tree.nodes().iter().map(|node| &node.module);
+    if modules().any(|module| module.may_use_gantrycd_tag() || module.may_decode_data())
         || inputs.values.values().any(value_mentions_gantrycd)
     {
         TagMention::InCode
-    } else if files().any(|file| file.mentions_gantrycd()) {
-        TagMention::OnlyInComments
+    } else if modules().any(|it| it.files.iter().any(|file| file.mentions_gantrycd())) {
+        TagMention::WithoutEffect
     } else {
         TagMention::None
     }

@@ -8,8 +8,8 @@ mod terraform_identity;
 
 use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, REALM};
 use super::{
-    ConsultedSection, IdSource, IdentityResult, IdentityRule, NoIdentity, ProviderRules,
-    ProviderTags, RuleInput, TagScheme,
+    ConsultedSection, IdSource, IdentityResult, IdentityRule, NoIdentity, ProviderRules, RuleInput,
+    TagRules, TagScheme,
 };
 use arn::{is_account, partition_of_region};
 
@@ -22,7 +22,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     types: || include_str!("types.json"),
     rules: RULES,
     id_prefix: Some("arn:"),
-    tags: Some(ProviderTags {
+    tags: Some(TagRules {
         scheme: &TagScheme {
             is_merge_known: true,
             ..TagScheme::USUAL

@@ -6,7 +6,7 @@ use arcstr::ArcStr;
 
 use self::behavior::AzureBehavior;
 use super::shared_rules::{DECLARED_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
-use super::{DefaultTagsSyntax, IdentityRule, ProviderRules, ProviderTags, TagScheme};
+use super::{DefaultTagsSyntax, IdentityRule, ProviderRules, TagRules, TagScheme};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "azurerm",
@@ -14,7 +14,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     types: || include_str!("types.json"),
     rules: RULES,
     id_prefix: Some(PREFIX),
-    tags: Some(ProviderTags {
+    tags: Some(TagRules {
         scheme: &TAGS,
         table: || include_str!("tags.json"),
     }),

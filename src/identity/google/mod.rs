@@ -5,7 +5,7 @@ mod behavior;
 use self::behavior::GoogleBehavior;
 use super::endpoint::{host, is_in_domain};
 use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
-use super::{DefaultTagsSyntax, IdentityRule, NoIdentity, ProviderRules, ProviderTags, TagScheme};
+use super::{DefaultTagsSyntax, IdentityRule, NoIdentity, ProviderRules, TagRules, TagScheme};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "google",
@@ -13,7 +13,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     types: || include_str!("types.json"),
     rules: RULES,
     id_prefix: Some("projects/"),
-    tags: Some(ProviderTags {
+    tags: Some(TagRules {
         scheme: &LABELS,
         table: || include_str!("tags.json"),
     }),

@@ -387,22 +387,6 @@ impl ConfigFile {
         self.mentions.contains(Topic::Tag)
     }
 
-    /// The same as [`Self::mentions_gantrycd`], without comments.
-    pub(crate) fn code_mentions_gantrycd(&self) -> bool {
-        self.code_mentions(Topic::Tag)
-    }
-
-    fn code_mentions(&self, topic: Topic) -> bool {
-        let is_code = |offset: usize| {
-            let comments = self.syntax().map(|it| it.comments_near(offset as u32));
-            !comments
-                .iter()
-                .flatten()
-                .any(|it| it.span.range().contains(&offset))
-        };
-        self.mentions.contains(topic) && topic.find_offsets(self.source().text()).any(is_code)
-    }
-
     /// The ids of objects that the expressions of the file may evaluate to.
     pub(crate) fn id_mentions(&self) -> &IdMentions {
         self.id_mentions
@@ -412,11 +396,6 @@ impl ConfigFile {
     /// Whether the file may have a `backend` block. In JSON, escapes can hide the word.
     pub(crate) fn may_have_backend(&self) -> bool {
         self.mentions.contains(Topic::Backend) || self.syntax().is_none()
-    }
-
-    /// Whether the file may take values from a YAML or JSON file.
-    pub(crate) fn may_decode_data(&self) -> bool {
-        self.code_mentions(Topic::DecodedData)
     }
 }
 

@@ -6,6 +6,8 @@ use aho_corasick::{AhoCorasick, MatchKind};
 
 use crate::identity::IDENTITY_TAG;
 
+use super::{ConfigFile, Module};
+
 /// A topic that a text may have.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Topic {
@@ -43,10 +45,10 @@ static SEARCHER: LazyLock<AhoCorasick> = LazyLock::new(|| {
 
 impl Topic {
     /// The offsets of the words of this topic in a text.
-    pub(super) fn find_offsets(self, text: &str) -> impl Iterator<Item = usize> {
+    fn find_offsets(self, text: &str) -> impl Iterator<Item = u32> {
         let words = SEARCHER.find_iter(text);
         let own = words.filter(move |word| WORDS[word.pattern().as_usize()].1.contains(&self));
-        own.map(|word| word.start())
+        own.map(|word| word.start() as u32)
     }
 }
 
@@ -65,6 +67,49 @@ impl Mentions {
     pub(super) fn contains(self, topic: Topic) -> bool {
         self.0 & 1 << topic as u8 != 0
     }
+}
+
+impl Module {
+    /// Whether a block may get a gantrycd tag from the code, perhaps misspelt.
+    pub(crate) fn may_use_gantrycd_tag(&self) -> bool {
+        self.may_use(Topic::Tag)
+    }
+
+    /// Whether a block may take values from a YAML or JSON file.
+    pub(crate) fn may_decode_data(&self) -> bool {
+        self.may_use(Topic::DecodedData)
+    }
+
+    /// Comments and unused locals do not count.
+    fn may_use(&self, topic: Topic) -> bool {
+        let mut locals = Vec::new();
+        for file in self.files.iter().filter(|it| it.mentions.contains(topic)) {
+            let offsets = topic.find_offsets(file.source().text());
+            for offset in offsets.filter(|offset| !is_in_comment(file, *offset)) {
+                let block = file.block_at(offset).filter(|it| it.keyword == "locals");
+                let Some(body) = block.map(|block| file.body(block.id)) else {
+                    return true;
+                };
+                let before = body.attributes.iter();
+                let local = before.take_while(|it| it.name.span.start <= offset).last();
+                locals.extend(local.map(|local| local.name.text.clone()));
+            }
+        }
+        // Text that was not parsed may use any local.
+        let is_parsed =
+            |file: &ConfigFile| file.syntax().is_some() && file.syntax_errors().is_empty();
+        locals.iter().any(|name| {
+            self.used_names().contains("local", name)
+                || self.missing_files.is_some()
+                || !self.files.iter().all(|file| is_parsed(file))
+        })
+    }
+}
+
+fn is_in_comment(file: &ConfigFile, offset: u32) -> bool {
+    let comments = file.syntax().map(|syntax| syntax.comments_near(offset));
+    let mut comments = comments.iter().flatten();
+    comments.any(|comment| (comment.span.start..comment.span.end).contains(&offset))
 }
 
 /// Whether a text may have a gantrycd tag, perhaps misspelt.

@@ -16,7 +16,7 @@ use crate::language::syntax::NestedBlock;
 
 use super::facts::ModuleFacts;
 use super::refactoring::RefactoringTargets;
-use super::references::ReferenceIndex;
+use super::references::{ReferenceIndex, UsedNames};
 use super::{
     Alias, Argument, Backend, BlockHeader, BlockRef, ComputedSource, ConfigFile, MergedBlock,
     MovedBlock, NamedBlocks, ProviderRef, normalize_provider_source,
@@ -58,6 +58,7 @@ pub struct Module {
     pub refactorings: Vec<BlockRef>,
     pub(super) refactoring_targets: OnceLock<Box<RefactoringTargets>>,
     pub(super) reference_index: ReferenceIndex,
+    pub(super) used_names: OnceLock<UsedNames>,
     /// `check` blocks, in order.
     checks: Vec<BlockRef>,
     /// The module as Terraform reads it, if it has `.tofu` files.
@@ -140,6 +141,7 @@ impl Module {
             refactorings: Vec::new(),
             refactoring_targets: OnceLock::new(),
             reference_index: ReferenceIndex::default(),
+            used_names: OnceLock::new(),
             checks: Vec::new(),
             without_tofu_files,
             digest: OnceLock::new(),

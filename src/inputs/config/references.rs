@@ -42,7 +42,7 @@ type ReferencesByName = FxHashMap<Box<str>, Vec<ResourceReference>>;
 pub(super) struct ReferenceIndex(Mutex<FxHashMap<Box<str>, Option<ReferencesByName>>>);
 
 /// The first two names of the references that can take effect, such as `var` and `region`.
-#[derive(Default)]
+#[derive(Default, Debug)]
 pub(crate) struct UsedNames(FxHashSet<(CompactString, CompactString)>);
 
 impl UsedNames {
@@ -53,7 +53,11 @@ impl UsedNames {
 
 impl Module {
     /// The references of all blocks. Those in a local count only if a block uses that local.
-    pub(crate) fn used_names(&self) -> UsedNames {
+    pub(crate) fn used_names(&self) -> &UsedNames {
+        self.used_names.get_or_init(|| self.find_used_names())
+    }
+
+    fn find_used_names(&self) -> UsedNames {
         let mut values = Vec::new();
         for file in &self.files {
             for block in file.blocks().filter(|block| block.keyword != "locals") {

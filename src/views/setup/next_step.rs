@@ -151,8 +151,20 @@ fn has_other_workspaces(stack: &Stack, backend: &BackendConfig) -> bool {
                 .get("workspaces")
                 .is_some_and(Option::is_some)
     } else {
-        stack.state_address.is_some() && !matches!(stack.written_states(), WrittenStates::Own)
+        stack.state_address.is_some()
+            && (!matches!(stack.written_states(), WrittenStates::Own)
+                || stack.supports_workspaces() && names_workspace(stack))
     }
+}
+
+/// An unused local proves nothing, but it is a reason to look for other workspaces.
+fn names_workspace(stack: &Stack) -> bool {
+    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let mut files = nodes.flat_map(|node| &node.module.files);
+    files.any(|file| {
+        let mut names = ["terraform.workspace", "tofu.workspace"].iter();
+        names.any(|name| file.source().text().contains(name) && file.code().contains(name))
+    })
 }
 
 /// Whether `init` of Terraform has recorded the whole backend in the directory.

@@ -30,8 +30,8 @@ pub(crate) enum TagMention {
     /// Most tags need no evaluation.
     #[default]
     None,
-    /// The checks of ignore comments need the tags, but no tag is one of gantrycd's.
-    OnlyInComments,
+    /// Only in comments and unused locals. The checks of ignore comments need the tags.
+    WithoutEffect,
     /// An expression or an input variable mentions a gantrycd tag, or a data file may have one.
     InCode,
 }

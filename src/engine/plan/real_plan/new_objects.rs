@@ -134,15 +134,13 @@ impl<'a> ObjectResolver<'a> {
 
     pub(super) fn uses_tags(&mut self) -> bool {
         *self.uses_tags.get_or_insert_with(|| {
-            let nodes = self.stack.tree.iter().flat_map(|tree| tree.nodes());
+            let mut nodes = self.stack.tree.iter().flat_map(|tree| tree.nodes());
             let planned = self
                 .plan
                 .changes
                 .iter()
                 .filter_map(|entry| Some(&entry.after.as_ref()?.row));
-            nodes
-                .flat_map(|node| &node.module.files)
-                .any(|file| file.code_mentions_gantrycd())
+            nodes.any(|node| node.module.may_use_gantrycd_tag())
                 || self
                     .stack
                     .records()

@@ -73,9 +73,7 @@ pub(crate) enum WrittenStates {
 impl StackInput {
     pub(crate) fn written_states(&self) -> WrittenStates {
         let selection = &self.state_selection;
-        // Some backends have only one state.
-        let has_choice = self.address_in("other") != self.address_in(DEFAULT_WORKSPACE);
-        if *self.workspace != *DEFAULT_WORKSPACE || !has_choice {
+        if *self.workspace != *DEFAULT_WORKSPACE || !self.supports_workspaces() {
             WrittenStates::Own
         } else if !selection.workspaces.is_empty() {
             let names = selection.workspaces.iter();
@@ -85,6 +83,11 @@ impl StackInput {
         } else {
             WrittenStates::Own
         }
+    }
+
+    /// Some backends have only one state.
+    pub(crate) fn supports_workspaces(&self) -> bool {
+        self.address_in("other") != self.address_in(DEFAULT_WORKSPACE)
     }
 
     fn seems_to_use_workspaces(&self) -> bool {

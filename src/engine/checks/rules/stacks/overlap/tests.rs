@@ -47,7 +47,7 @@ fn assert_harm(a: [&str; 2], b: [&str; 2], expected: &str) {
 }
 
 #[test]
-fn a_comment_about_gantrycd_hides_no_overlap() {
+fn a_comment_or_an_unused_local_hides_no_overlap() {
     let owner = block("aws_s3_bucket_notification", "bucket = \"logs\"");
     let provider = "provider \"aws\" {\n  default_tags {\n    tags = var.tags\n  }\n}\n";
     let realm = "locals {\n  key = \"gantrycd:resource-identity-realm\"\n}";
@@ -57,8 +57,16 @@ fn a_comment_about_gantrycd_hides_no_overlap() {
             "# gantrycd checks this, without yamldecode",
             "b same-slot takes-over",
         ),
+        (realm, "b same-slot takes-over"),
+        (
+            "locals {\n  a = jsondecode(\"1\")\n  b = local.a\n}",
+            "b same-slot takes-over",
+        ),
         // The unknown tags may have a realm.
-        (realm, ""),
+        (
+            &format!("{realm}\noutput \"key\" {{\n  value = local.key\n}}"),
+            "",
+        ),
     ] {
         let b = format!("{more}\n{provider}{owner}");
         assert_harm([&owner, NOTIFICATION], [&b, ""], expected);
