@@ -21,6 +21,7 @@ use super::manifest::Manifest;
 use super::paths::is_module_file;
 use super::pending_changes::PendingChanges;
 use super::progress::Phase;
+use super::schemas::reload_changed;
 use super::state_cache::read_cached_state;
 use super::state_links::is_workspace_directory;
 use crate::inputs::project::{
@@ -139,19 +140,10 @@ impl Workspace {
     }
 
     fn reload_manifests(&mut self) {
-        let mut old_entries = std::mem::take(&mut self.manifests);
-        for path in &self.listing.manifests {
-            let stamp = FileStamp::from_path(path);
-            let read = match old_entries.remove(path) {
-                Some((old, read)) if old == stamp => read,
-                _ => {
-                    self.pending_changes.manifests = true;
-                    Arc::new(Manifest::read(path))
-                }
-            };
-            self.manifests.insert(path.clone(), (stamp, read));
-        }
-        self.pending_changes.manifests |= !old_entries.is_empty();
+        self.pending_changes.manifests |=
+            reload_changed(&mut self.manifests, &self.listing.manifests, |path| {
+                Arc::new(Manifest::read(path))
+            });
         let installed: BTreeSet<_> = self
             .manifests
             .values()

@@ -110,29 +110,20 @@ pub(crate) struct SchemaCache {
 impl SchemaCache {
     /// Reads changed schemas and lock files. Returns whether anything changed.
     pub(crate) fn reload(&mut self, listing: &Listing) -> bool {
-        let mut has_changed = false;
-        self.schemas = reload_changed(
-            &mut self.schemas,
-            listing.schemas.iter(),
-            &mut has_changed,
-            |path| {
-                let schema: ProviderSchema = files::read_json(path)?;
-                (schema.version == SCHEMA_VERSION).then(|| Arc::new(schema))
-            },
-        );
+        let schemas_changed = reload_changed(&mut self.schemas, &listing.schemas, |path| {
+            let schema: ProviderSchema = files::read_json(path)?;
+            (schema.version == SCHEMA_VERSION).then(|| Arc::new(schema))
+        });
         // Lock files only matter if there are schemas.
         let locks = listing
             .locked_directories
             .iter()
             .filter(|_| !self.schemas.is_empty());
         let locks: Vec<_> = locks.map(|it| it.join(".terraform.lock.hcl")).collect();
-        self.lock_files = reload_changed(
-            &mut self.lock_files,
-            locks.iter(),
-            &mut has_changed,
-            |path| path.parent().map(locked_providers).unwrap_or_default(),
-        );
-        has_changed
+        let locks_changed = reload_changed(&mut self.lock_files, &locks, |path| {
+            path.parent().map(locked_providers).unwrap_or_default()
+        });
+        schemas_changed || locks_changed
     }
 
     pub(in crate::inputs::project) fn stamps(&self) -> impl Iterator<Item = Option<FileStamp>> {
@@ -164,25 +155,20 @@ impl SchemaCache {
     }
 }
 
-/// Reads the files whose stamp changed, and reuses the others.
-fn reload_changed<'a, T>(
-    old_entries: &mut BTreeMap<PathBuf, (Option<FileStamp>, T)>,
-    paths: impl Iterator<Item = &'a PathBuf>,
-    has_changed: &mut bool,
+/// Reads the files whose stamp changed, and reuses the others. Returns whether anything changed.
+pub(super) fn reload_changed<'a, T>(
+    entries: &mut BTreeMap<PathBuf, (Option<FileStamp>, T)>,
+    paths: impl IntoIterator<Item = &'a PathBuf>,
     read: impl Fn(&Path) -> T,
-) -> BTreeMap<PathBuf, (Option<FileStamp>, T)> {
-    let entries = paths.map(|path| {
+) -> bool {
+    let mut old_entries = std::mem::take(entries);
+    let mut has_changed = false;
+    for path in paths {
         let stamp = FileStamp::from_path(path);
-        let entry = match old_entries.remove(path) {
-            Some((old, entry)) if old == stamp => (old, entry),
-            _ => {
-                *has_changed = true;
-                (stamp, read(path))
-            }
-        };
-        (path.clone(), entry)
-    });
-    let entries = entries.collect();
-    *has_changed |= !old_entries.is_empty();
-    entries
+        let unchanged = old_entries.remove(path).filter(|(old, _)| *old == stamp);
+        has_changed |= unchanged.is_none();
+        let entry = unchanged.unwrap_or_else(|| (stamp, read(path)));
+        entries.insert(path.clone(), entry);
+    }
+    has_changed || !old_entries.is_empty()
 }
