@@ -356,10 +356,9 @@ impl SettingsValidator<'_> {
             self.report_value(last_key(path), &key.value, value);
             return None;
         }
-        let location = self.file.map(|file| Location {
-            path: file.path.clone(),
-            span: self.span(value),
-        });
+        let location = self
+            .file
+            .map(|it| Location::new(&it.path, self.span(value)));
         self.locations.insert(path.to_owned(), location);
         valid
     }

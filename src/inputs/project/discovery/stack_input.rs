@@ -97,10 +97,8 @@ impl StackInput {
 
     /// Whether an ignore comment opts out the resource with this address.
     pub(crate) fn has_ignore_comment(&self, address: &Address) -> bool {
-        let module = self.tree.as_ref().and_then(|tree| {
-            let node = tree.find(&address.module)?;
-            Some(&tree.nodes()[node].module)
-        });
+        let node = self.tree.as_ref().and_then(|it| it.find(&address.module));
+        let module = node.map(|node| self.node_module(node));
         let resource =
             module.and_then(|it| it.resource(address.mode, &address.resource_type, &address.name));
         resource.is_some_and(|resource| resource.base().is_opted_out())

@@ -281,12 +281,9 @@ impl ModuleTree {
     }
 
     /// The names of the calls from the root module to a node.
-    pub fn call_path(&self, mut node: NodeId) -> Vec<Box<str>> {
-        let mut names = Vec::new();
-        while let Some((caller, _)) = &self.nodes[node].caller {
-            names.push(self.nodes[node].name.as_str().into());
-            node = *caller;
-        }
+    pub fn call_path(&self, node: NodeId) -> Vec<Box<str>> {
+        let called = self.with_callers(node).filter(|it| it.caller.is_some());
+        let mut names: Vec<Box<str>> = called.map(|it| it.name.as_str().into()).collect();
         names.reverse();
         names
     }

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
-use globset::{GlobBuilder, GlobMatcher};
+use globset::GlobMatcher;
 use ignore::WalkBuilder;
 
 use crate::base::files::{is_companion, normalize, relative};
+use crate::inputs::settings::compile_glob;
 
 use super::state_files::to_stack_state;
 use crate::inputs::project::discovery::discover::FoundStack;
@@ -62,10 +63,7 @@ impl ExternalBlock {
         if !rest.as_os_str().is_empty() {
             pattern = format!("{}/{}", pattern.trim_end_matches('/'), rest.to_str()?);
         }
-        let matcher = |glob: &str| {
-            let glob = GlobBuilder::new(glob).literal_separator(true).build();
-            glob.ok().map(|it| it.compile_matcher())
-        };
+        let matcher = |glob: &str| compile_glob(glob).ok();
         // A group such as `{a,b/c}` may contain several directories.
         let is_one_name = |part: &&str| !part.contains("**") && !part.contains(['{', '[', '\\']);
         let names: Vec<_> = rest.to_str()?.split('/').collect();

@@ -3,9 +3,7 @@
 use crate::base::text::{Source, Span};
 use crate::inputs::config::{MergedBlock, Module};
 use crate::inputs::github::inputs::WorkflowInputs;
-use crate::language::eval::{
-    Type, Value, ValueData, ValueEntry, ValueOrigin, constant, parse_type_constraint,
-};
+use crate::language::eval::{Type, Value, ValueData, ValueEntry, ValueOrigin, constant};
 use crate::language::syntax::parse_expression;
 
 /// The values that the `TF_VAR_NAME` of workflows give to the variables of a stack.
@@ -23,9 +21,7 @@ pub(super) fn entry_values(root: &Module, inputs: &WorkflowInputs) -> Vec<(Box<s
 /// Reads a text as Terraform does. It is the value itself if the variable has no type or a primitive
 /// one. For other types, including `any`, it is an expression.
 fn parse_input(variable: &MergedBlock, text: &str, mut origin: ValueOrigin) -> Value {
-    let constraint = variable.attribute("type");
-    let ty =
-        constraint.map(|argument| parse_type_constraint(&argument.value, &argument.file.path).ty());
+    let ty = variable.type_constraint().map(|it| it.ty());
     if matches!(ty, None | Some(Type::Text | Type::Number | Type::Bool)) {
         return Value::text(text).with_origin(origin);
     }
