@@ -35,15 +35,10 @@ impl SettingKind for EnvironmentsKind {
         settings.environments.clone()
     }
 
-    fn scopes(desired: &Self::Desired) -> Vec<SettingScope> {
-        desired.items.iter().map(Environment::scope).collect()
-    }
-
-    fn current(api: &dyn SettingsApi, scopes: &[SettingScope]) -> ApiResult<Self::Current> {
-        let requested: Vec<_> = scopes.iter().filter_map(|it| it.environment()).collect();
+    fn current(api: &dyn SettingsApi, desired: &Self::Desired) -> ApiResult<Self::Current> {
         Ok(CurrentEnvironments {
             names: api.list_environments()?,
-            requested: read_each(&requested, |name| api.read_environment(name))?,
+            requested: read_each(&desired.items, |it| api.read_environment(&it.name))?,
         })
     }
 

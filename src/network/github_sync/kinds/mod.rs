@@ -10,7 +10,6 @@ use petgraph::graphmap::DiGraphMap;
 use super::change::{ChangeAction, SettingChange};
 use super::service::{ApiResult, SettingsApi};
 use crate::inputs::github::file::{RepositorySettings, SettingsSection};
-use crate::inputs::github::scope::SettingScope;
 
 /// The name of a kind: in `--only`, and as a section of the file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, clap::ValueEnum)]
@@ -60,10 +59,8 @@ trait SettingKind {
     /// The declarations of all sections that the kind owns. `None` if the kind is unmanaged.
     fn desired(settings: &RepositorySettings) -> Option<Self::Desired>;
 
-    /// The scopes that must be read.
-    fn scopes(desired: &Self::Desired) -> Vec<SettingScope>;
-
-    fn current(api: &dyn SettingsApi, scopes: &[SettingScope]) -> ApiResult<Self::Current>;
+    /// Reads the declared scopes.
+    fn current(api: &dyn SettingsApi, desired: &Self::Desired) -> ApiResult<Self::Current>;
 
     /// The changes, in the order of the file.
     fn diff(desired: &Self::Desired, current: &Self::Current, prune: Prune) -> Vec<SettingChange>;
@@ -99,7 +96,7 @@ impl RegisteredKind {
                 let Some(desired) = K::desired(settings) else {
                     return Ok(Vec::new());
                 };
-                let current = K::current(api, &K::scopes(&desired))?;
+                let current = K::current(api, &desired)?;
                 Ok(deletions_last(K::diff(&desired, &current, prune)))
             },
             apply: |api, settings, change| {

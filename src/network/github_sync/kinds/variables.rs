@@ -36,15 +36,8 @@ impl SettingKind for VariablesKind {
         Some(settings.managed_scopes()).filter(|scopes| !scopes.is_empty())
     }
 
-    fn scopes(desired: &Self::Desired) -> Vec<SettingScope> {
-        desired
-            .iter()
-            .map(|managed| managed.scope.clone())
-            .collect()
-    }
-
-    fn current(api: &dyn SettingsApi, scopes: &[SettingScope]) -> ApiResult<Self::Current> {
-        read_each(scopes, |scope| read_scope(api, scope))
+    fn current(api: &dyn SettingsApi, desired: &Self::Desired) -> ApiResult<Self::Current> {
+        read_each(desired, |managed| read_scope(api, &managed.scope))
     }
 
     fn diff(desired: &Self::Desired, current: &Self::Current, prune: Prune) -> Vec<SettingChange> {
