@@ -20,6 +20,8 @@ pub(super) struct RepositoryPaths<'a> {
 }
 
 /// The region of a location; the end is exclusive. The region of a state is its start.
+#[derive(serde::Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct LineRegion {
     pub(super) start_line: u32,
     pub(super) start_column: u32,

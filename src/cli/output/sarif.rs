@@ -144,17 +144,7 @@ const FINGERPRINT_WITH_HARM: &str = "gantrycdFinding/v2";
 fn physical_location(paths: &RepositoryPaths, location: &Location) -> Value {
     json!({
         "artifactLocation": artifact_location(paths.root, &location.path),
-        "region": region(paths, location),
-    })
-}
-
-fn region(paths: &RepositoryPaths, location: &Location) -> Value {
-    let region = paths.region(location);
-    json!({
-        "startLine": region.start_line,
-        "startColumn": region.start_column,
-        "endLine": region.end_line,
-        "endColumn": region.end_column,
+        "region": paths.region(location),
     })
 }
 
@@ -181,7 +171,7 @@ fn fix(paths: &RepositoryPaths, fix: &Fix) -> Value {
     let changes = files.map(|edits| {
         let replacements = edits.iter().map(|edit| {
             json!({
-                "deletedRegion": region(paths, &edit.location),
+                "deletedRegion": paths.region(&edit.location),
                 "insertedContent": { "text": edit.new_text },
             })
         });
