@@ -119,10 +119,7 @@ impl CommandSplitter<'_> {
         for end in std::mem::take(&mut self.heredocs) {
             while self.rest.peek().is_some() {
                 let mut line = String::new();
-                while let Some(next) = self.rest.next_if(|next| *next != '\n') {
-                    line.push(next);
-                }
-                self.rest.next();
+                self.read_until('\n', &mut line);
                 if line.trim() == end {
                     break;
                 }
@@ -185,25 +182,17 @@ impl CommandSplitter<'_> {
     /// Skips `$NAME`, `${…}` or `$(…)`, whose `$` was read.
     fn skip_expansion(&mut self, word: &mut String) {
         let is_name = |next: &char| next.is_alphanumeric() || *next == '_';
-        let (open, close) = match self.rest.peek() {
-            Some('{') => ('{', '}'),
-            Some('(') => ('(', ')'),
-            Some(next) if is_name(next) => {
-                while self.rest.next_if(is_name).is_some() {}
-                word.push(UNKNOWN);
-                return;
-            }
-            Some('@' | '*' | '#' | '?' | '$' | '!' | '-') => {
-                self.rest.next();
-                word.push(UNKNOWN);
-                return;
-            }
-            _ => {
-                word.push('$');
-                return;
-            }
-        };
+        match self.rest.peek() {
+            Some('{') => self.skip_brackets('{', '}'),
+            Some('(') => self.skip_brackets('(', ')'),
+            Some(next) if is_name(next) => while self.rest.next_if(is_name).is_some() {},
+            Some('@' | '*' | '#' | '?' | '$' | '!' | '-') => _ = self.rest.next(),
+            _ => return word.push('$'),
+        }
         word.push(UNKNOWN);
+    }
+
+    fn skip_brackets(&mut self, open: char, close: char) {
         let mut depth = 0;
         while let Some(next) = self.rest.next() {
             match next {
