@@ -55,14 +55,10 @@ pub(super) fn find_applies(
     source: &Source,
     scripts: &mut ScriptReader,
 ) -> Vec<StackApply> {
-    let jobs = workflow
-        .get("jobs")
-        .map(Expression::entries)
-        .unwrap_or_default();
     let mut runs = Vec::new();
-    for job in jobs {
-        for matrix in matrix_runs(&job.value, source) {
-            runs.push(JobRun::new(workflow, &job.value, source, &matrix).follow_steps(scripts));
+    for job in list_jobs(workflow) {
+        for matrix in matrix_runs(job, source) {
+            runs.push(JobRun::new(workflow, job, source, &matrix).follow_steps(scripts));
         }
     }
     let mut applies = Vec::new();
@@ -97,6 +93,15 @@ pub(super) fn find_applies(
         }
     }
     applies
+}
+
+pub(super) fn list_jobs(workflow: &Expression) -> impl Iterator<Item = &Expression> {
+    let jobs = workflow.get("jobs").map(Expression::entries);
+    jobs.unwrap_or_default().iter().map(|job| &job.value)
+}
+
+pub(super) fn list_steps(job: &Expression) -> &[Expression] {
+    job.get("steps").map_or(&[], Expression::elements)
 }
 
 /// The value that names the environment of a job.
@@ -180,12 +185,7 @@ impl<'a> JobRun<'a> {
         };
         let mut earlier = ScriptEffects::default();
         let mut checkouts = Vec::new();
-        for step in self
-            .job
-            .get("steps")
-            .map(Expression::elements)
-            .unwrap_or_default()
-        {
+        for step in list_steps(self.job) {
             checkouts.extend(
                 step.get("with")
                     .and_then(|inputs| self.checkout(step, inputs)),

@@ -9,6 +9,8 @@ use regex::Regex;
 use crate::base::text::{Source, without_hash_comments};
 use crate::language::syntax::Expression;
 
+use super::job::{list_jobs, list_steps};
+
 static ENVIRONMENT_NAME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"TF_VAR_([A-Za-z0-9_-]+)").unwrap());
 
@@ -74,10 +76,8 @@ impl MentionedInputs {
 
     pub(super) fn find(workflow: &Expression, source: &Source) -> Self {
         let mut inputs = Self::find_in_text(source.text());
-        let jobs = workflow.get("jobs").map(Expression::entries);
-        for job in jobs.unwrap_or_default().iter().map(|job| &job.value) {
-            let steps = job.get("steps").map(Expression::elements);
-            let calls = steps.unwrap_or_default().iter().chain([job]);
+        for job in list_jobs(workflow) {
+            let calls = list_steps(job).iter().chain([job]);
             for entry in calls
                 .filter_map(|it| it.get("with"))
                 .flat_map(Expression::entries)

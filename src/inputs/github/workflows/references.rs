@@ -9,7 +9,7 @@ use crate::base::text::{Source, Span};
 use crate::language::syntax::{Expression, Name};
 
 use super::JobEnvironment;
-use super::job::{environment_name, job_environments};
+use super::job::{environment_name, job_environments, list_jobs};
 use super::text::expression_ranges;
 
 /// `vars.NAME` or `vars['NAME']`. Also matches strings and other contexts, to skip them.
@@ -31,15 +31,11 @@ pub struct JobReferences {
 
 /// The references of each job, then those of the workflow itself.
 pub(super) fn find_references(workflow: &Expression, source: &Source) -> Vec<JobReferences> {
-    let jobs = workflow
-        .get("jobs")
-        .map(Expression::entries)
-        .unwrap_or_default();
-    let jobs = jobs.iter().map(|job| JobReferences {
-        span: job.value.span,
-        environments: job_environments(workflow, &job.value, source),
-        environment_span: environment_name(&job.value).map(Expression::text_span),
-        variables: find_variables("", &job.value, source),
+    let jobs = list_jobs(workflow).map(|job| JobReferences {
+        span: job.span,
+        environments: job_environments(workflow, job, source),
+        environment_span: environment_name(job).map(Expression::text_span),
+        variables: find_variables("", job, source),
     });
     let mut references: Vec<_> = jobs.collect();
     references.push(JobReferences {
