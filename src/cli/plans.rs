@@ -148,23 +148,18 @@ impl PlanOption {
             ) => message,
             PlanOptionError::File(_)
             | PlanOptionError::Terminal
-            | PlanOptionError::Unreadable(_)
-                if Path::new(directory).join("terragrunt.hcl").exists() =>
-            {
-                let run = format!("terragrunt --working-dir={directory}");
+            | PlanOptionError::Unreadable(_) => {
+                let (origin, program) = if Path::new(directory).join("terragrunt.hcl").exists() {
+                    ("", "terragrunt --working-dir")
+                } else {
+                    (", from `tofu` or `terraform`", "tofu -chdir")
+                };
                 format!(
-                    "{message}\n  help: pass the JSON of a saved plan:\n    \
-                     {run} plan -out=plan.bin\n    \
-                     {run} show -json plan.bin | gantrycd-ls check --plan {stack}=-"
+                    "{message}\n  help: pass the JSON of a saved plan{origin}:\n    \
+                     {program}={directory} plan -out=plan.bin\n    \
+                     {program}={directory} show -json plan.bin | gantrycd-ls check --plan {stack}=-"
                 )
             }
-            PlanOptionError::File(_)
-            | PlanOptionError::Terminal
-            | PlanOptionError::Unreadable(_) => format!(
-                "{message}\n  help: pass the JSON of a saved plan, from `tofu` or `terraform`:\n    \
-                 tofu -chdir={directory} plan -out=plan.bin\n    \
-                 tofu -chdir={directory} show -json plan.bin | gantrycd-ls check --plan {stack}=-"
-            ),
             _ => message,
         }
     }
