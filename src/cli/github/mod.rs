@@ -114,12 +114,7 @@ impl GithubPlanArgs {
             (_, true) => Prune::Never,
             _ => Prune::AsDeclared,
         };
-        Ok(SettingsPlan::new(
-            client,
-            &file.settings,
-            &self.only,
-            prune,
-        )?)
+        SettingsPlan::new(client, &file.settings, &self.only, prune).map_err(String::from)
     }
 }
 
