@@ -7,7 +7,7 @@ use ureq::http::Method;
 
 use crate::inputs::github::file::{BranchPolicy, Environment, FieldDiff, Reviewer, SettingsFormat};
 use crate::inputs::github::names::is_same_environment;
-use crate::network::github_sync::service::{ApiError, ApiResult};
+use crate::network::github_sync::service::{ApiError, ApiResult, SettingsApi};
 
 use super::http::Freshness::{self, Cached, Fresh};
 use super::http::READ_DELAY;
@@ -164,11 +164,8 @@ impl GithubClient {
     }
 
     /// Fails if the reviewers of a declaration would make [`Self::write_environment`] fail.
-    pub(super) fn check_reviewers(
-        &self,
-        existing: Option<Environment>,
-        declared: &Environment,
-    ) -> ApiResult<()> {
+    pub(super) fn check_reviewers(&self, declared: &Environment) -> ApiResult<()> {
+        let existing = self.read_environment(&declared.name)?;
         let before = existing.unwrap_or(Environment::GITHUB_DEFAULT);
         let after = before.updated_by(declared);
         if after.prevent_self_review == Some(true) && !has_reviewers(&after) {
@@ -181,11 +178,8 @@ impl GithubClient {
         Ok(())
     }
 
-    pub(super) fn write_environment(
-        &self,
-        existing: Option<Environment>,
-        declared: &Environment,
-    ) -> ApiResult<()> {
+    pub(super) fn write_environment(&self, declared: &Environment) -> ApiResult<()> {
+        let existing = self.read_environment(&declared.name)?;
         let is_new = existing.is_none();
         let before = existing.unwrap_or(Environment::GITHUB_DEFAULT);
         let after = before.updated_by(declared);

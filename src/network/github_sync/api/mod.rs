@@ -151,13 +151,11 @@ impl SettingsApi for GithubClient {
     }
 
     fn check_environment(&self, declared: &Environment) -> ApiResult<()> {
-        let existing = self.read_environment(&declared.name)?;
-        self.check_reviewers(existing, declared)
+        self.check_reviewers(declared)
     }
 
     fn update_environment(&self, declared: &Environment) -> ApiResult<()> {
-        let existing = self.read_environment(&declared.name)?;
-        self.write_environment(existing, declared)
+        self.write_environment(declared)
     }
 
     fn delete_environment(&self, name: &str) -> ApiResult<()> {
