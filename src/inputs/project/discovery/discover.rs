@@ -168,23 +168,14 @@ fn find_in_directory<'a>(
     let backend_files = module.map(|it| BackendFiles::new(workspace, directory, it).by_name);
     let backend_files = backend_files.unwrap_or_default();
     let origin = StackOrigin::Directory(base.clone());
-    let mut stacks = vec![FoundStack::new(
-        origin,
-        directory,
-        module,
-        default_state(states),
-    )];
+    let new_stack = |origin, state| FoundStack::new(origin, directory, module, state);
+    let mut stacks = vec![new_stack(origin, default_state(states))];
     for name in backend_files.keys() {
         let origin = StackOrigin::BackendFile {
             directory: base.clone(),
             name: name.as_str().into(),
         };
-        stacks.push(FoundStack::new(
-            origin,
-            directory,
-            module,
-            Default::default(),
-        ));
+        stacks.push(new_stack(origin, Default::default()));
     }
     for (name, (path, file)) in &states.workspaces {
         // A state with the name of a backend file is left from a `local` backend.
@@ -193,12 +184,7 @@ fn find_in_directory<'a>(
                 directory: base.clone(),
                 name: name.clone(),
             };
-            stacks.push(FoundStack::new(
-                origin,
-                directory,
-                module,
-                to_stack_state(path, file),
-            ));
+            stacks.push(new_stack(origin, to_stack_state(path, file)));
         }
     }
     let is_only_stack = is_root && stacks.len() == 1;

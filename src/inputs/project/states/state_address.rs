@@ -45,15 +45,6 @@ impl StateAddress {
         Self::locate(backend, workspace, directory).ok()
     }
 
-    /// The same as [`Self::new`], with the reason for an unknown address.
-    pub(crate) fn locate(
-        backend: &BackendConfig,
-        workspace: &str,
-        directory: &Path,
-    ) -> Result<Self, AddressGap> {
-        reader::read_address(backend, workspace, directory)
-    }
-
     /// The address with a placeholder for each part that may name a Terraform workspace. Compare
     /// these with [`StackInput::workspace_pattern`].
     pub(crate) fn workspace_patterns(&self) -> Vec<Self> {

@@ -14,26 +14,29 @@ use super::{AddressGap, StateAddress};
 /// The usual name of a state's file or object.
 const DEFAULT_KEY: &str = "terraform.tfstate";
 
-pub(super) fn read_address(
-    backend: &BackendConfig,
-    workspace: &str,
-    directory: &Path,
-) -> Result<StateAddress, AddressGap> {
-    let mut reader = AddressReader {
-        backend,
-        workspace,
-        directory,
-        missing: Vec::new(),
-        unknown: Vec::new(),
-    };
-    let address = reader.read().ok_or(AddressGap::Unsupported)?;
-    let AddressReader {
-        missing, unknown, ..
-    } = reader;
-    if missing.is_empty() && unknown.is_empty() {
-        Ok(address)
-    } else {
-        Err(AddressGap::Arguments { missing, unknown })
+impl StateAddress {
+    /// The same as [`Self::new`], with the reason for an unknown address.
+    pub(crate) fn locate(
+        backend: &BackendConfig,
+        workspace: &str,
+        directory: &Path,
+    ) -> Result<Self, AddressGap> {
+        let mut reader = AddressReader {
+            backend,
+            workspace,
+            directory,
+            missing: Vec::new(),
+            unknown: Vec::new(),
+        };
+        let address = reader.read().ok_or(AddressGap::Unsupported)?;
+        let AddressReader {
+            missing, unknown, ..
+        } = reader;
+        if missing.is_empty() && unknown.is_empty() {
+            Ok(address)
+        } else {
+            Err(AddressGap::Arguments { missing, unknown })
+        }
     }
 }
 
