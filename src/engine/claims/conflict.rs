@@ -98,7 +98,8 @@ impl Conflict {
         self.causes.iter().copied().chain(victims)
     }
 
-    /// Whether the stacks only overwrite each other, or end doing so. No single stack is to blame.
+    /// Whether the stacks only overwrite each other, or the next applies end the conflict.
+    /// In both cases, no single stack is to blame.
     pub(crate) fn is_mutual(&self) -> bool {
         self.harm == Some(Harm::Overwrites) || self.is_resolved()
     }
@@ -133,7 +134,8 @@ impl Conflict {
         }
     }
 
-    /// Whether all parties manage one object. They meet in a slot until their states record its id.
+    /// Whether all parties manage one object. Until their states record its id, the conflict is
+    /// found as an overlap in one slot.
     pub(crate) fn is_about_managed_object(&self) -> bool {
         self.duplicate_key().is_some() || self.relation() == Some(OverlapRelation::Slot)
     }
