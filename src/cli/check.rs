@@ -15,10 +15,10 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{self, Finding, Severity};
 
 use super::baseline::Baseline;
-use super::coverage::{require_inventories, require_states};
 use super::index::lookup::{IndexLookup, is_checked};
 use super::output::{self, CheckFormat, CheckReport, OutputOptions, ProblemCounts, ReportFile};
 use super::plans::PlanOptions;
+use super::required_states::{require_inventories, require_states};
 use super::{LoadedWorkspace, apply};
 use selection::PathSelection;
 pub(super) use selection::is_in_paths;

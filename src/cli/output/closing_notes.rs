@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::text::{count_noun, escape_control_characters};
-use crate::cli::coverage::find_unpredicted_units;
+use crate::cli::required_states::find_unpredicted_units;
 use crate::engine::analysis::Snapshot;
 use crate::views::setup::{Advisor, environment_advice};
 

@@ -3,9 +3,9 @@
 use serde::Serialize;
 
 use crate::cli::LoadedWorkspace;
-use crate::cli::coverage::find_unpredicted_units;
 use crate::cli::index::lookup::IndexSummary;
 use crate::cli::plans::remove_sensitive_fixes;
+use crate::cli::required_states::find_unpredicted_units;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, Fix, list_fixes};
 

@@ -13,6 +13,7 @@ mod skipped_files;
 mod snapshot;
 mod stack_cache;
 mod state_conflicts;
+mod state_gap;
 mod tag_destination;
 mod units;
 mod unread_paths;
@@ -22,6 +23,7 @@ pub use diff::SnapshotDiff;
 pub(crate) use preview::Preview;
 pub(crate) use snapshot::ModuleNodeRef;
 pub use snapshot::Snapshot;
+pub(crate) use state_gap::StateGap;
 
 pub(crate) use tag_destination::TagDestination;
 pub(crate) use update::MAX_ACTIVE_STACKS;

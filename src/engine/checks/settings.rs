@@ -104,7 +104,8 @@ impl SeveritySetting {
 impl StateSettings {
     /// The maximum age in days, if the cached state of a stack is older.
     pub(crate) fn is_old(&self, stack: &StackDefinition, now: SystemTime) -> Option<u64> {
-        self.exceeded_days(now.duration_since(stack.state.as_ref()?.modified?).ok()?)
+        let state = stack.state.as_ref().or(stack.absent_state.as_ref())?;
+        self.exceeded_days(now.duration_since(state.modified?).ok()?)
     }
 
     /// The maximum age in days, if `age` is more.

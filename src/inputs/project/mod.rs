@@ -56,6 +56,7 @@ pub(crate) use states::same_state::{
 pub(crate) use states::state_address::{AddressGap, StateAddress};
 pub(crate) use states::state_files::{local_state_path, workspace_dir};
 pub(crate) use states::state_selection::{WrittenStates, locating_arguments};
+pub(crate) use states::workspace_scheme::{BACKEND_RECORD, WorkspaceScheme, recorded_backend};
 pub(crate) use variables::input_sources::InputSources;
 pub(crate) use variables::layers::InputVariables;
 pub(crate) use variables::variable_files::{

@@ -22,6 +22,10 @@ use crate::identity::{Address, IdOrigin, Identity, Mode, NoIdentity, Realm, Stat
 /// The version of the format. A new [`InventoryFact`] does not change it.
 pub(super) const VERSION: u64 = 1;
 
+/// The version of an inventory with `no_state`. Older releases refuse it. With version 1, they would
+/// read it as the empty state of a destroyed stack.
+pub(super) const NO_STATE_VERSION: u64 = 2;
+
 /// The identity that an inventory has for a row.
 #[derive(Clone, Debug)]
 pub struct RowVerdict {
@@ -47,6 +51,7 @@ json_object! {
     pub(super) struct Inventory {
         name: Field<Box<str>> = "name",
         cached_at: Field<u64> = "cached_at",
+        is_absent: Field<bool> = "no_state",
         state: Field<InventorySource> = "state",
         resources: Field<Vec<Field<InventoryRow>>> = "resources",
         outputs: Field<OutputNames> = "outputs",
@@ -126,6 +131,7 @@ impl Inventory {
             lineage: source.lineage.get(),
             name: self.name.get(),
             cached_at: cached_at.and_then(|since_epoch| UNIX_EPOCH.checked_add(since_epoch)),
+            is_absent: rows.rows.is_empty() && self.is_absent.get() == Some(true),
             outputs: self.outputs.get().map(OutputNames::into_sorted),
             missing_facts,
             ..State::from_read_rows(StateFormat::Inventory, rows)

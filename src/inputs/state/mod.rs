@@ -63,6 +63,8 @@ pub struct State {
     pub name: Option<Box<str>>,
     /// When the state was fetched. Only inventories have it.
     pub cached_at: Option<SystemTime>,
+    /// Whether the file only records that the backend had no state. Only inventories do.
+    pub is_absent: bool,
     /// In the order of the file.
     pub rows: RecordedRows,
     /// The number of entries that are missing in `rows`, because they could not be read.
@@ -83,6 +85,7 @@ impl State {
             lineage: None,
             name: None,
             cached_at: None,
+            is_absent: false,
             rows: rows.into(),
             malformed_rows: 0,
             missing_facts: Box::default(),
@@ -231,6 +234,7 @@ json_object! {
         lineage: Field<Box<str>> = "lineage",
         resources: Field<v4::V4Resources> = "resources",
         outputs: Field<OutputNames> = "outputs",
+        no_state: Field<bool> = "no_state",
         modules: Option<IgnoredAny> = "modules",
         encryption_version: Option<IgnoredAny> = "encryption_version",
         encrypted_data: Option<IgnoredAny> = "encrypted_data",
@@ -280,6 +284,9 @@ impl TopLevelKeys {
             // State format 1 has all resources in modules. An inventory has no modules.
             Field::Value(1) if self.modules.is_some() => return Err(Problem::OldFormat(1)),
             Field::Value(inventory::VERSION) => return Ok(StateFormat::Inventory),
+            Field::Value(inventory::NO_STATE_VERSION) if self.no_state.value() == Some(&true) => {
+                return Ok(StateFormat::Inventory);
+            }
             // Formats 2 and 3 also have all resources in modules.
             Field::Value(version @ 2..=3)
                 if self.modules.is_none() && !matches!(self.resources, Field::Absent) =>

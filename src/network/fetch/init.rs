@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use crate::engine::plan::Stack;
 use crate::inputs::config::BackendConfig;
+use crate::inputs::project::{BACKEND_RECORD, WorkspaceScheme, recorded_backend};
 use crate::inputs::settings::Tool;
 
 use super::backend_copy::{CopiedFile, copy_backend};
@@ -19,14 +20,10 @@ use super::pull::{
 };
 use super::targets::{FetchTarget, relative_directory};
 use super::terragrunt;
-use super::workspaces::WorkspaceScheme;
 
 /// Backends whose `init` only reads. Others create what is missing: `gcs` an empty state, `cloud`
 /// a workspace, `pg` its tables.
 const READ_ONLY_BACKENDS: &[&str] = &["s3", "http"];
-
-/// The file in which `init` records the backend of a directory.
-const BACKEND_RECORD: &str = ".terraform/terraform.tfstate";
 
 /// The file with the selected Terraform workspace of a directory.
 const SELECTION_FILE: &str = ".terraform/environment";
@@ -136,16 +133,6 @@ fn lacks_location(backend: &BackendConfig) -> bool {
         "http" => lacks("address"),
         _ => backend.arguments.is_empty(),
     }
-}
-
-/// The `type` and the `config` of the backend that `init` recorded in a directory.
-pub(super) fn recorded_backend(directory: &Path) -> Option<Json> {
-    let path = match std::env::var_os("TF_DATA_DIR").filter(|it| !it.is_empty()) {
-        Some(data) => directory.join(data).join("terraform.tfstate"),
-        None => directory.join(BACKEND_RECORD),
-    };
-    let mut record: Json = crate::base::files::read_json(&path)?;
-    Some(record.get_mut("backend")?.take())
 }
 
 /// Whether `init` recorded exactly this backend in a directory. `None` if it recorded none.

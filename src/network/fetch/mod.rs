@@ -32,4 +32,3 @@ pub(crate) use targets::{
 /// Cancels a fetch. All programs that it has started end.
 pub use tokio_util::sync::CancellationToken as CancelToken;
 pub(crate) use tool::{find_program, program_output};
-pub(crate) use workspaces::is_missing_default;

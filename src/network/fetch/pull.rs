@@ -10,6 +10,7 @@ use tokio::time::Instant;
 use crate::base::text::{MAX_NAMES, join_first};
 use crate::engine::analysis::Snapshot;
 use crate::identity::Mode;
+use crate::inputs::project::WorkspaceScheme;
 use crate::inputs::settings::Tool;
 use crate::inputs::state::{self, ReadError, RowVerdict, State};
 
@@ -23,7 +24,7 @@ use super::targets::{FetchTarget, relative_directory};
 use super::terragrunt::{self, UnitTurns};
 use super::tool::InstalledTools;
 use super::tool_errors;
-use super::workspaces::{WorkspaceScheme, workspace_variable};
+use super::workspaces::workspace_variable;
 
 /// The longest list of workspaces that is read, in bytes.
 const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;

@@ -19,9 +19,7 @@ use super::targets::FetchTarget;
 use super::terragrunt::UnitTurns;
 use super::tool::InstalledTools;
 use super::tool_errors;
-use super::workspaces::{
-    ResolvedTargets, discard_missing_default, is_missing_default, resolve_workspaces,
-};
+use super::workspaces::{ResolvedTargets, discard_missing_default, resolve_workspaces};
 
 /// The parameters of one run.
 pub(crate) struct FetchRun {
@@ -73,7 +71,7 @@ impl FetchRun {
         });
         let parallelism = self.settings.parallelism;
         let mut missing_defaults = self.targets.clone();
-        missing_defaults.retain(|it| it.is_default_workspace() && is_missing_default(&it.stack));
+        missing_defaults.retain(|it| it.is_default_workspace() && it.stack.is_missing_default());
         let ResolvedTargets {
             targets,
             mut results,

@@ -10,13 +10,14 @@ use tempfile::TempDir;
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::Stack;
 use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{DEFAULT_WORKSPACE, StackOrigin, is_editable, normalize, relative};
+use crate::inputs::project::{
+    DEFAULT_WORKSPACE, StackOrigin, WorkspaceScheme, is_editable, normalize, relative,
+};
 use crate::inputs::settings::{InvalidGlob, StackName, StateSettings, Tool, compile_glob};
 use crate::inputs::state::StateFormat;
 use crate::views::report::suggest_stacks_in;
 
 use super::tool_errors;
-use super::workspaces::WorkspaceScheme;
 
 /// The stacks that the user selects.
 #[derive(Clone, Debug)]

@@ -6,13 +6,14 @@ use memchr::memmem;
 use serde::Deserialize;
 use tokio::time::Instant;
 
+use crate::inputs::project::WorkspaceScheme;
 use crate::inputs::state::{self, ReadError, State};
 
 use super::command::{StdoutReader, ToolCommand};
 use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, run_program};
 use super::targets::FetchTarget;
 use super::tool::find_program;
-use super::workspaces::{WorkspaceScheme, may_read_default};
+use super::workspaces::may_read_default;
 
 /// Older versions create missing state buckets without asking.
 const OLDEST_VERSION: [u32; 2] = [0, 87];

@@ -8,82 +8,21 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
-use serde_json::Value as Json;
 use tokio::time::Instant;
 
-use crate::engine::plan::Stack;
-use crate::inputs::project::DEFAULT_WORKSPACE;
+use crate::inputs::project::{DEFAULT_WORKSPACE, WorkspaceScheme};
 use crate::inputs::state::StateFormat;
 
 use super::command::ToolCommand;
 use super::direct::{self, DirectError};
-use super::init::{initialise, recorded_backend};
+use super::init::initialise;
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, describe_workspaces,
     discard_cached_state, list_workspaces,
 };
 use super::targets::FetchTarget;
 
-/// Backends with [`WorkspaceScheme::CreatesDefault`].
-const CREATING_BACKENDS: &[&str] = &["azurerm", "gcs", "kubernetes"];
-
 const NONE_LISTED: &str = "its backend lists no workspace";
-
-/// The way in which a backend names its Terraform workspaces.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum WorkspaceScheme {
-    /// The backend has `default`, and reading it never writes.
-    Plain,
-    /// The backend always lists `default`, and creates its state when the tool reads it.
-    CreatesDefault,
-    /// The stack has one workspace in a service such as HCP Terraform. With the name, the tool
-    /// refuses a missing workspace. Without it, the tool uses the selection of the directory.
-    Single(Option<Box<str>>),
-    /// `tags` or `prefix` match workspaces in such a service.
-    Matched,
-    /// A `cloud` block leaves the name to `TF_WORKSPACE`.
-    FromVariable,
-}
-
-impl WorkspaceScheme {
-    pub(super) fn new(stack: &Stack) -> Self {
-        let backend = match stack.backend.as_deref() {
-            Some(backend) if backend.is_cloud() => backend,
-            Some(backend) if CREATING_BACKENDS.contains(&&*backend.kind) => {
-                return Self::CreatesDefault;
-            }
-            _ => return Self::Plain,
-        };
-        let is_cloud_block = *backend.kind == *"cloud";
-        let workspaces = match backend.arguments.get("workspaces") {
-            Some(Some(written)) => Some(written.clone()),
-            None if is_cloud_block && backend.is_complete => Some(Json::Null),
-            // The block is computed, or the user passed it to `init`.
-            _ => recorded_backend(&stack.directory).map(|it| it["config"]["workspaces"].clone()),
-        };
-        let Some(workspaces) = workspaces.filter(|_| !stack.origin.is_backend_file()) else {
-            return Self::Single(None);
-        };
-        let is_matched = ["tags", "prefix"]
-            .iter()
-            .any(|it| !workspaces[it].is_null());
-        match workspaces["name"].as_str().filter(|name| !name.is_empty()) {
-            // The `remote` backend calls its only workspace `default`.
-            Some(name) => Self::Single(is_cloud_block.then(|| name.into())),
-            None if is_matched => Self::Matched,
-            None if is_cloud_block => Self::FromVariable,
-            None => Self::Single(None),
-        }
-    }
-}
-
-/// Whether a stack stands for `default` in a service without that workspace. Such a stack never
-/// gets a state.
-pub(crate) fn is_missing_default(stack: &Stack) -> bool {
-    use WorkspaceScheme::{FromVariable, Matched};
-    *stack.workspace == *DEFAULT_WORKSPACE
-        && matches!(WorkspaceScheme::new(stack), Matched | FromVariable)
-}
 
 /// The value of `TF_WORKSPACE` for a command. `None` leaves the selection to the directory.
 pub(super) fn workspace_variable<'a>(

@@ -12,7 +12,7 @@ pub struct Completeness {
     /// Whether the stack is applied with the known values, and otherwise with the defaults.
     pub(crate) inputs: Coverage<InputsGap>,
     /// Whether the recorded rows are all rows of the real state.
-    pub(crate) state: Coverage<StateGap>,
+    pub(crate) state: Coverage<RowsGap>,
 }
 
 /// How much of one part of a stack is known.
@@ -41,7 +41,7 @@ pub(crate) enum InputsGap {
 
 /// Why the real state may have more rows than were read. The first reason that applies counts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum StateGap {
+pub(crate) enum RowsGap {
     /// The state is remote, and there is no copy of it.
     NotFetched,
     /// It has neither a readable state nor a remote backend, like an example or a test.
@@ -71,7 +71,7 @@ impl Completeness {
         Self {
             files,
             inputs: inputs.into(),
-            state: find_state_gap(stack, backend, files).into(),
+            state: find_rows_gap(stack, backend, files).into(),
         }
     }
 
@@ -86,7 +86,7 @@ impl Completeness {
     /// Whether the stack certainly creates real objects. A `provider` block is no proof, because
     /// examples and tests have one too.
     pub(crate) fn is_deployed(self) -> bool {
-        self.state != Coverage::Partial(StateGap::NoLocalState)
+        self.state != Coverage::Partial(RowsGap::NoLocalState)
     }
 }
 
@@ -155,18 +155,18 @@ fn is_configured_elsewhere(stack: &StackDefinition, backend: &BackendConfig) -> 
             && StateAddress::new(backend, DEFAULT_WORKSPACE, &stack.directory).is_none()
 }
 
-fn find_state_gap(
+fn find_rows_gap(
     stack: &StackDefinition,
     backend: Option<&BackendConfig>,
     files: Coverage<MissingFiles>,
-) -> Option<StateGap> {
+) -> Option<RowsGap> {
     let is_remote = backend.is_some_and(|it| !it.is_local());
     match stack.state {
-        None if is_remote => Some(StateGap::NotFetched),
-        None => Some(StateGap::NoLocalState),
-        Some(_) if !stack.unreadable.is_empty() => Some(StateGap::Unreadable),
-        Some(_) if is_remote => Some(StateGap::RemoteCopy),
-        Some(_) => files.is_partial().then_some(StateGap::UnknownBackend),
+        None if is_remote => Some(RowsGap::NotFetched),
+        None => Some(RowsGap::NoLocalState),
+        Some(_) if !stack.unreadable.is_empty() => Some(RowsGap::Unreadable),
+        Some(_) if is_remote => Some(RowsGap::RemoteCopy),
+        Some(_) => files.is_partial().then_some(RowsGap::UnknownBackend),
     }
 }
 

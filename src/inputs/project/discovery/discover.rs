@@ -66,6 +66,8 @@ impl<'a> FoundStack<'a> {
     ) -> StackDefinition {
         let (origin, mut unreadable) = (self.origin, self.unreadable);
         unreadable.extend(self.state.as_ref().and_then(StackState::malformed_part));
+        let mut state = self.state;
+        let absent_state = state.take_if(|state| state.file.is_absent);
         StackDefinition {
             id,
             name: self.name,
@@ -80,7 +82,8 @@ impl<'a> FoundStack<'a> {
             siblings: in_directory.map_or(SiblingStacks::None, |it| it.siblings(&origin)),
             origin,
             directory: self.directory,
-            state: self.state,
+            state,
+            absent_state,
             unreadable,
             plan: None,
             published: None,

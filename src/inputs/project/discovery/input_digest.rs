@@ -63,6 +63,7 @@ impl StackDefinition {
             var_files,
             siblings,
             state,
+            absent_state,
             unreadable,
             plan: None,
             published: None,
@@ -73,7 +74,7 @@ impl StackDefinition {
         let mut builder = DigestBuilder::default();
         builder.add((id, origin, name, workspace, directory, root_module));
         builder.add((backend_files, var_files, siblings, unreadable));
-        builder.add((unit.is_some(), state.is_some()));
+        builder.add((unit.is_some(), state.is_some(), absent_state.is_some()));
         if let Some(unit) = unit {
             builder.add(unit.digest(cache)?);
         }

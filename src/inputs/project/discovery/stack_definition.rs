@@ -35,6 +35,8 @@ pub struct StackDefinition {
     pub(crate) siblings: SiblingStacks,
     /// The current state.
     pub state: Option<StackState>,
+    /// The inventory which records that the backend had no state.
+    pub(crate) absent_state: Option<StackState>,
     /// States that exist but could not be read.
     pub unreadable: Vec<UnreadableState>,
     /// The real plan that replaces the prediction. `state` is then its prior state.
@@ -51,6 +53,12 @@ impl StackDefinition {
             unit: Some(unit.clone()),
             ..self.clone()
         }
+    }
+
+    /// Whether the backend had no state for the stack when `refresh` asked it. Unlike a destroyed
+    /// stack, it has no `state`.
+    pub(crate) fn is_never_applied(&self) -> bool {
+        self.state.is_none() && self.absent_state.is_some()
     }
 
     /// The name without `@NAME`.

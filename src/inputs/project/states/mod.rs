@@ -7,3 +7,4 @@ pub(super) mod same_state;
 pub(super) mod state_address;
 pub(super) mod state_files;
 pub(super) mod state_selection;
+pub(super) mod workspace_scheme;

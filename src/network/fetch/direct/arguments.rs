@@ -11,7 +11,8 @@ use serde_json::Value as Json;
 
 use crate::engine::plan::Stack;
 use crate::inputs::config::BackendConfig;
-use crate::network::fetch::init::{is_same_value, recorded_backend};
+use crate::inputs::project::recorded_backend;
+use crate::network::fetch::init::is_same_value;
 
 use super::{DirectError, DirectResult};
 

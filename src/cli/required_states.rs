@@ -1,14 +1,13 @@
-//! Finds the resources and stacks that `check` cannot compare.
+//! The option `--require-states` of `check`.
 
 use std::time::SystemTime;
 
-use crate::base::text::{count_noun, escape_control_characters, join_names};
-use crate::engine::analysis::Snapshot;
+use crate::base::text::{escape_control_characters, join_names};
+use crate::engine::analysis::{Snapshot, StateGap};
 use crate::engine::plan::LazyStack;
 use crate::inputs::project::INVENTORY_DIRECTORY;
 use crate::inputs::settings::Settings;
 use crate::inputs::terragrunt::UnitGap;
-use crate::network::fetch::is_missing_default;
 
 /// The Terragrunt units with an incomplete root module and without a real plan.
 pub(super) fn find_unpredicted_units(
@@ -36,21 +35,8 @@ pub(super) fn require_states(snapshot: &Snapshot) -> Result<(), MissingStates> {
     let settings = Settings::merged(snapshot, &Settings::default()).states;
     let now = SystemTime::now();
     let reasons = snapshot.stacks.iter_lazy().filter_map(|stack| {
-        let name = escape_control_characters(&stack.name);
-        let Some(state) = &stack.state else {
-            let mut others = snapshot.stacks.iter_lazy().filter(|it| it.state.is_some());
-            let is_covered = is_missing_default(stack.force())
-                && others.any(|it| it.directory == stack.directory);
-            return (!is_covered).then(|| format!("{name} has no readable state"));
-        };
-        if state.file.malformed_rows > 0 {
-            return Some(format!("a part of the state of {name} cannot be read"));
-        }
-        if state.file.is_from_older_release() {
-            return Some(format!("an older gantrycd-ls stored the state of {name}"));
-        }
-        let days = count_noun(settings.is_old(stack, now)? as usize, "day");
-        Some(format!("the state of {name} is older than {days}"))
+        let gap: StateGap = snapshot.state_gap(stack, &settings, now)?;
+        Some(gap.describe(&escape_control_characters(&stack.name)))
     });
     let reasons: Vec<_> = reasons.collect();
     if reasons.is_empty() {
