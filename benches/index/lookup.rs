@@ -33,7 +33,7 @@ impl Sample {
                     .iter()
                     .map(|it| queue_key(&object_id(*it)))
                     .collect(),
-                own_states: vec![IndexKey::new(["a state of this checkout"])],
+                own_stacks: vec![IndexKey::new(["a stack of this checkout"])],
                 stacks: Vec::new(),
             },
             rows: numbers.into_iter().map(row_count).sum(),
@@ -75,7 +75,7 @@ impl Sample {
         };
         IndexQuery::statement()
             .replace("$1", &array(&self.query.keys))
-            .replace("$2", &array(&self.query.own_states))
+            .replace("$2", &array(&self.query.own_stacks))
     }
 }
 

@@ -11,11 +11,11 @@ use clap::builder::PossibleValuesParser;
 use clap::{ColorChoice, ValueEnum};
 
 use crate::base::text::count_noun;
-use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{self, Finding, Severity};
 
 use super::baseline::Baseline;
 use super::index::lookup::{IndexLookup, is_checked};
+use super::index::requirements::{require_known_stack, require_published_serials};
 use super::output::{self, CheckFormat, CheckReport, OutputOptions, ProblemCounts, ReportFile};
 use super::plans::PlanOptions;
 use super::required_states::{require_inventories, require_states};
@@ -64,7 +64,8 @@ pub(super) struct CheckArgs {
     /// Exit with 2 if a stack has no readable state, or one older than `states.max_age_days`
     #[arg(long)]
     require_states: bool,
-    /// Exit with 2 if the organization index is not configured or does not answer
+    /// Exit with 2 if the organization index is not configured or does not answer, or if no stack
+    /// has a state or published rows
     #[arg(long)]
     require_index: bool,
     /// When to print colours: `auto` means on a terminal, unless NO_COLOR is set
@@ -171,7 +172,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         read.stats.finish(&read.snapshot, start.elapsed());
         super::messages::print_rendered(&read.stats.to_string());
     }
-    arguments.check_states(&read.snapshot)?;
+    arguments.check_requirements(&read)?;
     let threshold = arguments.fail_on.severity();
     let fails = |finding: &Finding| threshold.is_some_and(|least| finding.severity >= least);
     let has_failure = findings.iter().any(fails);
@@ -193,7 +194,7 @@ fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String
         index.add_to(&mut read, |stack| !stack.origin.is_external())?;
     }
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
-    arguments.check_states(&read.snapshot)?;
+    arguments.check_requirements(&read)?;
     let findings = read.find_all();
     Baseline::new(&read.snapshot, &findings).write(file)?;
     if !arguments.quiet {
@@ -255,11 +256,15 @@ impl CheckArgs {
         }
     }
 
-    fn check_states(&self, snapshot: &Snapshot) -> Result<(), String> {
-        if !self.require_states {
-            return Ok(());
+    fn check_requirements(&self, read: &LoadedWorkspace) -> Result<(), String> {
+        if self.require_states {
+            require_states(&read.snapshot).map_err(|error| error.to_string())?;
+            require_published_serials(&read.outdated_states)?;
         }
-        require_states(snapshot).map_err(|error| error.to_string())
+        if self.require_index {
+            require_known_stack(&read.snapshot)?;
+        }
+        Ok(())
     }
 
     fn is_coloured(&self) -> bool {

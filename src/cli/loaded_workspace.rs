@@ -12,6 +12,7 @@ use crate::inputs::project::{GivenPlan, Workspace};
 use crate::inputs::settings::Settings;
 
 use super::index::lookup::IndexSummary;
+use super::index::requirements::OutdatedState;
 use super::progress::with_progress_bar;
 use super::stats::Stats;
 
@@ -28,6 +29,8 @@ pub(super) struct LoadedWorkspace {
     pub(super) workspace: Workspace,
     pub(super) analyzer: Analyzer,
     pub(super) index: IndexSummary,
+    /// The states of which the organization index has newer versions.
+    pub(super) outdated_states: Vec<OutdatedState>,
 }
 
 /// Dropping it saves the cache.
@@ -58,6 +61,7 @@ impl LoadedWorkspace {
             workspace,
             analyzer,
             index: IndexSummary::OFF,
+            outdated_states: Vec::new(),
         }
     }
 

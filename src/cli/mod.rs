@@ -230,12 +230,7 @@ fn load_workspace_with_plans(
     path: &Path,
     plans: &[Arc<GivenPlan>],
 ) -> Result<LoadedWorkspace, String> {
-    let root = workspace_root(&resolve(path)?);
-    let workspace = open_workspace(&root, plans);
-    for warning in workspace.warnings() {
-        print_message(format!("warning: {warning}"));
-    }
-    let read = LoadedWorkspace::new(workspace);
+    let read = load_possibly_empty_workspace(path, plans)?;
     let unread = (read.workspace)
         .problems()
         .filter(|(file, _)| read.snapshot.file(file).is_none())
@@ -250,6 +245,18 @@ fn load_workspace_with_plans(
         return Err(format!("{}: {reason}", path.display()));
     }
     Ok(read)
+}
+
+fn load_possibly_empty_workspace(
+    path: &Path,
+    plans: &[Arc<GivenPlan>],
+) -> Result<LoadedWorkspace, String> {
+    let root = workspace_root(&resolve(path)?);
+    let workspace = open_workspace(&root, plans);
+    for warning in workspace.warnings() {
+        print_message(format!("warning: {warning}"));
+    }
+    Ok(LoadedWorkspace::new(workspace))
 }
 
 /// Warns about unreadable states, for commands that print no findings.

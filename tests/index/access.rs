@@ -26,10 +26,13 @@ fn each_role_can_do_only_its_job() {
         "resource_index",
         "resource_lookup",
         "resource_use",
+        "located_stack",
+        "current_stack",
     ];
     let reads = tables.map(|table| (format!("table gantrycd_index.{table}"), [false, true, true]));
     let others = [
         ("table gantrycd_index.visible_resource", [true; 3]),
+        ("table gantrycd_index.visible_state", [true; 3]),
         (
             "delete from gantrycd_index.stack where false",
             [false, true, false],

@@ -22,9 +22,9 @@ fn init_can_run_again_and_prints_the_same_schema() {
     assert!(
         init(&index.database)
             .stdout
-            .ends_with(" already has version 1 of the index\n")
+            .ends_with(" already has version 2 of the index\n")
     );
-    index.sql("update version set version = 2");
+    index.sql("update version set version = 3");
     assert!(
         init(&index.database)
             .stderr
@@ -62,7 +62,7 @@ fn an_auditor_lists_stacks_and_duplicates() {
     let status = audit("status");
     assert_eq!(
         status.split_once(": ").unwrap().1,
-        "version 1, 4 stacks in 3 repositories\n\n\
+        "version 2, 4 stacks in 3 repositories\n\n\
          github.com/acme/events\n  live/alerts  published 3 days ago\n  live/sales   published 3 days ago\n\n\
          github.com/acme/orders\n  live/orders  published 3 days ago\n\n\
          github.com/acme/web (hidden)\n  live/web (blue)  published 3 days ago\n"

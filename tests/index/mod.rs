@@ -9,6 +9,8 @@ mod concurrency;
 mod connection;
 mod editor;
 mod findings;
+mod old_rows;
+mod own_rows;
 mod page;
 mod publishing;
 mod released;
@@ -16,7 +18,7 @@ mod same_state;
 
 use serde_json::Value;
 
-use crate::support::organization::{Repository, topic, topic_attributes};
+use crate::support::organization::{Index, Repository, topic, topic_attributes};
 
 /// `severity code: title` of each finding in the JSON of `check`.
 fn titles(report: &Value) -> Vec<String> {
@@ -32,6 +34,32 @@ fn with_topic(name: &str, topic_name: &str) -> Repository {
         topic_attributes(topic_name),
     );
     Repository::with_stack(name, &topic("resource", topic_name), &[row])
+}
+
+fn rename(repository: &Repository, name: &str) {
+    let url = format!("https://github.com/acme/{name}");
+    repository.git(&["remote", "set-url", "origin", &url]);
+}
+
+/// Moves the state file of a directory into the inventory of a stack.
+fn store_state(repository: &Repository, directory: &str, stack: &str) {
+    let file = format!("{directory}/terraform.tfstate");
+    repository.write(".git/state.json", repository.read(&file));
+    repository.remove(&file);
+    let outcome = repository.run("", &["import-state", "--force", stack, ".git/state.json"]);
+    assert_eq!(outcome.code, 0, "{outcome:?}");
+}
+
+/// The names of the published stacks that `live/sales` of `events` harms by deleting its topic.
+fn readers_of_sales(index: &Index, events: &Repository) -> Vec<String> {
+    let clone = events.fresh_clone();
+    clone.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
+    let report = index.check(&clone, &["--only", "breaks-reader"]);
+    let findings = report["findings"].as_array().unwrap().iter();
+    let rows = findings.flat_map(|it| it["elsewhere"].as_array().unwrap());
+    let mut names = Vec::from_iter(rows.map(|it| it["stack"].as_str().unwrap().to_owned()));
+    names.sort();
+    names
 }
 
 const NO_FINDINGS: [&str; 0] = [];

@@ -87,7 +87,7 @@ fn the_commands_of_the_page_set_everything_up() {
     let outcome = Outcome::new(shell.envs(StateServer::credentials()));
     assert_eq!(outcome.code, 0, "{outcome:#?}");
     for line in [
-        "now has version 1",
+        "now has version 2",
         "live/sales  published  1 object",
         "0 errors, 0 warnings",
     ] {

@@ -136,7 +136,7 @@ fn arguments_select_stacks_and_decide_the_exit_code() {
     events.write("gantrycd.hcl", "index {\n  hiden = true\n}\n");
     assert!(error().contains("gantrycd.hcl has errors"));
     events.remove("gantrycd.hcl");
-    index.sql("update version set version = 2, oldest_writer = 2");
+    index.sql("update version set version = 3, oldest_writer = 3");
     assert!(error().contains("needs a newer gantrycd-ls"));
     events.git(&["update-ref", "-d", "HEAD"]);
     assert!(error().contains("no commit"));

@@ -3,22 +3,31 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use crate::index::{NO_FINDINGS, titles};
+use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 use crate::support::example::Example;
 use crate::support::organization::{FIRST_COMMIT, Index, Repository};
+use crate::support::postgres::psql;
 use crate::support::released::{assert_same_findings, released, write_repository};
 
-/// The index as 1aa028a left it, after `index init` of today's version.
-fn restored_index() -> Option<Index> {
+/// The index as 1aa028a left it.
+fn released_index() -> Option<Index> {
     let index = Index::new()?;
     let dump = fs::read_to_string(released("1aa028a/organization/index.sql")).unwrap();
     index.sql(&format!("drop schema gantrycd_index cascade;\n{dump}"));
-    let init =
-        Repository::new("empty", Example::empty()).run(&index.url("postgres"), &["index", "init"]);
-    assert_eq!(init.code, 0, "{init:?}");
     // The result must not depend on the date.
     index.sql("update stack set published_at = now(), read_at = now()");
     Some(index)
+}
+
+fn migrate(index: &Index) {
+    let init =
+        Repository::new("empty", Example::empty()).run(&index.url("postgres"), &["index", "init"]);
+    assert!(init.stdout.contains("was migrated to version"), "{init:?}");
+}
+
+/// The same after `index init` of today's version.
+fn restored_index() -> Option<Index> {
+    released_index().inspect(migrate)
 }
 
 fn repository(name: &str) -> Repository {
@@ -72,4 +81,64 @@ fn the_same_keys_and_rows_are_published() {
     // A later version may publish more.
     let (lost, added) = (&old - &new, &new - &old);
     assert!(lost.is_empty(), "lost: {lost:#?}, added: {added:#?}");
+}
+
+/// The columns that 1aa028a reads.
+const RELEASED_COLUMNS: &str = "identity_key, is_lookup, details, address, path, line, type, \
+    cloud_identity_id, cloud_identity_realm, stack_key, state_key, published_at, contact, \
+    repository, stack, instance, commit_id, links";
+
+#[test]
+fn the_migration_changes_nothing_that_released_clients_use() {
+    let Some(index) = released_index() else {
+        return;
+    };
+    let read = || {
+        let statement = format!(
+            "select {RELEASED_COLUMNS} from gantrycd_index.visible_resource order by {RELEASED_COLUMNS}; \
+             select oldest_writer from gantrycd_index.version"
+        );
+        let tables = "table stack order by id; table repository order by id";
+        psql(&index.url("reader"), &statement).unwrap() + &index.sql(tables)
+    };
+    let before = read();
+    assert!(before.lines().count() > 1000);
+    migrate(&index);
+    assert!(read() == before);
+}
+
+#[test]
+fn each_command_works_before_the_migration_and_asks_for_it() {
+    let Some(index) = released_index() else {
+        return;
+    };
+    let run = |repository: &Repository, user, arguments: &[&str]| {
+        let outcome = repository.run(&index.url(user), arguments);
+        assert!(
+            outcome.code < 2 && outcome.stderr.contains("must run `gantrycd-ls index init`"),
+            "{outcome:?}"
+        );
+        outcome
+    };
+    let shop = repository("shop");
+    let check = ["check", "--require-index", "--format", "json"];
+    let report = run(&shop, "reader", &check).json();
+    assert_same_findings(&report, "1aa028a/organization/shop-check.json");
+    let clone = shop.fresh_clone();
+    let report = run(&clone, "reader", &check).json();
+    assert_same_findings(&report, "1aa028a/organization/clone-check.json");
+
+    let web = with_topic("web", "a");
+    let published = run(&web, "publisher", &["publish", "--prune"]).stdout;
+    assert!(published.starts_with("live/web  published"), "{published}");
+    let renamed = web.fresh_clone();
+    rename(&renamed, "renamed");
+    let report = run(&renamed, "reader", &check).json();
+    assert_eq!(report["summary"]["stacks_without_state"], 0);
+    let status = run(&web, "auditor", &["index", "status"]).stdout;
+    assert!(status.contains("version 1") && status.contains("live/web"));
+    let duplicates = || web.run(&index.url("auditor"), &["index", "duplicates"]);
+    let before = duplicates();
+    migrate(&index);
+    assert_eq!((before.code, before.stdout), (0, duplicates().stdout));
 }

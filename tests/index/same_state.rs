@@ -2,22 +2,13 @@
 
 use serde_json::json;
 
-use crate::index::{NO_FINDINGS, titles, with_topic};
+use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 use crate::support::example::Example;
 use crate::support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
 
 /// With a provider, the ids of new resources are known without a state.
 const PROVIDER: &str =
     "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
-
-fn rename(repository: &Repository, name: &str) {
-    repository.git(&[
-        "remote",
-        "set-url",
-        "origin",
-        &format!("https://github.com/acme/{name}"),
-    ]);
-}
 
 #[test]
 fn a_renamed_repository_a_fork_and_a_moved_directory_have_no_duplicates() {

@@ -13,10 +13,11 @@ use crate::network::organization_index::{IndexServer, ListedStack};
 use crate::views::report::json::FORMAT_VERSION;
 
 use super::owners::describe_with_link;
-use super::with_connection;
+use super::{note_old_schema, with_connection};
 
 pub(super) fn print_status(server: &IndexServer) -> Result<(), String> {
     let (version, stacks) = with_connection(server, async |index| {
+        note_old_schema(index).await?;
         Ok((index.schema_version().await?, index.list_stacks().await?))
     })?;
     let repositories = Vec::from_iter(stacks.chunk_by(|a, b| a.repository == b.repository));
@@ -43,7 +44,8 @@ fn describe_shared_states(stacks: &[ListedStack]) -> String {
     let mut by_state: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for stack in stacks {
         let name = format!("{} in {}", stack.name, stack.repository);
-        by_state.entry(stack.state_key).or_default().push(name);
+        let state = (stack.state_key, stack.backend_key);
+        by_state.entry(state).or_default().push(name);
     }
     let shared = by_state.into_values().filter(|names| names.len() > 1);
     let mut lines: Vec<_> = shared.map(|it| format!("  {}\n", it.join(", "))).collect();

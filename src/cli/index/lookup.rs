@@ -10,13 +10,15 @@ use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
 
 use crate::cli::{LoadedWorkspace, print_message};
+use crate::engine::analysis::Snapshot;
 use crate::inputs::project::StackInput;
 use crate::network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
 use crate::network::organization_index::{
     IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
 };
 
-use super::{find_server, new_runtime, require_server};
+use super::requirements::{OutdatedState, find_outdated_states, has_any_state};
+use super::{find_server, new_runtime, note_old_schema, require_server};
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_CONNECTIONS: usize = 4;
@@ -77,15 +79,24 @@ impl IndexLookup {
         loaded: &mut LoadedWorkspace,
         is_selected: impl Fn(&StackInput) -> bool,
     ) -> Result<(), String> {
-        let result = self.complete_snapshot(loaded, is_selected);
+        let checkout = IndexedCheckout::find(&loaded.snapshot.root);
+        let result = self.complete_snapshot(loaded, &checkout, is_selected);
+        let result = result.and_then(|()| self.find_outdated_states(&loaded.snapshot, &checkout));
         let now = SystemTime::now().duration_since(UNIX_EPOCH);
         loaded.index = IndexSummary {
             state: result
                 .as_ref()
-                .map_or_else(IndexError::state, |()| "answered"),
+                .map_or_else(IndexError::state, |_| "answered"),
             answered_at: now.ok().filter(|_| result.is_ok()).map(|it| it.as_secs()),
         };
-        self.finish(result).map(drop)
+        loaded.outdated_states = self.finish(result)?.unwrap_or_default();
+        for state in &loaded.outdated_states {
+            print_message(format!(
+                "warning: {state}, so findings may be missing. {}",
+                state.advice()
+            ));
+        }
+        Ok(())
     }
 
     /// Asks one query. `None` if the index does not answer.
@@ -97,26 +108,26 @@ impl IndexLookup {
     fn complete_snapshot(
         &mut self,
         loaded: &mut LoadedWorkspace,
+        checkout: &IndexedCheckout,
         is_selected: impl Fn(&StackInput) -> bool,
     ) -> Result<(), IndexError> {
-        let checkout = IndexedCheckout::find(&loaded.snapshot.root);
         let stacks = loaded
             .snapshot
             .stacks
             .iter_lazy()
             .filter(|it| is_selected(it));
-        let selected: BTreeSet<_> = stacks.map(|stack| stack.id).collect();
+        let mut selected: BTreeSet<_> = stacks.map(|stack| stack.id).collect();
         let mut own = selected.iter().map(|id| loaded.snapshot.stacks.lazy(*id));
         if checkout.repository(&loaded.snapshot).is_none() && own.any(|it| it.state.is_none()) {
             print_message(
-                "note: `git` names no remote `origin`, so stacks without a state get no published \
-                 rows. Set `index.repository` in gantrycd.hcl",
+                "note: `git` names no remote `origin`, so stacks without a state find their published \
+                 rows only by their backend. Set `index.repository` in gantrycd.hcl",
             );
         }
         let (mut answers, mut applied) = (self.ask(IndexQuery::default())?, IndexFacts::default());
         // A stack that gets its published rows has more keys, so it asks again.
         loop {
-            let question = IndexQuestion::new(&loaded.snapshot, &checkout, &selected);
+            let question = IndexQuestion::new(&loaded.snapshot, checkout, &selected);
             let mut query = question.open_query(&answers, UNIX_EPOCH);
             while !query.is_empty() {
                 answers.merge(self.ask(query)?);
@@ -125,11 +136,37 @@ impl IndexLookup {
             let facts = question.facts(&answers, None);
             facts.apply(&mut loaded.workspace, &mut loaded.analyzer);
             loaded.snapshot = loaded.analyzer.update(&mut loaded.workspace).0;
-            if facts.own_rows == applied.own_rows {
+            if facts.own_rows != applied.own_rows {
+                applied = facts;
+                continue;
+            }
+            if !self.is_required || has_any_state(&loaded.snapshot) {
                 return Ok(());
             }
-            applied = facts;
+            // The selected stacks may be new. Others can show that the index knows the checkout.
+            let others = loaded.snapshot.stacks.iter_lazy().map(|stack| stack.id);
+            let others = others.filter(|id| !selected.contains(id));
+            let others: Vec<_> = others.take(selected.len() + 1).collect();
+            if others.is_empty() {
+                return Ok(());
+            }
+            selected.extend(others);
         }
+    }
+
+    fn find_outdated_states(
+        &self,
+        snapshot: &Snapshot,
+        checkout: &IndexedCheckout,
+    ) -> Result<Vec<OutdatedState>, IndexError> {
+        self.runtime.block_on(async {
+            match self.connections.first() {
+                Some(index) if note_old_schema(index).await? => {
+                    find_outdated_states(index, snapshot, checkout).await
+                }
+                _ => Ok(Vec::new()),
+            }
+        })
     }
 
     fn ask(&mut self, query: IndexQuery) -> Result<IndexAnswers, IndexError> {

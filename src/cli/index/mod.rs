@@ -5,6 +5,7 @@ mod lists;
 pub(super) mod lookup;
 pub(super) mod owners;
 pub(super) mod publish;
+pub(super) mod requirements;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -99,6 +100,18 @@ fn require_server() -> Result<IndexServer, String> {
     find_server()?.ok_or_else(|| {
         format!("no index is configured. Set {SERVER_VARIABLE} to postgres://USER@HOST/DATABASE")
     })
+}
+
+/// Returns whether the index has a current schema. If not, it prints what the user misses.
+async fn note_old_schema(index: &IndexConnection) -> Result<bool, IndexError> {
+    let is_current = index.knows_backends().await?;
+    if !is_current {
+        super::print_message(
+            "note: the index has version 1, so outdated states and the old names of stacks are not \
+             recognised. Its owner must run `gantrycd-ls index init`",
+        );
+    }
+    Ok(is_current)
 }
 
 fn new_runtime() -> Result<tokio::runtime::Runtime, String> {

@@ -1,20 +1,28 @@
 //! `publish`: writes the stacks of this checkout to the organization index.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use rayon::prelude::*;
 
 use crate::base::text::{count_noun, escape_control_characters};
 use crate::cli::refresh::{DirectoryArgs, resolve_argument};
-use crate::cli::{load_workspace, print, print_message, warn_unreadable_states};
+use crate::cli::{
+    LoadedWorkspace, load_possibly_empty_workspace, load_workspace, print, print_message,
+    warn_unreadable_states,
+};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::{StackId, normalize};
+use crate::inputs::published::IndexKey;
 use crate::inputs::settings::compile_glob;
-use crate::network::elsewhere::{IndexedCheckout, PruneRule, UnpublishedReason, stack_to_publish};
-use crate::network::organization_index::{PublishOutcome, PublishSource, StackToPublish};
+use crate::network::elsewhere::{
+    IndexedCheckout, PruneRule, UnpublishedReason, is_leftover, stack_to_publish,
+};
+use crate::network::organization_index::{
+    PrunableStack, PublishOutcome, PublishSource, StackToPublish,
+};
 
-use super::{require_server, with_connection};
+use super::{note_old_schema, require_server, with_connection};
 
 /// Arguments of `publish`.
 #[derive(clap::Args)]
@@ -22,7 +30,7 @@ pub(in crate::cli) struct PublishArgs {
     /// Names of stacks as `status` prints them, globs, or directories. Default: all stacks
     #[arg(value_name = "STACK|PATH")]
     stacks: Vec<String>,
-    /// Also remove the published stacks whose directory is excluded or no longer a stack
+    /// Also remove the published stacks that are excluded, deleted or renamed
     #[arg(long)]
     prune: bool,
     /// Separates several states of one stack, for example one for each branch
@@ -41,45 +49,76 @@ pub(in crate::cli) struct PublishArgs {
 #[derive(Default)]
 struct PublishReport {
     lines: BTreeMap<String, (&'static str, String)>,
+    /// The name and the serial of each state that this run has written.
+    written: BTreeMap<IndexKey, (String, i64)>,
     has_failures: bool,
+}
+
+impl PublishArgs {
+    /// `--prune` also works after the last stack is deleted.
+    fn load_workspace(&self) -> Result<LoadedWorkspace, String> {
+        let directory = &self.workspace.directory;
+        if self.prune {
+            load_possibly_empty_workspace(directory, &[])
+        } else {
+            load_workspace(directory)
+        }
+    }
 }
 
 /// The exit code is 1 if a stack is refused, or if a stack that an argument selects has no state.
 pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     let server = require_server()?;
-    let snapshot = &load_workspace(&arguments.workspace.directory)?.snapshot;
+    let snapshot = &arguments.load_workspace()?.snapshot;
     warn_unreadable_states(snapshot);
     let checkout = IndexedCheckout::find(&snapshot.root);
     let publisher = find_publisher(snapshot, &checkout, &arguments.instance)?;
-    let prune_rule = arguments.prune.then(|| PruneRule::new(snapshot, &checkout));
-    if let Some(Err(reason)) = prune_rule {
+    let prune_rule = PruneRule::new(snapshot, &checkout);
+    if let (true, Err(reason)) = (arguments.prune, &prune_rule) {
         print_message(format!("note: nothing is pruned, because {reason}"));
     }
 
     let mut report = PublishReport::default();
     let mut stacks = Vec::new();
     let selected = select_stacks(snapshot, arguments)?.into_par_iter();
-    let selected = selected.map(|id| &snapshot.stacks[id]);
-    let prepared = selected.map(|it| (it, stack_to_publish(snapshot, &checkout, &publisher, it)));
+    let prepared = selected.map(|(id, is_named)| {
+        let stack = &snapshot.stacks[id];
+        let prepared = match stack_to_publish(snapshot, &checkout, &publisher, stack) {
+            Ok(_) if !is_named && is_leftover(stack) => Err(UnpublishedReason::Leftover),
+            prepared => prepared,
+        };
+        (stack, prepared)
+    });
     for (stack, prepared) in prepared.collect::<Vec<_>>() {
         match prepared {
             Ok(prepared) => stacks.push(prepared),
             Err(reason) => {
-                let is_named = !arguments.stacks.is_empty();
-                report.has_failures |= is_named && reason != UnpublishedReason::Excluded;
+                report.has_failures |= !arguments.stacks.is_empty() && reason.lacks_state();
                 let line = describe_unpublished(&stack.name, reason);
                 report.lines.insert(checkout.stack_name(stack), line);
             }
         }
     }
     let result = with_connection(&server, async |index| {
+        let knows_backends = note_old_schema(index).await?;
+        let published = index.list_prunable(&publisher).await?;
         let add = |stack: &StackToPublish, outcome| report.add(stack, outcome);
         index.publish(&publisher, &stacks, add).await?;
-        if let Some(Ok(rule)) = &prune_rule {
-            for name in index.prune(&publisher, |name| rule.is_gone(name)).await? {
-                report.lines.insert(name, ("pruned", String::new()));
-            }
+        let Ok(rule) = &prune_rule else {
+            return Ok(());
+        };
+        let gone = published.iter().filter(|old| {
+            (arguments.prune || report.is_old_name(old, &published))
+                && rule.is_gone(old)
+                && stacks.iter().all(|stack| stack.name != old.name)
+        });
+        let gone: Vec<_> = gone.map(|stack| &*stack.name).collect();
+        let mut pruned = index.prune(&publisher, &gone).await?;
+        if arguments.prune && knows_backends {
+            pruned.extend(index.prune_old_names(&publisher).await?);
         }
+        let lines = pruned.into_iter().map(|it| (it, ("pruned", String::new())));
+        report.lines.extend(lines);
         Ok(())
     });
     print(&report.render())?;
@@ -114,11 +153,12 @@ fn find_publisher(
     })
 }
 
-/// An argument is the name of a stack, else a directory with stacks, else a glob of names.
+/// An argument is the name of a stack, else a directory with stacks, else a glob of names. Each
+/// stack comes with whether an argument is its name.
 fn select_stacks(
     snapshot: &Snapshot,
     arguments: &PublishArgs,
-) -> Result<BTreeSet<StackId>, String> {
+) -> Result<BTreeMap<StackId, bool>, String> {
     let stacks = || {
         snapshot
             .stacks
@@ -126,9 +166,9 @@ fn select_stacks(
             .filter(|it| !it.origin.is_external())
     };
     if arguments.stacks.is_empty() {
-        return Ok(stacks().map(|stack| stack.id).collect());
+        return Ok(stacks().map(|stack| (stack.id, false)).collect());
     }
-    let mut selected = BTreeSet::new();
+    let mut selected = BTreeMap::new();
     for argument in &arguments.stacks {
         let text = resolve_argument(snapshot, &arguments.workspace.directory, argument);
         let path = normalize(&snapshot.root.join(&text));
@@ -145,7 +185,9 @@ fn select_stacks(
                 "no stack of this workspace is called {argument}: `gantrycd-ls status` lists them"
             ));
         }
-        selected.extend(found.iter().map(|stack| stack.id));
+        for stack in found {
+            *selected.entry(stack.id).or_default() |= *stack.name == *text;
+        }
     }
     Ok(selected)
 }
@@ -154,6 +196,12 @@ fn describe_unpublished(name: &str, reason: UnpublishedReason) -> (&'static str,
     let refresh = format!("Run `gantrycd-ls refresh {name}` first.");
     match reason {
         UnpublishedReason::Excluded => ("excluded", String::new()),
+        UnpublishedReason::Leftover => (
+            "skipped",
+            format!(
+                "Only its stored state is left. To publish that, run `gantrycd-ls publish {name}`."
+            ),
+        ),
         UnpublishedReason::NoState => ("no state", refresh),
         UnpublishedReason::IncompleteState => {
             ("no state", format!("Only a part of it is known. {refresh}"))
@@ -179,6 +227,9 @@ impl PublishReport {
             PublishOutcome::KeptState => {
                 ("kept", "The index has another state, which was read later.".into())
             }
+            PublishOutcome::KeptLaterRead => {
+                ("kept", "The index has a version that was read later.".into())
+            }
             PublishOutcome::Refused => (
                 "refused",
                 "Two states take turns under this name, so one would hide the other. Give each an `--instance`.".into(),
@@ -186,6 +237,19 @@ impl PublishReport {
         };
         self.has_failures |= outcome == PublishOutcome::Refused;
         self.lines.insert(stack.name.clone(), line);
+        if let PublishOutcome::Published { .. } = outcome {
+            self.written
+                .insert(stack.state_key, (stack.name.clone(), stack.serial));
+        }
+    }
+
+    /// Whether a later version of a stack's state now has a name that is not in `known`.
+    fn is_old_name(&self, stack: &PrunableStack, known: &[PrunableStack]) -> bool {
+        self.written
+            .get(&stack.state_key)
+            .is_some_and(|(name, serial)| {
+                *serial > stack.serial && known.iter().all(|it| it.name != *name)
+            })
     }
 
     fn render(&self) -> String {

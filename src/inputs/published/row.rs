@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::base::text::is_control_character;
 
-use super::{IndexKey, RowDetails, links};
+use super::{IndexKey, IndexUsage, RowDetails, links};
 
 /// A text from the index is cut after this many characters.
 const MAX_CHARACTERS: usize = 300;
@@ -40,6 +40,9 @@ pub struct PublishedObject {
 pub struct IndexStack {
     pub(crate) stack_key: IndexKey,
     pub state_key: IndexKey,
+    /// The key of its backend address. `None` if that is unknown, and in version 1 of the index.
+    pub(crate) backend_key: Option<IndexKey>,
+    /// When the publisher read the state from its backend.
     pub(crate) published_at: SystemTime,
     pub(crate) contact: Option<Box<str>>,
     pub(crate) repository: Option<Box<str>>,
@@ -52,6 +55,12 @@ pub struct IndexStack {
 impl IndexStack {
     pub(crate) fn is_hidden(&self) -> bool {
         self.repository.is_none()
+    }
+
+    /// Equal only for stacks that certainly have one state. A copy of a state keeps the lineage.
+    pub(crate) fn located_state_key(&self) -> IndexKey {
+        let location = self.backend_key.unwrap_or(self.stack_key);
+        IndexKey::new([&*self.state_key.to_string(), &location.to_string()])
     }
 
     /// `live/orders in github.com/acme/payments`.
@@ -73,6 +82,12 @@ impl IndexStack {
 }
 
 impl IndexRow {
+    /// The key of its stack's backend address. In version 1 of the index, only one row shows it.
+    pub(crate) fn backend_key(&self) -> Option<IndexKey> {
+        let is_backend = matches!(self.details.usage, IndexUsage::WritesState { .. });
+        self.stack.backend_key.or(is_backend.then_some(self.key))
+    }
+
     pub(crate) fn shown_address(&self) -> Option<Box<str>> {
         self.address.as_deref().map(sanitize)
     }

@@ -41,6 +41,9 @@ pub(crate) enum IndexUsage {
         is_required: bool,
     },
     Overlaps(PublishedOverlap),
+    /// A backend file in Git makes the stack, so the stack ends with that file. The row has the key
+    /// of the stack.
+    HasBackendFile,
 }
 
 /// How a data source asks for its object.

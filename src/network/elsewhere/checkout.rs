@@ -1,7 +1,8 @@
 //! The Git repository around a workspace, and the names that the index has for it and its stacks.
 
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, UNIX_EPOCH};
 
 use crate::engine::analysis::Snapshot;
@@ -18,6 +19,8 @@ pub(crate) struct IndexedCheckout {
     root: PathBuf,
     /// The name of the remote `origin`.
     origin: Option<String>,
+    /// The paths of the files that Git tracks, relative to the root.
+    tracked_files: OnceLock<HashSet<Box<str>>>,
 }
 
 impl IndexedCheckout {
@@ -30,6 +33,7 @@ impl IndexedCheckout {
             workspace: workspace.clone(),
             root: root.unwrap_or(workspace).to_owned(),
             origin: origin.as_deref().and_then(name_of_remote),
+            tracked_files: OnceLock::new(),
         }
     }
 
@@ -71,6 +75,30 @@ impl IndexedCheckout {
     pub(super) fn is_sparse(&self) -> bool {
         let arguments = ["config", "--type=bool", "--get", "core.sparseCheckout"];
         program_output(&self.root, "git", &arguments).is_some_and(|value| value == "true")
+    }
+
+    /// False after `git clone --no-checkout`, which writes no index file.
+    pub(super) fn has_working_tree(&self) -> bool {
+        let index = program_output(&self.root, "git", &["rev-parse", "--git-path", "index"]);
+        index.is_some_and(|path| self.root.join(path).exists())
+    }
+
+    pub(super) fn is_tracked(&self, path: &Path) -> bool {
+        let tracked = self.tracked_files.get_or_init(|| {
+            let paths = program_output(&self.root, "git", &["ls-files", "-z"]);
+            let paths = paths.unwrap_or_default();
+            paths.split('\0').map(Box::from).collect()
+        });
+        tracked.contains(&self.relative(path))
+    }
+
+    /// Whether a path leads into a submodule that is not checked out. Git tracks that like a file.
+    pub(super) fn is_in_empty_submodule(&self, path: &Path) -> bool {
+        let nearest = path.ancestors().find(|it| it.exists());
+        nearest.is_some_and(|directory| {
+            let is_empty = directory.read_dir().is_ok_and(|mut it| it.next().is_none());
+            is_empty && self.is_tracked(directory)
+        })
     }
 }
 

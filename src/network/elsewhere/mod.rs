@@ -2,11 +2,15 @@
 //! they ask for, and the stacks of other repositories in the answers. Nothing here uses the network.
 
 mod checkout;
+mod own_stack;
+mod pruning;
 mod publication;
 mod question;
 
 pub(crate) use checkout::{IndexedCheckout, normalize_repository_name};
-pub(crate) use publication::{PruneRule, UnpublishedReason, stack_to_publish};
+pub(crate) use own_stack::OwnStackKeys;
+pub(crate) use pruning::{PruneRule, is_leftover};
+pub(crate) use publication::{UnpublishedReason, stack_to_publish};
 pub(crate) use question::{IndexFacts, IndexQuestion};
 
 use crate::engine::checks::uses_emulator;

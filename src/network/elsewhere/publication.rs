@@ -1,14 +1,14 @@
-//! Builds the rows that a stack publishes, and decides which published stacks are gone.
+//! Builds the rows that a stack publishes.
 
-use std::collections::BTreeSet;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{IndexSubject, RecordedUse, RowRef};
 use crate::engine::plan::Stack;
 use crate::identity::StateRow;
-use crate::inputs::project::{StackOrigin, find_root, normalize};
+use crate::inputs::project::StackDefinition;
 use crate::inputs::published::{IndexKey, IndexUsage, PublishedLifecycle, RowDetails};
+use crate::inputs::state::StateFormat;
 use crate::language::eval::Location;
 use crate::network::organization_index::{PublishSource, RowToPublish, StackToPublish};
 
@@ -22,6 +22,14 @@ pub(crate) enum UnpublishedReason {
     NoState,
     /// A part of its rows would replace all rows in the index.
     IncompleteState,
+    /// See [`is_leftover`](super::is_leftover).
+    Leftover,
+}
+
+impl UnpublishedReason {
+    pub(crate) fn lacks_state(self) -> bool {
+        matches!(self, Self::NoState | Self::IncompleteState)
+    }
 }
 
 /// # Errors
@@ -43,25 +51,32 @@ pub(crate) fn stack_to_publish(
     let name = checkout.stack_name(stack);
     // A file from the future would keep all later states out.
     let now = SystemTime::now();
-    let read_at = state.modified.map_or(now, |time| time.min(now));
+    // The file of a `local` backend is the state itself, so it is current at any age.
+    let is_copy =
+        stack.completeness.state.is_partial() || state.file.format != StateFormat::StateV4;
+    let modified = state.modified.filter(|_| is_copy);
+    let read_at = modified.map_or(now, |time| time.min(now));
     let microseconds = read_at.duration_since(UNIX_EPOCH).unwrap_or_default();
     let serial = state
         .file
         .serial
         .map_or(microseconds.as_micros(), u128::from);
+    let mut rows = rows_to_publish(snapshot, checkout, stack);
+    let stack_key = IndexKey::for_stack(&publisher.repository, &name);
+    rows.extend(backend_file_row(checkout, stack, stack_key));
     Ok(StackToPublish {
         state_key: match state.lineage() {
             Some(lineage) => IndexKey::for_lineage(lineage),
-            None => IndexKey::for_instance(&publisher.repository, &name, &publisher.instance),
+            None => publisher.key_without_lineage(&name),
         },
         name,
         serial: serial.try_into().unwrap_or(i64::MAX),
         read_at,
-        rows: rows_to_publish(snapshot, checkout, stack),
+        rows,
     })
 }
 
-fn is_excluded(snapshot: &Snapshot, stack: &Stack) -> bool {
+pub(super) fn is_excluded(snapshot: &Snapshot, stack: &StackDefinition) -> bool {
     let exclude = &snapshot.settings().index.exclude;
     stack.origin.is_external()
         || exclude.is_match(&stack.name)
@@ -98,6 +113,23 @@ fn rows_to_publish(
     // The order of rows in a state file and in an inventory differs.
     rows.sort_by(|a, b| order(a).cmp(&order(b)));
     rows
+}
+
+/// `None` if a pipeline may generate the file. Another checkout then lacks it, although the stack exists.
+fn backend_file_row(
+    checkout: &IndexedCheckout,
+    stack: &Stack,
+    stack_key: IndexKey,
+) -> Option<RowToPublish> {
+    let mut files = stack.backend_files.iter();
+    let is_in_git = stack.origin.is_backend_file() && files.all(|it| checkout.is_tracked(it));
+    is_in_git.then(|| RowToPublish {
+        key: stack_key,
+        details: IndexUsage::HasBackendFile.into(),
+        object: None,
+        address: "backend".to_owned(),
+        position: None,
+    })
 }
 
 fn order(row: &RowToPublish) -> impl Ord {
@@ -160,55 +192,4 @@ fn position(
     let is_committed =
         path.starts_with(checkout.root()) && crate::inputs::project::is_editable(path);
     is_committed.then(|| (checkout.relative(path).into(), position.line + 1))
-}
-
-/// Decides whether a published stack is gone from the workspace.
-pub(crate) struct PruneRule<'a> {
-    snapshot: &'a Snapshot,
-    checkout: &'a IndexedCheckout,
-    /// The directories of the stacks that are published, relative to the root of the repository.
-    directories: BTreeSet<Box<str>>,
-}
-
-impl<'a> PruneRule<'a> {
-    /// # Errors
-    /// The checkout may lack stacks that exist. Has the reason.
-    pub(crate) fn new(
-        snapshot: &'a Snapshot,
-        checkout: &'a IndexedCheckout,
-    ) -> Result<Self, &'static str> {
-        if checkout.is_sparse() {
-            return Err("the checkout is sparse");
-        }
-        if !snapshot.unread_paths.is_empty() || !snapshot.unread_stack_files().is_empty() {
-            return Err("some files of the workspace cannot be read");
-        }
-        let stacks = snapshot.stacks.plan_all();
-        let directories = stacks
-            .filter(|stack| !is_excluded(snapshot, stack))
-            .map(|stack| checkout.relative(&normalize(&snapshot.root.join(stack.base_name()))));
-        Ok(Self {
-            snapshot,
-            checkout,
-            directories: directories.collect(),
-        })
-    }
-
-    /// A directory keeps all its Terraform workspaces, because a fresh checkout does not know them.
-    pub(crate) fn is_gone(&self, name: &str) -> bool {
-        let origin = StackOrigin::parse(name, |it| self.directories.contains(it));
-        let directory = origin.directory().unwrap_or(name);
-        let path = normalize(&self.checkout.root().join(directory));
-        // A workspace below this one may publish its own stacks.
-        let is_own =
-            path.starts_with(&self.snapshot.root) && find_root(&path) == *self.snapshot.root;
-        let suffix = origin.suffix().map(|suffix| format!("@{suffix}"));
-        let own_name = format!(
-            "{}{}",
-            self.snapshot.relative(&path),
-            suffix.unwrap_or_default()
-        );
-        let is_excluded = self.snapshot.settings().index.exclude.is_match(&own_name);
-        is_own && (is_excluded || !self.directories.contains(directory))
-    }
 }

@@ -1,6 +1,7 @@
 //! Finds the keys that some stacks ask the index for, and turns the answers into facts.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -9,33 +10,32 @@ use rayon::prelude::*;
 
 use crate::engine::analysis::{Analyzer, Snapshot};
 use crate::engine::claims::{IndexSubject, OtherStack, OtherStacks, OtherUse};
+use crate::engine::plan::LazyStack;
 use crate::inputs::project::{
-    PublishedRows, SameState, SameStateReason, StackDefinition, StackId, StateIdentity, Workspace,
+    PublishedRows, SameState, SameStateReason, StackId, StateIdentity, Workspace,
 };
-use crate::inputs::published::{IndexKey, IndexRow, IndexUsage};
+use crate::inputs::published::{IndexKey, IndexRow, IndexStack};
+use crate::inputs::settings::label_directory;
 use crate::network::organization_index::{IndexAnswers, IndexQuery};
 
+use super::own_stack::{OwnStackKeys, StatelessStack};
 use super::{IndexedCheckout, is_comparable};
 
 /// Everything that the selected stacks of one snapshot want to know.
 pub(crate) struct IndexQuestion {
     repository: Option<String>,
     subjects: BTreeMap<IndexKey, IndexSubject>,
-    /// All stacks of the workspace, by their key. It is empty if the repository has no name.
-    own_stacks: BTreeMap<IndexKey, OwnStack>,
-    /// The states on this disk, and the published ones that stand in for them.
-    own_states: BTreeSet<IndexKey>,
+    /// The root of the repository.
+    root: PathBuf,
+    /// The published stacks that are those of this workspace, and whether each has a state here.
+    own_stacks: BTreeMap<IndexKey, bool>,
+    /// The stacks with a state on this disk or a published one, by the key of its lineage.
+    own_states: BTreeMap<IndexKey, Vec<OwnStackKeys>>,
     /// The keys of the addresses at which the selected stacks store their states.
     own_backends: BTreeSet<IndexKey>,
+    stateless_stacks: Vec<StatelessStack>,
     /// The names that the stacks without a state have in the repository.
     stateless_names: BTreeSet<String>,
-}
-
-struct OwnStack {
-    /// Its name in the workspace.
-    name: Box<str>,
-    accepts_published_state: bool,
-    is_selected: bool,
 }
 
 /// The inputs of the analysis that come from the index.
@@ -65,74 +65,100 @@ impl IndexQuestion {
             let subjects = subjects.filter(|subject| is_comparable(&snapshot.stacks[*id], subject));
             subjects.map(|subject| (subject.key(), subject))
         });
-        let backends = selected.iter().filter_map(|id| {
-            let address = snapshot.claims.facts(*id).state.address.as_ref()?;
-            Some(IndexSubject::state(address)?.key())
-        });
         let mut question = Self {
             repository: checkout.repository(snapshot),
             subjects: subjects.collect(),
+            root: checkout.root().to_owned(),
             own_stacks: BTreeMap::new(),
-            own_states: snapshot
-                .stacks
-                .iter_lazy()
-                .filter_map(|it| state_key(it))
-                .collect(),
-            own_backends: backends.collect(),
+            own_states: BTreeMap::new(),
+            own_backends: BTreeSet::new(),
+            stateless_stacks: Vec::new(),
             stateless_names: BTreeSet::new(),
         };
-        for stack in snapshot
-            .stacks
-            .iter_lazy()
-            .filter(|it| !it.origin.is_external())
-        {
-            question.add_own_stack(
-                stack,
-                checkout.stack_name(stack),
-                selected.contains(&stack.id),
-            );
+        for stack in snapshot.stacks.iter_lazy() {
+            question.add_own_stack(snapshot, checkout, stack, selected.contains(&stack.id));
         }
         question
     }
 
-    fn add_own_stack(&mut self, stack: &StackDefinition, name: String, is_selected: bool) {
-        if let Some(repository) = &self.repository {
-            let own = OwnStack {
-                name: stack.name.clone(),
-                accepts_published_state: stack.accepts_published_state(),
-                is_selected,
-            };
-            self.own_stacks
-                .insert(IndexKey::for_stack(repository, &name), own);
+    fn add_own_stack(
+        &mut self,
+        snapshot: &Snapshot,
+        checkout: &IndexedCheckout,
+        stack: &LazyStack,
+        is_selected: bool,
+    ) {
+        let keys = OwnStackKeys::new(snapshot, checkout, self.repository.as_deref(), stack);
+        let source = stack.published.as_ref().map(|it| it.source.stack_key);
+        for key in keys.stack.into_iter().chain(source) {
+            *self.own_stacks.entry(key).or_default() |= stack.stored_state().is_some();
+        }
+        if let Some(state) = keys.state {
+            self.own_states.entry(state).or_default().push(keys);
+        }
+        self.own_backends
+            .extend(keys.backend.filter(|_| is_selected));
+        if stack.origin.is_external() {
+            return;
         }
         if stack.state.is_none() {
-            self.stateless_names.insert(name);
+            self.stateless_names.insert(checkout.stack_name(stack));
+        }
+        if stack.accepts_published_state() {
+            let address = snapshot.claims.facts(stack.id).state.address.as_ref();
+            let is_unique = address.is_some_and(|it| snapshot.claims.states.owners(it).len() == 1);
+            self.stateless_stacks.push(StatelessStack {
+                name: stack.name.clone(),
+                keys,
+                has_unique_backend: is_unique && !stack.may_have_partial_backend(),
+                source,
+                is_selected,
+            });
         }
     }
 
     /// The keys that have no answer since `since`. An answer can lead to more keys.
     pub(crate) fn open_query(&self, answers: &IndexAnswers, since: SystemTime) -> IndexQuery {
         let keys = self.subjects.keys().copied();
-        let stacks = self.wanted_stacks(answers).into_iter();
+        let stacks = self.wanted_stacks(answers).flat_map(|(_, keys)| keys);
+        let stacks = BTreeSet::from_iter(stacks).into_iter();
+        let with_state = self.own_stacks.iter().filter(|(_, has_state)| **has_state);
         IndexQuery {
             keys: keys.filter(|key| !answers.has_key(*key, since)).collect(),
             stacks: stacks
                 .filter(|key| !answers.has_stack(*key, since))
                 .collect(),
-            own_states: self.own_states.iter().copied().collect(),
+            own_stacks: with_state.map(|(key, _)| *key).collect(),
         }
     }
 
     /// The stacks without a state that are selected, that share something with a selected one, or
-    /// whose published rows are known already.
-    fn wanted_stacks(&self, answers: &IndexAnswers) -> BTreeSet<IndexKey> {
-        let rows = self.answered_rows(answers);
-        let sharing: BTreeSet<_> = rows.map(|(_, row)| row.stack.stack_key).collect();
-        let wanted = self.own_stacks.iter().filter(|(key, stack)| {
-            let is_needed = stack.is_selected || sharing.contains(key);
-            stack.accepts_published_state && (is_needed || answers.by_stack.contains_key(key))
-        });
-        wanted.map(|(key, _)| *key).collect()
+    /// whose published rows are known already. Each has the published stacks that it may be.
+    fn wanted_stacks<'a>(
+        &'a self,
+        answers: &'a IndexAnswers,
+    ) -> impl Iterator<Item = (&'a StatelessStack, BTreeSet<IndexKey>)> {
+        let mut sharing = BTreeSet::new();
+        let mut by_backend: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        for (_, row) in self.answered_rows(answers) {
+            sharing.insert(row.stack.stack_key);
+            if let Some(backend) = row.backend_key() {
+                let stacks = by_backend.entry(backend).or_default();
+                stacks.insert(row.stack.stack_key);
+            }
+        }
+        self.stateless_stacks.iter().filter_map(move |stack| {
+            let backend = stack.keys.backend.filter(|_| stack.has_unique_backend);
+            let candidates = backend.and_then(|it| by_backend.remove(&it));
+            let mut candidates = candidates.unwrap_or_default();
+            candidates.extend(stack.source);
+            let is_known = |key| sharing.contains(&key) || answers.by_stack.contains_key(&key);
+            let is_wanted = stack.is_selected
+                || !candidates.is_empty()
+                || stack.keys.stack.is_some_and(is_known);
+            candidates.extend(stack.keys.stack);
+            is_wanted.then_some((stack, candidates))
+        })
     }
 
     fn answered_rows<'a>(
@@ -156,10 +182,12 @@ impl IndexQuestion {
 
     /// `outdated_by` is the age of the answers in words, if the index no longer answers.
     pub(crate) fn facts(&self, answers: &IndexAnswers, outdated_by: Option<String>) -> IndexFacts {
-        let own_rows = self.wanted_stacks(answers).into_iter().filter_map(|key| {
-            let rows = &answers.by_stack.get(&key)?.rows;
-            is_one_visible_state(rows).then(|| (self.own_stacks[&key].name.clone(), rows.clone()))
-        });
+        let own_rows = self
+            .wanted_stacks(answers)
+            .filter_map(|(stack, candidates)| {
+                let rows = stack.choose_rows(&candidates, answers)?;
+                Some((stack.name.clone(), rows.clone()))
+            });
         let mut outputs: HashMap<&[Box<str>], Vec<ArcStr>> = HashMap::new();
         for (key, subject) in &self.subjects {
             if let IndexSubject::Output(state, name) = subject
@@ -168,17 +196,23 @@ impl IndexQuestion {
                 outputs.entry(state).or_default().push(name.clone());
             }
         }
-        let stacks = self.uses_by_state(answers).into_values().map(|uses| {
+        let mut stacks = BTreeMap::new();
+        for (state, uses) in self.uses_by_state(answers) {
             let stack = &uses[0].row.stack;
-            let id = StackId::elsewhere(&stack.describe(), stack.state_key.0.as_fields().0);
-            let state = StateIdentity::elsewhere(id, stack.state_key, self.compare(&uses[0].row));
+            let (name, mut number) = (stack.describe(), stack.state_key.0.as_fields().0);
+            // A hidden stack and its copy have one description and one lineage.
+            while stacks.contains_key(&StackId::elsewhere(&name, number)) {
+                number = number.wrapping_add(1);
+            }
+            let id = StackId::elsewhere(&name, number);
+            let state = StateIdentity::elsewhere(id, state, self.compare(&uses[0].row));
             let answered = |state: &[Box<str>]| outputs.get(state).map_or(&[][..], Vec::as_slice);
-            (id, OtherStack::new(state, id, uses, answered))
-        });
+            stacks.insert(id, OtherStack::new(state, id, uses, answered));
+        }
         IndexFacts {
             own_rows: own_rows.collect(),
             others: Arc::new(OtherStacks {
-                stacks: stacks.collect(),
+                stacks,
                 outdated_by,
             }),
         }
@@ -189,7 +223,7 @@ impl IndexQuestion {
         let mut states: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (subject, row) in self.answered_rows(answers) {
             states
-                .entry(row.stack.state_key)
+                .entry(row.stack.located_state_key())
                 .or_default()
                 .push(OtherUse {
                     subject: subject.clone(),
@@ -214,12 +248,13 @@ impl IndexQuestion {
     fn compare(&self, row: &IndexRow) -> SameState {
         let stack = &row.stack;
         // After a directory is moved or a repository renamed, only the backend is the same.
-        let has_own_backend = self.own_backends.contains(&row.key)
-            && matches!(row.details.usage, IndexUsage::WritesState { .. });
+        let has_own_backend = row
+            .backend_key()
+            .is_some_and(|it| self.own_backends.contains(&it));
         let name = stack.name.as_deref();
         if has_own_backend
-            || self.own_states.contains(&stack.state_key)
             || self.own_stacks.contains_key(&stack.stack_key)
+            || self.has_own_lineage(stack)
         {
             SameState::Same
         } else if self.repository.is_none()
@@ -232,19 +267,22 @@ impl IndexQuestion {
             SameState::Different
         }
     }
-}
 
-fn state_key(stack: &StackDefinition) -> Option<IndexKey> {
-    match &stack.published {
-        Some(published) => Some(published.state_key),
-        None => Some(IndexKey::for_lineage(stack.stored_state()?.lineage()?)),
+    /// Whether a published stack has the lineage of a state here, and is not known to be a copy.
+    fn has_own_lineage(&self, stack: &IndexStack) -> bool {
+        self.own_states.get(&stack.state_key).is_some_and(|own| {
+            own.iter()
+                .any(|it| !it.has_other_backend(stack.backend_key))
+                || self.has_moved(stack)
+        })
     }
-}
 
-/// Hidden rows have no addresses, and nothing says which of several instances a checkout stands for.
-fn is_one_visible_state(rows: &[IndexRow]) -> bool {
-    let mut stacks = rows.iter().map(|row| &row.stack);
-    stacks.next().is_some_and(|first| {
-        !first.is_hidden() && stacks.all(|other| other.state_key == first.state_key)
-    })
+    /// Whether a stack of this repository has lost its directory. Its state often moves with it.
+    fn has_moved(&self, stack: &IndexStack) -> bool {
+        let (Some(repository), Some(name)) = (&stack.repository, &stack.name) else {
+            return false;
+        };
+        self.repository.as_deref() == Some(repository)
+            && !self.root.join(label_directory(name)).exists()
+    }
 }

@@ -23,8 +23,8 @@ const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 pub struct IndexQuery {
     /// Asks for all rows with these keys.
     pub keys: Vec<IndexKey>,
-    /// The rows of these states are left out of the answers for `keys`.
-    pub own_states: Vec<IndexKey>,
+    /// The rows of these stacks are left out of the answers for `keys`.
+    pub own_stacks: Vec<IndexKey>,
     /// Asks for all rows of these stacks.
     pub stacks: Vec<IndexKey>,
 }

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 use tokio_postgres::types::Type;
 use uuid::Uuid;
 
-use super::lookup::decode_rows;
+use super::lookup::{decode_backend_key, decode_rows};
 use super::{IndexConnection, IndexError};
 use crate::inputs::published::sanitize;
 use crate::inputs::published::{IndexKey, IndexRow, STATE_TYPE};
@@ -18,45 +18,66 @@ pub(crate) struct ListedStack {
     /// With the instance, if it has one.
     pub name: Box<str>,
     pub state_key: IndexKey,
+    pub backend_key: Option<IndexKey>,
     pub published_at: SystemTime,
 }
 
-const LIST_STACKS: &str = "
-select r.name, r.hidden, s.name, s.instance, s.state_key, s.published_at
-from gantrycd_index.stack s join gantrycd_index.repository r on r.id = s.repository_id
-order by r.name, s.name, s.instance";
+/// `stacks` is a table or a view.
+fn stacks_statement(stacks: &str) -> String {
+    format!(
+        "select r.name as repository, r.hidden, s.*
+         from gantrycd_index.{stacks} s join gantrycd_index.repository r on r.id = s.repository_id
+         order by r.name, s.name, s.instance"
+    )
+}
 
 /// Reads only the primary key. A join in the same statement would make it several times slower.
 const SHARED_KEYS: &str = "
 select identity_key from gantrycd_index.resource_index
 group by identity_key having min(stack_id) <> max(stack_id)";
 
-/// Has the columns of [`COLUMNS`](super::lookup::COLUMNS).
-const CLAIMS: &str = "
-select i.identity_key, false, i.details, i.address, i.path, i.line, i.type, i.cloud_identity_id,
-  i.cloud_identity_realm, s.stack_key, s.state_key, s.published_at, r.contact, r.name, s.name,
-  s.instance, s.commit_id, r.links
-from gantrycd_index.resource_index i
-join gantrycd_index.stack s on s.id = i.stack_id
-join gantrycd_index.repository r on r.id = s.repository_id
-where i.identity_key = any($1) and i.type <> $2
-order by r.name, s.name, s.instance, i.address";
+/// Has the columns of `visible_resource`, and hides nothing.
+fn claims_statement(has_backends: bool) -> String {
+    let (stacks, backend_key) = if has_backends {
+        ("current_stack", "s.backend_key")
+    } else {
+        ("stack", "null::uuid")
+    };
+    format!(
+        "select i.*, false as is_lookup, s.stack_key, s.state_key, {backend_key} as backend_key,
+           least(s.published_at, s.read_at) as published_at, r.contact, r.name as repository,
+           s.name as stack, s.instance, s.commit_id, r.links
+         from gantrycd_index.resource_index i
+         join gantrycd_index.{stacks} s on s.id = i.stack_id
+         join gantrycd_index.repository r on r.id = s.repository_id
+         where i.identity_key = any($1) and i.type <> $2
+         order by r.name, s.name, s.instance, i.address"
+    )
+}
 
 impl IndexConnection {
     /// All stacks, sorted by repository and name.
     pub(crate) async fn list_stacks(&self) -> Result<Vec<ListedStack>, IndexError> {
-        let rows = self.query(LIST_STACKS, &[]).await?;
+        let has_backends = self.knows_backends().await?;
+        let statement = stacks_statement(if has_backends {
+            "located_stack"
+        } else {
+            "stack"
+        });
+        let rows = self.query(&statement, &[]).await?;
         let stacks = rows.iter().map(|row| {
-            let name = match (row.try_get::<_, &str>(2)?, row.try_get(3)?) {
+            let name = match (row.try_get::<_, &str>("name")?, row.try_get("instance")?) {
                 (name, "") => sanitize(name),
                 (name, instance) => sanitize(&format!("{name} ({instance})")),
             };
+            let published_at: SystemTime = row.try_get("published_at")?;
             Ok(ListedStack {
-                repository: sanitize(row.try_get(0)?),
-                is_hidden: row.try_get(1)?,
+                repository: sanitize(row.try_get("repository")?),
+                is_hidden: row.try_get("hidden")?,
                 name,
-                state_key: IndexKey(row.try_get(4)?),
-                published_at: row.try_get(5)?,
+                state_key: IndexKey(row.try_get("state_key")?),
+                backend_key: decode_backend_key(row),
+                published_at: published_at.min(row.try_get("read_at")?),
             })
         });
         stacks.collect()
@@ -69,7 +90,7 @@ impl IndexConnection {
         let keys: Vec<Uuid> = keys.collect::<Result<_, _>>()?;
         let rows = self
             .query(
-                CLAIMS,
+                &claims_statement(self.knows_backends().await?),
                 &[(&keys, Type::UUID_ARRAY), (&STATE_TYPE, Type::TEXT)],
             )
             .await?;
@@ -78,8 +99,11 @@ impl IndexConnection {
             by_object.entry(row.object.clone()).or_default().push(row);
         }
         let duplicates = by_object.into_values().filter(|claims| {
-            let states: BTreeSet<_> = claims.iter().map(|claim| claim.stack.state_key).collect();
-            states.len() > 1
+            let stacks = || claims.iter().map(|claim| &claim.stack);
+            let lineages: BTreeSet<_> = stacks().map(|stack| stack.state_key).collect();
+            // A copy of a state has its lineage, and another address.
+            let backends: BTreeSet<_> = stacks().filter_map(|stack| stack.backend_key).collect();
+            lineages.len() > 1 || backends.len() > 1
         });
         Ok(duplicates.collect())
     }

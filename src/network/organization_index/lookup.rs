@@ -1,4 +1,4 @@
-//! Reads the view `visible_resource`, which is all that a reader needs.
+//! Reads the views `visible_resource` and `visible_state`, which are all that a reader needs.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -21,17 +21,20 @@ const MAX_ROWS: usize = 20_000;
 /// The most stacks whose rows one statement reads.
 const MAX_STACKS: usize = 40;
 
-/// The columns that [`RowDecoder`] reads, in this order.
-pub(super) const COLUMNS: &str = "identity_key, is_lookup, details, address, path, line, type, \
-    cloud_identity_id, cloud_identity_realm, stack_key, state_key, published_at, contact, \
-    repository, stack, instance, commit_id, links";
+/// The serial that a stack has published for a state.
+pub(crate) struct PublishedVersion {
+    pub stack_key: IndexKey,
+    pub state_key: IndexKey,
+    pub backend_key: Option<IndexKey>,
+    pub serial: u64,
+}
 
 impl IndexQuery {
-    /// The SQL for `keys` and `own_states`.
+    /// The SQL for `keys` and `own_stacks`. It names no columns, so it fits each version of the view.
     pub fn statement() -> String {
         format!(
-            "select {COLUMNS} from gantrycd_index.visible_resource \
-             where identity_key = any($1) and state_key <> all($2) limit {MAX_ROWS}"
+            "select * from gantrycd_index.visible_resource \
+             where identity_key = any($1) and stack_key <> all($2) limit {MAX_ROWS}"
         )
     }
 
@@ -46,7 +49,7 @@ impl IndexQuery {
         };
         let queries = (0..count).map(|part| Self {
             keys: share(&self.keys, part),
-            own_states: self.own_states.clone(),
+            own_stacks: self.own_stacks.clone(),
             stacks: share(&self.stacks, part),
         });
         queries.collect()
@@ -57,14 +60,14 @@ impl IndexConnection {
     /// Answers all keys of a query. Up to 10,000 keys need one round trip.
     pub async fn look_up(&self, query: &IndexQuery) -> Result<IndexAnswers, IndexError> {
         let mut answers = IndexAnswers::default();
-        let own_states = uuids(&query.own_states);
+        let own_stacks = uuids(&query.own_stacks);
         let mut pending: Vec<_> = query.keys.chunks(MAX_KEYS).collect();
         while let Some(keys) = pending.pop() {
             let wanted = uuids(keys);
             let rows = self
                 .query(
                     &IndexQuery::statement(),
-                    &[(&wanted, Type::UUID_ARRAY), (&own_states, Type::UUID_ARRAY)],
+                    &[(&wanted, Type::UUID_ARRAY), (&own_stacks, Type::UUID_ARRAY)],
                 )
                 .await?;
             if rows.len() == MAX_ROWS && keys.len() > 1 {
@@ -76,17 +79,39 @@ impl IndexConnection {
             }
         }
         for stacks in query.stacks.chunks(MAX_STACKS) {
-            let statement = format!(
-                "select {COLUMNS} from gantrycd_index.visible_resource where stack_key = any($1)"
-            );
+            let statement =
+                "select * from gantrycd_index.visible_resource where stack_key = any($1)";
             let wanted = uuids(stacks);
             let rows = self
-                .query(&statement, &[(&wanted, Type::UUID_ARRAY)])
+                .query(statement, &[(&wanted, Type::UUID_ARRAY)])
                 .await?;
             let by_stack = group(stacks, decode_rows(&rows)?, |row| row.stack.stack_key);
             answers.by_stack.extend(by_stack);
         }
         Ok(answers)
+    }
+
+    /// All published versions of some states, also those of their copies. It needs
+    /// [`Self::knows_backends`].
+    pub(crate) async fn find_versions(
+        &self,
+        states: &[IndexKey],
+    ) -> Result<Vec<PublishedVersion>, IndexError> {
+        let statement = "select * from gantrycd_index.visible_state where state_key = any($1)";
+        let states = uuids(states);
+        let rows = self
+            .query(statement, &[(&states, Type::UUID_ARRAY)])
+            .await?;
+        let versions = rows.iter().map(|row| {
+            let serial: i64 = row.try_get("serial")?;
+            Ok(PublishedVersion {
+                stack_key: IndexKey(row.try_get("stack_key")?),
+                state_key: IndexKey(row.try_get("state_key")?),
+                backend_key: decode_backend_key(row),
+                serial: serial.try_into().unwrap_or_default(),
+            })
+        });
+        versions.collect()
     }
 }
 
@@ -120,7 +145,7 @@ fn order(row: &IndexRow) -> impl Ord {
     (stack.is_hidden(), name, &row.address, row.key, row.line)
 }
 
-/// Decodes rows with [`COLUMNS`]. Leaves out the uses that only a later version knows.
+/// Decodes rows with the columns of `visible_resource`. Leaves out the uses that only a later version knows.
 pub(super) fn decode_rows(rows: &[Row]) -> Result<Vec<IndexRow>, IndexError> {
     let mut decoder = RowDecoder::default();
     let rows = rows
@@ -128,6 +153,11 @@ pub(super) fn decode_rows(rows: &[Row]) -> Result<Vec<IndexRow>, IndexError> {
         .filter_map(|row| decoder.decode(row).transpose());
     let rows = rows.collect::<Result<_, _>>();
     rows.map_err(|error| IndexError::Failed(error.to_string().into()))
+}
+
+/// `None` also for version 1 of the index, which lacks the column.
+pub(super) fn decode_backend_key(row: &Row) -> Option<IndexKey> {
+    row.try_get("backend_key").ok().map(IndexKey)
 }
 
 /// Shares one [`IndexStack`] between the rows of a stack.
@@ -138,44 +168,46 @@ struct RowDecoder {
 
 impl RowDecoder {
     fn decode(&mut self, row: &Row) -> Result<Option<IndexRow>, tokio_postgres::Error> {
-        let text = |column: usize| row.try_get::<_, Option<&str>>(column);
-        let Some(details) = RowDetails::from_column(text(2)?, row.try_get(1)?) else {
+        let text = |column: &str| row.try_get::<_, Option<&str>>(column);
+        let Some(details) = RowDetails::from_column(text("details")?, row.try_get("is_lookup")?)
+        else {
             return Ok(None);
         };
-        let realm = text(8)?.map(Box::from);
-        let object = text(6)?.zip(text(7)?);
-        let line: Option<i32> = row.try_get(5)?;
+        let realm = text("cloud_identity_realm")?.map(Box::from);
+        let object = text("type")?.zip(text("cloud_identity_id")?);
+        let line: Option<i32> = row.try_get("line")?;
         Ok(Some(IndexRow {
-            key: IndexKey(row.try_get(0)?),
+            key: IndexKey(row.try_get("identity_key")?),
             stack: self.stack(row)?,
             details,
-            address: text(3)?.map(Box::from),
+            address: text("address")?.map(Box::from),
             object: object.map(|(resource_type, id)| PublishedObject {
                 resource_type: resource_type.into(),
                 id: id.into(),
                 realm,
             }),
-            path: text(4)?.map(sanitize),
+            path: text("path")?.map(sanitize),
             line: line.and_then(|line| line.try_into().ok()),
         }))
     }
 
     fn stack(&mut self, row: &Row) -> Result<Arc<IndexStack>, tokio_postgres::Error> {
-        let keys = (row.try_get(9)?, row.try_get(10)?);
+        let keys = (row.try_get("stack_key")?, row.try_get("state_key")?);
         if let Some(known) = self.stacks.get(&keys) {
             return Ok(known.clone());
         }
-        let text = |column: usize| row.try_get(column).map(|it: Option<&str>| it.map(sanitize));
+        let text = |column: &str| row.try_get(column).map(|it: Option<&str>| it.map(sanitize));
         let stack = Arc::new(IndexStack {
             stack_key: IndexKey(keys.0),
             state_key: IndexKey(keys.1),
-            published_at: row.try_get(11)?,
-            contact: text(12)?,
-            repository: text(13)?,
-            name: text(14)?,
-            instance: text(15)?,
-            commit: text(16)?,
-            links: text(17)?,
+            backend_key: decode_backend_key(row),
+            published_at: row.try_get("published_at")?,
+            contact: text("contact")?,
+            repository: text("repository")?,
+            name: text("stack")?,
+            instance: text("instance")?,
+            commit: text("commit_id")?,
+            links: text("links")?,
         });
         self.stacks.insert(keys, stack.clone());
         Ok(stack)

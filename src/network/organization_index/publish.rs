@@ -23,6 +23,13 @@ pub struct PublishSource {
     pub commit: Commit,
 }
 
+impl PublishSource {
+    /// The `state_key` of a stack whose state has no lineage.
+    pub(crate) fn key_without_lineage(&self, stack: &str) -> IndexKey {
+        IndexKey::for_instance(&self.repository, stack, &self.instance)
+    }
+}
+
 pub struct Commit {
     pub id: String,
     pub time: SystemTime,
@@ -64,6 +71,8 @@ pub enum PublishOutcome {
     KeptCommit,
     /// The index has another state, which was read later.
     KeptState,
+    /// The index has a version that was read later. One of the two has no lineage.
+    KeptLaterRead,
     /// Another state has replaced this one before.
     Refused,
 }
@@ -109,18 +118,25 @@ where s.id = k.id
 returning s.name";
 
 /// Locks the stack. Returns no row if the index keeps its state.
+///
+/// `$11` is the key of the stack's state without a lineage. Such a state may be any other one, so
+/// only the time of reading orders them. Inventories have that time in whole seconds.
 const WRITE_STACK: &str = "
 insert into gantrycd_index.stack as s
   (repository_id, name, instance, stack_key, state_key, serial, read_at, commit_id, commit_at, digest)
 values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
 on conflict (repository_id, name, instance) do update set
-  previous_state_key =
-    case when s.state_key <> excluded.state_key then s.state_key else s.previous_state_key end,
+  previous_state_key = case
+    when s.state_key = excluded.state_key then s.previous_state_key
+    when s.state_key = $11 then nullif(s.previous_state_key, excluded.state_key)
+    else s.state_key end,
   state_key = excluded.state_key, serial = excluded.serial, digest = excluded.digest,
   read_at = greatest(s.read_at, excluded.read_at),
   commit_id = excluded.commit_id, commit_at = excluded.commit_at, published_at = now()
-where case when s.state_key = excluded.state_key
-  then (excluded.serial, excluded.commit_at) >= (s.serial, s.commit_at)
+where case
+  when s.state_key = excluded.state_key
+    then (excluded.serial, excluded.commit_at) >= (s.serial, s.commit_at)
+  when $11 in (s.state_key, excluded.state_key) then excluded.read_at >= s.read_at
   else excluded.read_at > s.read_at and s.previous_state_key is distinct from excluded.state_key end
 returning id";
 
@@ -231,6 +247,7 @@ impl StackWriter<'_> {
                     (&publisher.commit.id, Type::TEXT),
                     (&publisher.commit.time, Type::TIMESTAMPTZ),
                     (&digest, Type::UUID),
+                    (&publisher.key_without_lineage(&stack.name).0, Type::UUID),
                 ],
             )
             .await?;
@@ -266,14 +283,19 @@ impl StackWriter<'_> {
         let row = rows.first().ok_or(IndexError::NoSchema)?;
         let (current, previous): (Uuid, Option<Uuid>) = (row.try_get(0)?, row.try_get(1)?);
         let (own, serial) = (stack.state_key.0, row.try_get(2)?);
-        Ok(if current == own && serial > stack.serial {
-            PublishOutcome::KeptSerial(serial)
-        } else if current == own {
-            PublishOutcome::KeptCommit
-        } else if previous == Some(own) {
-            PublishOutcome::Refused
-        } else {
-            PublishOutcome::KeptState
-        })
+        let without_lineage = self.publisher.key_without_lineage(&stack.name).0;
+        Ok(
+            if [current, own].contains(&without_lineage) && serial != stack.serial {
+                PublishOutcome::KeptLaterRead
+            } else if current == own && serial > stack.serial {
+                PublishOutcome::KeptSerial(serial)
+            } else if current == own {
+                PublishOutcome::KeptCommit
+            } else if previous == Some(own) {
+                PublishOutcome::Refused
+            } else {
+                PublishOutcome::KeptState
+            },
+        )
     }
 }

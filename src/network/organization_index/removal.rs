@@ -4,38 +4,97 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Type;
 
 use super::{IndexConnection, IndexError, PublishSource};
+use crate::inputs::published::IndexKey;
 
 /// The stacks that a checkout may prune: those of its instance, and not from a newer commit.
 const PRUNABLE: &str = "repository_id in (select id from gantrycd_index.repository where name = $1) \
                         and instance = $2 and commit_at <= $3";
 
+/// Removes the names that other repositories have for older versions of this repository's states.
+const REMOVE_OLD_NAMES: &str = "
+delete from gantrycd_index.stack s using gantrycd_index.repository r
+where r.id = s.repository_id and r.name <> $1 and s.instance = $2
+  and not exists (select 1 from gantrycd_index.current_stack c where c.id = s.id)
+  and s.state_key in (
+    select state_key from gantrycd_index.stack
+    where repository_id in (select id from gantrycd_index.repository where name = $1))
+returning s.name || ' in ' || r.name";
+
+/// A published stack that a checkout may prune.
+pub(crate) struct PrunableStack {
+    pub name: String,
+    pub state_key: IndexKey,
+    pub serial: i64,
+    /// Whether a backend file in Git made the stack.
+    pub has_backend_file: bool,
+}
+
 impl IndexConnection {
-    /// Removes the stacks that `is_gone` selects by name, and returns their sorted names.
+    pub(crate) async fn list_prunable(
+        &self,
+        publisher: &PublishSource,
+    ) -> Result<Vec<PrunableStack>, IndexError> {
+        // Only the row of a backend file has the key of its stack.
+        let statement = format!(
+            "select name, state_key, serial, exists (
+               select 1 from gantrycd_index.resource_use u
+               where u.identity_key = s.stack_key and u.stack_id = s.id)
+             from gantrycd_index.stack s where {PRUNABLE}"
+        );
+        let rows = self.query_prunable(&statement, publisher, &[]).await?;
+        let stacks = rows.iter().map(|row| {
+            Ok(PrunableStack {
+                name: row.try_get(0)?,
+                state_key: IndexKey(row.try_get(1)?),
+                serial: row.try_get(2)?,
+                has_backend_file: row.try_get(3)?,
+            })
+        });
+        stacks.collect()
+    }
+
+    /// Removes some stacks of the publisher, and returns the names of those that it has removed.
     pub(crate) async fn prune(
         &self,
         publisher: &PublishSource,
-        is_gone: impl Fn(&str) -> bool,
+        names: &[&str],
     ) -> Result<Vec<String>, IndexError> {
-        let run = async |statement: &str, names: &[String]| {
-            self.query(
-                statement,
-                &[
-                    (&publisher.repository, Type::TEXT),
-                    (&publisher.instance, Type::TEXT),
-                    (&publisher.commit.time, Type::TIMESTAMPTZ),
-                    (&names, Type::TEXT_ARRAY),
-                ],
-            )
-            .await
-        };
-        let list = format!("select name from gantrycd_index.stack where {PRUNABLE}");
-        let mut gone = sorted_names(&run(&list, &[]).await?)?;
-        gone.retain(|name| is_gone(name));
-        let delete = format!(
+        if names.is_empty() {
+            return Ok(Vec::new());
+        }
+        let statement = format!(
             "delete from gantrycd_index.stack where {PRUNABLE} and name = any($4) returning name"
         );
-        let deleted = self.transaction(async || run(&delete, &gone).await).await?;
-        sorted_names(&deleted)
+        let delete = async || self.query_prunable(&statement, publisher, names).await;
+        decode_names(&self.transaction(delete).await?)
+    }
+
+    /// Removes the stacks that a renamed repository has left. Returns `STACK in REPOSITORY` for each.
+    /// It needs [`Self::knows_backends`].
+    pub(crate) async fn prune_old_names(
+        &self,
+        publisher: &PublishSource,
+    ) -> Result<Vec<String>, IndexError> {
+        let delete = async || self.query_prunable(REMOVE_OLD_NAMES, publisher, &[]).await;
+        decode_names(&self.transaction(delete).await?)
+    }
+
+    async fn query_prunable(
+        &self,
+        statement: &str,
+        publisher: &PublishSource,
+        names: &[&str],
+    ) -> Result<Vec<Row>, IndexError> {
+        self.query(
+            statement,
+            &[
+                (&publisher.repository, Type::TEXT),
+                (&publisher.instance, Type::TEXT),
+                (&publisher.commit.time, Type::TIMESTAMPTZ),
+                (&names, Type::TEXT_ARRAY),
+            ],
+        )
+        .await
     }
 
     /// Removes all instances of a stack, or a whole repository. Returns whether the index had it.
@@ -63,9 +122,6 @@ impl IndexConnection {
     }
 }
 
-fn sorted_names(rows: &[Row]) -> Result<Vec<String>, IndexError> {
-    let names = rows.iter().map(|row| row.try_get(0));
-    let mut names: Vec<String> = names.collect::<Result<_, _>>()?;
-    names.sort();
-    Ok(names)
+fn decode_names(rows: &[Row]) -> Result<Vec<String>, IndexError> {
+    rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
 }

@@ -5,9 +5,15 @@ use tokio_postgres::types::Type;
 use super::{IndexConnection, IndexError};
 
 /// A migration only adds things, and sets the new version.
-const MIGRATIONS: [&str; 1] = [include_str!("migrations/001.sql")];
+const MIGRATIONS: [&str; 2] = [
+    include_str!("migrations/001.sql"),
+    include_str!("migrations/002.sql"),
+];
 
 pub(crate) const SCHEMA_VERSION: i32 = MIGRATIONS.len() as i32;
+
+/// The first version with the views `current_stack` and `visible_state`.
+const VERSION_WITH_BACKENDS: i32 = 2;
 
 /// Roles belong to the server, so they may exist already for another database.
 const ROLES: [&str; 3] = ["gantrycd_reader", "gantrycd_publisher", "gantrycd_auditor"];
@@ -47,6 +53,11 @@ impl IndexConnection {
 
     pub(crate) async fn schema_version(&self) -> Result<i32, IndexError> {
         self.read_version("version").await
+    }
+
+    /// Whether the index knows which stacks have one state. Otherwise it needs `index init`.
+    pub(crate) async fn knows_backends(&self) -> Result<bool, IndexError> {
+        Ok(self.schema_version().await? >= VERSION_WITH_BACKENDS)
     }
 
     /// # Errors

@@ -12,7 +12,7 @@ use crate::identity::{
     StateRow,
 };
 use crate::inputs::project::{RowId, StackDefinition, StackState, Workspace};
-use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap};
+use crate::inputs::published::{IndexRow, IndexStack, IndexUsage, PublishedOverlap};
 use crate::inputs::state::{RecordedRow, RowVerdict, State, StateFormat};
 
 /// The published rows of stacks, by the name of the stack in the workspace.
@@ -23,7 +23,8 @@ pub(crate) type PublishedRows = BTreeMap<Box<str>, Arc<[IndexRow]>>;
 #[derive(Debug)]
 pub(crate) struct PublishedState {
     rows: Arc<[IndexRow]>,
-    pub(crate) state_key: IndexKey,
+    /// The stack that has published them. It can have another name.
+    pub(crate) source: Arc<IndexStack>,
     state: StackState,
     /// The slots, lists and parents of each row of `state`.
     overlaps: Vec<Vec<PublishedOverlap>>,
@@ -106,7 +107,7 @@ impl PublishedState {
         };
         Some(Self {
             rows: rows.clone(),
-            state_key: stack.state_key,
+            source: stack.clone(),
             state: StackState {
                 // No file has this path. It keeps the states of different stacks apart.
                 path: root.join(".gantrycd/index").join(name).into(),
@@ -126,6 +127,7 @@ fn belongs_to_resource(row: &IndexRow) -> bool {
         | IndexUsage::Overlaps(_) => true,
         IndexUsage::WritesState { .. }
         | IndexUsage::DeclaresOutput
+        | IndexUsage::HasBackendFile
         | IndexUsage::ReadsOutput { .. } => false,
     }
 }

@@ -29,6 +29,7 @@ impl RowToPublish {
             IndexUsage::Reads { .. } | IndexUsage::ReadsState => ResourceTable::Lookup,
             IndexUsage::DeclaresOutput
             | IndexUsage::ReadsOutput { .. }
+            | IndexUsage::HasBackendFile
             | IndexUsage::Overlaps(_) => ResourceTable::Use,
         }
     }

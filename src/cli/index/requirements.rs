@@ -1,0 +1,99 @@
+//! The conditions under which `--require-index` and `--require-states` fail, although the index
+//! has answered.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use crate::base::text::{escape_control_characters, join_names};
+use crate::engine::analysis::Snapshot;
+use crate::network::elsewhere::{IndexedCheckout, OwnStackKeys};
+use crate::network::organization_index::{IndexConnection, IndexError};
+
+/// A state on this disk, of which the index has a newer version.
+pub(in crate::cli) struct OutdatedState {
+    stack: String,
+    serial: u64,
+    published_serial: u64,
+}
+
+impl OutdatedState {
+    pub(super) fn advice(&self) -> String {
+        format!("Run `gantrycd-ls refresh {}`", self.stack)
+    }
+}
+
+impl fmt::Display for OutdatedState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "the state of {} has serial {}, but the index has serial {}",
+            self.stack, self.serial, self.published_serial
+        )
+    }
+}
+
+/// Compares the serials of all stored states with the index. A real plan has a current state.
+pub(super) async fn find_outdated_states(
+    index: &IndexConnection,
+    snapshot: &Snapshot,
+    checkout: &IndexedCheckout,
+) -> Result<Vec<OutdatedState>, IndexError> {
+    let repository = checkout.repository(snapshot);
+    let stacks = snapshot.stacks.iter_lazy().filter(|it| it.plan.is_none());
+    let stacks = stacks.filter_map(|stack| {
+        let serial = stack.local_state()?.file.serial?;
+        let keys = OwnStackKeys::new(snapshot, checkout, repository.as_deref(), stack);
+        Some((stack, keys, serial))
+    });
+    let stacks: Vec<_> = stacks.collect();
+    let states: Vec<_> = stacks
+        .iter()
+        .filter_map(|(_, keys, _)| keys.state)
+        .collect();
+    let mut by_state: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for version in index.find_versions(&states).await? {
+        by_state.entry(version.state_key).or_default().push(version);
+    }
+    let outdated = stacks.into_iter().filter_map(|(stack, keys, serial)| {
+        let versions = by_state.get(&keys.state?)?.iter();
+        let versions = versions.filter(|version| keys.has_state(version));
+        let published_serial = versions.map(|version| version.serial).max()?;
+        (published_serial > serial).then(|| OutdatedState {
+            stack: escape_control_characters(&stack.name).to_string(),
+            serial,
+            published_serial,
+        })
+    });
+    Ok(outdated.collect())
+}
+
+/// # Errors
+/// There is an outdated state.
+pub(in crate::cli) fn require_published_serials(outdated: &[OutdatedState]) -> Result<(), String> {
+    if outdated.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "--require-states needs a current state of every stack, but the index has newer ones of \
+         {}. Fetch them with `gantrycd-ls refresh`",
+        join_names(outdated.iter().map(|it| &it.stack), ", ")
+    ))
+}
+
+/// Whether a stack of the checkout has a state, a plan or published rows.
+pub(super) fn has_any_state(snapshot: &Snapshot) -> bool {
+    let mut stacks = snapshot.stacks.iter_lazy();
+    stacks.any(|stack| !stack.origin.is_external() && stack.state.is_some())
+}
+
+/// # Errors
+/// No stack has a state or published rows, so no deletion can be found.
+pub(in crate::cli) fn require_known_stack(snapshot: &Snapshot) -> Result<(), String> {
+    if has_any_state(snapshot) {
+        return Ok(());
+    }
+    let message = "--require-index found no stack with a state or with published rows, so no \
+                   deletion was checked. Run `gantrycd-ls publish` after an apply, set \
+                   `index.repository` to the published name, or run `gantrycd-ls refresh --all`";
+    Err(message.to_owned())
+}

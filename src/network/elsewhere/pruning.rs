@@ -1,0 +1,101 @@
+//! Decides which stacks are gone from a workspace, although the index or `.gantrycd` still has them.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use serde::Deserialize;
+
+use crate::base::files;
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::{
+    DEFAULT_WORKSPACE, StackDefinition, StackOrigin, find_root, normalize,
+};
+use crate::inputs::state::StateFormat;
+use crate::network::organization_index::PrunableStack;
+
+use super::IndexedCheckout;
+use super::publication::is_excluded;
+
+/// Whether only an inventory is left of a stack. A fresh clone would not have the stack.
+pub(crate) fn is_leftover(stack: &StackDefinition) -> bool {
+    let state = stack.local_state();
+    let Some(inventory) = state.filter(|it| it.file.format == StateFormat::Inventory) else {
+        return false;
+    };
+    // Without its backend file, `DIRECTORY@NAME` looks like a Terraform workspace.
+    stack.root_module.is_none()
+        || *stack.workspace != *DEFAULT_WORKSPACE && is_from_default_workspace(&inventory.path)
+}
+
+fn is_from_default_workspace(inventory: &Path) -> bool {
+    #[derive(Deserialize)]
+    struct InventoryWorkspace {
+        workspace: String,
+    }
+    let bytes = files::read(inventory).unwrap_or_default();
+    serde_json::from_slice::<InventoryWorkspace>(&bytes)
+        .is_ok_and(|it| it.workspace == DEFAULT_WORKSPACE)
+}
+
+/// Decides whether a published stack is gone from the workspace. Its paths and names are relative to
+/// the root of the repository.
+pub(crate) struct PruneRule<'a> {
+    snapshot: &'a Snapshot,
+    checkout: &'a IndexedCheckout,
+    /// The directories of the stacks that are published.
+    directories: BTreeSet<Box<str>>,
+    /// The names of these stacks.
+    names: BTreeSet<String>,
+}
+
+impl<'a> PruneRule<'a> {
+    /// # Errors
+    /// The checkout may lack stacks that exist. Has the reason.
+    pub(crate) fn new(
+        snapshot: &'a Snapshot,
+        checkout: &'a IndexedCheckout,
+    ) -> Result<Self, &'static str> {
+        if checkout.is_sparse() {
+            return Err("the checkout is sparse");
+        }
+        if !checkout.has_working_tree() {
+            return Err("the files of the commit are not checked out");
+        }
+        if !snapshot.unread_paths.is_empty() || !snapshot.unread_stack_files().is_empty() {
+            return Err("some files of the workspace cannot be read");
+        }
+        let stacks = snapshot.stacks.iter_lazy();
+        let stacks: Vec<_> = stacks
+            .filter(|stack| !is_excluded(snapshot, stack) && !is_leftover(stack))
+            .collect();
+        let directories = stacks
+            .iter()
+            .map(|stack| checkout.relative(&normalize(&snapshot.root.join(stack.base_name()))));
+        Ok(Self {
+            snapshot,
+            checkout,
+            directories: directories.collect(),
+            names: stacks.iter().map(|it| checkout.stack_name(it)).collect(),
+        })
+    }
+
+    /// A directory keeps all its Terraform workspaces, because a fresh checkout does not know them.
+    pub(crate) fn is_gone(&self, stack: &PrunableStack) -> bool {
+        let origin = StackOrigin::parse(&stack.name, |it| self.directories.contains(it));
+        let directory = origin.directory().unwrap_or(&stack.name);
+        let path = normalize(&self.checkout.root().join(directory));
+        // A workspace below this one may publish its own stacks.
+        let is_own =
+            path.starts_with(&self.snapshot.root) && find_root(&path) == *self.snapshot.root;
+        let suffix = origin.suffix().map(|suffix| format!("@{suffix}"));
+        let own_name = format!(
+            "{}{}",
+            self.snapshot.relative(&path),
+            suffix.unwrap_or_default()
+        );
+        let is_excluded = self.snapshot.settings().index.exclude.is_match(&own_name);
+        let is_missing = !self.directories.contains(directory)
+            || stack.has_backend_file && !self.names.contains(&stack.name);
+        is_own && (is_excluded || is_missing && !self.checkout.is_in_empty_submodule(&path))
+    }
+}
