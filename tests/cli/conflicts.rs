@@ -1,6 +1,7 @@
 //! Each reader of a conflict gives the same answer: the paths of `check`, baselines, `allow`
 //! comments, Markdown and the graph.
 
+mod doubts;
 mod paths;
 mod pictures;
 mod victims;

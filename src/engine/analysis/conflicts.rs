@@ -93,8 +93,8 @@ impl Snapshot {
     /// Finds the first read of an output. In another repository, that is a published row.
     fn locate_read(&self, output: &MissingOutput, victim: &mut Victim) {
         if let Some(reader) = self.stacks.get(victim.party.stack) {
-            let mut reads = reader.reads_of_output(&output.state, &output.name);
-            let read = reads.find(|read| read.is_required);
+            let reads = reader.reads_of_output(&output.state, &output.name);
+            let read = reads.min_by_key(|read| (!read.is_required, read.doubt.is_none()));
             victim.location = read.map(|read| self.written_location(read.location.clone()));
         } else if let Some(subject) = IndexSubject::output(&output.state, &output.name)
             && let Some(row) = self.use_elsewhere(victim.party.stack, &subject)

@@ -1,11 +1,12 @@
 //! Joins a finding and its conflict. Everything that a finding says about harm comes from here.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{
-    ClaimIndex, Conflict, Duplicate, Harm, ObjectKey, RowOrStack, Timing, Victim,
+    ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Victim,
 };
 use crate::identity::overlap::OverlapRelation;
 use crate::inputs::project::StackId;
@@ -13,7 +14,7 @@ use crate::inputs::published::IndexRow;
 
 use super::{Finding, RelatedLocation, Severity, format_age, limit_related};
 
-/// More resources of other repositories than these get no note of their own.
+/// More doubts, or more resources of other repositories, get no note of their own.
 const MAX_NOTES: usize = 3;
 
 impl Finding {
@@ -31,7 +32,25 @@ impl Finding {
         };
         self.parties = parties;
         self.conflict = Some(Arc::new(conflict.clone()));
-        self.with_parties_elsewhere(snapshot, conflict)
+        self.with_doubts(conflict)
+            .with_parties_elsewhere(snapshot, conflict)
+    }
+
+    /// A harm that is not proven for any victim is no error. Notes give the reasons.
+    fn with_doubts(mut self, conflict: &Conflict) -> Self {
+        let is_at_cause = conflict.causes.contains(&self.parties[0]);
+        let victims = conflict.victims.iter();
+        let victims = victims.filter(|victim| is_at_cause || victim.party == self.parties[0]);
+        let limits = victims.clone().map(|victim| match victim.doubt {
+            None => Severity::Error,
+            Some(HarmDoubt::Use(_) | HarmDoubt::Successor(_)) => Severity::Warning,
+            Some(HarmDoubt::EmptyState) => Severity::Information,
+        });
+        self.severity = self.severity.min(limits.max().unwrap_or(Severity::Error));
+        let cause = conflict.causes[0].stack;
+        let notes = victims.filter_map(|victim| describe_doubt(victim, cause));
+        let notes = BTreeSet::from_iter(notes);
+        self.with_notes(notes.into_iter().take(MAX_NOTES))
     }
 
     /// Adds the victims as related locations.
@@ -159,6 +178,29 @@ impl Finding {
 pub(crate) fn published_age(row: &IndexRow) -> Duration {
     let age = SystemTime::now().duration_since(row.stack.published_at);
     age.unwrap_or_default()
+}
+
+/// The reason why a victim may suffer no harm, and the step that decides it.
+fn describe_doubt(victim: &Victim, cause: StackId) -> Option<String> {
+    let stack = victim.party.stack;
+    let (note, remedy) = match victim.doubt.as_ref()? {
+        HarmDoubt::Use(doubt) => (
+            format!("it is unknown whether {stack} still needs it: {doubt}"),
+            doubt.remedy(stack),
+        ),
+        HarmDoubt::Successor(doubt) => (
+            format!("{cause} may create an object with the same name: {doubt}"),
+            doubt.remedy(cause),
+        ),
+        HarmDoubt::EmptyState => (
+            format!("the state of {stack} is empty, so this matters only if it is applied again"),
+            None,
+        ),
+    };
+    Some(match remedy {
+        Some(remedy) => format!("{note}; {remedy} to be sure"),
+        None => note,
+    })
 }
 
 /// `live/a in github.com/acme/a was published 3 days ago (ask #team): <https://…>`

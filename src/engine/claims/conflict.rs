@@ -5,7 +5,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::OverlapUse;
+use crate::engine::plan::{Doubt, OverlapUse};
 use crate::identity::overlap::OverlapRelation;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
@@ -18,7 +18,8 @@ pub(crate) struct Conflict {
     pub(crate) subject: ConflictSubject,
     /// The rows or stacks whose apply does the harm. Never empty.
     pub(crate) causes: Arc<[RowOrStack]>,
-    /// `None` if no apply does harm: the applies end a duplicate, or an output never existed.
+    /// `None` if no apply does harm: the applies end a duplicate, an output never existed, or the
+    /// states of all readers are empty.
     pub(crate) harm: Option<Harm>,
     /// All victims, never empty. Stacks that harm each other are both causes and victims.
     pub(crate) victims: Arc<[Victim]>,
@@ -48,10 +49,21 @@ pub(crate) struct Victim {
     pub(crate) part: Option<ArcStr>,
     /// Whether it starts to use the subject only with its own next apply.
     pub(crate) is_new: bool,
-    /// The reason why its harm is not proven, such as `module.x is not installed`.
-    pub(crate) doubt: Option<ArcStr>,
+    /// The reason why its harm is not proven.
+    pub(crate) doubt: Option<HarmDoubt>,
     /// The text that uses the subject. The index has no spans, so the snapshot adds it.
     pub(crate) location: Option<Location>,
+}
+
+/// The reason why a victim may suffer no harm.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum HarmDoubt {
+    /// The victim may no longer use the subject after its own next apply.
+    Use(Doubt),
+    /// The cause may create a successor that the victim finds.
+    Successor(Doubt),
+    /// The state of the victim is empty, so it is harmed only if it is applied again.
+    EmptyState,
 }
 
 impl Victim {
@@ -67,6 +79,33 @@ impl Victim {
 }
 
 impl Conflict {
+    /// A conflict between an owner and its readers. A reader whose state is empty is no victim beside
+    /// other readers, and alone it suffers no harm. `None` without readers.
+    pub(super) fn with_readers(
+        subject: ConflictSubject,
+        owner: RowOrStack,
+        harm: Option<Harm>,
+        mut readers: Vec<Victim>,
+    ) -> Option<Self> {
+        let is_applied = |reader: &Victim| reader.doubt != Some(HarmDoubt::EmptyState);
+        let has_applied_reader = readers.iter().any(is_applied);
+        if has_applied_reader {
+            readers.retain(is_applied);
+        }
+        (!readers.is_empty()).then(|| Self {
+            subject,
+            causes: [owner].into(),
+            harm: harm.filter(|_| has_applied_reader),
+            victims: readers.into(),
+            timing: Timing::AfterApply,
+        })
+    }
+
+    /// Whether no victim is certainly harmed.
+    pub(crate) fn is_doubtful(&self) -> bool {
+        self.victims.iter().all(|victim| victim.doubt.is_some())
+    }
+
     /// The first cause, if it is a row.
     pub(crate) fn causing_row(&self) -> Option<RowRef> {
         self.causes[0].row()

@@ -6,13 +6,14 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::{
-    Action, IdentityAfter, OnConflict, OverlapUse, Stack, StackOutputs, Successor,
+    Action, Doubt, IdentityAfter, LookupName, OnConflict, OverlapUse, Stack, StackOutputs,
+    Successor,
 };
-use crate::identity::{Address, IdOrigin, Identity, Realm};
-use crate::inputs::project::{RowId, StackId, StateAddress, StateIdentity};
+use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
+use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
 
 use super::outputs::{OutputUse, output_uses};
-use super::{ObjectKey, Timing};
+use super::{HarmDoubt, ObjectKey, Timing};
 
 /// The uses and changes of one stack. They have no spans, so most edits leave them equal.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -20,6 +21,8 @@ pub(crate) struct StackFacts {
     pub(crate) id: StackId,
     /// The state that the stack writes.
     pub(crate) state: StateIdentity,
+    /// Whether its state exists and is empty, as after `destroy`.
+    pub(super) has_empty_state: bool,
     /// Sorted by row. A row has two uses if the next apply changes its identity.
     #[serde(with = "super::stored_uses")]
     pub(super) objects: Box<[ObjectUse]>,
@@ -78,8 +81,8 @@ pub(super) enum StatePresence {
 pub(super) struct ObjectReader {
     /// Whether it records the tags of the object, so that its identity follows them.
     pub(super) records_tags: bool,
-    /// The name or id by which it certainly asks for the object after its next apply.
-    pub(super) name: Option<ArcStr>,
+    /// The name or id by which it asks for the object after its next apply.
+    pub(super) name: Option<Arc<LookupName>>,
 }
 
 /// A data source reads the state of another stack.
@@ -100,6 +103,7 @@ impl StackFacts {
         Self {
             id: stack.id,
             state: StateIdentity::new(stack, stack.state_address.clone()),
+            has_empty_state: has_empty_state(stack),
             objects: objects.into(),
             overlap_uses: stack.overlap_uses.clone(),
             successors: stack.successors.clone(),
@@ -113,6 +117,14 @@ impl StackFacts {
     pub(super) fn uses_of_row(&self, row: RowId) -> &[ObjectUse] {
         let rest = &self.objects[self.objects.partition_point(|object| object.row < row)..];
         &rest[..rest.iter().take_while(|object| object.row == row).count()]
+    }
+
+    /// The reason why the stack may survive the removal of an object or an output that it reads.
+    pub(super) fn reader_doubt(&self, doubt: Option<&Doubt>) -> Option<HarmDoubt> {
+        if self.has_empty_state {
+            return Some(HarmDoubt::EmptyState);
+        }
+        doubt.cloned().map(HarmDoubt::Use)
     }
 
     /// The states that the stack reads.
@@ -135,6 +147,20 @@ impl ObjectUse {
             resource_type: self.address.resource_type.clone(),
         }
     }
+}
+
+/// A stack that was never applied has no state. Published rows leave out many resources, and a plan
+/// with changes fills the state again.
+fn has_empty_state(stack: &Stack) -> bool {
+    let is_empty = |state: &StackState| {
+        state.file.rows.is_empty() && state.file.outputs.as_deref().is_none_or(<[_]>::is_empty)
+    };
+    stack.local_state().is_some_and(is_empty)
+        && stack.unreadable.is_empty()
+        && stack.saved_plan().is_none_or(|plan| {
+            let mut records = stack.records();
+            plan.changes.is_empty() && records.all(|record| record.row.address.mode == Mode::Data)
+        })
 }
 
 fn add_object_uses(stack: &Stack, row: RowId, uses: &mut Vec<ObjectUse>) {

@@ -46,8 +46,8 @@ impl Harm {
 pub(crate) enum Usage {
     /// It manages or imports the object. `on_conflict` is the result of creating the object again.
     Manages { on_conflict: Option<OnConflict> },
-    /// It reads the object or the output. A successor is a new object that may take its place.
-    Reads { may_find_successor: bool },
+    /// It reads the object or the output, and finds no successor for certain.
+    Reads,
 }
 
 /// The harm of one stack's action for another stack's use. Predictions and real plans both end here.
@@ -66,8 +66,6 @@ pub(crate) fn harm(action: Action, usage: Usage) -> Option<Harm> {
             Action::Keep | Action::Update | Action::Unknown => Some(Harm::Overwrites),
             Action::Forget => None,
         },
-        Usage::Reads { may_find_successor } => {
-            (action.removes_object() && !may_find_successor).then_some(Harm::Breaks)
-        }
+        Usage::Reads => action.removes_object().then_some(Harm::Breaks),
     }
 }

@@ -24,7 +24,7 @@ mod stored_uses;
 mod table;
 mod timing;
 
-pub(crate) use conflict::{Conflict, ConflictSubject, Victim};
+pub(crate) use conflict::{Conflict, ConflictSubject, HarmDoubt, Victim};
 pub(crate) use dependencies::StackDependency;
 pub(crate) use duplicates::Duplicate;
 pub(crate) use facts::StackFacts;

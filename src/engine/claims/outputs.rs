@@ -6,10 +6,10 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::Stack;
+use crate::engine::plan::{Doubt, Stack};
 use crate::inputs::project::{StackId, StateAddress};
 
-use super::{ClaimIndex, Conflict, ConflictSubject, Timing, Usage, Victim, harm};
+use super::{ClaimIndex, Conflict, ConflictSubject, Usage, Victim, harm};
 
 /// A stack reads an output of another stack's state.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -19,6 +19,8 @@ pub(super) struct OutputUse {
     /// Whether the stack's plan certainly fails without the output.
     pub is_required: bool,
     pub is_mocked_without_outputs: bool,
+    /// See [`OutputRead::doubt`](crate::engine::plan::OutputRead::doubt).
+    pub doubt: Option<Doubt>,
 }
 
 /// An output that other stacks need, and that its state lacks after the owner's next apply.
@@ -50,6 +52,7 @@ pub(super) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
         name: read.name.clone(),
         is_required: read.is_required,
         is_mocked_without_outputs: read.is_mocked_without_outputs,
+        doubt: read.doubt.clone(),
     });
     BTreeSet::from_iter(uses).into_iter().collect()
 }
@@ -57,43 +60,50 @@ pub(super) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
 impl ClaimIndex {
     /// The missing outputs of each owner of a state, sorted by owner and name.
     pub(crate) fn missing_outputs(&self, state: &StateAddress) -> Vec<Conflict> {
-        let mut conflicts = Vec::new();
-        for &owner in self.states.owners(state) {
-            let outputs = &self.facts(owner).outputs;
-            let mut readers: BTreeMap<_, Vec<Victim>> = BTreeMap::new();
-            for (reader, used) in self.uses_of_outputs(state) {
-                let is_mocked =
-                    used.is_mocked_without_outputs && outputs.planned().next().is_none();
-                let is_required = used.is_required && !is_mocked && self.compares(owner, reader);
-                if is_required && outputs.will_lack(&used.name) && *used.state == *state {
-                    let victims = readers.entry((&used.name, &used.state)).or_default();
-                    victims.push(Victim::new(reader, false));
-                }
-            }
-            conflicts.extend(readers.into_iter().map(|((name, state), victims)| {
-                let usage = Usage::Reads {
-                    may_find_successor: false,
+        let owners = self.states.owners(state).iter();
+        let conflicts = owners.flat_map(|owner| self.missing_outputs_of(*owner, state));
+        conflicts.collect()
+    }
+
+    fn missing_outputs_of(&self, owner: StackId, state: &StateAddress) -> Vec<Conflict> {
+        let outputs = &self.facts(owner).outputs;
+        let harm_of = |name: &str| {
+            // Nothing is known about the next apply in another repository.
+            let action = outputs.actions.get(name).filter(|_| !owner.is_elsewhere());
+            harm(*action?, Usage::Reads)
+        };
+        let mut readers: BTreeMap<_, BTreeMap<StackId, Victim>> = BTreeMap::new();
+        for (reader, used) in self.uses_of_outputs(state) {
+            let is_mocked = used.is_mocked_without_outputs && outputs.planned().next().is_none();
+            // A doubtful read of an output that never existed may be half-typed, or never evaluated.
+            let may_fail =
+                used.is_required || used.doubt.is_some() && harm_of(&used.name).is_some();
+            if may_fail
+                && !is_mocked
+                && self.compares(owner, reader)
+                && outputs.will_lack(&used.name)
+                && *used.state == *state
+            {
+                let victim = Victim {
+                    doubt: self.facts(reader).reader_doubt(used.doubt.as_ref()),
+                    ..Victim::new(reader, false)
                 };
-                // Nothing is known about the next apply in another repository.
-                let action = outputs.actions.get(name.as_str());
-                let harm = action
-                    .filter(|_| !owner.is_elsewhere())
-                    .and_then(|it| harm(*it, usage));
-                Conflict {
-                    subject: ConflictSubject::Output(MissingOutput {
-                        state: state.clone(),
-                        name: name.clone(),
-                        owner,
-                        is_recorded: harm.is_some(),
-                    }),
-                    causes: [owner.into()].into(),
-                    harm,
-                    victims: victims.into(),
-                    timing: Timing::AfterApply,
-                }
-            }));
+                // A required use follows the doubtful ones of its stack, and replaces them.
+                let victims = readers.entry((&used.name, &used.state)).or_default();
+                victims.insert(reader, victim);
+            }
         }
-        conflicts
+        let conflicts = readers.into_iter().filter_map(|((name, state), victims)| {
+            let harm = harm_of(name);
+            let subject = ConflictSubject::Output(MissingOutput {
+                state: state.clone(),
+                name: name.clone(),
+                owner,
+                is_recorded: harm.is_some(),
+            });
+            Conflict::with_readers(subject, owner.into(), harm, victims.into_values().collect())
+        });
+        conflicts.collect()
     }
 
     /// The stacks that read each output of a state, also with a fallback.

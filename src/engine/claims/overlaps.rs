@@ -11,7 +11,8 @@ use crate::inputs::project::OtherClaim;
 use super::index::FactsChange;
 use super::table::{ClaimEntry, SortedEntries};
 use super::{
-    ClaimIndex, Conflict, ConflictSubject, Harm, RowRef, StackFacts, Timing, Usage, Victim, harm,
+    ClaimIndex, Conflict, ConflictSubject, Harm, HarmDoubt, RowRef, StackFacts, Timing, Usage,
+    Victim, harm,
 };
 
 /// One use of a key, with its stack.
@@ -193,8 +194,15 @@ impl<'a> KeyUser<'a> {
     fn overlap(&self, harm: Harm, others: impl Iterator<Item = Self>) -> Option<Conflict> {
         let others: Vec<_> = others.collect();
         let by_row = others.chunk_by(|a, b| a.row() == b.row());
-        let victims =
-            by_row.map(|uses| Victim::new(uses[0].row(), uses.iter().all(|it| it.used.is_new())));
+        let victims = by_row.map(|uses| {
+            // If both states have a slot, a victim that drops it destroys the object of the cause.
+            let doubt = uses[0].used.doubt.as_deref();
+            let doubt = doubt.filter(|_| harm != Harm::Overwrites);
+            Victim {
+                doubt: doubt.cloned().map(HarmDoubt::Use),
+                ..Victim::new(uses[0].row(), uses.iter().all(|it| it.used.is_new()))
+            }
+        });
         let is_recorded = !self.used.is_new() && others.iter().any(|it| !it.used.is_new());
         (!others.is_empty()).then(|| Conflict {
             subject: ConflictSubject::Overlap(self.used.clone()),
@@ -205,7 +213,7 @@ impl<'a> KeyUser<'a> {
         })
     }
 
-    /// The uses that other stacks certainly have after their next apply, without duplicates of this
+    /// The uses that other stacks may have after their next apply, without duplicates of this
     /// resource.
     fn others(&self, users: &[Self]) -> impl Iterator<Item = Self> + Clone {
         users.iter().copied().filter(move |other| {

@@ -189,7 +189,7 @@ impl StackFacts {
             Some(RecordedUse {
                 subject: IndexSubject::output(&used.state, &used.name)?,
                 usage: IndexUsage::ReadsOutput {
-                    is_required: used.is_required,
+                    is_required: used.is_required && !self.has_empty_state,
                 },
                 row: None,
             })
@@ -205,8 +205,8 @@ fn recorded_object(object: &ObjectUse) -> RecordedUse {
         UseRole::Reader(reader) => IndexUsage::Reads {
             by: match &reader.name {
                 None => ReadBy::Search,
-                Some(name) if id_has_name(&object.id, name) => ReadBy::Id,
-                Some(name) => ReadBy::Name(hash_name(name).into()),
+                Some(name) if id_has_name(&object.id, &name.text) => ReadBy::Id,
+                Some(name) => ReadBy::Name(hash_name(&name.text).into()),
             },
         },
     };

@@ -2,10 +2,10 @@
 
 use super::object_uses::Claimant;
 use super::{
-    ClaimIndex, Conflict, ConflictSubject, Harm, ObjectKey, StackDependency, Timing, Usage, Victim,
-    harm,
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, StackDependency, Timing, Usage,
+    Victim, harm,
 };
-use crate::engine::plan::Action;
+use crate::engine::plan::{Action, LookupName};
 
 impl ClaimIndex {
     /// One conflict for each row whose next apply takes the object away from other stacks.
@@ -19,27 +19,21 @@ impl ClaimIndex {
         });
         let owners = uses.managers.iter();
         let owners = owners.filter(|owner| owner.role.action.removes_object() && !is_created_again);
+        let id = LookupName::certain(key.id.clone());
         let conflicts = owners.filter_map(|owner| {
             let readers = uses.readers.iter().filter_map(|reader| {
                 let victim = Victim::new(reader.row(), !reader.object.timing.is_recorded());
-                Some((victim, reader.role.name.as_ref()?))
+                Some((victim, reader.role.name.as_deref()?))
             });
-            let doubt = owner.stack.successors.iter().find_map(|it| it.name.doubt());
-            let victims: Vec<_> = readers
-                .chain(arguments.iter().map(|victim| (victim.clone(), &key.id)))
-                .filter(|(victim, wanted)| self.breaks(owner, victim, wanted))
-                .map(|(victim, _)| Victim {
-                    doubt: doubt.cloned(),
-                    ..victim
-                })
-                .collect();
-            (!victims.is_empty()).then(|| Conflict {
-                subject: ConflictSubject::ReadObject(key.clone()),
-                causes: [owner.row().into()].into(),
-                harm: Some(Harm::Breaks),
-                victims: victims.into(),
-                timing: Timing::AfterApply,
-            })
+            let victims = readers
+                .chain(arguments.iter().map(|victim| (victim.clone(), &id)))
+                .filter_map(|(reader, wanted)| self.as_victim(owner, reader, wanted));
+            Conflict::with_readers(
+                ConflictSubject::ReadObject(key.clone()),
+                owner.row().into(),
+                harm(owner.role.action, Usage::Reads),
+                victims.collect(),
+            )
         });
         conflicts.collect()
     }
@@ -53,15 +47,24 @@ impl ClaimIndex {
         conflicts.any(|conflict| conflict.parties().any(|party| party == dependency.reader))
     }
 
-    /// Whether a stack that asks for the object by this name or id finds none after the apply.
-    fn breaks(&self, owner: &Claimant, victim: &Victim, wanted: &str) -> bool {
-        let may_find_successor = owner.stack.successors.iter().any(|successor| {
-            successor.resource_type == owner.object.address.resource_type
+    /// A reader of a removed object, with its doubt. `None` if it certainly finds a successor.
+    fn as_victim(&self, owner: &Claimant, reader: Victim, wanted: &LookupName) -> Option<Victim> {
+        let stack = self.facts(reader.party.stack);
+        if !self.compares(owner.stack.id, stack.id) || stack.state.is_same(&owner.stack.state) {
+            return None;
+        }
+        let mut successor_doubt = None;
+        for successor in &owner.stack.successors {
+            if successor.resource_type == owner.object.address.resource_type
                 && successor.name.may_match(wanted)
-        });
-        let reader = victim.party.stack;
-        self.compares(owner.stack.id, reader)
-            && !self.facts(reader).state.is_same(&owner.stack.state)
-            && harm(owner.role.action, Usage::Reads { may_find_successor }).is_some()
+            {
+                successor_doubt.get_or_insert(successor.doubt.as_ref()?);
+            }
+        }
+        let doubt = stack.reader_doubt(wanted.doubt.as_ref());
+        Some(Victim {
+            doubt: doubt.or_else(|| successor_doubt.cloned().map(HarmDoubt::Successor)),
+            ..reader
+        })
     }
 }

@@ -48,7 +48,7 @@ pub(super) use instances::{InstancePaths, is_repeated};
 pub(super) use object_references::LastingObjects;
 pub(super) use placement::PlacedProvider;
 
-pub(super) use planned_object::{ConfiguredObject, PlannedObject};
+pub(super) use planned_object::PlannedObject;
 pub(crate) use read_files::find_read_files;
 
 /// A block in a module instance: the instance, the address of the file, and the block.

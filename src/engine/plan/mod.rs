@@ -28,10 +28,10 @@ pub(crate) use evaluation::{BlockInstances, Evaluation, InstanceId, Repetition, 
 pub(crate) use lazy_stack::LazyStack;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
-    Change, ChangeEvidence, DataFiles, IgnoredTags, IndexedName, IndexedNameKind, OutputRead,
-    OverlapUse, PlannedOutcome, ProviderConfig, ReadTarget, ResolvedTagValue, ResourceConfig,
-    SearchIndex, SectionTags, StackOutputs, Successor, UnknownReference, UnrecognizedKey,
-    may_ignore_tag_changes, overlap_uses_of_row,
+    Change, ChangeEvidence, DataFiles, Doubt, IgnoredTags, IndexedName, IndexedNameKind,
+    LookupName, OutputRead, OverlapUse, PlannedOutcome, ProviderConfig, ReadTarget,
+    ResolvedTagValue, ResourceConfig, SearchIndex, SectionTags, StackOutputs, Successor,
+    UnknownReference, UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row,
 };
 pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputSource, find_output_reads_in_block};

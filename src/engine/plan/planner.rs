@@ -5,6 +5,7 @@ mod existing_resources;
 mod given_plan;
 mod ids;
 mod imports;
+mod lookup_names;
 mod new_resources;
 mod object_names;
 mod overlap_uses;
@@ -12,6 +13,7 @@ mod read_targets;
 mod recorded_rows;
 mod remote_states;
 mod removal;
+mod successors;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -24,7 +26,7 @@ use crate::language::eval::Value;
 use super::config_reader::StackConfigReader;
 use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
-    OutputRead, ResolvedRow, Stack, StackContext, StackOutputs, StackPlan, TagMention,
+    LookupName, OutputRead, ResolvedRow, Stack, StackContext, StackOutputs, StackPlan, TagMention,
 };
 use super::overlaps::{OverlapFinder, OverlapRow};
 use super::real_plan::{resolve_outputs, resolve_rows};
@@ -76,9 +78,18 @@ pub(super) fn plan_in_context(
 }
 
 fn plan_without_configuration(stack: &StackContext, registry: &IdentityRegistry) -> StackPlan {
-    if let Some(saved) = stack.saved_plan() {
-        return resolve_rows(stack, registry, saved, &|_| (None, None));
+    let mut plan = match stack.saved_plan() {
+        Some(saved) => resolve_rows(stack, registry, saved, &|_| (None, None)),
+        None => keep_recorded_rows(stack, registry),
+    };
+    for (row, record) in plan.rows.iter_mut().zip(stack.records()) {
+        let object = row.planned_lookup();
+        row.lookup_name = object.map(|object| LookupName::without_configuration(object, record));
     }
+    plan
+}
+
+fn keep_recorded_rows(stack: &StackContext, registry: &IdentityRegistry) -> StackPlan {
     let (mut plan, mut finder) = (
         StackPlan::default(),
         OverlapFinder::new(stack, registry, None),

@@ -1,6 +1,7 @@
 //! A text of which only some parts are known.
 
 use compact_str::CompactString;
+use serde::{Deserialize, Serialize};
 
 /// Stands for an unknown part. If a known part has this character, the pattern only matches more.
 const GAP: char = '\0';
@@ -9,7 +10,7 @@ const GAP: char = '\0';
 const MAX_LENGTH: usize = 4096;
 
 /// Known parts of a text, with gaps between them that can have any content.
-#[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 pub(crate) struct TextPattern(CompactString);
 
 impl From<&str> for TextPattern {

@@ -13,7 +13,7 @@ use crate::engine::claims::facts::{
 };
 use crate::engine::claims::outputs::OutputUse;
 use crate::engine::claims::{ObjectKey, StackFacts, Timing};
-use crate::engine::plan::{Action, OverlapUse, StackOutputs};
+use crate::engine::plan::{Action, LookupName, OverlapUse, StackOutputs};
 use crate::identity::{Address, Mode, ModulePath};
 use crate::inputs::project::{RowId, StackId, StateAddress, StateIdentity};
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
@@ -171,6 +171,7 @@ impl FactsBuilder {
                     name: name.clone(),
                     is_required: *is_required,
                     is_mocked_without_outputs: false,
+                    doubt: None,
                 });
             }
             // No publisher writes this use for such a key.
@@ -205,6 +206,7 @@ impl FactsBuilder {
         StackFacts {
             id,
             state,
+            has_empty_state: false,
             objects: self.objects.into(),
             overlap_uses: self.overlap_uses.into(),
             successors: Box::default(),
@@ -232,8 +234,8 @@ fn reader(object: &ObjectKey, by: &ReadBy) -> UseRole {
         records_tags: false,
         name: match by {
             ReadBy::Search => None,
-            ReadBy::Id => Some(object.id.clone()),
-            ReadBy::Name(hash) => Some(ArcStr::from(&**hash)),
+            ReadBy::Id => Some(LookupName::certain(object.id.clone()).into()),
+            ReadBy::Name(hash) => Some(LookupName::certain(&**hash).into()),
         },
     })
 }

@@ -1,9 +1,8 @@
-//! Derives the id, the conflict and the name of an object from its arguments, whether these come
+//! Derives the id and the conflict of an object from its arguments, whether these come
 //! from its block or from a real plan.
 
 use std::sync::Arc;
 
-use crate::engine::plan::model::{Successor, SuccessorName};
 use crate::identity::{
     Address, OnConflict, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
 };
@@ -36,19 +35,6 @@ pub(in crate::engine::plan) trait PlannedObject {
     /// The result of the apply if a new object already exists. `None` if it is unknown.
     fn on_conflict(&self) -> Option<OnConflict> {
         ResourceType::find(self.resource_type()).on_conflict(&|name| self.argument(name))
-    }
-
-    /// The object as a successor with the name in an argument. `None` if the provider generates the
-    /// name, because no reader asks for such a name yet.
-    fn to_successor(&self, address: Option<&Address>, name_argument: &str) -> Option<Successor> {
-        let name = Some(self.argument(name_argument)).filter(|name| !name.is_null())?;
-        Some(Successor {
-            resource_type: self.resource_type().into(),
-            address: address.cloned(),
-            name: name
-                .to_visible_text()
-                .map_or(SuccessorName::Unknown, SuccessorName::Known),
-        })
     }
 }
 

@@ -7,18 +7,18 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::base::text::Span;
-use crate::inputs::project::{AddressGap, NodeId, ResourceId, RowId, StateAddress};
+use crate::inputs::project::{AddressGap, NodeId, RowId, StateAddress};
 use crate::inputs::terragrunt::{OutputFallback, Unit};
 use crate::language::eval::Location;
 
 use super::change::Action;
 use super::context::StackContext;
+use super::doubt::Doubt;
 use super::unknown_reference::UnknownReference;
 
 /// A data source that reads the outputs of a known state.
 #[derive(Debug)]
 pub(crate) struct RemoteState {
-    pub resource_id: ResourceId,
     /// `None` if the block has no certain instance. Such a block is no dependency, but editors can
     /// follow its references.
     pub row: Option<RowId>,
@@ -69,6 +69,8 @@ pub(crate) struct OutputRead {
     pub is_literal: bool,
     /// Whether the reader's plan certainly fails without the output.
     pub is_required: bool,
+    /// The reason why it is unknown whether the plan fails. `None` if that is known, either way.
+    pub doubt: Option<Doubt>,
     /// Whether a mock of Terragrunt replaces it if the state has no outputs at all.
     pub is_mocked_without_outputs: bool,
     /// `None` for a reference in a Terragrunt file.
@@ -87,6 +89,7 @@ impl OutputRead {
                 reference: read.reference,
                 is_literal: true,
                 is_required: *fallback != OutputFallback::Possible,
+                doubt: None,
                 is_mocked_without_outputs: *fallback == OutputFallback::WithoutOutputs,
                 module_node: None,
             })

@@ -12,6 +12,7 @@ use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 
 use super::change::Action;
+use super::doubt::Doubt;
 
 /// One row has a role in one slot, list or parent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -24,6 +25,8 @@ pub(crate) struct OverlapUse {
     /// The effect of the rule, after the arguments that change it.
     pub effect: OverlapEffect,
     pub details: Option<Arc<UseDetails>>,
+    /// The reason why the next apply may end a recorded use, although no file shows that.
+    pub doubt: Option<Arc<Doubt>>,
 }
 
 /// The parts of a use that most uses lack.
@@ -49,6 +52,7 @@ impl OverlapUse {
             action: Action::Keep,
             effect: published.effect,
             details: details.map(Arc::new),
+            doubt: None,
         })
     }
 

@@ -1,6 +1,6 @@
 //! A resource with its recorded and its planned identity.
 
-use arcstr::ArcStr;
+use std::sync::Arc;
 
 use crate::identity::{
     Address, Identity, IdentityRegistry, IdentityResult, Mode, NoIdentity, RuleInput,
@@ -10,6 +10,7 @@ use crate::inputs::project::ResourceId;
 use crate::inputs::state::RecordedRow;
 
 use super::change::{Action, Change, IdentityAfter};
+use super::lookup_name::LookupName;
 use super::reason::PlanReason;
 
 /// A resource in the state, or one that the next apply adds to it.
@@ -22,8 +23,8 @@ pub struct ResolvedRow {
     pub change: Change,
     /// For a data source: the identity of the object that it reads.
     pub lookup: Option<Box<Identity>>,
-    /// For a data source: the name or id by which it certainly asks for its object.
-    pub(crate) lookup_name: Option<ArcStr>,
+    /// For a data source: the name or id by which it asks for its object. `None` if it searches.
+    pub(crate) lookup_name: Option<Arc<LookupName>>,
     /// The new address, if a `moved` block changes it.
     pub moved_to: Option<Box<Address>>,
     /// The block that declares it.
@@ -154,6 +155,12 @@ impl ResolvedRow {
             IdentityAfter::Reads(identity) => identity.as_ref(),
             IdentityAfter::Changed(_) | IdentityAfter::UnknownId | IdentityAfter::Gone => None,
         }
+    }
+
+    /// For a data source: whether it certainly asks for its object by name or id.
+    pub(crate) fn has_certain_lookup(&self) -> bool {
+        let name = self.lookup_name.as_ref();
+        name.is_some_and(|name| name.doubt.is_none())
     }
 
     /// All objects that it claims or reads, recorded and planned.

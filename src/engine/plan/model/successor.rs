@@ -11,7 +11,10 @@ use serde::{Deserialize, Serialize};
 use crate::identity::Address;
 use crate::identity::naming::{hash_name, id_has_name, id_segments};
 use crate::inputs::project::RowId;
+use crate::language::eval::TextPattern;
 
+use super::doubt::Doubt;
+use super::lookup_name::LookupName;
 use super::row::ResolvedRow;
 
 /// A new or renamed object that may take the place of one that the same apply removes.
@@ -21,16 +24,18 @@ pub(crate) struct Successor {
     /// `None` if the instances of its block are unknown.
     pub(crate) address: Option<Address>,
     pub(crate) name: SuccessorName,
+    /// The reason why the object may get another name, or may not exist.
+    pub(crate) doubt: Option<Doubt>,
 }
 
+/// One block can have several successors, one for each kind of evidence for its name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum SuccessorName {
     Known(Arc<str>),
-
-    Unknown,
-    /// A module that was not read may create any object, or none. The text names the module and
-    /// the reason, such as `module.x is not installed`.
-    InUnreadModule(ArcStr),
+    /// An unknown name that is equal to that of a reader with the same [`LookupName::template`].
+    Template(ArcStr),
+    /// The known parts of an unknown name.
+    Pattern(TextPattern),
 }
 
 /// The types of the objects that the next apply removes. Only these need successors.
@@ -68,8 +73,9 @@ impl SuccessorIndex {
 
     pub(crate) fn find(&self, id: &str) -> impl Iterator<Item = &Address> {
         let candidates = self.0.get(&last_segment(id)).into_iter().flatten();
+        let wanted = LookupName::certain(id);
         candidates
-            .filter(move |successor| successor.name.may_match(id))
+            .filter(move |successor| successor.name.may_match(&wanted))
             .filter_map(|successor| successor.address.as_ref())
     }
 }
@@ -80,22 +86,28 @@ fn last_segment(name: &str) -> String {
 }
 
 impl SuccessorName {
-    /// Whether a reader that asks for this name or id may find the successor. Of a reader in another
-    /// repository, only the hash of the name may be known.
-    pub(crate) fn may_match(&self, wanted: &str) -> bool {
-        match self {
-            SuccessorName::Known(name) => id_has_name(wanted, name) || wanted == hash_name(name),
-
-            SuccessorName::Unknown => true,
-            SuccessorName::InUnreadModule(_) => false,
-        }
+    /// A name of which nothing is known.
+    pub(crate) fn any() -> Self {
+        Self::Pattern(TextPattern::unknown())
     }
 
-    /// The reason why a successor may exist, although the files that were read show none.
-    pub(crate) fn doubt(&self) -> Option<&ArcStr> {
+    /// Whether a reader may find the successor. Of a reader in another repository, only the hash of
+    /// the name may be known.
+    pub(crate) fn may_match(&self, wanted: &LookupName) -> bool {
         match self {
-            SuccessorName::InUnreadModule(reason) => Some(reason),
-            SuccessorName::Known(_) | SuccessorName::Unknown => None,
+            Self::Known(name) => id_has_name(&wanted.text, name) || wanted.text == hash_name(name),
+            Self::Template(template) => wanted.template.as_ref() == Some(template),
+            Self::Pattern(pattern) => may_be_named(&wanted.text, pattern),
         }
     }
+}
+
+/// [`id_has_name`] for a name of which only some parts are known.
+pub(crate) fn may_be_named(id: &str, name: &TextPattern) -> bool {
+    let (id, mut name) = (id.trim_end_matches('.').to_ascii_lowercase(), name.clone());
+    name.make_lowercase();
+    let separators = id.match_indices([':', '/']);
+    let starts = separators.flat_map(|(position, _)| [position, position + 1]);
+    let mut endings = starts.chain([0]).map(|start| &id[start..]);
+    endings.any(|ending| name.may_match(ending) || name.may_match(&format!("{ending}.")))
 }

@@ -5,21 +5,31 @@
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+use regex::Regex;
+use rustc_hash::FxHashSet;
 
 use crate::engine::plan::evaluation::{Evaluation, Evaluations, InstanceId, Repetition};
-use crate::engine::plan::model::{OutputRead, StackContext};
+use crate::engine::plan::model::{Doubt, OutputRead, StackContext};
 use crate::engine::plan::reuse::ReusableResults;
-use crate::inputs::config::{BlockRef, MergedBlock, MissingFiles, Module};
+use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, MissingFiles, Module};
 use crate::inputs::project::{ModuleTree, NodeId, ProviderLookup};
 use crate::language::eval::{Value, ValueEntry};
 use crate::language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
 
+use super::expressions::may_test_presence;
 use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope, sources};
 
 /// Parts of a block in which an error does not certainly fail a plan. JSON has nested blocks as
 /// arguments, and `//` as a comment.
 const OPTIONAL_PARTS: &[&str] = &["provisioner", "connection", "depends_on", "dynamic", "//"];
+
+/// A reference without indexes.
+static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?-u)\b(data|local|var|module)(\.[\w-]+)+").expect("the pattern is valid")
+});
 
 /// The reads of a stack, sorted by location.
 pub(in crate::engine::plan) fn find_output_reads<'a>(
@@ -36,22 +46,22 @@ pub(in crate::engine::plan) fn find_output_reads<'a>(
     };
     let mut reads = trace(evaluations.with_defaults);
     if evaluations.have_defaults() {
-        // A read that needs a doubtful default serves only navigation.
         let certain = LazyCell::new(|| trace(evaluations.without_defaults));
         for read in reads.iter_mut().filter(|read| read.is_required) {
             let found = certain.binary_search_by(|other| sort_key(other).cmp(&sort_key(read)));
             read.is_required = evaluations.accepts(found.is_ok());
+            read.doubt = (!read.is_required).then_some(Doubt::UnknownCondition);
         }
     }
     reads.shrink_to_fit();
     reads
 }
 
-/// Among the instances of one read, a required one is the first.
-fn sort_key(read: &OutputRead) -> (impl Ord, bool) {
+/// Among the instances of one read, a required one is the first, and a doubtful one the next.
+fn sort_key(read: &OutputRead) -> (impl Ord, [bool; 2]) {
     (
         (&read.location, &read.name, &read.state, read.module_node),
-        !read.is_required,
+        [!read.is_required, read.doubt.is_none()],
     )
 }
 
@@ -80,7 +90,7 @@ pub(crate) fn find_output_reads_in_block(
 impl OutputTracer<'_> {
     fn into_reads(self, reusable: Option<&ReusableResults>) -> Vec<OutputRead> {
         let reusable = reusable.filter(|reusable| self.has_same_sources(reusable));
-        self.visit_module(InstanceId::ROOT, ReadMode::Required, reusable);
+        self.visit_module(InstanceId::ROOT, (ReadMode::Required, None), reusable);
         let (mut reads, reused_nodes) = (self.reads.take(), self.reused_nodes.take());
         let previous = reusable
             .iter()
@@ -98,8 +108,8 @@ impl OutputTracer<'_> {
 
     /// Whether all edited modules lack an `OutputSource`, before and after the edit. Its callers could read outputs through it.
     fn has_same_sources(&self, reusable: &ReusableResults) -> bool {
-        let previous = reusable.previous().remote_states.iter();
-        let previous = previous.map(|state| state.resource_id.module_node);
+        let previous = reusable.previous().state_readers();
+        let previous = previous.map(|block| block.module_node);
         let current = self
             .tree
             .nodes()
@@ -111,13 +121,11 @@ impl OutputTracer<'_> {
     fn visit_module(
         &self,
         instance: InstanceId,
-        mut mode: ReadMode,
+        (mode, doubt): (ReadMode, Option<Doubt>),
         reusable: Option<&ReusableResults>,
     ) {
         let (node, module) = (self.evaluation.module_node(instance), self.module(instance));
-        if module.missing_files == Some(MissingFiles::Unreadable) {
-            mode = ReadMode::Optional;
-        }
+        let doubt = doubt.or_else(|| self.find_module_doubt(node));
         let carriers = self.find_carriers(instance);
         // The reads of a provider block depend on the resources of other modules.
         let has_reading_provider = module
@@ -128,12 +136,16 @@ impl OutputTracer<'_> {
             self.reused_nodes.borrow_mut().insert(node);
         } else {
             for block in find_blocks(module, &carriers) {
-                self.visit_top_level(&block, &TraceScope::new(instance, &block.file, mode));
+                let scope = TraceScope::new(instance, &block.file, mode);
+                self.visit_top_level(&block, &scope.with_doubt(doubt.clone()));
+            }
+            for file in find_broken_files(module, &carriers) {
+                self.visit_unparsed_text(TraceScope::new(instance, file, mode));
             }
         }
         for child in self.tree.nodes()[node].children() {
             let called = &self.tree.nodes()[child];
-            let Some((_, call)) = called.caller.as_ref().filter(|_| !called.is_outdated) else {
+            let Some((_, call)) = &called.caller else {
                 continue;
             };
             if self.contains_source[child]
@@ -147,19 +159,57 @@ impl OutputTracer<'_> {
                         let location = || call.base().header_location();
                         return self.evaluation.report_refusal(instance, location);
                     }
-                    let mode = match repetition {
-                        Repetition::Unknown => ReadMode::Optional,
-                        _ => mode,
-                    };
+                    let scope = TraceScope::new(instance, &call.base().file, mode);
+                    let scope = self.instance_scope(call, &scope.with_doubt(doubt.clone()));
                     self.visit_module(
                         self.evaluation
                             .intern_instance(instance, child, |_| repetition),
-                        mode,
+                        (scope.mode, scope.doubt),
                         reusable,
                     );
                 }
             }
         }
+    }
+
+    fn find_module_doubt(&self, node: NodeId) -> Option<Doubt> {
+        let called = &self.tree.nodes()[node];
+        if called.is_outdated {
+            return Some(Doubt::for_outdated_module(self.stack, node));
+        }
+        let is_unreadable = called.module.missing_files == Some(MissingFiles::Unreadable);
+        is_unreadable.then(|| Doubt::for_incomplete_module(self.stack, &called.module))
+    }
+
+    /// The scope of the instances of a block, whose number can be zero or unknown.
+    fn instance_scope<'s>(&self, block: &MergedBlock, outer: &TraceScope<'s>) -> TraceScope<'s> {
+        let outer = self.unless_broken(block.is_complete(), outer);
+        let has_instances = self.has_instances(outer.instance, block);
+        let is_guarded = |name: &str| {
+            let argument = block.attribute(name);
+            argument.is_some_and(|argument| may_test_presence(&argument.value))
+        };
+        let is_guarded = || is_guarded("count") || is_guarded("for_each");
+        outer.branch_on(has_instances.or_else(|| is_guarded().then_some(false)))
+    }
+
+    /// The scope of a part that may have a syntax error.
+    fn unless_broken<'s>(&self, is_complete: bool, scope: &TraceScope<'s>) -> TraceScope<'s> {
+        let doubt = (!is_complete).then(|| Doubt::for_syntax_error(self.stack, &scope.file.path));
+        scope.clone().with_doubt(doubt)
+    }
+
+    /// Records the references of a file with syntax errors that the parser has lost.
+    fn visit_unparsed_text(&self, scope: TraceScope) {
+        let parsed = self.reads.take();
+        let (code, scope) = (scope.file.code(), self.unless_broken(false, &scope));
+        for reference in REFERENCE.find_iter(&code) {
+            self.trace_text(reference.as_str(), reference.start(), &scope);
+        }
+        let mut lost = self.reads.take();
+        let locations = FxHashSet::from_iter(parsed.iter().map(|read| &read.location));
+        lost.retain(|read| !locations.contains(&read.location));
+        self.reads.replace([parsed, lost].concat());
     }
 
     /// Whether a module instance passes all outputs of a state to a module that it calls.
@@ -267,24 +317,26 @@ impl OutputTracer<'_> {
     /// Terraform also evaluates unused locals, but not those that an override file replaces.
     fn visit_locals(&self, block: &BlockRef, scope: &TraceScope) {
         let body = block.body();
+        let scope = self.unless_broken(body.errors.is_empty(), scope);
         for Attribute { name, value } in &body.attributes {
             let effective = self.module(scope.instance).local(&name.text);
-            let is_effective = effective.is_some_and(|local| local.file.path == block.file.path);
-            self.trace(value, &scope.branch(is_effective && body.errors.is_empty()));
+            let is_overridden = effective.is_some_and(|local| local.file.path != block.file.path);
+            self.trace(value, &scope.branch(!is_overridden));
         }
     }
 
     /// Visits each instance of `block`, which is one part of `merged`.
     fn visit_block(&self, block: &BlockRef, merged: &MergedBlock, outer: &TraceScope) {
         let body = block.body();
-        let outer = outer.branch(merged.is_complete());
+        let outer = self.unless_broken(merged.is_complete(), outer);
+        let instances = self.instance_scope(merged, &outer);
         let each = self.trace_argument(outer.instance, merged.attribute("for_each"));
         for (index, repetition) in self
             .repetitions(outer.instance, merged)
             .into_iter()
             .enumerate()
         {
-            let inner = outer.repeat(repetition, &each);
+            let inner = instances.repeat(repetition, &each);
             for attribute in &body.attributes {
                 let scope = match &*attribute.name.text {
                     "count" | "for_each" if index > 0 => continue,
@@ -304,7 +356,7 @@ impl OutputTracer<'_> {
     }
 
     fn visit_body(&self, body: &Body, scope: &TraceScope) {
-        let scope = scope.branch(body.errors.is_empty());
+        let scope = self.unless_broken(body.errors.is_empty(), scope);
         for attribute in &body.attributes {
             self.visit_attribute(attribute, &scope);
         }
@@ -367,6 +419,17 @@ fn find_blocks(module: &Module, carriers: &BTreeSet<String>) -> impl Iterator<It
                 .filter(move |block| has_carrier(file.source().slice(block.span), carriers))
                 .map(move |block| BlockRef::new(file, block.id))
         })
+}
+
+/// The files with a carrier and a syntax error.
+fn find_broken_files<'a>(
+    module: &'a Module,
+    carriers: &BTreeSet<String>,
+) -> impl Iterator<Item = &'a ConfigFile> {
+    let files = module.files.iter().map(|file| &**file);
+    files.filter(|file| {
+        has_carrier(file.source().text(), carriers) && !file.syntax_errors().is_empty()
+    })
 }
 
 fn has_carrier(text: &str, carriers: &BTreeSet<String>) -> bool {

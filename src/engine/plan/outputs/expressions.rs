@@ -159,25 +159,53 @@ impl OutputTracer<'_> {
         scope: &TraceScope,
     ) -> OutputTrace {
         self.note_selection(source);
-        let is_certain =
-            scope.mode == ReadMode::Required && matches!(source, OutputTrace::Outputs(_));
         for alternative in source.alternatives() {
             if let OutputTrace::Outputs(outputs) = alternative
                 && scope.mode > ReadMode::Unrecorded
             {
+                // Otherwise the value may come from a fallback, as in `merge`.
+                let is_selected =
+                    matches!(source, OutputTrace::Outputs(_)) || outputs.doubt.is_some();
+                let may_fail = scope.mode == ReadMode::Required
+                    && is_selected
+                    && !outputs.may_have_default(key.text);
+                let doubt = outputs.doubt.as_ref().or(scope.doubt.as_ref());
                 self.reads.borrow_mut().push(OutputRead {
                     state: outputs.state.clone(),
                     name: key.text.into(),
                     location: Location::new(&scope.file.path, key.span),
                     reference,
                     is_literal: key.is_literal,
-                    is_required: is_certain && !outputs.may_have_default(key.text),
+                    is_required: may_fail && doubt.is_none(),
+                    doubt: doubt.filter(|_| may_fail).cloned(),
                     is_mocked_without_outputs: false,
                     module_node: Some(self.evaluation.module_node(scope.instance)),
                 });
             }
         }
         source.get(Some(key.text))
+    }
+
+    /// Records the reads in a reference such as `local.net.vpc_id` that is only known as text.
+    /// `start` is its offset in the file.
+    pub(super) fn trace_text(&self, reference: &str, start: usize, scope: &TraceScope) {
+        let names = Vec::from_iter(reference.split('.'));
+        let length = if names[0] == "data" { 3 } else { 2 };
+        let Some((symbol, keys)) = names.split_at_checked(length) else {
+            return;
+        };
+        let mut trace = self.trace_symbol(scope.instance, symbol);
+        let mut end = start + symbol.join(".").len();
+        for &text in keys {
+            let span = Span::new(end + 1, end + 1 + text.len());
+            end = span.range().end;
+            let key = SelectedKey {
+                text,
+                span,
+                is_literal: true,
+            };
+            trace = self.select(&trace, &key, Span::new(start, end), scope);
+        }
     }
 
     fn note_selection(&self, source: &OutputTrace) {
@@ -209,8 +237,9 @@ impl OutputTracer<'_> {
         });
         trial.unwrap_or_else(|| {
             let chosen = self.evaluate(condition, scope).as_bool();
-            let [then, otherwise] =
-                [true, false].map(|value| branch(value, &scope.branch(chosen == Some(value))));
+            let scope = scope.branch(chosen.is_some() || !may_test_presence(condition));
+            let [then, otherwise] = [true, false]
+                .map(|value| branch(value, &scope.branch_on(chosen.map(|it| it == value))));
             match chosen {
                 Some(true) => then,
                 Some(false) => otherwise,
@@ -233,7 +262,8 @@ impl OutputTracer<'_> {
         if trial.is_some() {
             return trial;
         }
-        let elements = known_elements(&self.evaluate(collection, scope));
+        let value = self.evaluate(collection, scope);
+        let elements = known_elements(&value);
         self.iterations.set(self.iterations.get() + elements.len());
         let is_too_long = !Limit::TracedElements.allows(self.iterations.get());
         if is_too_long {
@@ -242,7 +272,10 @@ impl OutputTracer<'_> {
                 .report_limit(Limit::TracedElements, scope.instance, location);
         }
         if elements.is_empty() || is_too_long {
-            return Some(body(LoopElement::unknown(&trace), &scope.branch(false)));
+            let is_empty = value.is_known() && value.children().next().is_none();
+            let scope =
+                scope.branch_on((is_empty || may_test_presence(collection)).then_some(false));
+            return Some(body(LoopElement::unknown(&trace), &scope));
         }
         for (key, value) in elements {
             let trace = trace.get(key.to_visible_text().as_deref());
@@ -259,7 +292,7 @@ impl OutputTracer<'_> {
                 self.trace(condition, &scope);
                 self.evaluate(condition, &scope).as_bool()
             });
-            let scope = scope.branch(is_included == Some(true));
+            let scope = scope.branch_on(is_included);
             let key = match &node.result_key {
                 Some(key) => {
                     self.trace(key, &scope);
@@ -377,6 +410,13 @@ impl LoopElement {
         scope.bind(&value.text, self.value, self.trace);
         scope
     }
+}
+
+/// Whether an expression may test for an output, so that Terraform skips the read of a missing one.
+pub(super) fn may_test_presence(expression: &Expression) -> bool {
+    let is_test = |call: &Call| matches!(&*call.name.text, "can" | "try" | "lookup" | "keys");
+    matches!(&expression.kind, ExpressionKind::Call(call) if is_test(call))
+        || expression.children().into_iter().any(may_test_presence)
 }
 
 /// The first name of a reference, unless it is the variable of a loop.

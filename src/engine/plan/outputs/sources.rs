@@ -50,6 +50,20 @@ impl OutputSource {
         self.read_location(evaluation, data)?.locate(stack).ok()
     }
 
+    /// The same for a block with a syntax error, from the arguments that could be parsed.
+    pub(super) fn guess_state(
+        self,
+        stack: &StackContext,
+        evaluation: &Evaluation,
+        data: &BlockInstance,
+    ) -> Option<StateAddress> {
+        let mut location = self.read_arguments(evaluation, data);
+        if data.block.attribute("workspace").is_none() {
+            location.workspace = Value::text(DEFAULT_WORKSPACE);
+        }
+        location.locate(stack).ok()
+    }
+
     /// The same as [`Self::find_state`], with the reason for an unknown state.
     pub(in crate::engine::plan) fn explain_state(
         self,
@@ -78,9 +92,11 @@ impl OutputSource {
 
     fn read_location(self, evaluation: &Evaluation, data: &BlockInstance) -> Option<StateLocation> {
         // Terraform 0.11 had a `config` block.
-        if !data.block.is_complete() || data.block.has_blocks(&["config"]) {
-            return None;
-        }
+        let is_readable = data.block.is_complete() && !data.block.has_blocks(&["config"]);
+        is_readable.then(|| self.read_arguments(evaluation, data))
+    }
+
+    fn read_arguments(self, evaluation: &Evaluation, data: &BlockInstance) -> StateLocation {
         let workspace = evaluation.argument(data, "workspace");
         let (backend, config) = match self {
             Self::RemoteState => (
@@ -95,11 +111,11 @@ impl OutputSource {
                 tfe_config(evaluation, data, &workspace),
             ),
         };
-        Some(StateLocation {
+        StateLocation {
             backend,
             config,
             workspace: replace_null(workspace, Value::text(DEFAULT_WORKSPACE)),
-        })
+        }
     }
 }
 

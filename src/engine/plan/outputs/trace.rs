@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use crate::engine::plan::model::Doubt;
 use crate::inputs::project::StateAddress;
 use crate::language::eval::{KeyLookup, Value};
 
@@ -15,6 +16,8 @@ pub(super) struct RemoteOutputs {
     pub state: Arc<StateAddress>,
     /// The values that the reader gets for missing outputs. Null if there are none.
     pub defaults: Value,
+    /// The reason why the data source may have no instance, or may read another state.
+    pub doubt: Option<Doubt>,
 }
 
 impl RemoteOutputs {

@@ -9,13 +9,13 @@ use index_vec::IndexVec;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::plan::evaluation::{
-    BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, is_repeated,
+    BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition,
 };
-use crate::engine::plan::model::{OutputRead, StackContext};
+use crate::engine::plan::model::{Doubt, OutputRead, StackContext};
 use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
 use crate::inputs::project::{ModuleTree, NodeId};
-use crate::language::eval::{Value, ValueEntry};
+use crate::language::eval::{Type, Value, ValueEntry};
 use crate::language::syntax::{Expression, ExpressionKind};
 
 use super::OutputSource;
@@ -23,7 +23,7 @@ use super::trace::{OutputTrace, RemoteOutputs};
 
 /// Finds the reads of outputs in one stack.
 pub(super) struct OutputTracer<'a> {
-    stack: &'a StackContext,
+    pub stack: &'a StackContext,
     pub tree: &'a ModuleTree,
     pub evaluation: &'a Evaluation<'a>,
     /// By module node: whether it or a module below it has an [`OutputSource`].
@@ -46,8 +46,9 @@ pub(super) enum ReadMode {
     Trial,
     /// Only the trace of the expression is needed.
     Unrecorded,
-    /// Terraform may skip the expression, or tolerate its failure.
+    /// Terraform skips the expression, or tolerates its failure.
     Optional,
+    /// A failure fails the plan, unless the scope has a doubt.
     Required,
 }
 
@@ -58,6 +59,8 @@ pub(super) struct TraceScope<'a> {
     pub repetition: Repetition,
     pub file: &'a ConfigFile,
     pub mode: ReadMode,
+    /// The outermost reason why it is unknown whether Terraform evaluates the expression.
+    pub doubt: Option<Doubt>,
     /// The variables of enclosing loops, the innermost last.
     pub values: Vec<ValueEntry>,
     /// The traces of these variables, and of `each`.
@@ -71,6 +74,7 @@ impl<'a> TraceScope<'a> {
             repetition: Repetition::Single,
             file,
             mode,
+            doubt: None,
             values: Vec::new(),
             traces: Vec::new(),
         }
@@ -92,6 +96,19 @@ impl<'a> TraceScope<'a> {
         })
     }
 
+    /// The same for a part that depends on a value, which may be unknown.
+    pub(crate) fn branch_on(&self, is_evaluated: Option<bool>) -> Self {
+        match is_evaluated {
+            Some(is_evaluated) => self.branch(is_evaluated),
+            None => self.clone().with_doubt(Some(Doubt::UnknownCondition)),
+        }
+    }
+
+    pub(crate) fn with_doubt(mut self, doubt: Option<Doubt>) -> Self {
+        self.doubt = self.doubt.or(doubt);
+        self
+    }
+
     pub(crate) fn bind(&mut self, name: &'a str, value: Value, trace: OutputTrace) {
         self.values.push(ValueEntry::new(name, value));
         self.traces.push((name, trace));
@@ -104,7 +121,7 @@ impl<'a> TraceScope<'a> {
 
     /// The scope of one instance of a block, whose `for_each` has the trace `collection`.
     pub fn repeat(&self, repetition: Repetition, collection: &OutputTrace) -> Self {
-        let mut scope = self.branch(!matches!(repetition, Repetition::Unknown));
+        let mut scope = self.clone();
         let element = collection.get(key_text(&repetition).as_deref());
         scope
             .traces
@@ -229,12 +246,27 @@ impl<'a> OutputTracer<'a> {
                 module_instance: instance,
                 repetition,
             };
-            let Some(state) = source.find_state(self.stack, self.evaluation, &data) else {
+            let (state, doubt) = if block.is_complete() {
+                let state = source.find_state(self.stack, self.evaluation, &data);
+                let is_unknown = self.has_instances(instance, block).is_none();
+                let doubt = || Doubt::UnknownInstances(format!("data.{data_type}.{name}").into());
+                (state, is_unknown.then(doubt))
+            } else {
+                let doubt = Doubt::for_syntax_error(self.stack, &block.base().file.path);
+                (
+                    source.guess_state(self.stack, self.evaluation, &data),
+                    Some(doubt),
+                )
+            };
+            let Some(state) = state else {
                 return OutputTrace::Empty;
             };
+            let defaults = block.attribute("defaults");
+            let defaults = defaults.map(|_| self.evaluation.argument(&data, "defaults"));
             let outputs = OutputTrace::Outputs(Rc::new(RemoteOutputs {
                 state: Arc::new(state),
-                defaults: self.evaluation.argument(&data, "defaults"),
+                defaults: defaults.unwrap_or_else(|| Value::null(Type::Unknown)),
+                doubt,
             }));
             OutputTrace::object(
                 source
@@ -252,9 +284,14 @@ impl<'a> OutputTracer<'a> {
         block: &MergedBlock,
         trace: impl Fn(Repetition) -> OutputTrace,
     ) -> OutputTrace {
+        let has_keys = || {
+            ["count", "for_each"]
+                .iter()
+                .any(|name| block.attribute(name).is_some())
+        };
         match &self.repetitions(instance, block)[..] {
             [Repetition::Single] => trace(Repetition::Single),
-            [Repetition::Unknown] if is_repeated(block) => {
+            [Repetition::Unknown] if has_keys() => {
                 OutputTrace::repeated(trace(Repetition::Unknown))
             }
             [Repetition::Unknown] => OutputTrace::uncertain([trace(Repetition::Unknown)]),
@@ -263,6 +300,14 @@ impl<'a> OutputTracer<'a> {
                     Some((key_text(repetition)?, trace(repetition.clone())))
                 }))
             }
+        }
+    }
+
+    /// Whether a block has any instance. `None` if that is unknown.
+    pub(crate) fn has_instances(&self, instance: InstanceId, block: &MergedBlock) -> Option<bool> {
+        match self.evaluation.block_instances(instance, block) {
+            BlockInstances::Known(known) => Some(!known.all.is_empty()),
+            BlockInstances::Unknown => None,
         }
     }
 
@@ -286,9 +331,8 @@ fn find_nodes_with_sources(tree: &ModuleTree) -> IndexVec<NodeId, bool> {
     let mut found = index_vec::index_vec![false; tree.nodes().len()];
     // Called modules follow their caller.
     for (at, node) in tree.nodes().iter_enumerated().rev() {
-        found[at] = !node.is_outdated
-            && (node.children().any(|child| found[child])
-                || sources(&node.module).next().is_some());
+        found[at] =
+            node.children().any(|child| found[child]) || sources(&node.module).next().is_some();
     }
     found
 }

@@ -132,7 +132,7 @@ impl<'a> StackConfiguration<'a> {
             let stays = match address.mode {
                 Mode::Managed => matches!(row.change.action, Action::Keep | Action::Update),
                 // A real plan has just read its data sources.
-                Mode::Data => row.lookup_name.is_some() || self.stack.plan.is_some(),
+                Mode::Data => row.has_certain_lookup() || self.stack.plan.is_some(),
             };
             stays && OverlapType::find(&address.resource_type).is_some()
         });

@@ -199,6 +199,7 @@ impl<'a> RowReader<'a, '_> {
                 action: self.limit_removal(rule, action),
                 effect: self.effect(rule, action),
                 details: details.map(Arc::new),
+                doubt: None,
             });
         }
     }

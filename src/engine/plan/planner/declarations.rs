@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, InstanceId};
-use crate::engine::plan::model::Exclusion;
+use crate::engine::plan::model::{Doubt, Exclusion, ResolvedRow};
 use crate::engine::plan::moves::recounted_module;
 use crate::identity::{Address, InstanceKey, ModulePath};
 use crate::inputs::config::{MergedBlock, MissingFiles};
@@ -87,6 +87,54 @@ impl<'a> Planner<'a> {
     pub(super) fn missing_files(&self) -> MissingFiles {
         let root = self.tree.root_module();
         root.missing_files.unwrap_or(MissingFiles::Unreadable)
+    }
+
+    /// The reason why the block of a row cannot be read. `None` if it was read, or certainly is gone.
+    pub(super) fn find_unread_block(&self, row: &ResolvedRow) -> Option<Doubt> {
+        let (stack, address) = (self.stack, row.planned_address());
+        if let Some(id) = row.resource_id {
+            if self.tree.nodes()[id.module_node].is_outdated {
+                return Some(Doubt::for_outdated_module(stack, id.module_node));
+            }
+            let is_broken = !self.resource(id).is_complete();
+            return is_broken.then(|| self.explain_broken_block(id));
+        }
+        if row.refactoring_block.is_some() || self.is_undeclared(address) {
+            return None;
+        }
+        let mut node = NodeId::ROOT;
+        for (call, _) in address.module.steps() {
+            match self.tree.child(node, call) {
+                Some(child) => node = child,
+                None if stack.node_module(node).calls.contains(call) => {
+                    return Some(Doubt::for_unread_call(stack, node, call));
+                }
+                None => break,
+            }
+        }
+        if self.tree.nodes()[node].is_outdated {
+            return Some(Doubt::for_outdated_module(stack, node));
+        }
+        let mut modules = self.tree.with_callers(node).map(|node| &node.module);
+        let module = modules.find(|module| !module.is_complete() || module.has_invalid_blocks)?;
+        Some(Doubt::for_incomplete_module(stack, module))
+    }
+
+    /// The doubt about a block with a syntax error.
+    pub(super) fn explain_broken_block(&self, id: ResourceId) -> Doubt {
+        let file = &self.resource(id).base().file;
+        if file.syntax_errors().is_empty() {
+            // The error is in an override file.
+            Doubt::for_incomplete_module(self.stack, self.stack.node_module(id.module_node))
+        } else {
+            Doubt::for_syntax_error(self.stack, &file.path)
+        }
+    }
+
+    /// Whether a module call certainly excludes an address. Its module need not be readable.
+    pub(super) fn is_module_excluded(&self, address: &Address) -> bool {
+        let calls = &self.module_context(&address.module).calls_have_instance;
+        calls.contains(&Some(false)) && !self.may_move_with_module(address)
     }
 
     /// Whether a module instance certainly is declared.

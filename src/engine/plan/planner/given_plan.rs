@@ -26,6 +26,7 @@ impl Planner<'_> {
                     .push(self.reader.resource_config(id, &row.address, Some(at)));
             }
         }
+        plan.successors = self.narrow_successors(plan.successors);
         plan
     }
 

@@ -1,184 +1,25 @@
-//! Evaluates the names that decide whether a reader still finds its object after an apply.
+//! Evaluates the name in the block of a reader or a successor, also if it is only partly known.
 
 use arcstr::ArcStr;
-use index_vec::IndexSlice;
-use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::engine::plan::evaluation::{
-    BlockInstance, ConfiguredObject, Evaluation, PlannedObject, Repetition,
-};
-use crate::engine::plan::model::{
-    Change, PlanReason, ResolvedRow, Successor, SuccessorName, removed_types,
-};
-use crate::identity::naming::{
-    SCOPE_ARGUMENTS, SEARCH_ARGUMENTS, id_has_name, id_segments, is_name_argument,
-};
-use crate::identity::{Address, IdSource, Mode};
-use crate::inputs::project::{ResourceId, RowId, is_local};
-use crate::inputs::state::RecordedRow;
-use crate::language::eval::Value;
+use crate::engine::plan::evaluation::{BlockInstance, Evaluation, InstanceId, Repetition};
+use crate::engine::plan::model::Doubt;
+use crate::identity::naming::is_name_argument;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::StackInput;
+use crate::language::eval::{TextPattern, Value};
+use crate::language::syntax::{Expression, ExpressionKind, TemplatePart};
 
 use super::Planner;
 
-impl Planner<'_> {
-    /// The name or id by which a data source certainly asks for the object that it reads. `None` if it
-    /// searches, or if its block may now ask for another object than its state records.
-    pub(super) fn lookup_name(
-        &self,
-        row: &ResolvedRow,
-        record: Option<&RecordedRow>,
-    ) -> Option<ArcStr> {
-        let (identity, address) = (row.planned_lookup()?, row.planned_address());
-        let record = record.filter(|_| row.lookup.as_deref() == Some(identity));
-        // Only a recorded name can confirm the default of a variable.
-        let evaluation = record.map_or(self.without_defaults, |_| self.evaluation);
-        let instance = evaluation.resource_at(address)?;
-        let argument = |name: &str| evaluation.argument(&instance, name);
-        if matches!(instance.repetition, Repetition::Unknown)
-            || instance.block.has_blocks(&SEARCH_ARGUMENTS)
-            || SEARCH_ARGUMENTS
-                .iter()
-                .any(|name| !argument(name).is_null())
-        {
-            return None;
-        }
-        let (name_argument, name) = name_argument(evaluation, &instance)?;
-        let name = name.to_visible_text()?;
-
-        let recorded = |attribute: &str| record?.row.attributes.text(attribute);
-        let id_source = IdSource::for_type(&address.resource_type, Mode::Data);
-        let id = recorded(id_source.name()).unwrap_or(&identity.id);
-        let has_same_name = match recorded(&name_argument) {
-            Some(recorded) => recorded.trim_end_matches('.') == name.trim_end_matches('.'),
-            None => id_has_name(id, &name),
-        };
-        let mut scopes = SCOPE_ARGUMENTS
-            .iter()
-            .filter_map(|scope| argument(scope).to_visible_text());
-        let has_same_scope =
-            scopes.all(|scope| id_segments(id).any(|segment| segment.eq_ignore_ascii_case(&scope)));
-        (has_same_name && has_same_scope).then(|| name.into())
-    }
-
-    /// The possible successors of all objects that the next apply removes.
-    pub(super) fn successors(&self, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Vec<Successor> {
-        let types = removed_types(rows);
-        let mut successors = Vec::new();
-        if types.is_empty() {
-            return successors;
-        }
-        if let Some(doubt) = self.find_new_unread_module() {
-            successors.extend(types.iter().map(|&resource_type| Successor {
-                resource_type: resource_type.into(),
-                address: None,
-                name: SuccessorName::InUnreadModule(doubt.as_str().into()),
-            }));
-        }
-        let changes = rows
-            .iter()
-            .filter(|row| types.contains(&*row.planned_address().resource_type));
-        let changes = changes
-            .map(|row| (row.planned_address(), &row.change))
-            .collect();
-        for (module_node, node) in self.tree.current_nodes() {
-            for (resource, block) in node.module.resources().iter().enumerate() {
-                if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
-                    && types.contains(resource_type)
-                {
-                    self.add_successors(
-                        ResourceId {
-                            module_node,
-                            resource,
-                        },
-                        &changes,
-                        &mut successors,
-                    );
-                }
-            }
-        }
-        successors
-    }
-
-    /// Adds the instances of a block that get a new object or a new name.
-    fn add_successors(
-        &self,
-        id: ResourceId,
-        changes: &FxHashMap<&Address, &Change>,
-        successors: &mut Vec<Successor>,
-    ) {
-        let evaluation = self.without_defaults;
-        let any_instance = || evaluation.object(evaluation.any_resource_instance(id));
-        let (instances, are_all_known) = self.instances(id);
-        for (address, _) in instances {
-            let change = changes.get(&address).copied();
-            if change.is_none_or(|change| change.action.removes_object()) {
-                let object = evaluation.object_at(&address).unwrap_or_else(any_instance);
-                successors.extend(to_successor(&object, Some(&address), change));
-            }
-        }
-        if !are_all_known {
-            successors.extend(to_successor(&any_instance(), None, None));
-        }
-    }
-
-    /// Describes a call of a module that may create any object: one that is outdated, or one that
-    /// was not read and has no rows.
-    fn find_new_unread_module(&self) -> Option<String> {
-        let steps = self
-            .stack
-            .records()
-            .flat_map(|record| record.row.address.module.steps());
-        let applied: FxHashSet<&str> = steps.map(|(call, _)| &**call).collect();
-        self.tree.nodes().iter_enumerated().find_map(|(id, node)| {
-            let mut unread = node
-                .module
-                .calls
-                .names()
-                .filter(|call| self.tree.child(id, call).is_none());
-            let (call, problem) = match unread.find(|call| !applied.contains(call)) {
-                _ if node.is_outdated => (None, "is outdated"),
-                Some(call)
-                    if node
-                        .module
-                        .call_source(call)
-                        .is_some_and(|it| !is_local(it)) =>
-                {
-                    (Some(call), "is not installed")
-                }
-                call => (Some(call?), "was not read"),
-            };
-            let mut path = self.tree.call_path(id);
-            path.extend(call.map(Box::from));
-            Some(format!("module.{} {problem}", path.join(".module.")))
-        })
-    }
-}
-
-fn to_successor(
-    object: &ConfiguredObject,
-    address: Option<&Address>,
-    change: Option<&Change>,
-) -> Option<Successor> {
-    if !object.resource.block.is_complete() {
-        let (resource_type, address) = (object.resource_type().into(), address.cloned());
-        return Some(Successor {
-            resource_type,
-            address,
-            name: SuccessorName::Unknown,
-        });
-    }
-    let (argument, _) = name_argument(object.evaluation, &object.resource)?;
-    // An unknown name that causes the change is certainly not the old one.
-    let is_new = matches!(
-        change.and_then(Change::reason),
-        Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)) if *changed == *argument
-    );
-    let successor = object.to_successor(address, &argument)?;
-    (!is_new || successor.name != SuccessorName::Unknown).then_some(successor)
-}
+/// A name with more expressions gets no template. This also ends a cycle of locals.
+const MAX_TEMPLATE_EXPRESSIONS: usize = 64;
 
 /// The argument that names the object of a block, and its value. Of several, `name` counts.
-fn name_argument(evaluation: &Evaluation, instance: &BlockInstance) -> Option<(Box<str>, Value)> {
+pub(super) fn name_argument(
+    evaluation: &Evaluation,
+    instance: &BlockInstance,
+) -> Option<(Box<str>, Value)> {
     let resource_type = instance.block.base().block().label()?;
     instance
         .block
@@ -190,4 +31,113 @@ fn name_argument(evaluation: &Evaluation, instance: &BlockInstance) -> Option<(B
             (!value.is_null()).then_some((name, value))
         })
         .min_by_key(|(name, _)| **name != *"name")
+}
+
+/// Everything that the configuration shows of a name whose value is unknown.
+pub(super) struct UnknownName {
+    pub pattern: TextPattern,
+    /// The name as `${var.env}-pages`, if only root variables make it unknown.
+    pub template: Option<ArcStr>,
+    pub doubt: Doubt,
+}
+
+impl Planner<'_> {
+    /// Evaluates an unknown name without the defaults of variables. `resource` is the address for
+    /// messages.
+    pub(super) fn unknown_name(
+        &self,
+        instance: &BlockInstance,
+        (resource, argument): (&str, &str),
+    ) -> UnknownName {
+        let evaluation = self.without_defaults;
+        let mut writer = TemplateWriter {
+            stack: self.stack,
+            evaluation,
+            text: String::new(),
+            first_variable: None,
+            expression_count: 0,
+        };
+        let scope = (instance.module_instance, &instance.repetition);
+        let name = instance.block.attribute(argument);
+        let written = name.and_then(|name| writer.write(scope, name.file, &name.value));
+        let pattern = evaluation.argument_pattern(instance, argument);
+        UnknownName {
+            pattern: pattern.unwrap_or_else(TextPattern::unknown),
+            template: written.map(|()| writer.text.into()),
+            doubt: match writer.first_variable {
+                Some(variable) => Doubt::UnknownVariable(variable),
+                None => Doubt::UnknownArgument(format!("{resource}.{argument}").into()),
+            },
+        }
+    }
+}
+
+/// Writes a name with its known values in place, and follows locals and the inputs of modules.
+struct TemplateWriter<'a> {
+    stack: &'a StackInput,
+    evaluation: &'a Evaluation<'a>,
+    text: String,
+    first_variable: Option<ArcStr>,
+    expression_count: usize,
+}
+
+impl TemplateWriter<'_> {
+    /// `None` if the expression has an unknown part that is no root variable.
+    fn write(
+        &mut self,
+        scope @ (instance, repetition): (InstanceId, &Repetition),
+        file: &ConfigFile,
+        expression: &Expression,
+    ) -> Option<()> {
+        self.expression_count += 1;
+        if self.expression_count > MAX_TEMPLATE_EXPRESSIONS {
+            return None;
+        }
+        let evaluation = self.evaluation;
+        let value = evaluation.evaluate_expression(instance, repetition, file, expression);
+        if value.is_known() {
+            self.text += &value.to_visible_text()?;
+            return Some(());
+        }
+        match &expression.kind {
+            ExpressionKind::Parenthesis(inner) => self.write(scope, file, inner),
+            ExpressionKind::Template(template) => {
+                template.parts.iter().try_for_each(|part| match part {
+                    TemplatePart::Literal(text, _) => {
+                        self.text += text;
+                        Some(())
+                    }
+                    TemplatePart::Interpolation(inner) => self.write(scope, file, inner),
+                    TemplatePart::If(..) | TemplatePart::For(_) => None,
+                })
+            }
+            ExpressionKind::Attribute(source, name) => match &source.kind {
+                ExpressionKind::Variable(root) => self.write_symbol(instance, root, &name.text),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    fn write_symbol(&mut self, instance: InstanceId, root: &str, name: &str) -> Option<()> {
+        let evaluation = self.evaluation;
+        match (root, evaluation.calling_block(instance)) {
+            ("local", _) => {
+                let module = self.stack.node_module(evaluation.module_node(instance));
+                let local = module.local(name)?;
+                self.write((instance, &Repetition::Single), local.file, &local.value)
+            }
+            ("var", Some(call)) => {
+                let input = call.block.attribute(name)?;
+                let scope = (call.module_instance, &call.repetition);
+                self.write(scope, input.file, &input.value)
+            }
+            ("var", None) => {
+                self.text.extend(["${var.", name, "}"]);
+                self.first_variable.get_or_insert_with(|| name.into());
+                Some(())
+            }
+            _ => None,
+        }
+    }
 }

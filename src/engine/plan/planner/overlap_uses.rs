@@ -1,9 +1,11 @@
 //! Adds the slots, lists and parents of a stack to its predicted rows.
 
+use std::sync::Arc;
+
 use rustc_hash::FxHashMap;
 
 use crate::engine::plan::model::{
-    OverlapUse, ResolvedRow, StackPlan, TagMention, overlap_uses_of_row,
+    Action, OverlapUse, ResolvedRow, StackPlan, TagMention, overlap_uses_of_row,
 };
 use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
 use crate::engine::plan::reuse::ReusableResults;
@@ -46,6 +48,7 @@ impl Planner<'_> {
                 if is_new && uses.len() > count && !self.is_certainly_created(&row.address) {
                     uses.truncate(count);
                 }
+                self.mark_unread_uses(row, &mut uses[count..]);
             }
             uses.len() > count
         };
@@ -60,5 +63,21 @@ impl Planner<'_> {
         });
         configuration.record_dependencies();
         plan.rows.extend(without_identity);
+    }
+
+    /// Adds a doubt to the uses of a recorded row whose block cannot be read.
+    fn mark_unread_uses(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
+        if uses.is_empty() || row.change.action != Action::Unknown {
+            return;
+        }
+        let doubt = self.find_unread_block(row).map(Arc::new);
+        let is_excluded = doubt.is_some() && self.is_module_excluded(row.planned_address());
+        for used in uses {
+            used.doubt.clone_from(&doubt);
+            if is_excluded {
+                // The use ends, but the unread block may protect the object.
+                used.action = Action::Forget;
+            }
+        }
     }
 }

@@ -29,7 +29,11 @@ impl Planner<'_> {
             let rows = recorded.remove(&resource_id).unwrap_or_default();
             self.plan_remote_state(resource_id, rows, plan);
         }
-        if !plan.remote_states.is_empty() {
+        // A block that is outdated or has a syntax error can still have doubtful reads.
+        let is_unread = |id: ResourceId| {
+            self.tree.nodes()[id.module_node].is_outdated || !self.resource(id).is_complete()
+        };
+        if !plan.remote_states.is_empty() || self.stack.state_readers().any(is_unread) {
             plan.output_reads =
                 find_output_reads(self.stack, self.tree, self.evaluations, reusable);
         }
@@ -66,11 +70,7 @@ impl Planner<'_> {
         }
         let found = found.into_iter();
         plan.remote_states
-            .extend(found.map(|(row, address)| RemoteState {
-                resource_id,
-                row,
-                address,
-            }));
+            .extend(found.map(|(row, address)| RemoteState { row, address }));
     }
 
     /// The recorded rows of each `data` block.

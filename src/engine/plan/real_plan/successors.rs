@@ -3,7 +3,10 @@
 use index_vec::IndexSlice;
 
 use crate::engine::plan::evaluation::PlannedObject;
-use crate::engine::plan::model::{Action, ResolvedRow, StackContext, Successor, removed_types};
+use crate::engine::plan::model::{
+    Action, Doubt, ResolvedRow, StackContext, Successor, SuccessorName, removed_types,
+};
+use crate::identity::Address;
 use crate::identity::naming::is_name_argument;
 use crate::inputs::project::RowId;
 use crate::inputs::state::saved_plan::ID_ATTRIBUTES;
@@ -44,12 +47,29 @@ impl ObjectResolver<'_> {
                         && (value.is_some() || !is_unset(self.stack, row, name))
                 });
                 successors.extend(
-                    names.filter_map(|(name, _)| object.to_successor(Some(&entry.address), name)),
+                    names.filter_map(|(name, _)| to_successor(&object, &entry.address, name)),
                 );
             }
         }
         successors
     }
+}
+
+/// The object with the name in an argument. `None` if the argument is not set.
+fn to_successor(
+    object: &impl PlannedObject,
+    address: &Address,
+    argument: &str,
+) -> Option<Successor> {
+    let name = Some(object.argument(argument)).filter(|name| !name.is_null())?;
+    let name = name.to_visible_text();
+    let doubt = || Doubt::UnknownArgument(format!("{address}.{argument}").into());
+    Some(Successor {
+        resource_type: address.resource_type.clone(),
+        address: Some(address.clone()),
+        doubt: name.is_none().then(doubt),
+        name: name.map_or_else(SuccessorName::any, SuccessorName::Known),
+    })
 }
 
 /// Whether the block certainly leaves an argument to the provider.

@@ -72,3 +72,6 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     });
     findings.collect()
 }
+
+#[cfg(test)]
+mod tests;

@@ -84,7 +84,9 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         if !all.all(|outputs| outputs.will_lack(&output.name)) {
             continue;
         }
-        if output.owner == owners[0] {
+        // The finding of the owner is enough for readers whose states are empty.
+        let is_teardown = output.is_recorded && conflict.harm.is_none();
+        if output.owner == owners[0] && !is_teardown {
             findings.extend(reader_findings(snapshot, claims, conflict, output));
         }
         if let Some(line) = edit_location(snapshot, output).filter(|_| !output.is_recorded) {

@@ -22,8 +22,10 @@ pub(super) fn finding(
             None => format!("{name} reads it"),
         }
     };
-    // Data sources come before arguments.
-    let (first, owner) = (&conflict.victims[0], conflict.causing_row()?);
+    // The worst harm decides the words.
+    let victims = conflict.victims.iter();
+    let first = victims.min_by_key(|victim| (victim.part.is_some(), victim.doubt.is_some()))?;
+    let owner = conflict.causing_row()?;
     let (severity, verb, consequence) = match first.part {
         Some(_) => (Severity::Warning, "use", "that id then names no object"),
         None if first.doubt.is_some() => (Severity::Warning, "read", "its next plan may then fail"),
@@ -43,7 +45,7 @@ pub(super) fn finding(
     );
     let block = snapshot.change_location(owner);
     let reader = first.party.stack;
-    let mut finding = CHECK
+    let finding = CHECK
         .finding(block.or_else(|| snapshot.state_location(owner))?, title)
         .with_severity(severity)
         .with_label(describe_change(snapshot, owner))
@@ -52,12 +54,6 @@ pub(super) fn finding(
         .with_help(format!("change {reader} first, or keep the object"))
         .with_fix(keep_fix(snapshot, owner))
         .with_victims(conflict, describe);
-    if let Some(doubt) = &first.doubt {
-        finding = finding.with_note(format!(
-            "{doubt}, and may create an object with the same name; run init in {} to be sure",
-            owner.stack
-        ));
-    }
     Some(finding.with_conflict(snapshot, conflict, vec![owner.into()]))
 }
 

@@ -38,10 +38,23 @@ pub(crate) fn owner_finding(
     output: &MissingOutput,
     location: Location,
 ) -> Finding {
-    let (owner, name, readers) = (output.owner, &output.name, conflict.victim_stacks());
-    let actor = conflict.harm.map_or("This edit", |_| "The next apply");
+    let (owner, name, is_doubtful) = (output.owner, &output.name, conflict.is_doubtful());
+    // The others have notes of their own.
+    let victims = conflict.victims.iter();
+    let victims = victims.filter(|victim| is_doubtful || victim.doubt.is_none());
+    let readers = Vec::from_iter(victims.map(|victim| victim.party.stack));
+    let actor = if output.is_recorded {
+        "The next apply"
+    } else {
+        "This edit"
+    };
+    let (breaks, fails) = if is_doubtful {
+        ("may break", "may fail")
+    } else {
+        ("breaks", "fails")
+    };
     let first = join_first(1, readers.len(), &readers);
-    let title = format!("{actor} breaks {first}: it removes the output {name}");
+    let title = format!("{actor} {breaks} {first}: it removes the output {name}");
     let help = match find_new_name(snapshot, output) {
         Some(new) => format!(
             "keep the output until no stack reads it. If {new} is its new name, update the readers and apply {owner} first"
@@ -52,7 +65,7 @@ pub(crate) fn owner_finding(
         .finding(location, title)
         .with_label(format!("{owner} no longer declares {name}"))
         .with_note(format!(
-            "after the apply, each {} of {} fails",
+            "after the apply, each {} of {} {fails}",
             output.failing_command(),
             join_briefly(readers.len(), &readers)
         ))

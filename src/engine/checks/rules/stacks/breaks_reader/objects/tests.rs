@@ -52,7 +52,7 @@ fn only_a_removal_without_a_successor_breaks_the_reader() {
         ("resource 'aws_sns_topic' 'new' { name = 'sales' }", ""),
         (
             "resource 'aws_sns_topic' 'new' { name = random_pet.p.id }",
-            "",
+            MAY_BREAK,
         ),
         ("module 'new' { source = 'org/topic/aws' }", MAY_BREAK),
         (
@@ -97,7 +97,7 @@ fn only_a_data_source_that_still_names_the_object_breaks() {
         ("name = lower('SALES')\nregion = 'eu-west-1'", BREAKS),
         ("name = 'sales'\nregion = 'eu-north-1'", ""),
         ("name = 'orders'", ""),
-        ("name = random_pet.p.id", ""),
+        ("name = random_pet.p.id", MAY_BREAK),
         ("name = 'sales'\ncount = 0", ""),
         ("name = 'sales'\nfilter {}", ""),
         ("tags = { Name = 'sales' }", ""),
@@ -246,7 +246,7 @@ fn an_edit_in_either_stack_updates_the_finding() {
         (
             "a/main.tf",
             "resource 'aws_sns_topic' 'new' { name = a.b.c }",
-            "",
+            MAY_BREAK,
         ),
         ("a/main.tf", "locals {}", BREAKS),
         (

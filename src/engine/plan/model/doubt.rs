@@ -1,0 +1,102 @@
+//! The reasons why the configuration of a stack proves neither a use nor its end.
+
+use std::path::Path;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::inputs::config::{MissingFiles, Module};
+use crate::inputs::project::{NodeId, StackId, StackInput, is_local};
+
+/// The reason why it is unknown whether a stack uses or creates an object after its next apply.
+#[derive(
+    Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
+)]
+pub(crate) enum Doubt {
+    #[error("{0} is not installed")]
+    ModuleNotInstalled(ArcStr),
+    #[error("{0} is outdated")]
+    OutdatedModule(ArcStr),
+    /// A local module is missing or excluded, or the source of the call is unknown.
+    #[error("{0} was not read")]
+    UnreadModule(ArcStr),
+    /// Has the words of a [`UnitGap`](crate::inputs::terragrunt::UnitGap).
+    #[error("{0}")]
+    UnreadUnit(ArcStr),
+    #[error("{0} has a syntax error")]
+    SyntaxError(ArcStr),
+    #[error("a file of its configuration cannot be read")]
+    UnreadableFile,
+    #[error("its configuration is not in this workspace")]
+    NoConfiguration,
+    /// A root variable has no value, or only a default that may be overridden.
+    #[error("the value of var.{0} is unknown")]
+    UnknownVariable(ArcStr),
+    /// Has the address of the resource, followed by the name of the argument.
+    #[error("the value of {0} is unknown")]
+    UnknownArgument(ArcStr),
+    #[error("the instances of {0} are unknown")]
+    UnknownInstances(ArcStr),
+    #[error("an unknown value decides whether Terraform evaluates the reference")]
+    UnknownCondition,
+    #[error("the copy of its state lacks the name that it has found")]
+    UnrecordedName,
+}
+
+impl Doubt {
+    /// The doubt about a call in `caller` whose module was not read.
+    pub(crate) fn for_unread_call(stack: &StackInput, caller: NodeId, call: &str) -> Self {
+        let path = module_address(stack, caller, Some(call));
+        match stack.node_module(caller).call_source(call) {
+            Some(source) if !is_local(source) => Self::ModuleNotInstalled(path),
+            _ => Self::UnreadModule(path),
+        }
+    }
+
+    pub(crate) fn for_outdated_module(stack: &StackInput, node: NodeId) -> Self {
+        Self::OutdatedModule(module_address(stack, node, None))
+    }
+
+    pub(crate) fn for_syntax_error(stack: &StackInput, file: &Path) -> Self {
+        let file = file.strip_prefix(&stack.root).unwrap_or(file);
+        Self::SyntaxError(file.to_string_lossy().replace('\\', "/").into())
+    }
+
+    /// The doubt about a module that has a syntax error, or may have more blocks than were read.
+    pub(crate) fn for_incomplete_module(stack: &StackInput, module: &Module) -> Self {
+        let gap = stack.unit.as_ref().and_then(|unit| unit.gap);
+        let gap = gap.filter(|_| module.missing_files == Some(MissingFiles::Terragrunt));
+        let mut files = module.files.iter();
+        match (gap, files.find(|file| !file.syntax_errors().is_empty())) {
+            (Some(gap), _) => Self::UnreadUnit(gap.to_string().into()),
+            (None, Some(file)) => Self::for_syntax_error(stack, &file.path),
+            (None, None) => Self::UnreadableFile,
+        }
+    }
+
+    /// The step that ends the doubt about a stack. `None` if the reason shows it, or there is none.
+    pub(crate) fn remedy(&self, stack: StackId) -> Option<String> {
+        match self {
+            Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => {
+                Some(format!("run init in {stack}"))
+            }
+            Self::UnknownVariable(_) => Some(format!("set it for {stack} in gantrycd.hcl")),
+            Self::UnrecordedName => Some(format!("run `gantrycd-ls refresh {stack}`")),
+            Self::UnreadModule(_)
+            | Self::UnreadUnit(_)
+            | Self::SyntaxError(_)
+            | Self::UnreadableFile
+            | Self::NoConfiguration
+            | Self::UnknownArgument(_)
+            | Self::UnknownInstances(_)
+            | Self::UnknownCondition => None,
+        }
+    }
+}
+
+/// `module.net.module.dns` for a node, or for a call in it.
+fn module_address(stack: &StackInput, node: NodeId, call: Option<&str>) -> ArcStr {
+    let calls = stack.tree.iter().flat_map(|tree| tree.call_path(node));
+    let path = Vec::from_iter(calls.chain(call.map(Box::from)));
+    format!("module.{}", path.join(".module.")).into()
+}

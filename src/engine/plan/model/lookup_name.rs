@@ -1,0 +1,45 @@
+//! The name by which a data source asks for its object.
+
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::identity::Identity;
+use crate::inputs::state::RecordedRow;
+
+use super::doubt::Doubt;
+
+/// The name or id by which a data source asks for its object after the next apply.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct LookupName {
+    pub text: ArcStr,
+    /// The reason why the data source may be gone, may search, or may ask for another object.
+    pub doubt: Option<Doubt>,
+    /// The configured name, if only root variables make it unknown: `${var.env}-pages`.
+    pub template: Option<ArcStr>,
+}
+
+impl LookupName {
+    pub(crate) fn certain(text: impl Into<ArcStr>) -> Self {
+        Self {
+            text: text.into(),
+            doubt: None,
+            template: None,
+        }
+    }
+
+    /// The name or id of the object that a data source has found, in place of an unknown one.
+    pub(crate) fn doubtful(object: &Identity, record: Option<&RecordedRow>, doubt: Doubt) -> Self {
+        let name = record.and_then(|record| record.row.attributes.text("name"));
+        Self {
+            doubt: Some(doubt),
+            ..Self::certain(name.map_or_else(|| object.id.clone(), ArcStr::from))
+        }
+    }
+
+    /// The name of a recorded data source in a stack without configuration.
+    pub(crate) fn without_configuration(object: &Identity, record: &RecordedRow) -> Arc<Self> {
+        Self::doubtful(object, Some(record), Doubt::NoConfiguration).into()
+    }
+}
