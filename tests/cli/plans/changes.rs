@@ -302,7 +302,7 @@ fn only_the_plan_decides_whether_an_output_is_deleted() {
 }
 
 #[test]
-fn a_reader_breaks_unless_it_may_find_the_new_object() {
+fn a_reader_breaks_unless_it_finds_the_new_object() {
     let values =
         json!({ "arn": "arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1", "name": "web" });
     let shared = resource("aws_security_group", &values);
@@ -311,7 +311,7 @@ fn a_reader_breaks_unless_it_may_find_the_new_object() {
     for (name, argument, expected) in [
         (Some("web"), "name", ""),
         (Some("new"), "name", "breaks"),
-        (None, "name", ""),
+        (None, "name", "breaks"),
         (None, "name_prefix", "breaks"),
     ] {
         let unknown = json!({ "arn": true, "id": true, "name": name.is_none() });
@@ -329,6 +329,10 @@ fn a_reader_breaks_unless_it_may_find_the_new_object() {
             format!(r#"resource "aws_security_group" "x" {{ {argument} = var.name }}"#),
         );
         assert_eq!(harms(&example), expected, "{name:?} {argument}");
+        let has_warning = findings(&example)
+            .iter()
+            .any(|it| it["severity"] == "warning" && it["harm"] == "breaks");
+        assert_eq!(has_warning, (name, argument) == (None, "name"));
     }
 }
 

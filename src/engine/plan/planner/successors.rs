@@ -20,8 +20,8 @@ use super::object_names::name_argument;
 /// A name that a new object may get, with the reason why that is not certain.
 type PossibleName = (SuccessorName, Option<Doubt>);
 
-/// A recorded row, by its address after `moved` blocks.
-type RowsByAddress<'a> = FxHashMap<&'a Address, (&'a ResolvedRow, &'a RecordedRow)>;
+/// Recorded rows, by their address after `moved` blocks.
+type RecordsByAddress<'a> = FxHashMap<&'a Address, (&'a ResolvedRow, &'a RecordedRow)>;
 
 impl Planner<'_> {
     /// The possible successors of all objects that the next apply removes.
@@ -32,7 +32,7 @@ impl Planner<'_> {
         }
         let mut successors = self.successors_in_unread_modules(&types);
         let recorded = rows.iter().zip(self.stack.records());
-        let recorded: RowsByAddress = recorded
+        let recorded: RecordsByAddress = recorded
             .filter(|(row, _)| types.contains(&*row.address.resource_type))
             .map(|(row, record)| (row.planned_address(), (row, record)))
             .collect();
@@ -77,7 +77,7 @@ impl Planner<'_> {
         &self,
         id: ResourceId,
         (resource_type, block_name): (&str, &str),
-        recorded: &RowsByAddress,
+        recorded: &RecordsByAddress,
         successors: &mut Vec<Successor>,
     ) {
         let mut add =
