@@ -9,6 +9,7 @@ mod concurrency;
 mod connection;
 mod editor;
 mod findings;
+mod like_psql;
 mod old_rows;
 mod own_rows;
 mod page;

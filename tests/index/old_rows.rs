@@ -87,7 +87,10 @@ fn a_copied_state_with_another_address_stays_a_stack() {
     let check = web.run(&index.url("reader"), &["check", "--require-states"]);
     assert_eq!((check.code, &*check.stderr), (0, ""));
     let status = web.run(&index.url("auditor"), &["index", "status"]).stdout;
-    assert!(!status.contains("live/split in"), "{status}");
+    assert!(
+        !status.contains("index forget") && status.contains("a copy or an old name"),
+        "{status}"
+    );
 }
 
 #[test]

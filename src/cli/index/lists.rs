@@ -47,16 +47,25 @@ fn describe_shared_states(stacks: &[ListedStack]) -> String {
         let state = (stack.state_key, stack.backend_key);
         by_state.entry(state).or_default().push(name);
     }
-    let shared = by_state.into_values().filter(|names| names.len() > 1);
-    let mut lines: Vec<_> = shared.map(|it| format!("  {}\n", it.join(", "))).collect();
-    if lines.is_empty() {
-        return String::new();
-    }
-    lines.sort();
-    format!(
-        "\nOne state has several names. Remove the old ones with `gantrycd-ls index forget`:\n{}",
-        lines.concat()
-    )
+    by_state.retain(|_, names| names.len() > 1);
+    let section = |title: &str, has_address: bool| {
+        let shared = by_state.iter();
+        let shared = shared.filter(|((_, backend), _)| backend.is_some() == has_address);
+        let mut lines = Vec::from_iter(shared.map(|(_, it)| format!("  {}\n", it.join(", "))));
+        lines.sort();
+        (!lines.is_empty()).then(|| format!("\n{title}:\n{}", lines.concat()))
+    };
+    let sections = [
+        section(
+            "One state has several names. Remove the old ones with `gantrycd-ls index forget`",
+            true,
+        ),
+        section(
+            "These stacks have one lineage and unknown addresses. Each is a copy or an old name",
+            false,
+        ),
+    ];
+    sections.into_iter().flatten().collect()
 }
 
 pub(super) fn print_duplicates(server: &IndexServer, format: OutputFormat) -> Result<(), String> {

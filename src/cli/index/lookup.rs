@@ -202,6 +202,7 @@ impl IndexLookup {
         };
         let advice = match error {
             IndexError::Denied(_) => "Check the user and the password.",
+            IndexError::Untrusted(_) => "Check the host, `sslmode` and `sslrootcert`.",
             _ => "Run the command again.",
         };
         let host = self.server.host();

@@ -97,7 +97,8 @@ fn find_server() -> Result<Option<IndexServer>, String> {
 }
 
 fn require_server() -> Result<IndexServer, String> {
-    find_server()?.ok_or_else(|| {
+    let server = find_server()?.map(IndexServer::into_required);
+    server.ok_or_else(|| {
         format!("no index is configured. Set {SERVER_VARIABLE} to postgres://USER@HOST/DATABASE")
     })
 }

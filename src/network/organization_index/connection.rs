@@ -1,27 +1,17 @@
 //! One connection to the index, and its errors.
 
 use std::error::Error as _;
-use std::sync::Arc;
 use std::time::Duration;
 
-use rustls::ClientConfig;
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
-use rustls_platform_verifier::Verifier;
-use tokio::task::JoinHandle;
 use tokio::time::timeout;
-use tokio_postgres::config::SslMode;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{ToSql, Type};
-use tokio_postgres::{Client, Config, NoTls, Row};
-use tokio_postgres_rustls::MakeRustlsConnect;
+use tokio_postgres::{Client, Row};
 
 use super::IndexServer;
+use super::login::{SocketTask, certificate_error, log_in};
 use crate::base::durations::adjustable;
 use crate::inputs::published::sanitize;
-
-/// The time for TCP, TLS and the login together.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The values of a statement, with their types.
 pub(super) type Parameters<'a> = &'a [(&'a (dyn ToSql + Sync), Type)];
@@ -38,6 +28,8 @@ pub struct IndexConnection {
 pub enum IndexError {
     #[error("did not answer ({0})")]
     Unreachable(Box<str>),
+    #[error("is not trusted ({0})")]
+    Untrusted(Box<str>),
     #[error("denied access ({0})")]
     Denied(Box<str>),
     #[error("has no index yet (its owner must run `gantrycd-ls index init`)")]
@@ -67,6 +59,9 @@ impl IndexError {
 
 impl From<tokio_postgres::Error> for IndexError {
     fn from(error: tokio_postgres::Error) -> Self {
+        if let Some(reason) = certificate_error(&error) {
+            return Self::Untrusted(sanitize(&format!("its certificate: {reason}")));
+        }
         let Some(reported) = error.as_db_error() else {
             let cause = error.source().map(ToString::to_string);
             return match sanitize(&cause.unwrap_or_else(|| error.to_string())) {
@@ -91,8 +86,8 @@ impl From<tokio_postgres::Error> for IndexError {
 impl IndexConnection {
     /// Connects. Each statement may then take `answer_timeout`.
     pub async fn open(server: &IndexServer, answer_timeout: Duration) -> Result<Self, IndexError> {
-        let limit = adjustable("CONNECT", CONNECT_TIMEOUT);
-        let (client, task) = timeout(limit, connect(server))
+        let limit = adjustable("CONNECT", server.connect_timeout());
+        let (client, task) = timeout(limit, log_in(server))
             .await
             .map_err(|_| IndexError::timed_out(limit))??;
         Ok(Self {
@@ -154,66 +149,4 @@ impl IndexConnection {
         drop(client);
         _ = timeout(Duration::from_millis(100), task.finish()).await;
     }
-}
-
-/// The task that reads and writes the socket. It ends when it is dropped.
-struct SocketTask(JoinHandle<Result<(), tokio_postgres::Error>>);
-
-impl SocketTask {
-    async fn finish(mut self) {
-        _ = (&mut self.0).await;
-    }
-}
-
-impl Drop for SocketTask {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
-}
-
-async fn connect(server: &IndexServer) -> Result<(Client, SocketTask), IndexError> {
-    let mut config = Config::new();
-    config
-        .host(&server.host)
-        .port(server.port)
-        .dbname(&server.database)
-        .user(&server.user)
-        .application_name(env!("CARGO_PKG_NAME"));
-    if let Some(password) = server.password() {
-        config.password(password);
-    }
-    if server.uses_tls {
-        let tls = tls_connector(server)?;
-        let (client, socket) = config.ssl_mode(SslMode::Require).connect(tls).await?;
-        Ok((client, SocketTask(tokio::spawn(socket))))
-    } else {
-        let (client, socket) = config.ssl_mode(SslMode::Disable).connect(NoTls).await?;
-        Ok((client, SocketTask(tokio::spawn(socket))))
-    }
-}
-
-/// Checks the certificate and its host name against the roots of the system and of `sslrootcert`.
-fn tls_connector(server: &IndexServer) -> Result<MakeRustlsConnect, IndexError> {
-    let roots = server.root_certificates.as_ref().map(|path| {
-        let roots: Result<Vec<_>, _> = CertificateDer::pem_file_iter(path)?.collect();
-        roots
-    });
-    let roots = roots.transpose().map_err(|error| {
-        IndexError::Unreachable(format!("cannot read the file of `sslrootcert`: {error}").into())
-    })?;
-    #[allow(
-        deprecated,
-        reason = "the alternative to ring takes minutes to compile"
-    )]
-    let crypto = Arc::new(rustls::crypto::ring::default_provider());
-    let config = || {
-        let verifier = Verifier::new_with_extra_roots(roots.unwrap_or_default(), crypto.clone())?;
-        let builder = ClientConfig::builder_with_provider(crypto);
-        let builder = builder.with_safe_default_protocol_versions()?.dangerous();
-        let builder = builder.with_custom_certificate_verifier(Arc::new(verifier));
-        Ok::<_, rustls::Error>(builder.with_no_client_auth())
-    };
-    config()
-        .map(MakeRustlsConnect::new)
-        .map_err(|error| IndexError::Unreachable(error.to_string().into()))
 }

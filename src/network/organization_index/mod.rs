@@ -6,12 +6,14 @@
 mod answers;
 mod audit;
 mod connection;
+mod login;
 mod lookup;
 mod password_file;
 mod publish;
 mod removal;
 mod schema;
 mod server;
+mod tls;
 
 pub use answers::IndexQuery;
 pub(crate) use answers::{AnswerFile, IndexAnswer, IndexAnswers};

@@ -5,8 +5,7 @@ use std::path::PathBuf;
 /// The password for a host, port, database and user. As in `psql`, a file that other users can read
 /// does not count.
 pub(super) fn find_password(login: [&str; 4]) -> Option<String> {
-    let path = std::env::var_os("PGPASSFILE").map(PathBuf::from);
-    let path = path.or_else(default_path)?;
+    let path = psql_file("PGPASSFILE", ".pgpass", "pgpass.conf")?;
     #[cfg(unix)]
     if std::os::unix::fs::MetadataExt::mode(&path.metadata().ok()?) & 0o077 != 0 {
         return None;
@@ -14,11 +13,16 @@ pub(super) fn find_password(login: [&str; 4]) -> Option<String> {
     find_in_text(&crate::base::files::read_text(&path).ok()?, login)
 }
 
-fn default_path() -> Option<PathBuf> {
-    if cfg!(windows) {
-        Some(PathBuf::from(std::env::var_os("APPDATA")?).join("postgresql/pgpass.conf"))
+/// The file that a variable names, else the one below the home directory, or on Windows below
+/// `%APPDATA%/postgresql`.
+pub(super) fn psql_file(variable: &str, in_home: &str, on_windows: &str) -> Option<PathBuf> {
+    if let Some(path) = std::env::var_os(variable).filter(|path| !path.is_empty()) {
+        Some(path.into())
+    } else if cfg!(windows) {
+        let data = PathBuf::from(std::env::var_os("APPDATA")?);
+        Some(data.join("postgresql").join(on_windows))
     } else {
-        Some(etcetera::home_dir().ok()?.join(".pgpass"))
+        Some(etcetera::home_dir().ok()?.join(in_home))
     }
 }
 

@@ -4,13 +4,15 @@
 use std::borrow::Cow;
 use std::fmt;
 use std::net::IpAddr;
-use std::path::PathBuf;
 use std::sync::LazyLock;
+use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
 use regex::Regex;
+use tokio_postgres::config::ChannelBinding;
 
 use super::password_file::find_password;
+use super::tls::{RootSource, TlsMode};
 use crate::inputs::published::IndexKey;
 
 /// The environment variable with the URL.
@@ -19,6 +21,12 @@ const PASSWORD_VARIABLE: &str = "GANTRYCD_LS_INDEX_PASSWORD";
 
 /// No child process may inherit these.
 pub(crate) const SECRET_VARIABLES: [&str; 2] = [SERVER_VARIABLE, PASSWORD_VARIABLE];
+
+/// The time for TCP, TLS and the login together, if the work can go on without the index.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The same if it cannot. A serverless database may have to resume first.
+const REQUIRED_CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A database and a login.
 #[derive(Clone, PartialEq, Eq)]
@@ -29,9 +37,13 @@ pub struct IndexServer {
     pub(super) database: String,
     pub(super) user: String,
     password: Option<String>,
-    pub(super) uses_tls: bool,
-    /// A file with more root certificates.
-    pub(super) root_certificates: Option<PathBuf>,
+    /// `None` for a connection without TLS.
+    pub(super) tls: Option<TlsMode>,
+    pub(super) roots: RootSource,
+    pub(super) channel_binding: ChannelBinding,
+    connect_timeout: Option<Duration>,
+    /// False for the setting of an editor, which some editors read from the repository.
+    is_from_environment: bool,
 }
 
 /// Names the wrong part of a URL, and never has its text.
@@ -43,9 +55,14 @@ pub enum ServerUrlError {
     MisplacedAt,
     #[error("its {0} is missing or not valid")]
     Part(&'static str),
-    #[error("its `sslmode` must be verify-full, require or disable")]
+    #[error("its `sslmode` must be verify-full, verify-ca, require or disable")]
     SslMode,
-    #[error("it has another parameter than sslmode, sslrootcert, host, port, user and password")]
+    #[error("`sslrootcert=system` needs `sslmode=verify-full`")]
+    SystemRoots,
+    #[error(
+        "it has another parameter than sslmode, sslrootcert, channel_binding, connect_timeout, host, \
+         port, user and password"
+    )]
     UnknownParameter,
 }
 
@@ -53,7 +70,11 @@ impl IndexServer {
     /// The server of the environment. `None` if no index is configured.
     pub(crate) fn from_environment() -> Result<Option<Self>, ServerUrlError> {
         let url = std::env::var_os(SERVER_VARIABLE).unwrap_or_default();
-        Self::parse(url.to_str().ok_or(ServerUrlError::Part("encoding"))?)
+        let server = Self::parse(url.to_str().ok_or(ServerUrlError::Part("encoding"))?)?;
+        Ok(server.map(|server| Self {
+            is_from_environment: true,
+            ..server
+        }))
     }
 
     /// `None` for an empty text, which turns the index off.
@@ -83,8 +104,7 @@ impl IndexServer {
             database: path.trim_start_matches('/'),
             user,
             password,
-            ssl_mode: "",
-            root_certificates: "",
+            ..UrlParts::default()
         };
         for parameter in query.split('&').filter(|it| !it.is_empty()) {
             parts.set(parameter)?;
@@ -92,16 +112,28 @@ impl IndexServer {
         parts.into_server().map(Some)
     }
 
-    /// The password from the URL, else from the environment, else from the password file.
-    pub(super) fn password(&self) -> Option<String> {
-        let from_variable = || std::env::var(PASSWORD_VARIABLE).ok();
-        let from_file = || {
-            let is_socket = self.host.starts_with('/');
-            let host = if is_socket { "localhost" } else { &self.host };
-            find_password([host, &self.port.to_string(), &self.database, &self.user])
-        };
-        let given = self.password.clone().or_else(from_variable);
-        given.filter(|it| !it.is_empty()).or_else(from_file)
+    /// The same server for a command that fails without it, and so waits longer.
+    pub(crate) fn into_required(mut self) -> Self {
+        self.connect_timeout.get_or_insert(REQUIRED_CONNECT_TIMEOUT);
+        self
+    }
+
+    pub(super) fn connect_timeout(&self) -> Duration {
+        self.connect_timeout.unwrap_or(CONNECT_TIMEOUT)
+    }
+
+    /// The password from the URL, else from our variable, else those of `psql`. `PGPASSWORD` is the
+    /// last one, because it may be meant for a `pg` backend.
+    pub(super) fn passwords(&self) -> Vec<String> {
+        let from_variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
+        if let Some(given) = self.password.clone().or(from_variable(PASSWORD_VARIABLE)) {
+            return vec![given];
+        }
+        let is_socket = self.host.starts_with('/');
+        let host = if is_socket { "localhost" } else { &self.host };
+        let from_file = find_password([host, &self.port.to_string(), &self.database, &self.user]);
+        let of_psql = from_variable("PGPASSWORD").filter(|_| self.is_from_environment);
+        from_file.into_iter().chain(of_psql).collect()
     }
 
     /// Identifies the database, whatever the login is.
@@ -127,6 +159,7 @@ impl fmt::Debug for IndexServer {
 }
 
 /// The parts of a URL, still percent-encoded. A missing part is empty.
+#[derive(Default)]
 struct UrlParts<'a> {
     host: &'a str,
     port: &'a str,
@@ -135,6 +168,8 @@ struct UrlParts<'a> {
     password: &'a str,
     ssl_mode: &'a str,
     root_certificates: &'a str,
+    channel_binding: &'a str,
+    connect_timeout: &'a str,
 }
 
 impl<'a> UrlParts<'a> {
@@ -146,6 +181,8 @@ impl<'a> UrlParts<'a> {
             Some(("password", value)) => self.password = value,
             Some(("sslmode", value)) => self.ssl_mode = value,
             Some(("sslrootcert", value)) => self.root_certificates = value,
+            Some(("channel_binding", value)) => self.channel_binding = value,
+            Some(("connect_timeout", value)) => self.connect_timeout = value,
             _ => return Err(ServerUrlError::UnknownParameter),
         }
         Ok(())
@@ -161,10 +198,27 @@ impl<'a> UrlParts<'a> {
         let is_local = host.starts_with('/')
             || host == "localhost"
             || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-        let uses_tls = match self.ssl_mode {
-            "verify-full" | "require" => true,
-            "disable" => false,
-            "" => !is_local,
+        let roots = match optional(self.root_certificates, "sslrootcert")? {
+            None => RootSource::Default,
+            Some(name) if name == "system" => RootSource::System,
+            Some(path) => RootSource::File(path.into()),
+        };
+        let channel_binding = match self.channel_binding {
+            "disable" => ChannelBinding::Disable,
+            "" | "prefer" => ChannelBinding::Prefer,
+            "require" => ChannelBinding::Require,
+            _ => return Err(ServerUrlError::Part("`channel_binding`")),
+        };
+        let needs_tls = roots == RootSource::System || channel_binding == ChannelBinding::Require;
+        let tls = match self.ssl_mode {
+            "disable" => None,
+            "" if is_local && !needs_tls => None,
+            "" | "verify-full" => Some(TlsMode::VerifyFull),
+            "verify-ca" | "require" if roots == RootSource::System => {
+                return Err(ServerUrlError::SystemRoots);
+            }
+            "verify-ca" => Some(TlsMode::VerifyCa),
+            "require" => Some(TlsMode::Require),
             _ => return Err(ServerUrlError::SslMode),
         };
         Ok(IndexServer {
@@ -173,9 +227,24 @@ impl<'a> UrlParts<'a> {
             database: required(self.database, "database")?,
             user: required(self.user, "user")?,
             password: optional(self.password, "password")?,
-            uses_tls,
-            root_certificates: optional(self.root_certificates, "sslrootcert")?.map(PathBuf::from),
+            tls,
+            roots,
+            channel_binding,
+            connect_timeout: self.parse_connect_timeout()?,
+            is_from_environment: false,
         })
+    }
+
+    /// As in `psql`, zero or less means no limit.
+    fn parse_connect_timeout(&self) -> Result<Option<Duration>, ServerUrlError> {
+        if self.connect_timeout.is_empty() {
+            return Ok(None);
+        }
+        match self.connect_timeout.parse::<i32>() {
+            Ok(..=0) => Ok(Some(Duration::MAX)),
+            Ok(seconds) => Ok(Some(Duration::from_secs(seconds.unsigned_abs().into()))),
+            Err(_) => Err(ServerUrlError::Part("`connect_timeout`")),
+        }
     }
 }
 
@@ -211,8 +280,10 @@ mod tests {
             ("postgres://u@[::1]/d", false),
             ("postgres://u@%2Frun%2Fpostgresql/d", false),
             ("postgres://u@127.0.0.1/d?sslmode=require", true),
+            ("postgres://u@127.0.0.1/d?sslrootcert=system", true),
+            ("postgres://u@127.0.0.1/d?channel_binding=require", true),
         ] {
-            assert_eq!(parse(url).uses_tls, uses_tls, "{url}");
+            assert_eq!(parse(url).tls.is_some(), uses_tls, "{url}");
         }
     }
 

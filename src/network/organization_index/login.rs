@@ -1,0 +1,93 @@
+//! Opens the socket to the server, and logs in.
+
+use std::error::Error as _;
+use std::io;
+
+use rustls::CertificateError;
+use tokio::task::JoinHandle;
+use tokio_postgres::config::{ChannelBinding, SslMode};
+use tokio_postgres::{Client, Config, Error, NoTls};
+
+use super::tls::{TlsMode, new_connector};
+use super::{IndexError, IndexServer};
+
+/// The task that reads and writes the socket. It ends when it is dropped.
+pub(super) struct SocketTask(JoinHandle<Result<(), Error>>);
+
+impl SocketTask {
+    pub(super) async fn finish(mut self) {
+        _ = (&mut self.0).await;
+    }
+}
+
+impl Drop for SocketTask {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+/// Tries the passwords in their order.
+pub(super) async fn log_in(server: &IndexServer) -> Result<(Client, SocketTask), IndexError> {
+    let mut config = Config::new();
+    config
+        .host(&server.host)
+        .port(server.port)
+        .dbname(&server.database)
+        .user(&server.user)
+        .channel_binding(server.channel_binding)
+        .application_name(env!("CARGO_PKG_NAME"));
+    let mut passwords = server.passwords().into_iter();
+    loop {
+        if let Some(password) = passwords.next() {
+            config.password(password);
+        }
+        match connect(server, config.clone()).await {
+            Err(IndexError::Denied(_)) if passwords.len() > 0 => {}
+            result => return result,
+        }
+    }
+}
+
+async fn connect(
+    server: &IndexServer,
+    mut config: Config,
+) -> Result<(Client, SocketTask), IndexError> {
+    let Some(mode) = server.tls else {
+        let (client, socket) = config.ssl_mode(SslMode::Disable).connect(NoTls).await?;
+        return Ok((client, SocketTask(tokio::spawn(socket))));
+    };
+    let roots = server.roots.read()?;
+    config.ssl_mode(SslMode::Require);
+    let mut result = config.connect(new_connector(mode, &roots)?).await;
+    // With `require` and a file of roots, `psql` accepts any name. Other servers can have the same
+    // root, so this one must prove that it knows the password, and never gets it.
+    if result.as_ref().is_err_and(is_wrong_name)
+        && (mode == TlsMode::Require && !roots.is_empty())
+        && (config.get_password().is_some() && server.channel_binding != ChannelBinding::Disable)
+    {
+        config.channel_binding(ChannelBinding::Require);
+        let connector = new_connector(TlsMode::VerifyCa, &roots)?;
+        match config.connect(connector).await {
+            Err(error) if error.as_db_error().is_none() => {}
+            answered => result = answered,
+        }
+    }
+    let (client, socket) = result?;
+    Ok((client, SocketTask(tokio::spawn(socket))))
+}
+
+/// The reason why the certificate of the server was refused, if that is the error.
+pub(super) fn certificate_error(error: &Error) -> Option<&CertificateError> {
+    let cause = error.source()?.downcast_ref::<io::Error>()?.get_ref()?;
+    match cause.downcast_ref()? {
+        rustls::Error::InvalidCertificate(reason) => Some(reason),
+        _ => None,
+    }
+}
+
+fn is_wrong_name(error: &Error) -> bool {
+    matches!(
+        certificate_error(error),
+        Some(CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. })
+    )
+}

@@ -1,0 +1,210 @@
+//! Checks the certificates that the manual of PostgreSQL creates, and that rustls refuses:
+//! <https://www.postgresql.org/docs/current/ssl-tcp.html>. A chain with a constraint that is not
+//! checked here is refused.
+
+use std::net::IpAddr;
+
+use rustls::CertificateError;
+use rustls::pki_types::{
+    CertificateDer, ServerName, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer, UnixTime,
+};
+use x509_cert::der::oid::AssociatedOid as _;
+use x509_cert::der::oid::db::{rfc4519::COMMON_NAME, rfc5280::ID_KP_SERVER_AUTH};
+use x509_cert::der::{AnyRef, Decode as _, Encode as _};
+use x509_cert::ext::pkix::name::GeneralName;
+use x509_cert::ext::pkix::{
+    BasicConstraints, ExtendedKeyUsage, KeyUsage, NameConstraints, SubjectAltName,
+};
+use x509_cert::spki::AlgorithmIdentifierOwned;
+use x509_cert::{TbsCertificate, Version};
+
+/// The most certificates between that of the server and a root.
+const MAX_INTERMEDIATES: u8 = 6;
+
+type Algorithms<'a> = &'a [&'a dyn SignatureVerificationAlgorithm];
+
+/// A parsed X.509 certificate of any version.
+#[derive(PartialEq, Eq)]
+pub(super) struct Certificate(x509_cert::Certificate);
+
+impl Certificate {
+    pub(super) fn parse(bytes: &CertificateDer<'_>) -> Option<Self> {
+        x509_cert::Certificate::from_der(bytes).ok().map(Self)
+    }
+
+    fn body(&self) -> &TbsCertificate {
+        &self.0.tbs_certificate
+    }
+
+    pub(super) fn is_self_issued(&self) -> bool {
+        self.body().issuer == self.body().subject
+    }
+
+    pub(super) fn public_key(&self) -> Option<SubjectPublicKeyInfoDer<'static>> {
+        Some(self.body().subject_public_key_info.to_der().ok()?.into())
+    }
+
+    /// Whether it is valid now and for servers, and has no constraint that is not checked here.
+    pub(super) fn is_usable(&self, now: UnixTime) -> bool {
+        let body = self.body();
+        let [start, end] = [body.validity.not_before, body.validity.not_after]
+            .map(|time| time.to_unix_duration().as_secs());
+        let understood = [
+            BasicConstraints::OID,
+            ExtendedKeyUsage::OID,
+            KeyUsage::OID,
+            SubjectAltName::OID,
+        ];
+        let is_constrained = body.extensions.iter().flatten().any(|extension| {
+            extension.extn_id == NameConstraints::OID
+                || extension.critical && !understood.contains(&extension.extn_id)
+        });
+        let is_for_servers = body
+            .get::<ExtendedKeyUsage>()
+            .is_ok_and(|usage| usage.is_none_or(|(_, usage)| usage.0.contains(&ID_KP_SERVER_AUTH)));
+        (start..=end).contains(&now.as_secs()) && is_for_servers && !is_constrained
+    }
+
+    /// Whether a chain of signatures leads from this certificate to a root.
+    pub(super) fn leads_to(
+        &self,
+        roots: &[Self],
+        intermediates: &[Self],
+        algorithms: Algorithms,
+    ) -> bool {
+        let mut current = self;
+        for depth in 0..=MAX_INTERMEDIATES {
+            let is_issuer = |issuer: &&Self| current.is_signed_by(issuer, algorithms);
+            // A root of version 1 has no extension that could mark it as an authority.
+            let is_old_root = |it: &Self| it.body().version == Version::V1 && it.is_self_issued();
+            let roots = roots.iter();
+            let mut roots = roots.filter(|it| it.is_authority(depth) || is_old_root(it));
+            if roots.any(|root| is_issuer(&root)) {
+                return true;
+            }
+            let mut authorities = intermediates.iter().filter(|it| it.is_authority(depth));
+            match authorities.find(is_issuer) {
+                Some(issuer) => current = issuer,
+                None => break,
+            }
+        }
+        false
+    }
+
+    /// Whether it may sign a chain that has `depth` intermediate certificates below it.
+    fn is_authority(&self, depth: u8) -> bool {
+        let Ok(Some((_, constraints))) = self.body().get::<BasicConstraints>() else {
+            return false;
+        };
+        let usage = self.body().get::<KeyUsage>();
+        constraints.ca
+            && constraints.path_len_constraint.is_none_or(|it| depth <= it)
+            && usage.is_ok_and(|usage| usage.is_none_or(|(_, usage)| usage.key_cert_sign()))
+    }
+
+    fn is_signed_by(&self, issuer: &Self, algorithms: Algorithms) -> bool {
+        let (Ok(message), Some(signature)) = (self.body().to_der(), self.0.signature.as_bytes())
+        else {
+            return false;
+        };
+        self.body().issuer == issuer.body().subject
+            && algorithms.iter().any(|algorithm| {
+                is_algorithm(&self.0.signature_algorithm, &algorithm.signature_alg_id())
+                    && issuer.has_signed(*algorithm, &message, signature)
+            })
+    }
+
+    pub(super) fn has_signed(
+        &self,
+        algorithm: &dyn SignatureVerificationAlgorithm,
+        message: &[u8],
+        signature: &[u8],
+    ) -> bool {
+        let key = &self.body().subject_public_key_info;
+        let verifies = |key| algorithm.verify_signature(key, message, signature).is_ok();
+        is_algorithm(&key.algorithm, &algorithm.public_key_alg_id())
+            && key.subject_public_key.as_bytes().is_some_and(verifies)
+    }
+
+    /// As in `psql`, `CN` counts only without an alternative name of the host's kind.
+    pub(super) fn verify_name(&self, host: &ServerName<'_>) -> Result<(), CertificateError> {
+        let alternatives = self.body().get::<SubjectAltName>();
+        let alternatives = alternatives.map_err(|_| CertificateError::BadEncoding)?;
+        let (mut names, mut addresses) = (Vec::new(), Vec::new());
+        for name in alternatives.into_iter().flat_map(|(_, names)| names.0) {
+            match name {
+                GeneralName::DnsName(name) => names.push(name.to_string()),
+                GeneralName::IpAddress(bytes) => addresses.push(format_address(bytes.as_bytes())),
+                _ => {}
+            }
+        }
+        let of_same_kind = match host {
+            ServerName::IpAddress(_) => &addresses,
+            _ => &names,
+        };
+        let common_name = of_same_kind.is_empty().then(|| self.common_name());
+        let presented = Vec::from_iter(
+            names
+                .into_iter()
+                .chain(addresses)
+                .chain(common_name.flatten()),
+        );
+        if presented.iter().any(|name| matches_host(name, host)) {
+            return Ok(());
+        }
+        Err(CertificateError::NotValidForNameContext {
+            expected: host.to_owned(),
+            presented,
+        })
+    }
+
+    fn common_name(&self) -> Option<String> {
+        let mut parts = self.body().subject.0.iter().flat_map(|it| it.0.iter());
+        let name = parts.find(|part| part.oid == COMMON_NAME)?;
+        String::from_utf8(name.value.value().to_vec()).ok()
+    }
+}
+
+/// rustls has an identifier without its outer tag and length.
+fn is_algorithm(identifier: &AlgorithmIdentifierOwned, contents: &[u8]) -> bool {
+    let bytes = identifier.to_der().unwrap_or_default();
+    AnyRef::from_der(&bytes).is_ok_and(|sequence| sequence.value() == contents)
+}
+
+/// Empty if the bytes are no address.
+fn format_address(bytes: &[u8]) -> String {
+    let address = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
+    let address = address.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));
+    address.map(|it| it.to_string()).unwrap_or_default()
+}
+
+/// `*` stands for the whole first label of a name.
+fn matches_host(pattern: &str, host: &ServerName<'_>) -> bool {
+    let name = host.to_str();
+    match (pattern.strip_prefix("*."), name.split_once('.'), host) {
+        (Some(domain), Some((_, rest)), ServerName::DnsName(_)) => {
+            domain.eq_ignore_ascii_case(rest)
+        }
+        _ => pattern.eq_ignore_ascii_case(&name),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wildcard_stands_for_one_label() {
+        for (pattern, host, expected) in [
+            ("*.acme.example", "DB.Acme.example", true),
+            ("*.acme.example", "a.db.acme.example", false),
+            ("*.acme.example", "acme.example", false),
+            ("d*.acme.example", "db.acme.example", false),
+            ("*.0.0.1", "127.0.0.1", false),
+            ("*", "localhost", false),
+        ] {
+            let host = ServerName::try_from(host).unwrap();
+            assert_eq!(matches_host(pattern, &host), expected, "{pattern}");
+        }
+    }
+}
