@@ -11,20 +11,26 @@ use crate::engine::claims::{Duplicate, RowRef, StackDependency};
 use crate::engine::plan::Stack;
 use crate::inputs::state::{merge_objects, resource_json, resource_order};
 use crate::views::report::json::{
-    FORMAT_VERSION, dependency_object_json, location_json, row_name_json, state_json,
+    FORMAT_VERSION, dependency_object_json, format_json, location_json, row_name_json, state_json,
 };
 use crate::views::report::{Markup, ResourceReport, describe_dependency, row_name};
 
-use super::{OutputFormat, WorkspaceArgs};
+use super::plans::Redaction;
+use super::{OutputFormat, OutputSyntax, WorkspaceArgs};
 
 /// Prints all resources with their identities, the duplicates and the dependencies.
 pub(super) fn run(args: &WorkspaceArgs) -> Result<ExitCode, String> {
     let read = super::load_workspace(&args.path)?;
     super::warn_unreadable_states(&read.snapshot);
-    match args.format {
-        OutputFormat::Json => super::print_json(&export_json(&read.snapshot))?,
-        OutputFormat::Text => super::print(&render_text(&read.snapshot))?,
-    }
+    let (syntax, text) = match args.format {
+        OutputFormat::Json => (
+            OutputSyntax::Json,
+            format_json(&export_json(&read.snapshot)),
+        ),
+        OutputFormat::Text => (OutputSyntax::Text, render_text(&read.snapshot)),
+    };
+    let redaction = Redaction::new(&read.snapshot).map_err(|it| it.to_string())?;
+    super::print_as(syntax, &redaction.apply(text))?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -11,6 +11,7 @@ use crate::views::graph::{
 };
 
 use super::index::lookup::IndexLookup;
+use super::plans::Redaction;
 
 /// Arguments of `graph`.
 #[derive(clap::Args)]
@@ -92,7 +93,8 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
         }
         Err(error) => return Err(error.to_string()),
     };
-    let text = graph.render(arguments.format(), &arguments.links);
+    let redaction = Redaction::new(&read.snapshot).map_err(|it| it.to_string())?;
+    let text = redaction.apply(graph.render(arguments.format(), &arguments.links));
     match &arguments.output {
         Some(file) => {
             let with_path = |error| format!("{}: {error}", file.display());

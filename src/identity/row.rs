@@ -82,6 +82,8 @@ pub struct RowAttributes {
     pub is_complete: bool,
     /// Whether an argument makes the provider keep the object when Terraform destroys the resource.
     pub(crate) survives_destroy: bool,
+    /// Whether the state marks an attribute as sensitive that the id may contain.
+    pub(crate) has_sensitive_name: bool,
     /// The values that an inventory lacks.
     pub missing: MissingValues,
 }

@@ -5,6 +5,7 @@ use tower_lsp::ls_types as lsp;
 use crate::base::text::{self, Encoding, Source, Span};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, Severity};
+use crate::engine::plan::hide_sensitive_ids;
 use crate::language::eval::Location;
 use crate::views::ide::{self, Completion, CompletionKind};
 use crate::views::report::markdown::prose;
@@ -56,6 +57,7 @@ pub(super) fn diagnostic(
         .then(|| help_pages::uri(finding.code))
         .flatten();
     let is_unnecessary = finding.is_unnecessary && capabilities.unnecessary_tag;
+    let stacks = finding.source_stacks().map(|id| snapshot.stacks.lazy(id));
     Some(lsp::Diagnostic {
         range: range(source, finding.location.span, capabilities.encoding),
         severity: Some(match finding.severity_in_editor() {
@@ -67,7 +69,7 @@ pub(super) fn diagnostic(
         code: Some(lsp::NumberOrString::String(finding.code.into())),
         source: Some("gantrycd".into()),
         code_description: help_page.map(|uri| lsp::CodeDescription { href: uri.clone() }),
-        message: finding.multiline_message(),
+        message: hide_sensitive_ids(finding.multiline_message(), stacks),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
         related_information: capabilities.related_information.then(|| related.collect()),
         data: finding
@@ -94,8 +96,9 @@ pub(super) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
         .filter_map(Finding::headline)
         .map(prose);
     let paragraphs: Vec<_> = harm.chain([hover.markdown]).collect();
+    let text = hide_sensitive_ids(paragraphs.join("\n\n"), file.snapshot.stacks.iter_lazy());
     Some(lsp::Hover {
-        contents: lsp::HoverContents::Markup(markdown(paragraphs.join("\n\n"))),
+        contents: lsp::HoverContents::Markup(markdown(text)),
         range: Some(file.range(hover.span)),
     })
 }

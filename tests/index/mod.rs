@@ -16,6 +16,7 @@ mod page;
 mod publishing;
 mod released;
 mod same_state;
+mod sensitive_names;
 
 use serde_json::Value;
 

@@ -16,7 +16,8 @@ use crate::inputs::project::{StackId, normalize};
 use crate::inputs::published::IndexKey;
 use crate::inputs::settings::compile_glob;
 use crate::network::elsewhere::{
-    IndexedCheckout, PruneRule, UnpublishedReason, is_leftover, stack_to_publish,
+    IndexedCheckout, PruneRule, UnpublishedReason, hide_sensitive_names, is_leftover,
+    stack_to_publish,
 };
 use crate::network::organization_index::{
     PrunableStack, PublishOutcome, PublishSource, StackToPublish,
@@ -99,6 +100,7 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
             }
         }
     }
+    hide_sensitive_names(snapshot, &mut stacks).map_err(|it| it.to_string())?;
     let result = with_connection(&server, async |index| {
         let knows_backends = note_old_schema(index).await?;
         let published = index.list_prunable(&publisher).await?;

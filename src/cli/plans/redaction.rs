@@ -1,11 +1,10 @@
-//! Hides the ids that contain a sensitive name of a plan, also those of other stacks.
+//! Hides the ids that contain a sensitive name of a plan or a state, also those of other stacks.
 //!
 //! The analysis needs these ids to find the harm. So they are removed from the finished output,
 //! which covers every check and every format.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use aho_corasick::{AhoCorasick, BuildError, MatchKind};
 use percent_encoding::percent_decode_str;
@@ -21,7 +20,8 @@ pub(in crate::cli) struct Redaction(Option<AhoCorasick>);
 
 impl Redaction {
     pub(in crate::cli) fn new(snapshot: &Snapshot) -> Result<Self, BuildError> {
-        let names: Vec<_> = sensitive_names(snapshot.stacks.iter_lazy()).collect();
+        let stacks = snapshot.stacks.iter_lazy();
+        let names: Vec<_> = stacks.flat_map(|stack| sensitive_texts(stack)).collect();
         if names.is_empty() {
             return Ok(Self(None));
         }
@@ -58,7 +58,12 @@ pub(in crate::cli) fn remove_sensitive_fixes(
     fixes: &mut Vec<Fix>,
 ) {
     let stacks = finding.source_stacks().map(|id| snapshot.stacks.lazy(id));
-    for name in sensitive_names(stacks) {
+    for text in stacks.flat_map(|stack| sensitive_texts(stack)) {
+        // A state has only the id, which usually ends with the name.
+        let name = text
+            .rsplit([':', '/'])
+            .find(|it| !it.is_empty())
+            .unwrap_or(&text);
         fixes.retain(|fix| {
             !fix.edits
                 .iter()
@@ -67,12 +72,14 @@ pub(in crate::cli) fn remove_sensitive_fixes(
     }
 }
 
-fn sensitive_names<'a>(
-    stacks: impl Iterator<Item = &'a Arc<LazyStack>>,
-) -> impl Iterator<Item = &'a String> {
-    stacks
-        .filter_map(|stack| stack.saved_plan())
-        .flat_map(|plan| &plan.sensitive_names)
+/// The sensitive names of the stack's plan, and the ids with those of its state, in lower case.
+fn sensitive_texts(stack: &LazyStack) -> impl Iterator<Item = String> {
+    let names = stack
+        .saved_plan()
+        .into_iter()
+        .flat_map(|it| &it.sensitive_names);
+    let ids = stack.sensitive_ids().map(|id| id.to_lowercase());
+    names.cloned().chain(ids)
 }
 
 /// The ids of all rows, and the recorded attributes that `explain` shows.

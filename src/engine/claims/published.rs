@@ -90,7 +90,8 @@ fn state_id(values: &[Box<str>]) -> String {
 
 fn object_key(object: &ObjectKey) -> IndexKey {
     let realm = object.realm.as_ref().map(|realm| realm.as_str());
-    IndexKey::for_object(&object.resource_type, realm, &object.id)
+    IndexKey::from_hidden_id(&object.id)
+        .unwrap_or_else(|| IndexKey::for_object(&object.resource_type, realm, &object.id))
 }
 
 /// The roles of the other resources that can matter to a role.

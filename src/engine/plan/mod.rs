@@ -18,6 +18,7 @@ mod planner;
 mod real_plan;
 mod reuse;
 pub(crate) mod rows;
+mod sensitive_ids;
 mod stacks;
 pub(crate) mod tag_support;
 
@@ -37,6 +38,7 @@ pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputSource, find_output_reads_in_block};
 pub(crate) use planner::plan_stack;
 pub(crate) use real_plan::is_needed_argument;
+pub(crate) use sensitive_ids::hide_sensitive_ids;
 pub(crate) use stacks::Stacks;
 pub(crate) use tag_support::{
     Evidence, find_support, known_resource_types, missing_support, takes_tags,

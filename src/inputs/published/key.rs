@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+use crate::identity::SENSITIVE;
+
 /// The first 16 bytes of SHA-256 over some texts, with a zero byte between them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct IndexKey(pub Uuid);
@@ -28,6 +30,17 @@ impl IndexKey {
     pub fn for_object(resource_type: &str, realm: Option<&str>, id: &str) -> Self {
         let realm = realm.map(|realm| format!("={realm}"));
         Self::new([resource_type, &realm.unwrap_or_default(), id])
+    }
+
+    /// The text that is published in place of an id with a sensitive name. It has the key of the
+    /// object, so that a fresh clone can still ask for it.
+    pub(crate) fn to_hidden_id(self) -> String {
+        format!("{SENSITIVE} {self}")
+    }
+
+    pub(crate) fn from_hidden_id(id: &str) -> Option<Self> {
+        let key = id.strip_prefix(SENSITIVE)?.strip_prefix(' ')?;
+        Uuid::try_parse(key).ok().map(Self)
     }
 
     /// The key of a stack. `name` is relative to the root of the repository.

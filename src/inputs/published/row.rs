@@ -22,6 +22,8 @@ pub struct IndexRow {
     /// As it was published. To print it, use [`Self::shown_address`].
     pub(crate) address: Option<Box<str>>,
     pub(crate) object: Option<PublishedObject>,
+    /// Whether the publisher has hidden the id. Only the rows that stand in for a state show it.
+    pub(crate) has_sensitive_name: bool,
     /// Relative to the root of the repository.
     pub(crate) path: Option<Box<str>>,
     pub line: Option<u32>,
@@ -33,6 +35,13 @@ pub struct PublishedObject {
     pub id: Box<str>,
     pub realm: Option<Box<str>>,
     pub resource_type: Box<str>,
+}
+
+impl PublishedObject {
+    /// Whether [`IndexKey::to_hidden_id`] has made its id.
+    pub(crate) fn is_hidden(&self) -> bool {
+        IndexKey::from_hidden_id(&self.id).is_some()
+    }
 }
 
 /// A published stack. Of a hidden repository, it has only the keys, the date and the contact.

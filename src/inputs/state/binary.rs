@@ -28,6 +28,7 @@ struct BinaryHeader {
     is_absent: bool,
     row_count: usize,
     malformed_rows: usize,
+    has_sensitive_names: bool,
     missing_facts: Box<[InventoryFact]>,
     outputs: Option<Box<[ArcStr]>>,
 }
@@ -55,6 +56,7 @@ struct BinaryRow<'a> {
     tags_all: Option<BinaryTags<'a>>,
     is_complete: bool,
     survives_destroy: bool,
+    has_sensitive_name: bool,
     missing: MissingValues,
     is_ignored_by_comment: bool,
 }
@@ -75,6 +77,7 @@ pub fn encode(state: &State) -> Option<Vec<u8>> {
         is_absent: state.is_absent,
         row_count: state.rows.len(),
         malformed_rows: state.malformed_rows,
+        has_sensitive_names: state.has_sensitive_names,
         missing_facts: state.missing_facts.clone(),
         outputs: state.outputs.clone(),
     };
@@ -115,6 +118,7 @@ fn encode_row<'a>(record: &'a RecordedRow, previous: Option<&StateRow>) -> Binar
         tags_all: attributes.tags_all.as_deref().map(encode_tags),
         is_complete: attributes.is_complete,
         survives_destroy: attributes.survives_destroy,
+        has_sensitive_name: attributes.has_sensitive_name,
         missing: attributes.missing,
         is_ignored_by_comment: record.is_ignored_by_comment(),
     }
@@ -156,6 +160,7 @@ impl BinaryHeader {
             is_absent: self.is_absent,
             rows,
             malformed_rows: self.malformed_rows,
+            has_sensitive_names: self.has_sensitive_names,
             missing_facts: self.missing_facts,
             outputs: self.outputs,
             digest: None,
@@ -183,6 +188,7 @@ fn decode_row(
         tags_all: row.tags_all.map(decode_tags),
         is_complete: row.is_complete,
         survives_destroy: row.survives_destroy,
+        has_sensitive_name: row.has_sensitive_name,
         missing: row.missing,
     };
     interner.intern_attributes(&mut attributes);

@@ -87,6 +87,7 @@ json_object! {
         /// Whether the provider wrote all attributes. The stored attributes do not show it.
         is_complete: Field<bool> = "complete",
         survives_destroy: Field<bool> = "survives_destroy",
+        has_sensitive_name: Field<bool> = "sensitive_name",
     }
 }
 
@@ -179,6 +180,7 @@ impl InventoryRow {
         if has_attributes {
             attributes.is_complete = self.is_complete.or_default()?;
             attributes.survives_destroy = self.survives_destroy.or_default()?;
+            attributes.has_sensitive_name = self.has_sensitive_name.or_default()?;
             interner.intern_attributes(&mut attributes);
         }
         let row = StateRow {

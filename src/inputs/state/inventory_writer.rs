@@ -138,10 +138,16 @@ fn cached_row(row: &StateRow, verdict: &RowVerdict) -> Value {
     merge_objects([
         resource_json(row, identity, verdict.looks_up.as_ref(), None),
         fields,
-        known_members([(
-            "identity",
-            terraform_identity.map(|identity| identity.iter().collect()),
-        )]),
+        known_members([
+            (
+                "identity",
+                terraform_identity.map(|identity| identity.iter().collect()),
+            ),
+            (
+                "sensitive_name",
+                attributes.has_sensitive_name.then_some(true.into()),
+            ),
+        ]),
     ])
 }
 

@@ -69,6 +69,8 @@ pub struct State {
     pub rows: RecordedRows,
     /// The number of entries that are missing in `rows`, because they could not be read.
     pub malformed_rows: usize,
+    /// Whether the id of a row may contain a sensitive name.
+    pub(crate) has_sensitive_names: bool,
     /// The facts that the writer of an inventory did not know.
     pub missing_facts: Box<[InventoryFact]>,
     /// The sorted names of the root module's outputs. `None` if the file does not list them.
@@ -86,6 +88,7 @@ impl State {
             name: None,
             cached_at: None,
             is_absent: false,
+            has_sensitive_names: rows.iter().any(|it| it.row.attributes.has_sensitive_name),
             rows: rows.into(),
             malformed_rows: 0,
             missing_facts: Box::default(),

@@ -8,7 +8,8 @@ use arcstr::ArcStr;
 use serde::de::{MapAccess, SeqAccess};
 
 use super::json::{Field, FromJson, Key, json_object};
-use crate::identity::{Address, ResourceType, RowAttributes, SENSITIVE, TagScheme};
+use crate::identity::naming::is_name_argument;
+use crate::identity::{Address, ProviderRules, ResourceType, RowAttributes, SENSITIVE, TagScheme};
 
 /// Replaces sensitive values with [`SENSITIVE`]. `is_sensitive` gets the path of a value: an
 /// attribute, and a tag if the attribute is a map of tags.
@@ -53,6 +54,17 @@ fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn
     }
 }
 
+/// Whether the id of an object may contain one of the marked attributes.
+fn has_name<'a>(address: &Address, mut marked: impl Iterator<Item = &'a str>) -> bool {
+    let resource_type = &*address.resource_type;
+    let behavior = ProviderRules::for_type(resource_type).behavior;
+    marked.any(|attribute| {
+        attribute == "name_prefix"
+            || is_name_argument(resource_type, attribute)
+            || behavior.used_arguments(resource_type).contains(&attribute)
+    })
+}
+
 /// `sensitive_attributes` of state format 4: a list of paths, each a list of steps.
 pub(super) type SensitivePaths = Vec<Field<Vec<Field<PathStep>>>>;
 
@@ -78,6 +90,8 @@ impl Field<SensitivePaths> {
                 steps.map_while(|step| step.get()?.name()).collect()
             })
             .collect();
+        let marked = paths.iter().filter_map(|path| path.first());
+        attributes.has_sensitive_name = has_name(address, marked.map(ArcStr::as_str));
         // a path that ends early covers everything below it
         let covers = |path: &Vec<ArcStr>, value: &[&str]| {
             let mut steps = path.iter().zip(value);
@@ -163,6 +177,10 @@ impl SensitivityMarks {
 
 impl Field<SensitivityMarks> {
     pub(crate) fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
+        if let Field::Value(SensitivityMarks::Parts(parts)) = &self {
+            let marked = parts.iter().filter(|(_, part)| part.has_mark());
+            attributes.has_sensitive_name = has_name(address, marked.map(|(name, _)| &**name));
+        }
         hide(address, attributes, |path| self.covers(path));
     }
 

@@ -10,20 +10,23 @@ mod question;
 pub(crate) use checkout::{IndexedCheckout, normalize_repository_name};
 pub(crate) use own_stack::OwnStackKeys;
 pub(crate) use pruning::{PruneRule, is_leftover};
-pub(crate) use publication::{UnpublishedReason, stack_to_publish};
+pub(crate) use publication::{UnpublishedReason, hide_sensitive_names, stack_to_publish};
 pub(crate) use question::{IndexFacts, IndexQuestion};
 
 use crate::engine::checks::uses_emulator;
 use crate::engine::claims::IndexSubject;
 use crate::engine::plan::Stack;
 use crate::identity::SENSITIVE;
+use crate::inputs::published::IndexKey;
 
 /// Whether a subject means the same in all repositories. In emulators, unrelated repositories have
 /// equal ids. The keys of overlaps follow this rule already.
 fn is_comparable(stack: &Stack, subject: &IndexSubject) -> bool {
     match subject {
         IndexSubject::Object(object) => {
-            !object.id.contains(SENSITIVE) && (object.realm.is_some() || !uses_emulator(stack))
+            let has_key =
+                !object.id.contains(SENSITIVE) || IndexKey::from_hidden_id(&object.id).is_some();
+            has_key && (object.realm.is_some() || !uses_emulator(stack))
         }
         IndexSubject::State(_) | IndexSubject::Output(..) => !uses_emulator(stack),
         IndexSubject::Overlap(..) => true,

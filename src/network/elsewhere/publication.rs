@@ -2,6 +2,8 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use aho_corasick::{AhoCorasick, BuildError};
+
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{IndexSubject, RecordedUse, RowRef};
 use crate::engine::plan::Stack;
@@ -74,6 +76,24 @@ pub(crate) fn stack_to_publish(
         read_at,
         rows,
     })
+}
+
+/// Replaces each id that contains a sensitive name of any stack of the workspace. Its key stays.
+pub(crate) fn hide_sensitive_names(
+    snapshot: &Snapshot,
+    stacks: &mut [StackToPublish],
+) -> Result<(), BuildError> {
+    let ids = snapshot
+        .stacks
+        .iter_lazy()
+        .flat_map(|it| it.sensitive_ids());
+    let sensitive = AhoCorasick::new(ids.map(|id| id.as_bytes()))?;
+    for row in stacks.iter_mut().flat_map(|stack| &mut stack.rows) {
+        if let Some(object) = row.object.as_mut().filter(|it| sensitive.is_match(&*it.id)) {
+            object.id = row.key.to_hidden_id().into();
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn is_excluded(snapshot: &Snapshot, stack: &StackDefinition) -> bool {

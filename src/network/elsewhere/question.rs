@@ -65,9 +65,12 @@ impl IndexQuestion {
             let subjects = subjects.filter(|subject| is_comparable(&snapshot.stacks[*id], subject));
             subjects.map(|subject| (subject.key(), subject))
         });
+        let mut subjects: Vec<_> = subjects.collect();
+        // Of two subjects with one key, the last one counts.
+        subjects.sort_by_key(|(_, subject)| !has_hidden_id(subject));
         let mut question = Self {
             repository: checkout.repository(snapshot),
-            subjects: subjects.collect(),
+            subjects: subjects.into_iter().collect(),
             root: checkout.root().to_owned(),
             own_stacks: BTreeMap::new(),
             own_states: BTreeMap::new(),
@@ -186,7 +189,7 @@ impl IndexQuestion {
             .wanted_stacks(answers)
             .filter_map(|(stack, candidates)| {
                 let rows = stack.choose_rows(&candidates, answers)?;
-                Some((stack.name.clone(), rows.clone()))
+                Some((stack.name.clone(), self.with_known_ids(rows)))
             });
         let mut outputs: HashMap<&[Box<str>], Vec<ArcStr>> = HashMap::new();
         for (key, subject) in &self.subjects {
@@ -216,6 +219,23 @@ impl IndexQuestion {
                 outdated_by,
             }),
         }
+    }
+
+    /// Restores each hidden id that another stack of this workspace has, so that the two meet.
+    fn with_known_ids(&self, rows: &Arc<[IndexRow]>) -> Arc<[IndexRow]> {
+        let is_hidden = |row: &IndexRow| row.object.as_ref().is_some_and(|it| it.is_hidden());
+        if !rows.iter().any(is_hidden) {
+            return rows.clone();
+        }
+        let restored = rows.iter().map(|row| {
+            let known = self.subjects.get(&row.key).filter(|_| is_hidden(row));
+            IndexRow {
+                object: known.map_or_else(|| row.object.clone(), IndexSubject::published_object),
+                has_sensitive_name: is_hidden(row),
+                ..row.clone()
+            }
+        });
+        restored.collect()
     }
 
     /// The uses of each state that is not one of this workspace. No list is empty.
@@ -285,4 +305,8 @@ impl IndexQuestion {
         self.repository.as_deref() == Some(repository)
             && !self.root.join(label_directory(name)).exists()
     }
+}
+
+fn has_hidden_id(subject: &IndexSubject) -> bool {
+    matches!(subject, IndexSubject::Object(object) if IndexKey::from_hidden_id(&object.id).is_some())
 }

@@ -96,7 +96,7 @@ impl IndexConnection {
             .await?;
         let mut by_object: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for row in decode_rows(&rows)? {
-            by_object.entry(row.object.clone()).or_default().push(row);
+            by_object.entry(row.key).or_default().push(row);
         }
         let duplicates = by_object.into_values().filter(|claims| {
             let stacks = || claims.iter().map(|claim| &claim.stack);
@@ -105,6 +105,21 @@ impl IndexConnection {
             let backends: BTreeSet<_> = stacks().filter_map(|stack| stack.backend_key).collect();
             lineages.len() > 1 || backends.len() > 1
         });
-        Ok(duplicates.collect())
+        let mut duplicates: Vec<_> = duplicates.collect();
+        duplicates
+            .iter_mut()
+            .for_each(|claims| share_hidden_id(claims));
+        duplicates.sort_by(|a, b| a[0].object.cmp(&b[0].object));
+        Ok(duplicates)
+    }
+}
+
+/// If one publisher has hidden the id of an object, no claim shows it.
+fn share_hidden_id(claims: &mut [IndexRow]) {
+    let mut objects = claims.iter().filter_map(|claim| claim.object.as_ref());
+    if let Some(hidden) = objects.find(|object| object.is_hidden()).cloned() {
+        claims
+            .iter_mut()
+            .for_each(|claim| claim.object = Some(hidden.clone()));
     }
 }

@@ -3,6 +3,7 @@
 use std::error::Error as _;
 use std::time::Duration;
 
+use rustls::CertificateError;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{ToSql, Type};
@@ -60,7 +61,13 @@ impl IndexError {
 impl From<tokio_postgres::Error> for IndexError {
     fn from(error: tokio_postgres::Error) -> Self {
         if let Some(reason) = certificate_error(&error) {
-            return Self::Untrusted(sanitize(&format!("its certificate: {reason}")));
+            let text = match reason {
+                CertificateError::UnknownIssuer | CertificateError::Other(_) => {
+                    format!("its certificate does not lead to a known root: {reason}")
+                }
+                _ => reason.to_string(),
+            };
+            return Self::Untrusted(sanitize(&text));
         }
         let Some(reported) = error.as_db_error() else {
             let cause = error.source().map(ToString::to_string);

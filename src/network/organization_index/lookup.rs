@@ -186,6 +186,7 @@ impl RowDecoder {
                 id: id.into(),
                 realm,
             }),
+            has_sensitive_name: false,
             path: text("path")?.map(sanitize),
             line: line.and_then(|line| line.try_into().ok()),
         }))

@@ -87,7 +87,12 @@ impl StackToPublish {
         let rows = self.rows.iter().map(|row| {
             let (path, line) = row.position.clone().unwrap_or_default();
             let details = row.details.to_column().unwrap_or_default();
-            format!("{}\0{}\0{path}\0{line}\0{details}", row.key, row.address)
+            let hidden = row.object.as_ref().filter(|object| object.is_hidden());
+            let id = hidden.map_or("", |object| &object.id);
+            format!(
+                "{}\0{}\0{path}\0{line}\0{details}{id}",
+                row.key, row.address
+            )
         });
         let state = format!("{} {}", self.state_key, self.serial);
         let texts: Vec<_> = rows.chain([state]).collect();

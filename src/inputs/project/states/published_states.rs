@@ -12,7 +12,7 @@ use crate::identity::{
     StateRow,
 };
 use crate::inputs::project::{RowId, StackDefinition, StackState, Workspace};
-use crate::inputs::published::{IndexRow, IndexStack, IndexUsage, PublishedOverlap};
+use crate::inputs::published::{IndexKey, IndexRow, IndexStack, IndexUsage, PublishedOverlap};
 use crate::inputs::state::{RecordedRow, RowVerdict, State, StateFormat};
 
 /// The published rows of stacks, by the name of the stack in the workspace.
@@ -158,12 +158,13 @@ fn recorded_row(address: Address, uses: &[&IndexRow]) -> RecordedRow {
     let identity = uses.iter().find_map(|row| identity(row));
     // The planner compares the names in a recorded id with the block.
     let source = IdSource::for_type(&address.resource_type, address.mode);
-    let id = identity
-        .as_ref()
-        .filter(|it| it.origin == IdOrigin::Discovered);
+    let id = identity.as_ref().filter(|it| {
+        it.origin == IdOrigin::Discovered && IndexKey::from_hidden_id(&it.id).is_none()
+    });
     let attribute = |name: &str| Some(id.filter(|_| name == source.name())?.id.clone());
     let mut attributes = RowAttributes::with_id(source, attribute, None);
     attributes.survives_destroy = lifecycle.survives_destroy;
+    attributes.has_sensitive_name = uses.iter().any(|row| row.has_sensitive_name);
     attributes.missing.lifecycle = lifecycle.is_unknown;
 
     let rules = ProviderRules::for_type(&address.resource_type);

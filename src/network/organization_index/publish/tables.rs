@@ -125,6 +125,14 @@ impl ResourceTable {
         const COMMON: &str = "identity_key, ordinal, line, address, path, details";
         const OBJECT: &str = ", type, cloud_identity_id, cloud_identity_realm";
         let (table, object) = (self.name(), if self == Self::Use { "" } else { OBJECT });
+        // The id of a key changes when its name becomes sensitive.
+        let (same_id, set_id) = match self {
+            Self::Use => ("", ""),
+            Self::Index | Self::Lookup => (
+                " and i.cloud_identity_id = k.cloud_identity_id",
+                ", cloud_identity_id = excluded.cloud_identity_id",
+            ),
+        };
         format!(
             "insert into {table} (stack_id, {COMMON}{object})
              select $1, {COMMON}{object}
@@ -133,9 +141,9 @@ impl ResourceTable {
                select 1 from {table} i
                where (i.identity_key, i.stack_id, i.ordinal) = (k.identity_key, $1, k.ordinal)
                  and (i.line, i.address, i.path, i.details)
-                   is not distinct from (k.line, k.address, k.path, k.details))
+                   is not distinct from (k.line, k.address, k.path, k.details){same_id})
              on conflict (identity_key, stack_id, ordinal) do update set line = excluded.line,
-               address = excluded.address, path = excluded.path, details = excluded.details"
+               address = excluded.address, path = excluded.path, details = excluded.details{set_id}"
         )
     }
 }
