@@ -5,7 +5,6 @@ use tower_lsp::ls_types as lsp;
 use crate::base::text::{self, Encoding, Source, Span};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, Severity};
-use crate::engine::plan::hide_sensitive_ids;
 use crate::language::eval::Location;
 use crate::views::ide::{self, Completion, CompletionKind};
 use crate::views::report::markdown::prose;
@@ -57,7 +56,6 @@ pub(super) fn diagnostic(
         .then(|| help_pages::uri(finding.code))
         .flatten();
     let is_unnecessary = finding.is_unnecessary && capabilities.unnecessary_tag;
-    let stacks = finding.source_stacks().map(|id| snapshot.stacks.lazy(id));
     Some(lsp::Diagnostic {
         range: range(source, finding.location.span, capabilities.encoding),
         severity: Some(match finding.severity_in_editor() {
@@ -69,7 +67,9 @@ pub(super) fn diagnostic(
         code: Some(lsp::NumberOrString::String(finding.code.into())),
         source: Some("gantrycd".into()),
         code_description: help_page.map(|uri| lsp::CodeDescription { href: uri.clone() }),
-        message: hide_sensitive_ids(finding.multiline_message(), stacks),
+        message: snapshot
+            .stacks
+            .hide_sensitive_ids(finding.multiline_message()),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
         related_information: capabilities.related_information.then(|| related.collect()),
         data: finding
@@ -96,7 +96,10 @@ pub(super) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
         .filter_map(Finding::headline)
         .map(prose);
     let paragraphs: Vec<_> = harm.chain([hover.markdown]).collect();
-    let text = hide_sensitive_ids(paragraphs.join("\n\n"), file.snapshot.stacks.iter_lazy());
+    let text = file
+        .snapshot
+        .stacks
+        .hide_sensitive_ids(paragraphs.join("\n\n"));
     Some(lsp::Hover {
         contents: lsp::HoverContents::Markup(markdown(text)),
         range: Some(file.range(hover.span)),

@@ -9,6 +9,7 @@ mod concurrency;
 mod connection;
 mod editor;
 mod findings;
+mod kept_readers;
 mod like_psql;
 mod old_rows;
 mod own_rows;

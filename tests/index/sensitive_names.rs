@@ -91,6 +91,7 @@ fn no_output_has_the_name_although_only_one_state_marks_it() {
 
     // Another sensitive attribute hides no id.
     web.remove(".gantrycd/state/live/web.json");
+    write_stack(&web, "live/web", "resource", "policy");
     assert!(web.run("", &["check"]).stdout.contains(SECRET));
 }
 

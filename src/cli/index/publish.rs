@@ -16,8 +16,8 @@ use crate::inputs::project::{StackId, normalize};
 use crate::inputs::published::IndexKey;
 use crate::inputs::settings::compile_glob;
 use crate::network::elsewhere::{
-    IndexedCheckout, PruneRule, UnpublishedReason, hide_sensitive_names, is_leftover,
-    stack_to_publish,
+    IndexedCheckout, KeptReaders, PruneRule, ReaderDoubts, UnpublishedReason, hide_sensitive_names,
+    is_leftover, stack_to_publish,
 };
 use crate::network::organization_index::{
     PrunableStack, PublishOutcome, PublishSource, StackToPublish,
@@ -52,6 +52,7 @@ struct PublishReport {
     lines: BTreeMap<String, (&'static str, String)>,
     /// The name and the serial of each state that this run has written.
     written: BTreeMap<IndexKey, (String, i64)>,
+    kept_readers: BTreeMap<String, KeptReaders>,
     has_failures: bool,
 }
 
@@ -80,7 +81,7 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     }
 
     let mut report = PublishReport::default();
-    let mut stacks = Vec::new();
+    let (mut stacks, mut doubts) = (Vec::new(), Vec::new());
     let selected = select_stacks(snapshot, arguments)?.into_par_iter();
     let prepared = selected.map(|(id, is_named)| {
         let stack = &snapshot.stacks[id];
@@ -92,7 +93,10 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     });
     for (stack, prepared) in prepared.collect::<Vec<_>>() {
         match prepared {
-            Ok(prepared) => stacks.push(prepared),
+            Ok(prepared) => {
+                stacks.push(prepared);
+                doubts.push(ReaderDoubts::find(snapshot, stack));
+            }
             Err(reason) => {
                 report.has_failures |= !arguments.stacks.is_empty() && reason.lacks_state();
                 let line = describe_unpublished(&stack.name, reason);
@@ -104,6 +108,15 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     let result = with_connection(&server, async |index| {
         let knows_backends = note_old_schema(index).await?;
         let published = index.list_prunable(&publisher).await?;
+        for (stack, doubts) in stacks.iter_mut().zip(&doubts) {
+            if let Some(doubts) = doubts {
+                let readers = index.read_readers(&publisher, stack).await?;
+                let kept = doubts.keep(stack, readers);
+                report
+                    .kept_readers
+                    .extend(kept.map(|it| (stack.name.clone(), it)));
+            }
+        }
         let add = |stack: &StackToPublish, outcome| report.add(stack, outcome);
         index.publish(&publisher, &stacks, add).await?;
         let Ok(rule) = &prune_rule else {
@@ -214,11 +227,16 @@ fn describe_unpublished(name: &str, reason: UnpublishedReason) -> (&'static str,
 impl PublishReport {
     fn add(&mut self, stack: &StackToPublish, outcome: PublishOutcome) {
         let objects = count_noun(stack.object_count(), "object");
+        let kept = self.kept_readers.get(&stack.name).map(|kept| {
+            let readers = count_noun(kept.count, "reader");
+            format!(". Kept {readers} from the index, because {}.", kept.doubt)
+        });
+        let kept = kept.unwrap_or_default();
         let line = match outcome {
             PublishOutcome::Published { new, removed } => {
-                ("published", format!("{objects}: {new} new, {removed} removed"))
+                ("published", format!("{objects}: {new} new, {removed} removed{kept}"))
             }
-            PublishOutcome::Unchanged => ("unchanged", objects),
+            PublishOutcome::Unchanged => ("unchanged", objects + &kept),
             PublishOutcome::KeptSerial(serial) => (
                 "kept",
                 format!("The index has serial {serial}, this state has serial {}.", stack.serial),

@@ -22,7 +22,7 @@ pub(crate) struct StackFacts {
     /// The state that the stack writes.
     pub(crate) state: StateIdentity,
     /// Whether its state exists and is empty, as after `destroy`.
-    pub(super) has_empty_state: bool,
+    pub(crate) has_empty_state: bool,
     /// Sorted by row. A row has two uses if the next apply changes its identity.
     #[serde(with = "super::stored_uses")]
     pub(super) objects: Box<[ObjectUse]>,

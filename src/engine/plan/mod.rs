@@ -38,7 +38,6 @@ pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputSource, find_output_reads_in_block};
 pub(crate) use planner::plan_stack;
 pub(crate) use real_plan::is_needed_argument;
-pub(crate) use sensitive_ids::hide_sensitive_ids;
 pub(crate) use stacks::Stacks;
 pub(crate) use tag_support::{
     Evidence, find_support, known_resource_types, missing_support, takes_tags,

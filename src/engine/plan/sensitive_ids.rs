@@ -1,12 +1,12 @@
 //! Finds the ids that reveal a sensitive name. A state marks the name, but not the ARN that contains it.
 
-use std::sync::Arc;
+use std::cmp::Reverse;
 
 use arcstr::ArcStr;
 
 use crate::identity::{IdOrigin, SENSITIVE};
 
-use super::LazyStack;
+use super::{LazyStack, Stacks};
 
 impl LazyStack {
     /// The recorded ids with a sensitive name. The stack is planned only if it has some.
@@ -26,17 +26,26 @@ impl LazyStack {
     }
 }
 
-/// Replaces the sensitive ids of some stacks in a short text.
-pub(crate) fn hide_sensitive_ids<'a>(
-    mut text: String,
-    stacks: impl Iterator<Item = &'a Arc<LazyStack>>,
-) -> String {
-    let ids = stacks.flat_map(|stack| stack.sensitive_ids());
-    let mut ids: Vec<_> = ids.filter(|id| text.contains(id.as_str())).collect();
-    // One id can be the start of another.
-    ids.sort_by_key(|id| std::cmp::Reverse(id.len()));
-    for id in ids {
-        text = text.replace(id.as_str(), SENSITIVE);
+impl Stacks {
+    /// The sensitive ids of all stacks. One can be the start of another, so the longest is the first.
+    pub(crate) fn sensitive_ids(&self) -> &[ArcStr] {
+        if let Some(known) = self.sensitive_ids.get() {
+            return known;
+        }
+        // Planning can run other tasks on this thread, so it must not hold the lock.
+        let ids = self.iter_lazy().flat_map(|stack| stack.sensitive_ids());
+        let mut ids: Box<[_]> = ids.cloned().collect();
+        ids.sort_by_key(|id| Reverse(id.len()));
+        self.sensitive_ids.get_or_init(|| ids)
     }
-    text
+
+    /// Replaces the sensitive ids in a short text.
+    pub(crate) fn hide_sensitive_ids(&self, mut text: String) -> String {
+        for id in self.sensitive_ids() {
+            if text.contains(id.as_str()) {
+                text = text.replace(id.as_str(), SENSITIVE);
+            }
+        }
+        text
+    }
 }

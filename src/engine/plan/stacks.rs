@@ -1,8 +1,9 @@
 //! The stacks of a workspace, by id.
 
 use std::ops::Index;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
+use arcstr::ArcStr;
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
@@ -19,6 +20,7 @@ use super::model::Stack;
 pub struct Stacks {
     sorted: Arc<[Arc<LazyStack>]>,
     positions: Arc<FxHashMap<StackId, usize>>,
+    pub(super) sensitive_ids: Arc<OnceLock<Box<[ArcStr]>>>,
 }
 
 impl Stacks {
@@ -28,6 +30,7 @@ impl Stacks {
         Self {
             positions: Arc::new(positions.collect()),
             sorted: sorted.into(),
+            sensitive_ids: Arc::default(),
         }
     }
 
@@ -41,6 +44,7 @@ impl Stacks {
         Self {
             positions: self.positions.clone(),
             sorted: sorted.into(),
+            sensitive_ids: Arc::default(),
         }
     }
 

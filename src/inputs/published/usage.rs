@@ -46,6 +46,16 @@ pub(crate) enum IndexUsage {
     HasBackendFile,
 }
 
+impl IndexUsage {
+    /// Whether the stack reads an object, a state or an output.
+    pub(crate) fn is_read(&self) -> bool {
+        matches!(
+            self,
+            Self::Reads { .. } | Self::ReadsState | Self::ReadsOutput { .. }
+        )
+    }
+}
+
 /// How a data source asks for its object.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

@@ -2,12 +2,14 @@
 //! they ask for, and the stacks of other repositories in the answers. Nothing here uses the network.
 
 mod checkout;
+mod kept_readers;
 mod own_stack;
 mod pruning;
 mod publication;
 mod question;
 
 pub(crate) use checkout::{IndexedCheckout, normalize_repository_name};
+pub(crate) use kept_readers::{KeptReaders, ReaderDoubts};
 pub(crate) use own_stack::OwnStackKeys;
 pub(crate) use pruning::{PruneRule, is_leftover};
 pub(crate) use publication::{UnpublishedReason, hide_sensitive_names, stack_to_publish};

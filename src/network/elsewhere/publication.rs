@@ -66,6 +66,7 @@ pub(crate) fn stack_to_publish(
     let mut rows = rows_to_publish(snapshot, checkout, stack);
     let stack_key = IndexKey::for_stack(&publisher.repository, &name);
     rows.extend(backend_file_row(checkout, stack, stack_key));
+    sort_rows(&mut rows);
     Ok(StackToPublish {
         state_key: match state.lineage() {
             Some(lineage) => IndexKey::for_lineage(lineage),
@@ -83,10 +84,7 @@ pub(crate) fn hide_sensitive_names(
     snapshot: &Snapshot,
     stacks: &mut [StackToPublish],
 ) -> Result<(), BuildError> {
-    let ids = snapshot
-        .stacks
-        .iter_lazy()
-        .flat_map(|it| it.sensitive_ids());
+    let ids = snapshot.stacks.sensitive_ids().iter();
     let sensitive = AhoCorasick::new(ids.map(|id| id.as_bytes()))?;
     for row in stacks.iter_mut().flat_map(|stack| &mut stack.rows) {
         if let Some(object) = row.object.as_mut().filter(|it| sensitive.is_match(&*it.id)) {
@@ -129,10 +127,7 @@ fn rows_to_publish(
     let has_nul = |row: &RowToPublish| {
         row.address.contains('\0') || row.object.as_ref().is_some_and(|it| it.id.contains('\0'))
     };
-    let mut rows: Vec<_> = rows.filter(|row| !has_nul(row)).collect();
-    // The order of rows in a state file and in an inventory differs.
-    rows.sort_by(|a, b| order(a).cmp(&order(b)));
-    rows
+    rows.filter(|row| !has_nul(row)).collect()
 }
 
 /// `None` if a pipeline may generate the file. Another checkout then lacks it, although the stack exists.
@@ -150,6 +145,11 @@ fn backend_file_row(
         address: "backend".to_owned(),
         position: None,
     })
+}
+
+/// The order of rows in a state file and in an inventory differs.
+pub(super) fn sort_rows(rows: &mut [RowToPublish]) {
+    rows.sort_by(|a, b| order(a).cmp(&order(b)));
 }
 
 fn order(row: &RowToPublish) -> impl Ord {

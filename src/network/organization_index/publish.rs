@@ -1,5 +1,6 @@
 //! Writes stacks to the index. The index keeps the newest state of each, in any order of arrival.
 
+mod readers;
 mod tables;
 
 use std::collections::BTreeSet;

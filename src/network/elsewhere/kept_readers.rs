@@ -1,0 +1,194 @@
+//! Keeps the published readers of a stack that this checkout cannot evaluate. A publication replaces
+//! all rows of its stack, so it would otherwise erase them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::{IndexSubject, RowRef};
+use crate::engine::plan::{Doubt, Stack};
+use crate::identity::Mode;
+use crate::inputs::project::StateAddress;
+use crate::inputs::published::{IndexKey, IndexUsage};
+use crate::network::organization_index::{RowToPublish, StackToPublish};
+
+use super::publication::sort_rows;
+
+/// The reasons why the new rows of a stack may lack readers.
+#[derive(Default)]
+pub(crate) struct ReaderDoubts {
+    /// The doubt about code that may read any output.
+    unread_code: Option<Doubt>,
+    /// The doubt about a data source that may read any state besides `known_states`.
+    unknown_state: Option<Doubt>,
+    known_states: BTreeSet<StateAddress>,
+    /// The recorded data sources that were not evaluated, by address. Each has whether its block was
+    /// read.
+    data_sources: BTreeMap<String, (Doubt, bool)>,
+    /// The outputs that the stack may need.
+    outputs: BTreeMap<IndexKey, Doubt>,
+}
+
+/// The readers that a publication takes from the index.
+pub(crate) struct KeptReaders {
+    pub count: usize,
+    /// The reason for the first one.
+    pub doubt: Doubt,
+}
+
+impl ReaderDoubts {
+    /// `None` if all readers of the stack were evaluated, or if it is destroyed.
+    pub(crate) fn find(snapshot: &Snapshot, stack: &Stack) -> Option<Self> {
+        if snapshot.claims.facts(stack.id).has_empty_state {
+            return None;
+        }
+        let states = stack.remote_states.iter();
+        let outputs = stack.output_reads.iter().filter_map(|read| {
+            let doubt = read.doubt.clone()?;
+            Some((IndexSubject::output(&read.state, &read.name)?.key(), doubt))
+        });
+        let mut doubts = Self {
+            unread_code: find_unread_code(stack).or_else(|| find_unknown_output_name(stack)),
+            known_states: states.map(|state| state.address.clone()).collect(),
+            outputs: outputs.collect(),
+            ..Self::default()
+        };
+        doubts.add_data_sources(snapshot, stack);
+        let has_doubt = doubts.unread_code.is_some()
+            || doubts.unknown_state.is_some()
+            || !doubts.data_sources.is_empty()
+            || !doubts.outputs.is_empty();
+        has_doubt.then_some(doubts)
+    }
+
+    fn add_data_sources(&mut self, snapshot: &Snapshot, stack: &Stack) {
+        let state_readers: Vec<_> = stack.state_readers().collect();
+        let located: BTreeSet<_> = stack.remote_states.iter().filter_map(|it| it.row).collect();
+        for (id, row) in stack.rows.iter_enumerated() {
+            let address = snapshot.address(RowRef {
+                stack: stack.id,
+                row: id,
+            });
+            if address.mode != Mode::Data || located.contains(&id) {
+                continue;
+            }
+            let doubt = if row
+                .resource_id
+                .is_some_and(|it| state_readers.contains(&it))
+            {
+                let doubt = Doubt::UnknownArgument(format!("an argument of {address}").into());
+                Some(&*self.unknown_state.insert(doubt))
+            } else if let Some(name) = &row.lookup_name {
+                name.doubt.as_ref()
+            } else {
+                self.unread_code
+                    .as_ref()
+                    .filter(|_| row.resource_id.is_none())
+            };
+            if let Some(doubt) = doubt.filter(|_| stack.record(id).is_some()) {
+                let entry = (doubt.clone(), row.resource_id.is_some());
+                self.data_sources.insert(address.to_string(), entry);
+            }
+        }
+    }
+
+    /// Adds the rows of `published` that may still be true. They replace the guesses of this checkout.
+    pub(crate) fn keep(
+        &self,
+        stack: &mut StackToPublish,
+        published: Vec<RowToPublish>,
+    ) -> Option<KeptReaders> {
+        let mut kept: Option<KeptReaders> = None;
+        let readers = stack.rows.extract_if(.., |row| row.details.usage.is_read());
+        let mut readers: BTreeMap<_, _> = readers.map(|row| (reader_key(&row), row)).collect();
+        for old in published {
+            let new = readers.get(&reader_key(&old));
+            let Some(doubt) = self.find_reason_to_keep(&old, new) else {
+                continue;
+            };
+            let doubt = doubt.clone();
+            kept.get_or_insert(KeptReaders { count: 0, doubt }).count += 1;
+            let object = new.map_or_else(|| old.object.clone(), |new| new.object.clone());
+            readers.insert(reader_key(&old), RowToPublish { object, ..old });
+        }
+        stack.rows.extend(readers.into_values());
+        sort_rows(&mut stack.rows);
+        kept
+    }
+
+    fn find_reason_to_keep(
+        &self,
+        old: &RowToPublish,
+        new: Option<&RowToPublish>,
+    ) -> Option<&Doubt> {
+        let IndexUsage::ReadsOutput { is_required } = old.details.usage else {
+            // The state shows which object it has found, but only the block shows how it asks.
+            let (doubt, has_block) = self.data_sources.get(&old.address)?;
+            let is_better = new.is_none_or(|new| new.key == old.key && !has_block);
+            return is_better.then_some(doubt);
+        };
+        let required = IndexUsage::ReadsOutput { is_required: true };
+        if new.is_some_and(|new| !is_required || new.details.usage == required) {
+            return None;
+        }
+        let name = old.address.strip_prefix("outputs.")?;
+        let mut known = self.known_states.iter();
+        let has_known_state = known
+            .any(|state| IndexSubject::output(state, name).is_some_and(|it| it.key() == old.key));
+        let unknown_state = self.unknown_state.as_ref().filter(|_| !has_known_state);
+        let doubt = self.outputs.get(&old.key).or(self.unread_code.as_ref());
+        doubt.or(unknown_state)
+    }
+}
+
+/// A data source has one row. The address of an output lacks its state.
+fn reader_key(row: &RowToPublish) -> (String, Option<IndexKey>) {
+    let is_output = matches!(row.details.usage, IndexUsage::ReadsOutput { .. });
+    (row.address.clone(), is_output.then_some(row.key))
+}
+
+fn find_unread_code(stack: &Stack) -> Option<Doubt> {
+    let Some(tree) = &stack.tree else {
+        return Some(Doubt::NoConfiguration);
+    };
+    tree.nodes().iter_enumerated().find_map(|(id, node)| {
+        if node.is_outdated {
+            return Some(Doubt::for_outdated_module(stack, id));
+        }
+        if !node.module.is_complete() || node.module.has_invalid_blocks {
+            return Some(Doubt::for_incomplete_module(stack, &node.module));
+        }
+        let mut calls = node.module.calls.iter().map(|(name, _)| name);
+        let unread = calls.find(|name| tree.child(id, name).is_none())?;
+        Some(Doubt::for_unread_call(stack, id, unread))
+    })
+}
+
+/// The analysis records no read for `outputs[var.name]` if the name is unknown.
+fn find_unknown_output_name(stack: &Stack) -> Option<Doubt> {
+    static COMPUTED_NAME: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\.outputs\s*\[").expect("the pattern is valid"));
+    let tree = stack
+        .tree
+        .as_ref()
+        .filter(|_| !stack.remote_states.is_empty())?;
+    let mut files = tree
+        .nodes()
+        .iter()
+        .flat_map(|node| node.module.files.iter());
+    let has_unknown_name = files.any(|file| {
+        let reads = stack.output_reads.iter();
+        let reads = reads.filter(|read| read.location.path == file.path);
+        let is_read = |offset: usize| {
+            let mut spans = reads.clone().map(|read| read.reference);
+            spans.any(|span| (span.start as usize..span.end as usize).contains(&offset))
+        };
+        COMPUTED_NAME.is_match(file.source().text())
+            && COMPUTED_NAME
+                .find_iter(&file.code())
+                .any(|found| !is_read(found.start()))
+    });
+    has_unknown_name.then(|| Doubt::UnknownArgument("a key of `outputs`".into()))
+}
