@@ -105,6 +105,9 @@ fn the_index_gets_only_a_hash_and_still_finds_the_harm() {
     assert!(published().contains(SECRET));
     write_stack(&web, "live/web", "resource", "name");
     index.publish(&web, &[]);
+    // A hidden name in the state does not contradict the name in the block.
+    let reader = secret_topic("data").replace("var.name", &format!("{SECRET:?}"));
+    orders.write_blocks("live/orders", &reader);
     index.publish(&orders, &[]);
     assert!(!published().contains(SECRET), "{}", published());
 
@@ -138,4 +141,20 @@ fn published_rows_with_a_hash_meet_the_states_of_the_checkout() {
     let report = index.check(&clone, &["--only", "duplicate-identity"]);
     assert_eq!(titles(&report).len(), 2, "{report:#}");
     assert!(!report.to_string().contains(SECRET));
+}
+
+#[test]
+fn a_fresh_clone_finds_its_own_reader_of_a_hidden_id() {
+    let Some(index) = Index::new() else { return };
+    let web = repository("web", "resource");
+    write_stack(&web, "live/reader", "data", "policy");
+    let reader = secret_topic("data").replace("var.name", &format!("{SECRET:?}"));
+    web.write_blocks("live/reader", &reader);
+    web.commit(FIRST_COMMIT);
+    index.publish(&web, &[]);
+    let clone = web.fresh_clone();
+    assert_eq!(titles(&index.check(&clone, &[])), NO_FINDINGS);
+    clone.write_blocks("live/web", "");
+    let report = index.check(&clone, &[]);
+    assert_eq!(report["findings"][0]["code"], "breaks-reader", "{report:#}");
 }

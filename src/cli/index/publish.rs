@@ -20,7 +20,7 @@ use crate::network::elsewhere::{
     is_leftover, stack_to_publish,
 };
 use crate::network::organization_index::{
-    PrunableStack, PublishOutcome, PublishSource, StackToPublish,
+    IndexConnection, IndexError, PrunableStack, PublishOutcome, PublishSource, StackToPublish,
 };
 
 use super::{note_old_schema, require_server, with_connection};
@@ -108,15 +108,7 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     let result = with_connection(&server, async |index| {
         let knows_backends = note_old_schema(index).await?;
         let published = index.list_prunable(&publisher).await?;
-        for (stack, doubts) in stacks.iter_mut().zip(&doubts) {
-            if let Some(doubts) = doubts {
-                let readers = index.read_readers(&publisher, stack).await?;
-                let kept = doubts.keep(stack, readers);
-                report
-                    .kept_readers
-                    .extend(kept.map(|it| (stack.name.clone(), it)));
-            }
-        }
+        report.kept_readers = keep_readers(index, &publisher, &mut stacks, &doubts).await?;
         let add = |stack: &StackToPublish, outcome| report.add(stack, outcome);
         index.publish(&publisher, &stacks, add).await?;
         let Ok(rule) = &prune_rule else {
@@ -128,17 +120,33 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
                 && stacks.iter().all(|stack| stack.name != old.name)
         });
         let gone: Vec<_> = gone.map(|stack| &*stack.name).collect();
-        let mut pruned = index.prune(&publisher, &gone).await?;
+        report.add_pruned(index.prune(&publisher, &gone).await?);
         if arguments.prune && knows_backends {
-            pruned.extend(index.prune_old_names(&publisher).await?);
+            report.add_pruned(index.prune_old_names(&publisher).await?);
         }
-        let lines = pruned.into_iter().map(|it| (it, ("pruned", String::new())));
-        report.lines.extend(lines);
         Ok(())
     });
     print(&report.render())?;
     result.map_err(|error| format!("{error}. Stacks that are not listed were not published"))?;
     Ok(ExitCode::from(u8::from(report.has_failures)))
+}
+
+/// Adds the published readers that the checkout cannot evaluate. `doubts` has the order of `stacks`.
+async fn keep_readers(
+    index: &IndexConnection,
+    publisher: &PublishSource,
+    stacks: &mut [StackToPublish],
+    doubts: &[Option<ReaderDoubts>],
+) -> Result<BTreeMap<String, KeptReaders>, IndexError> {
+    let mut kept = BTreeMap::new();
+    for (stack, doubts) in stacks.iter_mut().zip(doubts) {
+        let Some(doubts) = doubts else { continue };
+        let published = index.read_readers(publisher, stack).await?;
+        if let Some(readers) = doubts.keep(stack, published) {
+            kept.insert(stack.name.clone(), readers);
+        }
+    }
+    Ok(kept)
 }
 
 fn find_publisher(
@@ -261,6 +269,11 @@ impl PublishReport {
             self.written
                 .insert(stack.state_key, (stack.name.clone(), stack.serial));
         }
+    }
+
+    fn add_pruned(&mut self, names: Vec<String>) {
+        let lines = names.into_iter().map(|it| (it, ("pruned", String::new())));
+        self.lines.extend(lines);
     }
 
     /// Whether a later version of a stack's state now has a name that is not in `known`.

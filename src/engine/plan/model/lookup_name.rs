@@ -5,7 +5,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use crate::identity::Identity;
+use crate::identity::{Identity, SENSITIVE};
 use crate::inputs::state::RecordedRow;
 
 use super::doubt::Doubt;
@@ -32,6 +32,7 @@ impl LookupName {
     /// The name or id of the object that a data source has found, in place of an unknown one.
     pub(crate) fn doubtful(object: &Identity, record: Option<&RecordedRow>, doubt: Doubt) -> Self {
         let name = record.and_then(|record| record.row.attributes.text("name"));
+        let name = name.filter(|name| *name != SENSITIVE);
         Self {
             doubt: Some(doubt),
             ..Self::certain(name.map_or_else(|| object.id.clone(), ArcStr::from))

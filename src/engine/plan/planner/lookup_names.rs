@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, Evaluation, Repetition};
 use crate::engine::plan::model::{Doubt, LookupName, ResolvedRow, may_be_named};
 use crate::identity::naming::{SCOPE_ARGUMENTS, SEARCH_ARGUMENTS, id_has_name, id_segments};
-use crate::identity::{Address, IdSource, Identity, Mode};
+use crate::identity::{Address, IdSource, Identity, Mode, SENSITIVE};
 use crate::inputs::state::RecordedRow;
 
 use super::Planner;
@@ -116,6 +116,7 @@ impl ReadObject<'_> {
             .attributes
             .text(attribute)
             .map(|text| &**text)
+            .filter(|text| *text != SENSITIVE)
     }
 
     /// The id that the provider has given to the object.
@@ -133,8 +134,14 @@ impl ReadObject<'_> {
 
     /// Whether neither the row nor the id shows the name. A published row has no attributes.
     fn hides_name(&self, argument: &str) -> bool {
+        if self.id().starts_with(SENSITIVE) {
+            return true;
+        }
+        let lacks_name = |record: &RecordedRow| {
+            record.inventory_verdict.is_some() || record.row.attributes.has_sensitive_name
+        };
         argument == "name"
-            && self.record.is_some_and(|it| it.inventory_verdict.is_some())
+            && self.record.is_some_and(lacks_name)
             && self.recorded(argument).is_none()
             && !has_predictable_id(&self.address.resource_type)
     }
