@@ -91,7 +91,13 @@ impl Postgres {
             if log.contains("ready to accept connections") {
                 return;
             }
-            assert!(!log.contains("FATAL") && Instant::now() < deadline, "{log}");
+            // A client that connects too early also gets a line with FATAL.
+            let is_fatal =
+                |line: &str| line.contains("FATAL") && !line.contains("database system is");
+            assert!(
+                !log.lines().any(is_fatal) && Instant::now() < deadline,
+                "{log}"
+            );
             thread::sleep(Duration::from_millis(10));
         }
     }
