@@ -8,7 +8,9 @@ use std::fmt;
 const MIB: usize = 1 << 20;
 
 /// A quantity that the analysis limits.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize,
+)]
 pub enum Limit {
     /// The height of a syntax tree or of a value. Both are built, walked and dropped by recursion.
     /// In a debug build, parsing one level takes up to 10 kB of stack, and a thread has 2 MB.

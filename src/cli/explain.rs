@@ -19,7 +19,7 @@ use crate::views::report::{
     Explanation, OutputSyntax, QueryKind, ResourceMatches, StackReport, explanation_json,
     find_resources, relations_elsewhere, render_stacks, render_text,
 };
-use crate::views::setup::Advisor;
+use crate::views::setup::{Advisor, CoverageReport};
 
 use super::affected::invocation_json;
 use super::index::lookup::IndexLookup;
@@ -227,7 +227,13 @@ impl ExplainArgs {
         if !self.is_json() {
             let reports: Vec<_> = stacks.iter().copied().map(report).collect();
             let status = |stack: &Stack| describe_status(snapshot, &advisor, stack, &settings);
-            return render_stacks(snapshot, &reports, status, super::is_stdout_coloured());
+            let coverage = |stack: &Stack| {
+                let report = CoverageReport::for_stack(&advisor, stack.id);
+                let gaps = report.messages().map(String::from);
+                Vec::from_iter([report.share()].into_iter().chain(gaps))
+            };
+            let is_coloured = super::is_stdout_coloured();
+            return render_stacks(snapshot, &reports, status, coverage, is_coloured);
         }
         let states = stack_states_json(snapshot, &settings, SystemTime::now());
         let states = states.into_iter().zip(snapshot.stacks.plan_all());
@@ -235,7 +241,7 @@ impl ExplainArgs {
         let stacks = selected.map(|(state, stack)| {
             merge_objects([
                 state,
-                next_step_json(&advisor, stack),
+                next_step_json(snapshot, &advisor, stack),
                 invocation_json(snapshot, stack),
                 report(stack).to_json(snapshot),
             ])

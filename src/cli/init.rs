@@ -121,8 +121,8 @@ fn describe_stacks(snapshot: &Snapshot) -> String {
         known.len(),
         unknown.len()
     );
-    for sentence in Advisor::new(snapshot).summarise() {
-        _ = writeln!(out, "{sentence}");
+    if let Some(advice) = Advisor::new(snapshot).describe_missing_states() {
+        _ = writeln!(out, "{advice}");
     }
     out
 }

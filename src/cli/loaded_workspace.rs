@@ -20,8 +20,6 @@ pub(super) struct LoadedWorkspace {
     pub(super) snapshot: Snapshot,
     /// The number of configuration files.
     pub(super) files: usize,
-    /// The number of files that git-crypt has locked.
-    pub(super) encrypted_files: usize,
     /// Counts and timings, for `--stats`.
     pub(super) stats: Stats,
     pub(super) cache: Option<UnsavedCache>,
@@ -52,7 +50,6 @@ impl LoadedWorkspace {
         Self {
             stats: Stats::new(&workspace, &snapshot, start.elapsed()),
             files: workspace.file_count(),
-            encrypted_files: workspace.encrypted_count(),
             cache: workspace.cache.take().map(|cache| UnsavedCache {
                 cache,
                 snapshot: snapshot.clone(),

@@ -34,6 +34,7 @@ use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::project::{GivenPlan, StackDefinition, find_root};
 use crate::views::report::{OutputSyntax, escape_output};
+use crate::views::setup::CoverageReport;
 use loaded_workspace::{LoadedWorkspace, open_workspace};
 use messages::{print_error, print_message};
 
@@ -257,6 +258,16 @@ fn load_possibly_empty_workspace(
         print_message(format!("warning: {warning}"));
     }
     Ok(LoadedWorkspace::new(workspace))
+}
+
+/// Prints all gaps of the coverage on standard error.
+fn print_coverage(coverage: &CoverageReport) {
+    if !coverage.gaps.is_empty() {
+        print_message(format!("Compared {}.", coverage.share()));
+    }
+    for message in coverage.messages() {
+        print_message(format!("  {message}"));
+    }
 }
 
 /// Warns about unreadable states, for commands that print no findings.

@@ -108,10 +108,9 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
         } else {
             "nothing to refresh: no stack has a remote backend or a `cloud` block\n"
         })?;
-        Advisor::new(&snapshot)
-            .summarise()
-            .iter()
-            .for_each(|it| super::print_message(format!("note: {it}")));
+        if let Some(advice) = Advisor::new(&snapshot).describe_missing_states() {
+            super::print_message(format!("note: {advice}"));
+        }
         return Ok(ExitCode::SUCCESS);
     }
     if let Some(proposal) = Proposal::if_helpful(&snapshot) {

@@ -4,21 +4,8 @@ use std::time::SystemTime;
 
 use crate::base::text::{escape_control_characters, join_names};
 use crate::engine::analysis::{Snapshot, StateGap};
-use crate::engine::plan::LazyStack;
 use crate::inputs::project::INVENTORY_DIRECTORY;
 use crate::inputs::settings::Settings;
-use crate::inputs::terragrunt::UnitGap;
-
-/// The Terragrunt units with an incomplete root module and without a real plan.
-pub(super) fn find_unpredicted_units(
-    snapshot: &Snapshot,
-) -> impl Iterator<Item = (&LazyStack, UnitGap)> {
-    let predicted = snapshot
-        .stacks
-        .iter_lazy()
-        .filter(|stack| stack.plan.is_none());
-    predicted.filter_map(|stack| Some((&**stack, stack.unit.as_ref()?.gap?)))
-}
 
 /// The stacks that fail `--require-states`, each with its reason.
 #[derive(Debug, thiserror::Error)]

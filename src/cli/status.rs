@@ -7,14 +7,14 @@ use serde_json::{Value, json};
 
 use crate::base::text::escape_control_characters;
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::Stack;
+use crate::engine::plan::{GapReason, Stack};
 use crate::inputs::project::WORKSPACE_FILE;
 use crate::inputs::settings::{Settings, StateSettings};
 use crate::inputs::state::merge_objects;
 use crate::network::fetch::stack_states_json;
 use crate::views::report::describe_state;
 use crate::views::report::json::FORMAT_VERSION;
-use crate::views::setup::{Advisor, environment_advice};
+use crate::views::setup::{Advisor, CoverageReport, environment_advice};
 
 use super::{OutputFormat, WorkspaceArgs};
 
@@ -23,12 +23,16 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     super::warn_unreadable_states(&snapshot);
     let settings = Settings::merged(&snapshot, &Settings::default()).states;
     let advisor = Advisor::new(&snapshot);
+    let coverage = CoverageReport::new(&advisor);
     if arguments.format == OutputFormat::Json {
         let states = stack_states_json(&snapshot, &settings, SystemTime::now());
         let stacks = states.into_iter().zip(snapshot.stacks.plan_all());
-        let stacks =
-            stacks.map(|(state, stack)| merge_objects([state, next_step_json(&advisor, stack)]));
-        super::print_json(&json!({ "version": FORMAT_VERSION, "stacks": Vec::from_iter(stacks) }))?;
+        let stacks = stacks.map(|(state, stack)| {
+            merge_objects([state, next_step_json(&snapshot, &advisor, stack)])
+        });
+        super::print_json(
+            &json!({ "version": FORMAT_VERSION, "stacks": Vec::from_iter(stacks), "coverage": coverage }),
+        )?;
         return Ok(ExitCode::SUCCESS);
     }
     let lines = snapshot.stacks.plan_all().map(|stack| {
@@ -36,11 +40,13 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
         escape_control_characters(&format!("{}: {status}", stack.name)) + "\n"
     });
     super::print(&String::from_iter(lines))?;
-    if let Some(advice) = environment_advice(&snapshot) {
-        super::print_message(format!("note: {advice}"));
-    }
-    if let Some(advice) = advisor.generator_advice() {
-        super::print_message(format!("note: {advice}"));
+    super::print_coverage(&coverage);
+    let without_address = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.address_gap().is_some());
+    if let Some(advice) = environment_advice(without_address.map(|it| &**it)) {
+        super::print_message(format!("note: to locate their states, {advice}"));
     }
     if let Some(proposal) = &advisor.proposal {
         super::print_message(format!(
@@ -63,8 +69,8 @@ pub(super) fn describe_status(
     settings: &StateSettings,
 ) -> String {
     let mut status = describe(snapshot, stack, settings);
-    if let Some(step) = advisor.next_step(stack) {
-        let (cause, command) = (step.describe_cause(stack), step.command(stack));
+    let coverage = CoverageReport::for_stack(advisor, stack.id);
+    for (cause, command) in find_steps(snapshot, advisor, stack, &coverage) {
         status += &format!("; {cause}: run `{command}`");
     }
     if let Some(gap) = unit_gap(stack) {
@@ -89,11 +95,27 @@ fn describe(snapshot: &Snapshot, stack: &Stack, settings: &StateSettings) -> Str
     }
 }
 
-pub(super) fn next_step_json(advisor: &Advisor, stack: &Stack) -> Value {
-    let step = advisor.next_step(stack);
-    let step =
-        step.map(|it| json!({ "cause": it.describe_cause(stack), "command": it.command(stack) }));
-    json!({ "next_step": step, "unknown_apply": unit_gap(stack) })
+pub(super) fn next_step_json(snapshot: &Snapshot, advisor: &Advisor, stack: &Stack) -> Value {
+    let coverage = CoverageReport::for_stack(advisor, stack.id);
+    let step = find_steps(snapshot, advisor, stack, &coverage).next();
+    let step = step.map(|(cause, command)| json!({ "cause": cause, "command": command }));
+    json!({ "next_step": step, "unknown_apply": unit_gap(stack), "coverage": coverage })
+}
+
+/// The commands that fetch the state and install the modules of a stack, each after its cause.
+fn find_steps(
+    snapshot: &Snapshot,
+    advisor: &Advisor,
+    stack: &Stack,
+    coverage: &CoverageReport,
+) -> impl Iterator<Item = (String, String)> + use<> {
+    let fetch = advisor.next_step(snapshot.stacks.lazy(stack.id));
+    let fetch = fetch.map(|step| (step.describe_cause(stack), step.command(stack)));
+    // The gap of a unit names its own command.
+    let install = (coverage.gap(GapReason::ModuleNotInstalled))
+        .filter(|_| unit_gap(stack).is_none())
+        .and_then(|gap| Some(("a module is not installed".to_owned(), gap.command.clone()?)));
+    fetch.into_iter().chain(install)
 }
 
 fn unit_gap(stack: &Stack) -> Option<String> {

@@ -49,7 +49,7 @@ pub(crate) use endpoint::{EndpointKind, EndpointRules};
 pub(crate) use id_form::{RecordedName, RecordedNames};
 pub(crate) use id_source::{IdSource, IdentityKeys};
 use provider::TagRules;
-pub(crate) use provider::{CLOUDS, PROVIDERS, ProviderRules};
+pub(crate) use provider::{CLOUDS, PROVIDERS, ProviderRules, Support};
 pub use realm::Realm;
 #[cfg(test)]
 pub(crate) use resource_type::schema_names::schema_names;
@@ -305,6 +305,17 @@ impl IdentityRegistry {
     pub(crate) fn has_keys(&self, resource_type: &str, source: &str) -> bool {
         let provider = ProviderRules::for_type(resource_type);
         provider.has_source(source) && (!provider.has_identities() || self.supports(source))
+    }
+
+    /// Whether a resource of the provider with this full source can be compared.
+    pub(crate) fn support(&self, resource_type: &str, source: &str) -> Support {
+        match self.provider(source) {
+            Ok(_) => Support::Rules,
+            Err(NoIdentity::ProviderOff(_)) => Support::NothingToCompare,
+            Err(_) if provider::has_no_objects(source) => Support::NothingToCompare,
+            Err(_) if self.has_keys(resource_type, source) => Support::Rules,
+            Err(_) => Support::NoRules,
+        }
     }
 
     /// The spelling of tags in each provider that is on.

@@ -26,6 +26,34 @@ pub(crate) const CLOUDS: &[ProviderRules] = {
 /// Stands for each provider that is not in the list.
 const UNKNOWN: ProviderRules = ProviderRules::with_only_keys("", &[], || "{}");
 
+/// The providers whose resources exist only in a state or on the machine of the apply.
+const WITHOUT_OBJECTS: &[&str] = &[
+    "builtin/terraform",
+    "hashicorp/archive",
+    "hashicorp/cloudinit",
+    "hashicorp/local",
+    "hashicorp/null",
+    "hashicorp/random",
+    "hashicorp/template",
+    "hashicorp/terraform",
+    "hashicorp/time",
+    "hashicorp/tls",
+];
+
+/// Whether the resources of a provider can be compared.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Support {
+    Rules,
+    NoRules,
+    /// No two stacks can share its objects, or the user turns the provider off.
+    NothingToCompare,
+}
+
+pub(super) fn has_no_objects(source: &str) -> bool {
+    let name = source.split_once('/').map(|(_, name)| name);
+    name.is_some_and(|name| WITHOUT_OBJECTS.contains(&name))
+}
+
 /// Everything that gantrycd-ls knows about one Terraform provider.
 pub struct ProviderRules {
     /// The first word of its resource types, and its key in `gantrycd.hcl`.

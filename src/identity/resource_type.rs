@@ -138,7 +138,7 @@ impl ResourceType {
     }
 
     /// The top-level arguments that decide the id, and the result of a conflict.
-    pub(super) fn used_arguments(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn used_arguments(&self) -> impl Iterator<Item = &'static str> {
         let in_identity = self.terraform_identity.iter().flat_map(|keys| &keys.names);
         let templates = self
             .id
@@ -166,7 +166,7 @@ impl ResourceType {
     }
 
     /// The id of a new object, if it is certain.
-    pub(super) fn fill_id(
+    pub(crate) fn fill_id(
         &self,
         arguments: ArgumentLookup,
         placement: PlacementLookup,

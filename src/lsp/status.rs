@@ -1,9 +1,13 @@
 //! `gantrycd/status`: numbers about all workspaces, for clients that show them in a status bar.
 
-use std::time::UNIX_EPOCH;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types::notification::Notification;
+
+use crate::engine::analysis::Coverage;
+use crate::inputs::settings::Settings;
+use crate::views::setup::{Advisor, CoverageReport};
 
 use super::finding_totals::FindingTotals;
 use super::open_workspaces::AnalysisResult;
@@ -26,6 +30,7 @@ struct WorkspaceStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     harm: Option<String>,
     stacks: usize,
+    coverage: CoverageStatus,
     duplicates: usize,
     /// When the oldest cached state was written, in seconds since 1970.
     oldest_state: Option<u64>,
@@ -41,8 +46,20 @@ struct WorkspaceStatus {
     index: IndexStatus,
 }
 
+#[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize, Debug)]
+#[serde(rename_all = "camelCase")]
+struct CoverageStatus {
+    compared: usize,
+    total: usize,
+    stacks_without_state: usize,
+    /// The largest gaps in words, each with its remedy.
+    gaps: Vec<String>,
+}
+
 #[derive(Default)]
 pub(super) struct StatusReporter {
+    /// The coverage of each workspace, and the status for their sum.
+    coverage: (Vec<Coverage>, CoverageStatus),
     sent: Option<WorkspaceStatus>,
     tree_revision: u64,
 }
@@ -59,7 +76,11 @@ impl StatusReporter {
             return;
         }
         self.tree_revision += u64::from(result.stacks_changed || totals.has_new_harm);
+        if result.stacks_changed || result.all_files_changed {
+            self.update_coverage(&result.view);
+        }
         let status = WorkspaceStatus {
+            coverage: self.coverage.1.clone(),
             harm: totals.harm_summary(),
             errors: totals.counts.errors,
             warnings: totals.counts.warnings,
@@ -72,6 +93,26 @@ impl StatusReporter {
                 .send_notification::<StatusNotification>(status)
                 .await;
         }
+    }
+
+    /// The remedies need files, so they are only searched if the coverage has changed.
+    fn update_coverage(&mut self, view: &AnalysisView) {
+        let settings = |snapshot| Settings::merged(snapshot, &view.editor_settings).states;
+        let now = SystemTime::now();
+        let all = Vec::from_iter(view.snapshots().map(|it| it.coverage(&settings(it), now)));
+        if all == self.coverage.0 {
+            return;
+        }
+        let mut sum = CoverageStatus::default();
+        for (snapshot, coverage) in view.snapshots().zip(&all) {
+            let advisor = Advisor::quick(snapshot, settings(snapshot));
+            let report = CoverageReport::from_coverage(&advisor, coverage);
+            sum.compared += report.compared;
+            sum.total += report.total;
+            sum.stacks_without_state += report.stacks_without_state();
+            sum.gaps.extend(report.summary_lines());
+        }
+        self.coverage = (all, sum);
     }
 }
 

@@ -94,7 +94,7 @@ fn a_replaced_state_with_the_same_size_and_time_is_read_again() {
 
     workspace.write("b/terraform.tfstate", &state("vpc-2"));
     wait_until_cacheable();
-    let clean = "0 errors, 0 warnings, 0 notes in 2 stacks (2 files, 2 resources)\n";
+    let clean = "0 errors, 0 warnings, 0 notes in 2 stacks. Compared 2 of 2 resources.\n";
     assert_eq!(
         workspace.run(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))]),
         clean

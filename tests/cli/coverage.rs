@@ -11,7 +11,7 @@ fn the_summary_counts_stacks_without_a_state_and_resources_without_an_identity()
     workspace.remove(".gantrycd/state/web.json");
     let text = run(workspace.root(), &["check", "--quiet"]).out;
     assert!(
-        text.ends_with("1 without a state); 1 resource could not be compared\n"),
+        text.ends_with("1 without a state. Compared 0 of 4 resources.\n"),
         "{text}"
     );
     let report = json(&run(workspace.root(), &["check", "--format", "json"]));

@@ -100,10 +100,10 @@ fn stacks_without_a_state_are_counted() {
     example.write("a/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     example.write("b/main.tf", "resource \"aws_vpc\" \"b\" {}\n");
     example.write("b/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
-    let format_finding = |done: Run| done.out.lines().last().unwrap().to_owned();
+    let format_finding = |done: Run| done.out.lines().next().unwrap().to_owned();
     assert_eq!(
         format_finding(run(example.root(), &["check"])),
-        "0 errors, 0 warnings, 0 notes in 2 stacks (3 files, 0 resources, 1 without a state)"
+        "0 errors, 0 warnings, 0 notes in 2 stacks, 1 without a state. Compared 0 of 1 resource."
     );
     let status = run(example.root(), &["status"]);
     assert!(status.out.starts_with("a: no state; "));
@@ -225,7 +225,9 @@ fn a_linked_file_is_reported_by_the_name_of_the_link() {
 fn only_terminals_get_colours_by_default() {
     let is_coloured = |arguments: &[&str]| {
         let done = run_in_repository(&[&["check", "tests/example"], arguments].concat());
-        assert_eq!((done.code, done.err.as_str()), (Some(1), ""));
+        // Annotations have their coverage on standard error.
+        let has_coverage = arguments.contains(&"github");
+        assert_eq!((done.code, !done.err.is_empty()), (Some(1), has_coverage));
         done.out.contains("\u{1b}[")
     };
     assert!(!is_coloured(&[]), "on a pipe");
@@ -243,8 +245,7 @@ fn only_terminals_get_colours_by_default() {
 #[test]
 fn quiet_prints_only_the_summary() {
     let done = check(&["--quiet"]);
-    let format_finding = "3 errors, 1 warning, 2 notes in 8 stacks (43 files, 63 resources); \
-                          4 resources could not be compared\n";
+    let format_finding = "3 errors, 1 warning, 2 notes in 8 stacks. Compared 45 of 50 resources.\n";
     assert_eq!((done.code, done.out.as_str()), (Some(1), format_finding));
     let clean = check(&["-q", "--only", "syntax"]);
     assert_eq!((clean.code, clean.out.as_str()), (Some(0), ""));

@@ -20,7 +20,7 @@ fn the_graph_has_several_formats() {
         ("svg", "<svg xmlns=\"http://www.w3.org/2000/svg\" "),
         ("dot", "digraph stacks {\n"),
         ("mermaid", "flowchart RL\n"),
-        ("json", "{\n  \"cycles\": "),
+        ("json", "{\n  \"coverage\": "),
     ];
     for (format, begin) in begins {
         let drawn = graph(&["--format", format]);

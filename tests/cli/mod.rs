@@ -9,6 +9,7 @@ mod explain;
 mod fix;
 mod flags;
 mod formats;
+mod gaps;
 mod graph;
 mod growth;
 mod habits;
@@ -102,12 +103,14 @@ fn check_prints_findings_with_their_source() {
 fn check_prints_findings_as_json() {
     let checked = run_in_repository(&["check", "tests/example", "--format", "json"]);
     assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
-    let report = json(&checked);
+    let mut report = json(&checked);
     assert_eq!(report["version"], 1);
+    let coverage = report["summary"]["coverage"].take();
+    assert_eq!([&coverage["compared"], &coverage["total"]], [45, 50]);
     let summary = json!({
         "stacks": 8, "files": 43, "rows": 63, "errors": 3, "warnings": 0,
         "stacks_without_state": 0, "stacks_with_older_inventory": 0, "rows_not_compared": 4,
-        "units_not_predicted": 0, "unread_stack_files": 0,
+        "units_not_predicted": 0, "unread_stack_files": 0, "stacks_never_applied": 0, "coverage": null,
         "index": { "state": "off", "answered_at": null },
     });
     assert_eq!(report["summary"], summary);

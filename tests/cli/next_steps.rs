@@ -124,7 +124,7 @@ resource "aws_vpc" "v" {}
     ] {
         let done = run(workspace.root(), command);
         let text = done.out + &done.err;
-        let advice = "files of Atmos. Import each state with `gantrycd-ls import-state`, or check a plan with `--plan`";
+        let advice = "files of Atmos are not read, so import each state with `gantrycd-ls import-state`, or check a plan with `--plan`";
         assert!(
             text.contains(advice) && !text.contains("refresh --all"),
             "{text}"

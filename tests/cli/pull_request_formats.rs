@@ -60,7 +60,8 @@ fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
     let positions = [
         "- **error** `duplicate-identity`: The next apply destroys a bucket of account",
         "`bare-null`",
-        "### Not compared\n\n- 1 stack without a state: `new`.",
+        "### Not compared\n\n",
+        "in 1 stack without a state (new)",
     ]
     .map(position);
     assert!(positions.is_sorted(), "{markdown}");
@@ -89,10 +90,10 @@ fn markdown_names_the_harmed_stacks_of_each_incident() {
 #[test]
 fn markdown_without_states_does_not_look_clean() {
     let markdown = check(&Example::with_backend_file(), "markdown");
-    let headline = "## gantrycd-ls: no problems found, but 1 stack without a state\n";
+    let headline = "## gantrycd-ls: no findings, but not everything was compared\n";
     assert!(markdown.starts_with(headline), "{markdown}");
     assert!(
-        markdown.contains("- No states are known, so nothing was compared."),
+        markdown.contains("- 1 is in 1 stack without a state"),
         "{markdown}"
     );
 }
@@ -173,7 +174,7 @@ fn gitlab_gets_a_new_issue_for_new_harm_and_none_for_moved_text() {
 fn concise_has_one_line_for_each_finding_and_the_summary() {
     let checked = run_in_repository(&["check", "tests/example", "--format", "concise"]);
     let lines: Vec<_> = checked.out.lines().collect();
-    assert_eq!((checked.code, lines.len()), (Some(1), 8), "{checked:?}");
+    assert_eq!((checked.code, lines.len()), (Some(1), 11), "{checked:?}");
     assert_eq!(
         lines[4],
         r#"emulators/bob/providers.tf:22:45: error[malformed-realm]: The realm "localstack/bob" is malformed"#

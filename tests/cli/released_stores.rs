@@ -160,7 +160,9 @@ fn older_inventories_ask_for_a_refresh() {
 
         let checked = run(workspace.root(), &["check", "--require-states"]);
         assert!(
-            checked.out.contains("An older gantrycd-ls stored 1 state,"),
+            checked
+                .out
+                .contains("in 1 stack without a current state (b)"),
             "{checked:?}"
         );
         assert!(

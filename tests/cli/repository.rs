@@ -37,9 +37,8 @@ fn without_states_check_says_that_it_compared_planned_identities() {
     );
     assert_eq!(
         run(workspace.root(), &["check"]).out,
-        "0 errors, 0 warnings, 0 notes in 1 stack (2 files, 0 resources, 1 without a state)\n\
-         No states are known, so only planned identities were compared.\n\
-         Fetch the states with `gantrycd-ls refresh --all`.\n"
+        "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 1 of 1 resource.\n  \
+         More may be in 1 stack without a state (.): run `gantrycd-ls refresh --all`\n"
     );
 }
 
@@ -53,12 +52,10 @@ fn check_ends_with_missing_states_and_encrypted_files() {
     assert_eq!((checked.code, &*checked.err), (Some(0), ""));
     assert_eq!(
         checked.out,
-        "0 errors, 0 warnings, 0 notes in 1 stack (3 files, 0 resources, 1 without a state)\n\
-         No states are known, so nothing was compared.\n\
-         Some states cannot be found; `gantrycd-ls status` says why. Import each state with \
-         `gantrycd-ls import-state`, or check a plan with `--plan`.\n\
-         2 files are encrypted by git-crypt, so nothing in them was checked. Decrypt them with \
-         `git-crypt unlock`.\n"
+        "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 0 of 1 resource.\n  \
+         1 is in 1 stack without a state (a): `gantrycd-ls status` says why\n  \
+         More may be in 2 files encrypted by git-crypt (a/secrets.tf and a/terraform.tfvars): run \
+         `git-crypt unlock`\n"
     );
     assert_eq!(run(workspace.root(), &["check", "--quiet"]).out, "");
 
@@ -67,7 +64,8 @@ fn check_ends_with_missing_states_and_encrypted_files() {
     workspace.write("a/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
     assert_eq!(
         run(workspace.root(), &["check"]).out,
-        "0 errors, 0 warnings, 0 notes in 1 stack (2 files, 0 resources)\n"
+        "0 errors, 0 warnings, 0 notes in 1 stack. Compared 0 of 1 resource.\n  \
+         1 has no known id (aws_vpc)\n"
     );
 }
 

@@ -75,11 +75,11 @@ fn check_and_status_say_what_is_unknown() {
     let workspace = workspace();
     let text = run(workspace.root(), &["check"]).out;
     assert!(
-        text.contains("unknown for 1 unit (prod/vpc): the remote module is not downloaded"),
+        text.contains("1 module that is not installed (prod/vpc): run `terragrunt init`"),
         "{text}"
     );
     assert!(
-        text.contains("Some units of more/terragrunt.stack.hcl were not checked"),
+        text.contains("unread units of 1 stack file (more/terragrunt.stack.hcl)"),
         "{text}"
     );
     let summary = &json(&run(workspace.root(), &["check", "--format", "json"]))["summary"];
@@ -131,7 +131,7 @@ fn the_environment_variables_that_would_complete_a_unit_are_named() {
     let workspace = workspace();
     let unit = "terraform {\n  source = \"../../modules/${get_env(\"MODULE\")}\"\n}\n";
     workspace.write("dev/q/terragrunt.hcl", unit);
-    let advice = "these environment variables: MODULE.";
+    let advice = "the values of MODULE with `environment`";
     assert!(run(workspace.root(), &["check"]).out.contains(advice));
     assert!(run(workspace.root(), &["status"]).err.contains(advice));
     workspace.write("gantrycd.hcl", "environment = { MODULE = \"q\" }\n");

@@ -80,7 +80,10 @@ fn refreshed_states_are_used_immediately() {
     let mut client = start(&world, &json!(null));
     client.open("a/main.tf");
     let (before, _) = client.hover("a/main.tf", 3, 12).unwrap();
-    assert_eq!(before, "No identity yet: stack `a` has no cached state.");
+    assert_eq!(
+        before,
+        "No identity yet: stack `a` has no cached state: run `gantrycd-ls refresh a`."
+    );
 
     let id = client.send_request(REFRESH, refresh_command(&json!({ "stacks": "all" })));
     let token = receive_token(&mut client);

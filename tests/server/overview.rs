@@ -70,11 +70,14 @@ fn the_status_has_the_number_of_stacks_and_findings() {
     // the test wrote all states at nearly the same time
     assert!(oldest.iter().any(|it| it.abs_diff(state) <= 5), "{state}");
     status["tree"].take();
+    let gaps = status["coverage"]["gaps"].take();
+    assert_eq!(gaps[0], "3 have an invalid gantrycd tag (emulators/bob)");
     assert_eq!(
         status,
         json!({
             "stacks": 8, "duplicates": 2, "oldestState": null, "unreadable": 0, "loading": false,
             "errors": 5, "warnings": 0, "tree": null,
+            "coverage": { "compared": 45, "total": 50, "stacksWithoutState": 0, "gaps": null },
             "index": { "state": "off", "since": null, "answered_at": null },
         })
     );
@@ -155,7 +158,7 @@ fn the_tree_loads_each_node_on_request() {
     let (example, mut client) = start(json!({}));
     let top = request_tree(&mut client, None);
     let labels: Vec<_> = top.iter().map(|it| it["label"].as_str().unwrap()).collect();
-    assert_eq!(labels, ["Duplicates", "Stacks"]);
+    assert_eq!(labels, ["Duplicates", "Stacks", "Compared"]);
     assert_eq!(top[0]["isOpen"], true);
 
     let bucket = find_node(&mut client, Some(&top[0]["id"]), "aws_s3_bucket");

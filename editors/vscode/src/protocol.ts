@@ -7,6 +7,14 @@ export interface Status {
   /** The harm of the next applies in words, such as `2 destructions`. Absent if there is none. */
   harm?: string;
   stacks: number;
+  /** What was compared. Older servers do not send it. */
+  coverage?: {
+    compared: number;
+    total: number;
+    stacksWithoutState: number;
+    /** The largest gaps in words, each with its remedy. */
+    gaps: string[];
+  };
   /** Objects that several resources claim. */
   duplicates: number;
   /** When the oldest cached state was written, in seconds since 1970. */

@@ -1,4 +1,4 @@
-// The status bar item: harm, the number of stacks and duplicates, and the age of the oldest state.
+// The status bar item: harm, the number of stacks and duplicates, the coverage, and the age of the oldest state.
 
 import * as vscode from 'vscode';
 
@@ -40,7 +40,7 @@ export class StatusBar implements vscode.Disposable {
     this.item.text = formatText(state, this.status, Date.now());
     this.item.tooltip = formatTooltip(state, this.status, Date.now());
     this.item.backgroundColor = isStopped ? new vscode.ThemeColor('statusBarItem.warningBackground') : undefined;
-    this.item.command = isStopped ? 'gantrycd.showLog' : 'gantrycd.showFindings';
+    this.item.command = chooseCommand(state, this.status);
     // Screen readers would read the names of the icons.
     this.item.accessibilityInformation = { label: this.item.text.replace(/\$\([^)]*\)\s*/g, '') };
   }
@@ -48,6 +48,23 @@ export class StatusBar implements vscode.Disposable {
   dispose(): void {
     this.registrations.dispose();
   }
+}
+
+/** A click fetches missing states, unless some states are known and there are findings to show. */
+export function chooseCommand(state: ServerState, status: Status | undefined): string {
+  if (state.is === 'stopped') {
+    return 'gantrycd.showLog';
+  }
+  const lacksStates = status !== undefined && countWithoutState(status) > 0;
+  const hasNoState = lacksStates && status.oldestState === null;
+  return hasNoState || (lacksStates && status.errors + status.warnings === 0)
+    ? 'gantrycd.refreshState'
+    : 'gantrycd.showFindings';
+}
+
+/** While the server loads, it has not seen all states. */
+function countWithoutState(status: Status): number {
+  return status.loading ? 0 : (status.coverage?.stacksWithoutState ?? 0);
 }
 
 /** `now` is in milliseconds since 1970. */
@@ -68,6 +85,12 @@ export function formatText(state: ServerState, status: Status | undefined, now: 
   }
   if (status.unreadable > 0) {
     parts.push(`$(circle-slash) ${status.unreadable} unreadable`);
+  }
+  if (countWithoutState(status) > 0) {
+    parts.push(`$(cloud-download) ${countWithoutState(status)} without a state`);
+  }
+  if (!status.loading && status.coverage !== undefined && status.coverage.compared < status.coverage.total) {
+    parts.push(`$(eye) ${status.coverage.compared} of ${status.coverage.total} compared`);
   }
   if (status.oldestState !== null) {
     parts.push(`$(history) ${formatAge(status.oldestState, now)}`);
@@ -105,7 +128,13 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     }
   }
   page.appendMarkdown(lines.join('  \n'));
+  if (status?.coverage !== undefined && !status.loading) {
+    page.appendMarkdown(`\n\nCompared ${status.coverage.compared} of ${count(status.coverage.total, 'resource')}`);
+    // The names of stacks and files are text, never links or commands.
+    status.coverage.gaps.forEach(gap => page.appendMarkdown('\n- ').appendText(gap));
+  }
   return appendLinks(page, {
+    ...(status !== undefined && countWithoutState(status) > 0 ? { 'Fetch states': 'gantrycd.refreshState' } : {}),
     Problems: 'workbench.actions.view.problems',
     Stacks: 'gantrycd.stacks.focus',
     Graph: 'gantrycd.openGraph',

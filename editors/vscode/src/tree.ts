@@ -19,6 +19,8 @@ const ICONS: Record<string, [icon: string, color?: string]> = {
   workspace: ['root-folder'],
   harms: ['error', 'list.errorForeground'],
   harm: ['error', 'list.errorForeground'],
+  gaps: ['eye-closed', 'list.warningForeground'],
+  gap: ['info'],
   duplicates: ['copy'],
   duplicate: ['copy', 'list.errorForeground'],
   'ending-duplicate': ['copy', 'list.deemphasizedForeground'],

@@ -4,7 +4,7 @@ use crate::base::text::{Encoding, escape_control_characters};
 
 use super::finding_group::group_findings_and_cycles;
 use super::report::CheckReport;
-use super::text::summary_line;
+use super::summary;
 
 /// Renders `PATH:LINE:COLUMN: SEVERITY[CODE]: TITLE` for each finding, then the summary.
 pub(super) fn render(report: &CheckReport) -> String {
@@ -24,5 +24,5 @@ pub(super) fn render(report: &CheckReport) -> String {
         );
         escape_control_characters(&line) + "\n"
     });
-    String::from_iter(lines) + &summary_line(report, &group_findings_and_cycles(report.findings))
+    String::from_iter(lines) + &summary::render(report, &group_findings_and_cycles(report.findings))
 }

@@ -44,6 +44,10 @@ pub(super) fn render(checked: &CheckReport, failing: Severity) -> Result<String,
         suite.add_test_case(case);
         report.add_test_suite(suite);
     }
+    let coverage = &checked.summary.coverage;
+    let lines = [format!("Compared {}", coverage.share())].into_iter();
+    let lines = Vec::from_iter(lines.chain(coverage.summary_lines()));
+    report.test_suites[0].set_system_out(replace_controls(&lines.join("\n")));
     report.to_string().map_err(|it| it.to_string())
 }
 

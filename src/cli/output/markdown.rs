@@ -13,11 +13,10 @@ use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::views::report::{OutputSyntax, escape_output, markdown};
 
-use super::closing_notes;
 use super::finding_group::{FindingGroup, group_findings_and_cycles};
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
-use super::text::summary_line;
+use super::summary::{describe_outside_paths, summary_line};
 
 /// GitHub refuses a comment of more than 65,536 characters. The rest is for the text of a bot.
 const MAX_BYTES: usize = 60_000;
@@ -76,17 +75,16 @@ fn find_harms(findings: &[Finding]) -> Harms {
 
 fn headline(report: &CheckReport, harms: &Harms, problems: &[FindingGroup]) -> String {
     let stacks: BTreeSet<_> = harms.keys().map(|(_, stack)| stack).collect();
+    let coverage = &report.summary.coverage;
     match (stacks.len(), problems.len()) {
+        (0, 0) if report.summary.stacks == 0 => "no stack was found".to_owned(),
+        (0, 0) if !coverage.gaps.is_empty() || report.summary.index.has_failed() => {
+            "no findings, but not everything was compared".to_owned()
+        }
         (0, 0) if !report.summary.outside_paths.is_empty() => {
             "no problems in the checked paths".to_owned()
         }
-        (0, 0) => match report.summary.stacks_without_state {
-            0 => "no problems found".to_owned(),
-            count => format!(
-                "no problems found, but {} without a state",
-                count_noun(count, "stack")
-            ),
-        },
+        (0, 0) => "no problems found".to_owned(),
         (0, count) => count_noun(count, "problem"),
         (count, _) => format!("the next apply harms {}", count_noun(count, "stack")),
     }
@@ -177,31 +175,13 @@ impl SummaryPage<'_> {
 
     fn not_compared(&self) -> String {
         let snapshot = self.report.snapshot;
-        let mut lines = Vec::new();
-        let stateless = snapshot
-            .stacks
-            .iter_lazy()
-            .filter(|stack| stack.state.is_none());
-        let stateless: Vec<_> = stateless.map(|stack| &stack.name).collect();
-        if !stateless.is_empty() {
-            lines.push(format!(
-                "{} without a state: {}. `gantrycd-ls status` says why.",
-                count_noun(stateless.len(), "stack"),
-                join_names(stateless.iter().map(|name| self.code(name)), ", ")
-            ));
-        }
-        if let count @ 1.. = self.report.summary.rows_not_compared {
-            lines.push(format!(
-                "{} without an identity. `gantrycd-ls export` says why.",
-                count_noun(count, "resource")
-            ));
-        }
+        let gaps = self.report.summary.coverage.summary_lines();
+        let mut lines = Vec::from_iter(gaps.iter().map(|line| self.prose(line)));
         if self.report.summary.index.has_failed() {
             lines.push("Other repositories: the organization index did not answer.".to_owned());
         }
         lines.extend(find_notes(snapshot).iter().map(|note| self.prose(note)));
-        let notes = closing_notes::render(self.report);
-        lines.extend(notes.lines().map(|note| self.prose(note)));
+        lines.extend(describe_outside_paths(self.report).map(|note| self.prose(&note)));
         let items = lines.iter().map(|line| format!("- {line}\n"));
         section("### Not compared\n\n", items, MAX_SECTION_BYTES)
     }

@@ -1,6 +1,5 @@
 //! The output formats of `check`, one in each file.
 
-mod closing_notes;
 mod concise;
 mod excerpt;
 mod finding_group;
@@ -13,6 +12,7 @@ mod report;
 mod report_file;
 mod repository_paths;
 mod sarif;
+mod summary;
 mod text;
 
 use clap::ValueEnum;
@@ -68,7 +68,12 @@ pub(super) struct OutputOptions {
 
 /// Prints the report on standard output.
 pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(), String> {
-    render(report, options, &mut super::print_verbatim)
+    render(report, options, &mut super::print_verbatim)?;
+    // These formats have no place for the coverage.
+    if matches!(options.format, CheckFormat::Github | CheckFormat::Gitlab) {
+        super::print_coverage(&report.summary.coverage);
+    }
+    Ok(())
 }
 
 /// Takes the output, piece by piece.
@@ -81,10 +86,8 @@ fn render(report: &CheckReport, options: &OutputOptions, write: Writer) -> Resul
     let clean = |text: String| escape(redaction.apply(text));
     let output = match options.format {
         CheckFormat::Text if options.is_quiet => text::render_summary(report),
-        CheckFormat::Text => {
-            text::render(report, options.is_coloured) + &closing_notes::render(report)
-        }
-        CheckFormat::Concise => concise::render(report) + &closing_notes::render(report),
+        CheckFormat::Text => text::render(report, options.is_coloured),
+        CheckFormat::Concise => concise::render(report),
         CheckFormat::Json => return json::render(report, &clean, write),
         CheckFormat::Sarif => format_json(&sarif::log(report)),
         CheckFormat::Github => github_annotations::render(report),

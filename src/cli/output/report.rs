@@ -5,9 +5,9 @@ use serde::Serialize;
 use crate::cli::LoadedWorkspace;
 use crate::cli::index::lookup::IndexSummary;
 use crate::cli::plans::remove_sensitive_fixes;
-use crate::cli::required_states::find_unpredicted_units;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, Fix, list_fixes};
+use crate::views::setup::{Advisor, CoverageReport};
 
 use super::finding_group::{FindingGroup, ProblemCounts, group_findings};
 
@@ -19,7 +19,6 @@ pub(in crate::cli) struct CheckReport<'a> {
     /// The same findings, joined by object.
     pub(super) problems: Vec<FindingGroup<'a>>,
     pub(super) summary: CheckSummary,
-    pub(super) encrypted_files: usize,
 }
 
 impl<'a> CheckReport<'a> {
@@ -39,7 +38,6 @@ impl<'a> CheckReport<'a> {
                 outside_paths,
             ),
             problems,
-            encrypted_files: workspace.encrypted_files,
         }
     }
 
@@ -61,6 +59,7 @@ pub(super) struct CheckSummary {
     pub(super) files: usize,
     pub(super) rows: usize,
     pub(super) stacks_without_state: usize,
+    pub(super) stacks_never_applied: usize,
     pub(super) stacks_with_older_inventory: usize,
     pub(super) rows_not_compared: usize,
     pub(super) units_not_predicted: usize,
@@ -69,27 +68,33 @@ pub(super) struct CheckSummary {
     pub(super) warnings: usize,
     #[serde(skip_serializing_if = "ProblemCounts::is_empty")]
     pub(super) outside_paths: ProblemCounts,
+    pub(super) coverage: CoverageReport,
     pub(super) index: IndexSummary,
 }
 
 impl CheckSummary {
     fn new(read: &LoadedWorkspace, problems: ProblemCounts, outside_paths: ProblemCounts) -> Self {
         let stacks = || read.snapshot.stacks.iter_lazy();
+        let never_applied = stacks().filter(|stack| stack.is_never_applied()).count();
+        let predicted = stacks().filter(|stack| stack.plan.is_none());
         Self {
             stacks: stacks().len(),
             files: read.files,
             rows: stacks().map(|stack| stack.record_count()).sum(),
-            stacks_without_state: stacks().filter(|stack| stack.state.is_none()).count(),
+            stacks_without_state: stacks().filter(|stack| stack.state.is_none()).count()
+                - never_applied,
+            stacks_never_applied: never_applied,
             stacks_with_older_inventory: stacks()
                 .filter_map(|stack| stack.state.as_ref())
                 .filter(|state| state.file.is_from_older_release())
                 .count(),
             rows_not_compared: stacks().map(|it| it.outline.rows_not_compared).sum(),
-            units_not_predicted: find_unpredicted_units(&read.snapshot).count(),
+            units_not_predicted: predicted.filter_map(|it| it.unit.as_ref()?.gap).count(),
             unread_stack_files: read.snapshot.unread_stack_files().len(),
             errors: problems.errors,
             warnings: problems.warnings,
             outside_paths,
+            coverage: CoverageReport::new(&Advisor::new(&read.snapshot)),
             index: read.index,
         }
     }

@@ -48,6 +48,7 @@ pub(super) fn log(checked: &CheckReport) -> Value {
         "runs": [{
             "tool": { "driver": driver },
             "columnKind": "utf16CodeUnits",
+            "properties": { "coverage": checked.summary.coverage },
             "results": results.collect::<Vec<_>>(),
         }],
     })

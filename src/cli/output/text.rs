@@ -11,8 +11,9 @@ use crate::engine::checks::Severity;
 use crate::language::eval::Location;
 
 use super::excerpt::Excerpt;
-use super::finding_group::{FindingGroup, ProblemCounts, group_findings_and_cycles};
+use super::finding_group::{FindingGroup, group_findings_and_cycles};
 use super::report::CheckReport;
+use super::summary;
 
 /// The output shows at most this many locations of one object, and counts the rest.
 const MAX_LOCATIONS: usize = 10;
@@ -30,7 +31,7 @@ pub(super) fn render(checked: &CheckReport, coloured: bool) -> String {
     let rendered = problems
         .par_iter()
         .map(|problem| renderer.render(&snippet_groups(checked.snapshot, problem)) + "\n\n");
-    rendered.collect::<String>() + &summary_line(checked, &problems)
+    rendered.collect::<String>() + &summary::render(checked, &problems)
 }
 
 /// Renders only the last line; without findings, the text is empty.
@@ -38,27 +39,7 @@ pub(super) fn render_summary(checked: &CheckReport) -> String {
     if checked.findings.is_empty() {
         return String::new();
     }
-    summary_line(checked, &group_findings_and_cycles(checked.findings))
-}
-
-pub(super) fn summary_line(checked: &CheckReport, problems: &[FindingGroup]) -> String {
-    let summary = &checked.summary;
-    // a stack without a state has no duplicates, so it would look clean without this note
-    let stateless = match summary.stacks_without_state {
-        0 => String::new(),
-        count => format!(", {count} without a state"),
-    };
-    let not_compared = match summary.rows_not_compared {
-        0 => String::new(),
-        count => format!("; {} could not be compared", count_noun(count, "resource")),
-    };
-    format!(
-        "{} in {} ({}, {}{stateless}){not_compared}\n",
-        ProblemCounts::from_groups(problems),
-        count_noun(summary.stacks, "stack"),
-        count_noun(summary.files, "file"),
-        count_noun(summary.rows, "resource"),
-    )
+    summary::summary_line(checked, &group_findings_and_cycles(checked.findings))
 }
 
 fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec<Group<'a>> {

@@ -3,6 +3,7 @@
 
 mod configuration_digest;
 mod conflicts;
+mod coverage;
 mod deleted_blocks;
 mod diff;
 mod elsewhere;
@@ -19,6 +20,7 @@ mod units;
 mod unread_paths;
 mod update;
 
+pub(crate) use coverage::{Coverage, Gap};
 pub use diff::SnapshotDiff;
 pub(crate) use preview::Preview;
 pub(crate) use snapshot::ModuleNodeRef;

@@ -18,8 +18,8 @@ use crate::identity::{Address, Identity, IdentityRegistry, Realm, Trace};
 use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
 use crate::inputs::github::repository::GithubRepositories;
 use crate::inputs::project::{
-    InputSources, ModuleNode, NodeId, ResourceId, StackId, StateAddress, UnreadPath, is_editable,
-    relative,
+    InputSources, MissingContent, ModuleNode, NodeId, ResourceId, StackId, StateAddress,
+    UnreadPath, is_editable, relative,
 };
 use crate::inputs::settings::Settings;
 use crate::inputs::terragrunt::DeclaredDependency;
@@ -63,6 +63,7 @@ pub struct Snapshot {
     pub(super) sources: Arc<InputSources>,
     /// The module files and directories that could not be read.
     pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
+    pub(super) missing_content: Arc<MissingContent>,
     pub(super) units: Arc<UnitIndex>,
     /// See [`Self::is_skipped`].
     pub(super) skipped_files: Arc<BTreeSet<Arc<Path>>>,

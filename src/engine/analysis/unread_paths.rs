@@ -1,4 +1,4 @@
-//! Keeps the list of module files and directories that could not be read.
+//! Keeps the lists of the files and directories that could not be read.
 
 use crate::inputs::project::Workspace;
 
@@ -12,6 +12,11 @@ impl Snapshot {
         has_new_listing: bool,
         diff: &mut SnapshotDiff,
     ) {
+        let was_encrypted = !self.missing_content.encrypted_files.is_empty();
+        let mut files = diff.files.iter();
+        if has_new_listing || files.any(|it| was_encrypted || workspace.is_encrypted_file(it)) {
+            self.missing_content = workspace.missing_content().into();
+        }
         let mut files = diff.files.iter();
         let is_outdated = has_new_listing
             || files.any(|it| {

@@ -91,6 +91,7 @@ impl Analyzer {
         if changes.units || !previous.has_same_ids(&cache.snapshot.stacks) || cache.is_new {
             cache.snapshot.units = Arc::new(UnitIndex::new(workspace, &cache.snapshot.stacks));
         }
+        let has_new_listing = cache.is_new || changes.states_or_listing;
         cache.is_new = false;
         let mut diff = cache.snapshot.update_indexes(&previous, facts);
         cache
@@ -106,7 +107,7 @@ impl Analyzer {
         cache.update_skipped_files(&mut diff);
         cache
             .snapshot
-            .update_unread_paths(workspace, changes.states_or_listing, &mut diff);
+            .update_unread_paths(workspace, has_new_listing, &mut diff);
         cache.drop_inactive_bodies(&diff);
 
         let snapshot = cache.visible_snapshot(workspace);
@@ -193,6 +194,7 @@ impl AnalysisCache {
                 module_nodes: Default::default(),
                 sources: Arc::default(),
                 unread_paths: Arc::default(),
+                missing_content: Arc::default(),
                 skipped_files: Arc::default(),
                 units: Arc::default(),
             },

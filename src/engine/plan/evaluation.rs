@@ -31,7 +31,7 @@ use rustc_hash::FxHashMap;
 use crate::base::text::Span;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
 use crate::inputs::project::{InputVariables, ModuleTree, NodeId};
-use crate::language::eval::{Value, ValueEntry, evaluate};
+use crate::language::eval::{Marks, Value, ValueEntry, evaluate};
 use crate::language::syntax::{BlockId, Expression};
 
 use super::model::{DataFiles, FileStamps, StackContext, UnknownReference};
@@ -295,7 +295,26 @@ impl<'a> Evaluation<'a> {
             _ => self.inputs.input(name),
         };
         let default = |default: Argument<'_>| self.evaluate(instance, &Repetition::Single, default);
-        Some(variable.variable_value(input, default, self.budget()))
+        let value = variable.variable_value(input, default, self.budget());
+        Some(if node.caller.is_none() && !value.is_known() {
+            value.with_marks(Marks::UNKNOWN_INPUT)
+        } else {
+            value
+        })
+    }
+
+    /// The root variables that this or the `other` evaluation has read, and that get no value here.
+    fn find_unset_variables(&self, other: &Self) -> BTreeSet<Box<str>> {
+        let variables = self.tree.root_module().variables.iter();
+        let unset = variables.filter(|(name, variable)| {
+            let key = (InstanceId::ROOT, ModuleSymbol::Variable((*name).into()));
+            !self.inputs.values.contains_key(*name)
+                && [self, other]
+                    .iter()
+                    .any(|it| it.symbol_values.borrow().contains_key(&key))
+                && (!self.inputs.is_complete || variable.attribute("default").is_none())
+        });
+        unset.map(|(name, _)| name.into()).collect()
     }
 }
 

@@ -5,6 +5,7 @@
 //! rules of [`identity`](crate::identity) to both. It returns a finished [`Stack`].
 
 mod config_reader;
+mod coverage;
 mod data_sources;
 mod evaluation;
 mod id_arguments;
@@ -24,12 +25,13 @@ pub(crate) mod tag_support;
 
 pub(crate) use crate::identity::{OnConflict, object_noun};
 pub(crate) use crate::inputs::config::IdMention;
+pub(crate) use coverage::{GapExtent, ResourceCoverage};
 pub(crate) use evaluation::{BlockInstances, Evaluation, InstanceId, Repetition, find_read_files};
 
 pub(crate) use lazy_stack::LazyStack;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
-    Change, ChangeEvidence, DataFiles, Doubt, IgnoredTags, IndexedName, IndexedNameKind,
+    Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
     LookupName, OutputRead, OverlapUse, PlannedOutcome, ProviderConfig, ReadTarget,
     ResolvedTagValue, ResourceConfig, SearchIndex, SectionTags, StackOutputs, Successor,
     UnknownReference, UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row,

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::identity::{IdentityRegistry, Mode, NoIdentity, Realm};
 use crate::language::eval::Location;
 
+use super::coverage::StackCoverage;
 use super::model::{IdentityAfter, ResolvedRow, Stack};
 
 /// It is cached, so these queries plan no stack.
@@ -19,7 +20,7 @@ pub(crate) struct StackOutline {
     /// The managed resources of supported providers that have neither an identity nor a slot, and do
     /// not opt out.
     pub(crate) rows_not_compared: usize,
-    pub(crate) has_planned_claims: bool,
+    pub(crate) coverage: StackCoverage,
 }
 
 impl StackOutline {
@@ -35,7 +36,7 @@ impl StackOutline {
             realms: stack.realms.clone(),
             realms_without_row: without_row.map(|(realm, _)| realm.into()).collect(),
             rows_not_compared: not_compared.count(),
-            has_planned_claims: stack.rows.iter().any(|row| row.planned_claim().is_some()),
+            coverage: StackCoverage::new(stack, registry),
         }
     }
 }

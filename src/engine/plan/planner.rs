@@ -2,6 +2,7 @@
 
 mod declarations;
 mod existing_resources;
+mod gaps;
 mod given_plan;
 mod ids;
 mod imports;
@@ -176,7 +177,12 @@ impl<'a> Planner<'a> {
             footprint
                 .modules_with_used_outputs
                 .extend(reusable.modules_with_used_outputs());
-            footprint.limit_use.share += reusable.previous().footprint.limit_use.share;
+            let previous = &reusable.previous().footprint;
+            footprint.limit_use.share += previous.limit_use.share;
+            // The edited module may no longer need one of them. The next full plan drops it.
+            footprint
+                .unset_variables
+                .extend(previous.unset_variables.iter().cloned());
         }
         plan
     }

@@ -94,6 +94,7 @@ pub(super) fn resolve_rows(
             }
         }
         row.change = resolve_change(&mut resolver, entry, row);
+        row.is_uncertain = row.change.action == Action::Unknown;
     }
     resolved.successors = resolver.find_successors(&rows, &positions);
     resolved.rows = rows;

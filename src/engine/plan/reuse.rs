@@ -12,7 +12,10 @@ use index_vec::{IndexSlice, IndexVec};
 use crate::inputs::config::Module;
 use crate::inputs::project::{ModuleTree, NodeId, RowId};
 
-use super::model::{ProviderConfig, ResolvedRow, ResourceConfig, Stack, StackContext, TagMention};
+use super::model::{
+    ProviderConfig, ResolvedRow, ResourceConfig, Stack, StackContext, TagMention,
+    UnidentifiedInstances,
+};
 
 /// The results of the last plan that are still valid.
 pub(super) struct ReusableResults<'a> {
@@ -114,6 +117,14 @@ impl<'a> ReusableResults<'a> {
         all.filter(move |config| {
             config.resource_id.module_node == node && config.row.is_none_or(|row| row >= records)
         })
+    }
+
+    pub(super) fn unidentified(
+        &self,
+        node: NodeId,
+    ) -> impl Iterator<Item = &UnidentifiedInstances> {
+        let all = self.previous.unidentified.iter();
+        all.filter(move |instances| instances.block.module_node == node)
     }
 
     pub(super) fn provider_configs(&self, node: NodeId) -> impl Iterator<Item = &ProviderConfig> {

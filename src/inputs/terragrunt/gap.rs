@@ -1,12 +1,16 @@
 //! The reasons why the root module of a unit is not completely known.
 
+use serde::{Deserialize, Serialize};
+
 use crate::base::limits::Limit;
 
 /// Why a unit may have more blocks or values than were found. Its recorded resources are still
 /// compared, but the result of its next apply is unknown.
 ///
 /// The message continues a sentence about the unit after "because".
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, thiserror::Error,
+)]
 pub(crate) enum UnitGap {
     #[error("the remote module is not downloaded; `terragrunt init` does it")]
     NotDownloaded,

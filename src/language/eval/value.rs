@@ -36,9 +36,12 @@ impl Marks {
     /// Terraform hides the value.
     pub const SENSITIVE: Self = Self(1);
 
-    /// The value depends on the unknown reference with this number. Only the first 63 have a mark.
+    /// The value depends on a root variable whose value is unknown.
+    pub(crate) const UNKNOWN_INPUT: Self = Self(2);
+
+    /// The value depends on the unknown reference with this number. Only the first 62 have a mark.
     pub(crate) fn unknown_reference(number: usize) -> Self {
-        Self(2_u64.checked_shl(number as u32).unwrap_or(0))
+        Self(4_u64.checked_shl(number as u32).unwrap_or(0))
     }
 
     /// Whether Terraform hides the value.
@@ -46,24 +49,28 @@ impl Marks {
         self.only_sensitive() != Self::default()
     }
 
-    /// Without the marks of unknown references.
+    /// Without the marks of unknown references and inputs.
     pub(super) fn only_sensitive(self) -> Self {
         Self(self.0 & Self::SENSITIVE.0)
     }
 
-    /// Only the marks of unknown references.
+    /// Only the marks of unknown references and inputs.
     pub(super) fn only_references(self) -> Self {
         Self(self.0 & !Self::SENSITIVE.0)
     }
 
+    pub(crate) fn has_unknown_input(self) -> bool {
+        self.0 & Self::UNKNOWN_INPUT.0 != 0
+    }
+
     /// Whether the value depends on an unknown reference that has a mark.
     pub(crate) fn has_references(self) -> bool {
-        self.only_references() != Self::default()
+        self.0 & !(Self::SENSITIVE.0 | Self::UNKNOWN_INPUT.0) != 0
     }
 
     /// The numbers of the unknown references that the value depends on.
     pub(crate) fn reference_numbers(self) -> impl Iterator<Item = usize> {
-        (0..63).filter(move |number| self.0 & Self::unknown_reference(*number).0 != 0)
+        (0..62).filter(move |number| self.0 & Self::unknown_reference(*number).0 != 0)
     }
 }
 

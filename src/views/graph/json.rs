@@ -34,7 +34,7 @@ pub(super) fn graph_json(graph: &Graph) -> Value {
     json!({
         "version": FORMAT_VERSION,
         "harms": Vec::from_iter(graph.harms.iter().map(|it| harm_json(graph, it))),
-    "stacks": stacks.collect::<Vec<_>>(),
+        "stacks": stacks.collect::<Vec<_>>(),
         "dependencies": dependencies.collect::<Vec<_>>(),
         "duplicates": duplicates.collect::<Vec<_>>(),
         "duplicate_lines": Vec::from_iter(lines.into_iter().map(line_json)),
@@ -51,7 +51,7 @@ pub(super) fn document_json(graph: &Graph) -> Value {
     let readers: Vec<_> = readers.iter().map(|it| reader_json(graph, it)).collect();
     merge_objects([
         graph_json(graph),
-        json!({ "readers_without_owner": readers }),
+        json!({ "readers_without_owner": readers, "coverage": graph.coverage }),
     ])
 }
 

@@ -12,6 +12,7 @@ mod svg;
 mod unowned_readers;
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use clap::ValueEnum;
 pub(crate) use page::DEFAULT_LINKS;
@@ -25,6 +26,9 @@ use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, StackDependency, Ti
 use crate::engine::plan::Stack;
 use crate::inputs::project::StackId;
 use crate::views::report;
+use crate::views::setup::{Advisor, CoverageReport};
+
+use unowned_readers::UnownedReader;
 
 /// The formats of a graph. The comments of the variants are help texts of the command line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ValueEnum)]
@@ -80,6 +84,9 @@ pub(crate) struct Graph<'a> {
     pub cycles: Vec<Vec<&'a str>>,
     /// How many stacks of the workspace are not in the graph.
     pub left_out: usize,
+    /// The coverage of the whole workspace.
+    pub coverage: CoverageReport,
+    unowned_readers: OnceLock<Vec<UnownedReader>>,
 }
 
 /// A stack of the graph.
@@ -173,6 +180,8 @@ impl<'a> Graph<'a> {
             overlaps: Vec::new(),
             duplicate_lines: Vec::new(),
             cycles: Vec::new(),
+            coverage: CoverageReport::new(&Advisor::new(snapshot)),
+            unowned_readers: OnceLock::new(),
         };
         graph.add_dependencies(reads);
         graph.add_duplicates(groups);

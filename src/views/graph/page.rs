@@ -56,6 +56,7 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
         policy = policy,
         style = STYLE,
         summary = summary(graph),
+        gaps = super::svg::escape(&graph.coverage.summary_lines().join(". ")),
         width = layout.size.x,
         height = layout.size.y,
         drawing = drawing(graph, &layout, false),

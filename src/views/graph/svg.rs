@@ -6,6 +6,7 @@ use std::fmt::Write;
 
 use crate::base::text::{count_noun, escape_control_characters};
 use crate::engine::checks::Finding;
+use crate::engine::plan::GapReason;
 use crate::views::report::summarise_harms;
 use crate::views::report::{OutputSyntax, escape_output};
 
@@ -44,8 +45,21 @@ pub(super) fn render(graph: &Graph) -> String {
 
 /// Describes the graph for screen readers.
 pub(super) fn summary(graph: &Graph) -> String {
-    let dependencies = count_noun(graph.dependencies.len(), "dependency");
-    let stacks = count_noun(graph.stacks.len(), "stack");
+    let mut dependencies = count_noun(graph.dependencies.len(), "dependency");
+    if let count @ 1.. = graph.unowned_readers().len() {
+        _ = write!(
+            dependencies,
+            " ({} without an owner)",
+            count_noun(count, "reader")
+        );
+    }
+    let mut stacks = count_noun(graph.stacks.len(), "stack");
+    let without_state = graph.coverage.gap(GapReason::NoState);
+    let names = without_state.map_or(&[][..], |gap| &gap.stack_names);
+    let shown = (0..graph.stacks.len()).filter(|at| names.binary_search(&graph.name(*at)).is_ok());
+    if let count @ 1.. = shown.count() {
+        _ = write!(stacks, " ({count} without a state)");
+    }
     let with_duplicates = graph
         .duplicate_lines
         .iter()
@@ -65,6 +79,9 @@ pub(super) fn summary(graph: &Graph) -> String {
     }
     if graph.left_out > 0 {
         _ = write!(text, "; {} not shown", count_noun(graph.left_out, "stack"));
+    }
+    if !graph.coverage.gaps.is_empty() {
+        _ = write!(text, ". Compared {}", graph.coverage.share());
     }
     text
 }
@@ -239,7 +256,7 @@ fn path_data(route: &Route) -> String {
 }
 
 /// Escapes text in elements and attributes, and replaces characters that XML does not allow.
-fn escape(text: &str) -> String {
+pub(super) fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in escape_control_characters(text).chars() {
         match c {

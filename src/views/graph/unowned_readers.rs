@@ -18,8 +18,14 @@ pub(crate) struct UnownedReader {
 }
 
 impl Graph<'_> {
-    /// Sorted by stack. This evaluates each block again.
-    pub(crate) fn unowned_readers(&self) -> Vec<UnownedReader> {
+    /// Sorted by stack.
+    pub(crate) fn unowned_readers(&self) -> &[UnownedReader] {
+        self.unowned_readers
+            .get_or_init(|| self.find_unowned_readers())
+    }
+
+    /// Evaluates each block again.
+    fn find_unowned_readers(&self) -> Vec<UnownedReader> {
         let stacks = (0..self.stacks.len())
             .into_par_iter()
             .filter_map(|at| self.stack(at));

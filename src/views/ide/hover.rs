@@ -22,6 +22,7 @@ use crate::language::eval::Location;
 use crate::language::syntax::BlockId;
 use crate::views::report::block_relations_elsewhere;
 use crate::views::report::markdown::{self, code, prose};
+use crate::views::setup::{Advisor, environment_advice};
 
 use super::{elsewhere, settings};
 
@@ -222,7 +223,13 @@ impl HoverPrinter<'_> {
 
     /// A block without a row. `None` if gantrycd has no rules for its provider.
     fn resource_without_row(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
-        let at = self.snapshot.nodes_of_file(file).first()?;
+        let Some(at) = self.snapshot.nodes_of_file(file).first() else {
+            let advice = environment_advice(self.snapshot.stacks.iter_lazy().map(|it| &**it))?;
+            let advice = prose(&advice);
+            return Some(format!(
+                "No known stack uses this module. If a unit does, {advice}."
+            ));
+        };
         if !self.snapshot.supports_block(file, block) {
             return None;
         }
@@ -234,8 +241,21 @@ impl HoverPrinter<'_> {
         Some(if stack.state.is_some() {
             format!("No identity yet: the cached state of stack {name} does not have it.")
         } else {
-            format!("No identity yet: stack {name} has no cached state.")
+            format!(
+                "No identity yet: stack {name} {}.",
+                self.describe_missing_state(at.stack)
+            )
         })
+    }
+
+    /// Continues a sentence about a stack without a state, and names the next step.
+    fn describe_missing_state(&self, stack: StackId) -> String {
+        let stack = self.snapshot.stacks.lazy(stack);
+        match Advisor::quick(self.snapshot, self.states.clone()).next_step(stack) {
+            Some(step) => format!("has no cached state: run {}", code(step.command(stack))),
+            None if stack.is_never_applied() => "was never applied".to_owned(),
+            None => "has no cached state".to_owned(),
+        }
     }
 
     fn row_links(&self, rows: &[RowRef]) -> String {
@@ -519,13 +539,13 @@ locals {}
         let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
         assert_eq!(
             hover_of_reader("", [OWNERS, data, ""]),
-            "Stack `web` has no cached state  \n\
+            "Stack `web` has no cached state: run `gantrycd-ls import-state web FILE`  \n\
              After the next apply: reads `LB`  \n\
              After the next apply: owned by [`aws_lb.web` of `net`](net/main.tf:1)"
         );
         assert_eq!(
             hover_of_reader("realm=live", ["", data, ""]),
-            "Stack `web` has no cached state  \n\
+            "Stack `web` has no cached state: run `gantrycd-ls import-state web FILE`  \n\
              After the next apply: reads `LB`  \n\
              No stack of this workspace owns it  \n\
              Another realm: `aws_lb.web` of `net` claims it in realm live"

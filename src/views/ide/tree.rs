@@ -20,10 +20,12 @@ use crate::identity::{Mode, Realm};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::views::report::harmful_findings;
+use crate::views::setup::{Advisor, CoverageReport};
 
 use item::{
     line_of_claimant, line_of_dependency, line_of_directory, line_of_duplicate, line_of_duplicates,
-    line_of_harm, line_of_harms, line_of_list, line_of_neighbour, line_of_page, line_of_row,
+    line_of_gap, line_of_gaps, line_of_harm, line_of_harms, line_of_list, line_of_neighbour,
+    line_of_page, line_of_row,
 };
 
 /// A longer list is split into pages of this length.
@@ -35,6 +37,8 @@ pub(crate) const PAGE_SIZE: usize = 200;
 pub enum TreeNode {
     /// The harm of all next applies.
     Harms,
+    /// The reasons why resources are not compared.
+    Gaps,
     /// All duplicates.
     Duplicates,
     /// The resources that claim one object.
@@ -100,6 +104,10 @@ pub enum TreeLineKind {
     Harms,
     /// A change that harms another stack.
     Harm,
+    /// The list of gaps in the coverage.
+    Gaps,
+    /// The resources that are not compared for one reason.
+    Gap,
     /// A list of duplicates.
     Duplicates,
     /// An object that several resources claim.
@@ -137,11 +145,7 @@ pub fn children(
     node: Option<&TreeNode>,
 ) -> Vec<TreeLine> {
     let Some(node) = node else {
-        let stacks = line_of_directory(snapshot.stacks.len(), "");
-        let harms = line_of_harms(&harmful_findings(findings.all())).into_iter();
-        return harms
-            .chain([line_of_duplicates(snapshot), stacks])
-            .collect();
+        return top_lines(snapshot, findings);
     };
     if let TreeNode::Page(list, from) = node {
         let lines = lines_below(snapshot, findings, list).unwrap_or_default();
@@ -155,6 +159,17 @@ pub fn children(
     pages
         .map(|(at, lines)| line_of_page(node, at * PAGE_SIZE, lines))
         .collect()
+}
+
+fn top_lines(snapshot: &Snapshot, findings: &FindingsByFile) -> Vec<TreeLine> {
+    let stacks = line_of_directory(snapshot.stacks.len(), "");
+    let mut lines = vec![line_of_duplicates(snapshot), stacks];
+    if let Some(gaps) = line_of_gaps(&coverage_report(snapshot)) {
+        // Large gaps come first, because they explain why the other lists are short.
+        lines.insert(if gaps.is_open { 0 } else { lines.len() }, gaps);
+    }
+    lines.splice(..0, line_of_harms(&harmful_findings(findings.all())));
+    lines
 }
 
 /// All lines below a node. `None` if the node does not exist any more.
@@ -172,6 +187,11 @@ fn lines_below(
             let harmful = harmful_findings(findings.all());
             harmful.into_iter().map(line_of_harm).collect()
         }
+        TreeNode::Gaps => coverage_report(snapshot)
+            .gaps
+            .iter()
+            .map(line_of_gap)
+            .collect(),
         TreeNode::Duplicates => {
             let groups = snapshot.duplicates();
             groups.map(|it| line_of_duplicate(snapshot, it)).collect()
@@ -228,6 +248,13 @@ fn lines_below(
         // pages have no pages
         TreeNode::Page(..) => return None,
     })
+}
+
+fn coverage_report(snapshot: &Snapshot) -> CoverageReport {
+    CoverageReport::new(&Advisor::quick(
+        snapshot,
+        snapshot.settings().states.clone(),
+    ))
 }
 
 /// The lists of a stack that are not empty.

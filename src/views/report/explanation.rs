@@ -12,8 +12,8 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, UnreachedTag, unreached_tag};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{
-    Evidence, IdentityAfter, PlanReason, PlannedOutcome, ResourceConfig, Tag, find_support,
-    may_ignore_tag_changes,
+    Evidence, GapReason, IdentityAfter, PlanReason, PlannedOutcome, ResourceConfig,
+    ResourceCoverage, Tag, find_support, may_ignore_tag_changes,
 };
 use crate::identity::{Address, Mode, NoIdentity, Section, TagScheme, Trace};
 use crate::inputs::config::BlockRef;
@@ -44,6 +44,8 @@ pub(crate) struct Explanation<'a> {
     pub planned_trace: Option<Trace>,
     /// Why the next apply changes its identity or not.
     pub plan_reason: Option<PlanReason>,
+    /// Why it is not compared with other stacks.
+    pub gap: Option<GapReason>,
     /// The configured tags of a managed resource. A data source uses tags as a filter.
     pub tags: Option<ConfiguredTags>,
     /// Whether its type has tags, and how that is known.
@@ -133,6 +135,10 @@ impl<'a> Explanation<'a> {
         let missing_owners = resource_id.filter(|_| read_states.is_none());
         let missing_owners =
             missing_owners.map(|it| MissingOwner::explain(snapshot, stack, it, Some(address)));
+        let coverage = match target.row {
+            Some(at) => Some(stack.row_coverage(at.row, &snapshot.registry)),
+            None => resource_id.map(|id| stack.block_coverage(id, &snapshot.registry)),
+        };
         let mut explanation = Self {
             stack: target.stack,
             address: address.clone(),
@@ -145,6 +151,7 @@ impl<'a> Explanation<'a> {
             planned_trace: planned_row
                 .map(|row| snapshot.registry.rule_input(&row, is_opted_out).trace()),
             plan_reason,
+            gap: coverage.and_then(ResourceCoverage::gap),
             tags,
             tag_support,
             provider_source,

@@ -35,10 +35,7 @@ pub(crate) fn prose(sentence: &str) -> String {
     let protect = |found: &Captures| {
         let is_first = found.get(0).is_some_and(|it| it.start() == 0);
         let word = match found.name("word").map(|it| it.as_str()) {
-            // a number could start a list
-            Some(word) if is_first && word.starts_with(|it: char| it.is_ascii_digit()) => {
-                code(word)
-            }
+            Some(word) if is_first && may_start_list(word, &found["end"]) => code(word),
             Some(word) if is_plain(word) => word.to_owned(),
             Some(word) => code(word),
             None => [&found["open"], &code(&found["code"]), &found["close"]].concat(),
@@ -46,6 +43,12 @@ pub(crate) fn prose(sentence: &str) -> String {
         word + &found["end"]
     };
     WORD.replace_all(&sentence, protect).into_owned()
+}
+
+/// A number starts a list if a full stop or a bracket follows it.
+fn may_start_list(word: &str, end: &str) -> bool {
+    let is_count = word.bytes().all(|it| it.is_ascii_digit()) && end == " ";
+    word.starts_with(|it: char| it.is_ascii_digit()) && !is_count
 }
 
 /// Whether a word has no markup, and no address that editors turn into a link.

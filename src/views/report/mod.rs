@@ -7,6 +7,7 @@
 mod elsewhere;
 mod explanation;
 mod explanation_json;
+mod gap_phrases;
 mod harms;
 pub mod json;
 pub mod markdown;
@@ -22,6 +23,7 @@ mod text;
 pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
 pub(crate) use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
 pub(crate) use explanation_json::explanation_json;
+pub(crate) use gap_phrases::describe_gap_reason;
 pub(crate) use harms::{harmful_findings, summarise_harms};
 pub(crate) use missing_owner::MissingOwner;
 pub(crate) use phrases::{

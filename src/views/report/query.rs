@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use super::describe_gap_reason;
 use super::suggestions::{find_nearest, not_found_message};
 use crate::base::text::{Encoding, Position, Span};
 use crate::engine::analysis::{ModuleNodeRef, Snapshot};
@@ -175,8 +176,25 @@ impl<'a> ResourceQuery<'a> {
         if !by_identity.is_empty() {
             return Ok((QueryKind::Identity, by_identity));
         }
-        let stacks = self.stacks();
-        Err(QueryError::NotFound(not_found_message(self.text, stacks)))
+        let message = self.describe_unread_module();
+        let message = message.unwrap_or_else(|| not_found_message(self.text, self.stacks()));
+        Err(QueryError::NotFound(message))
+    }
+
+    /// The message for a module call, or an address in it, if the module was not read.
+    fn describe_unread_module(&self) -> Option<String> {
+        self.stacks().find_map(|stack| {
+            let rest = self.text.strip_prefix(&format!("{}/", stack.name));
+            let text = rest.unwrap_or(self.text);
+            // A module call is no address, but one of its resources is.
+            let address = Address::parse(text).filter(|it| !it.module.steps().is_empty());
+            let address = address.or_else(|| Address::parse(&format!("{text}.any.name")))?;
+            let cause = describe_gap_reason(stack.explain_unread_module(&address)?);
+            Some(format!(
+                "{text} of {} was not read, because {cause}",
+                stack.name
+            ))
+        })
     }
 
     /// The stacks to search.

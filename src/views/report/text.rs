@@ -14,7 +14,7 @@ use crate::language::eval::Location;
 
 use super::{
     Explanation, IdentityStatus, Markup, QueryKind, Relation, ResourceMatches, RowRelation,
-    group_by_phrase, row_name,
+    describe_gap_reason, group_by_phrase, row_name,
 };
 
 /// The width of wrapped text, in characters.
@@ -172,6 +172,12 @@ impl ReportPrinter<'_> {
         self.write_field("provider", provider.unwrap_or("unknown"));
         self.write_declaration(explanation);
         self.write_state(explanation);
+        if let Some(reason) = explanation.gap {
+            self.write_field(
+                "compared",
+                &format!("no, because {}", describe_gap_reason(reason)),
+            );
+        }
         if let Some(trace) = &explanation.recorded_trace {
             self.write_recorded(explanation, trace);
         }

@@ -7,6 +7,7 @@
 mod atlantis;
 mod backend_arguments;
 mod backend_files;
+mod coverage_report;
 mod file_pattern;
 mod generators;
 mod labels;
@@ -25,11 +26,13 @@ use crate::base::text::{count_noun, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::Tool;
 
+pub(crate) use coverage_report::{CoverageReport, GapReport};
 pub(crate) use next_step::{Advisor, environment_advice};
 pub(crate) use outside_files::OutsideFile;
 pub(crate) use settings_edit::SettingsEdit;
 
 use backend_files::BackendChoice;
+use coverage_report::Remedy;
 use repository::{Repository, StackDirectory};
 
 /// The settings that `init` adds, and the questions that it leaves to the user.
@@ -122,7 +125,15 @@ impl Proposal {
             .count()
     }
 
-    /// One sentence that recommends `init`.
+    /// Recommends `init`.
+    fn remedy(&self) -> Remedy {
+        let directories = count_noun(self.completed_count(), "directory");
+        let command = "gantrycd-ls init";
+        let text = format!("run `{command}` to add the backend files of {directories}");
+        Remedy::advise(text).with_command(command)
+    }
+
+    /// Two sentences that recommend `init`.
     pub(crate) fn recommendation(&self) -> String {
         let directories = count_noun(self.completed_count(), "directory");
         format!(

@@ -3,19 +3,22 @@
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-use crate::base::text::join_names;
+use crate::base::text::{count_noun, join_names};
 use crate::engine::analysis::Snapshot;
-use crate::engine::plan::Stack;
+use crate::engine::plan::LazyStack;
 use crate::inputs::config::BackendConfig;
-use crate::inputs::project::{DEFAULT_WORKSPACE, WORKSPACE_FILE, WrittenStates};
+use crate::inputs::project::{
+    DEFAULT_WORKSPACE, StackId, StackInput, WORKSPACE_FILE, WrittenStates,
+};
+use crate::inputs::settings::{Settings, StateSettings};
 use crate::inputs::terragrunt::UnitGap;
 use crate::views::report::describe_gap;
 
-use super::Proposal;
 use super::generators::StackGenerator;
+use super::{Proposal, Remedy};
 
 const IMPORT_ADVICE: &str =
-    "Import each state with `gantrycd-ls import-state`, or check a plan with `--plan`.";
+    "import each state with `gantrycd-ls import-state`, or check a plan with `--plan`";
 
 /// The step that gives a stack a current state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,7 +36,8 @@ pub(crate) enum NextStep {
 
 /// Finds the next steps of the stacks in one snapshot.
 pub(crate) struct Advisor<'a> {
-    snapshot: &'a Snapshot,
+    pub(super) snapshot: &'a Snapshot,
+    pub(super) settings: StateSettings,
     /// `None` if `init` would complete no backend.
     pub(crate) proposal: Option<Proposal>,
 }
@@ -41,32 +45,39 @@ pub(crate) struct Advisor<'a> {
 impl<'a> Advisor<'a> {
     pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
         Self {
-            snapshot,
             proposal: Proposal::if_helpful(snapshot),
+            ..Self::quick(
+                snapshot,
+                Settings::merged(snapshot, &Settings::default()).states,
+            )
+        }
+    }
+
+    /// An advisor for editors. It never recommends `init`, because that needs all small files.
+    pub(crate) fn quick(snapshot: &'a Snapshot, settings: StateSettings) -> Self {
+        Self {
+            snapshot,
+            settings,
+            proposal: None,
         }
     }
 
     /// `None` if the stack has a current state.
-    pub(crate) fn next_step(&self, stack: &Stack) -> Option<NextStep> {
-        let is_current = stack.state.as_ref().is_some_and(|state| {
-            let is_old = self
-                .snapshot
-                .settings()
-                .states
-                .is_old(stack, SystemTime::now())
-                .is_some();
-            !is_old && !state.file.is_from_older_release()
-        });
+    pub(crate) fn next_step(&self, stack: &LazyStack) -> Option<NextStep> {
+        self.snapshot
+            .state_gap(stack, &self.settings, SystemTime::now())?;
         let is_completed = self
             .proposal
             .as_ref()
             .is_some_and(|it| it.completes(stack.base_name()));
         let backend = stack.backend.as_deref().filter(|it| !it.is_local());
         Some(match backend {
-            _ if is_current || stack.origin.is_external() => return None,
+            _ if stack.origin.is_external() => return None,
             Some(_) if is_completed => NextStep::Init,
             Some(backend) if has_other_workspaces(stack, backend) => NextStep::RefreshWorkspaces,
-            Some(_) if stack.state_address.is_some() || is_initialised(stack) => NextStep::Refresh,
+            Some(_) if stack.find_state_address().is_some() || is_initialised(stack) => {
+                NextStep::Refresh
+            }
             // Terragrunt knows the parts of a unit that are unknown here.
             _ if stack
                 .unit
@@ -82,48 +93,52 @@ impl<'a> Advisor<'a> {
         })
     }
 
-    /// The sentences for all stacks without a state.
-    pub(crate) fn summarise(&self) -> Vec<String> {
-        let steps: Vec<_> = self.steps_without_state().collect();
-        let refresh = [
-            (
-                NextStep::RefreshWorkspaces,
-                "refresh --all --all-workspaces",
-            ),
-            (NextStep::Refresh, "refresh --all"),
-        ];
-        let refresh = refresh.into_iter().find(|(step, _)| steps.contains(step));
-        let import =
-            format!("Some states cannot be found; `gantrycd-ls status` says why. {IMPORT_ADVICE}");
-        let sentences = [
-            self.proposal.as_ref().map(Proposal::recommendation),
-            refresh.map(|(_, command)| format!("Fetch the states with `gantrycd-ls {command}`.")),
-            self.generator_advice()
-                .or(steps.contains(&NextStep::Import).then_some(import)),
-        ];
-        sentences.into_iter().flatten().collect()
-    }
-
-    /// The sentences for stacks whose states are missing because of a generator.
-    pub(crate) fn generator_advice(&self) -> Option<String> {
-        self.steps_without_state().find_map(|step| match step {
-            NextStep::ImportGenerated(name) => Some(format!(
-                "gantrycd-ls does not read the files of {name}. {IMPORT_ADVICE}"
-            )),
-            _ => None,
+    /// A sentence with the next command. `None` if all stacks have a state.
+    pub(crate) fn describe_missing_states(&self) -> Option<String> {
+        let stacks = self.snapshot.stacks.iter_lazy();
+        let missing = stacks.filter(|it| it.state.is_none() && self.next_step(it).is_some());
+        let missing = Vec::from_iter(missing.map(|stack| stack.id));
+        let stacks = count_noun(missing.len(), "stack");
+        (!missing.is_empty()).then(|| {
+            format!(
+                "{stacks} without a state: {}.",
+                self.state_remedy(&missing).text
+            )
         })
     }
 
-    fn steps_without_state(&self) -> impl Iterator<Item = NextStep> {
-        let stacks = self.snapshot.stacks.iter_lazy();
-        let without_state = stacks.filter(|it| it.state.is_none());
-        without_state.filter_map(|it| self.next_step(it.force()))
+    /// The one command to run next for stacks without a current state.
+    pub(super) fn state_remedy(&self, stacks: &[StackId]) -> Remedy {
+        if let Some(proposal) = &self.proposal {
+            return proposal.remedy();
+        }
+        let stacks = || stacks.iter().map(|it| &**self.snapshot.stacks.lazy(*it));
+        let steps = Vec::from_iter(stacks().filter_map(|stack| self.next_step(stack)));
+        let generator = steps.iter().find_map(|step| match step {
+            NextStep::ImportGenerated(name) => Some(name),
+            _ => None,
+        });
+        if steps.contains(&NextStep::RefreshWorkspaces) {
+            Remedy::run("gantrycd-ls refresh --all --all-workspaces")
+        } else if steps.contains(&NextStep::Refresh) {
+            Remedy::run("gantrycd-ls refresh --all")
+        } else if let Some(name) = generator {
+            Remedy::advise(format!(
+                "the files of {name} are not read, so {IMPORT_ADVICE}"
+            ))
+            .with_command("gantrycd-ls import-state STACK FILE")
+        } else {
+            Remedy::advise("`gantrycd-ls status` says why").with_command("gantrycd-ls status")
+        }
     }
 }
 
-/// Names the environment variables of the units whose module or state address is not known.
-pub(crate) fn environment_advice(snapshot: &Snapshot) -> Option<String> {
-    let incomplete = snapshot.stacks.iter_lazy().filter_map(|stack| {
+/// Names the environment variables of the units whose module or state address is not known, as a
+/// clause.
+pub(crate) fn environment_advice<'a>(
+    stacks: impl Iterator<Item = &'a LazyStack>,
+) -> Option<String> {
+    let incomplete = stacks.filter_map(|stack| {
         let unit = stack.unit.as_ref()?;
         let has_unknown_part = matches!(
             unit.gap,
@@ -134,31 +149,28 @@ pub(crate) fn environment_advice(snapshot: &Snapshot) -> Option<String> {
     let names = BTreeSet::from_iter(incomplete.flat_map(|unit| &unit.unknown_variables));
     let list = join_names(names.iter(), ", ");
     (!names.is_empty()).then(|| {
-        format!(
-            "Terragrunt units read these environment variables: {list}. If one selects the module or \
-             the state, give each unit its value with `environment` in {WORKSPACE_FILE}."
-        )
+        format!("give the units the values of {list} with `environment` in {WORKSPACE_FILE}")
     })
 }
 
-fn has_other_workspaces(stack: &Stack, backend: &BackendConfig) -> bool {
+fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {
     if *stack.workspace != *DEFAULT_WORKSPACE || stack.state.is_some() {
         false
     } else if backend.is_cloud() {
-        stack.state_address.is_none()
+        stack.find_state_address().is_none()
             && backend
                 .arguments
                 .get("workspaces")
                 .is_some_and(Option::is_some)
     } else {
-        stack.state_address.is_some()
+        stack.find_state_address().is_some()
             && (!matches!(stack.written_states(), WrittenStates::Own)
                 || stack.supports_workspaces() && names_workspace(stack))
     }
 }
 
 /// An unused local proves nothing, but it is a reason to look for other workspaces.
-fn names_workspace(stack: &Stack) -> bool {
+fn names_workspace(stack: &StackInput) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut files = nodes.flat_map(|node| &node.module.files);
     files.any(|file| {
@@ -168,7 +180,7 @@ fn names_workspace(stack: &Stack) -> bool {
 }
 
 /// Whether `init` of Terraform has recorded the whole backend in the directory.
-fn is_initialised(stack: &Stack) -> bool {
+fn is_initialised(stack: &StackInput) -> bool {
     stack
         .directory
         .join(".terraform/terraform.tfstate")
@@ -177,7 +189,7 @@ fn is_initialised(stack: &Stack) -> bool {
 
 impl NextStep {
     /// Why gantrycd-ls has no current state of the stack.
-    pub(crate) fn describe_cause(self, stack: &Stack) -> String {
+    pub(crate) fn describe_cause(self, stack: &StackInput) -> String {
         let gap = stack
             .address_gap()
             .map(|it| describe_gap("the backend", &it));
@@ -197,7 +209,7 @@ impl NextStep {
     }
 
     /// The command for a shell. The user replaces `FILE` and `NAME`.
-    pub(crate) fn command(self, stack: &Stack) -> String {
+    pub(crate) fn command(self, stack: &StackInput) -> String {
         let is_plain = |it: char| it.is_alphanumeric() || "/@._-".contains(it);
         let mut name = stack.name.to_string();
         if !name.chars().all(is_plain) {

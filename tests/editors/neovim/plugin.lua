@@ -35,7 +35,7 @@ editor.run(function()
   editor.becomes(function()
     local age = vim.o.verbose == 0 and gantrycd.status():gsub(', oldest state.*', '') or nil
     return age
-  end, '8 stacks, 2 duplicates', 'the status')
+  end, '8 stacks, 2 duplicates, 45 of 50 compared', 'the status')
 
   -- the status names harm first
   editor.open('live/legacy/main.tf')

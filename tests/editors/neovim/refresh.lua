@@ -6,7 +6,8 @@ editor.run(function()
   editor.becomes(editor.diagnostics, editor.example, 'diagnostics')
   editor.go(8, 12)
   local hover = editor.hover(client)
-  editor.equal(hover, 'No identity yet: stack `remote/a` has no cached state.', 'the hover before')
+  local advice = 'No identity yet: stack `remote/a` has no cached state: run `gantrycd-ls refresh remote/a`.'
+  editor.equal(hover, advice, 'the hover before')
 
   local answer
   client:exec_cmd({

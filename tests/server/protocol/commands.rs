@@ -48,7 +48,7 @@ fn the_graph_has_several_formats() {
         ("svg", "<svg xmlns=\"http://www.w3.org/2000/svg\" "),
         ("dot", "digraph stacks {\n"),
         ("mermaid", "flowchart RL\n"),
-        ("json", "{\n  \"cycles\": "),
+        ("json", "{\n  \"coverage\": "),
     ];
     for (format, begin) in begins {
         let answer = show_graph(&mut client, &json!({ "format": format, "open": false }));

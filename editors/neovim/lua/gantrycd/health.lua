@@ -49,6 +49,9 @@ local function check_clients()
   end
   if server.status then
     health.info(require('gantrycd').status())
+    for _, gap in ipairs(vim.tbl_get(server.status, 'coverage', 'gaps') or {}) do
+      health.warn('Not compared: ' .. gap)
+    end
   end
 end
 

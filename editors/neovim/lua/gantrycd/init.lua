@@ -42,6 +42,13 @@ function M.status()
   if status.unreadable > 0 then
     table.insert(parts, count(status.unreadable, 'unreadable state'))
   end
+  local coverage = status.coverage or { stacksWithoutState = 0, compared = 0, total = 0 }
+  if coverage.stacksWithoutState > 0 then
+    table.insert(parts, coverage.stacksWithoutState .. ' without a state')
+  end
+  if coverage.compared < coverage.total then
+    table.insert(parts, ('%d of %d compared'):format(coverage.compared, coverage.total))
+  end
   if type(status.oldestState) == 'number' then
     table.insert(parts, 'oldest state ' .. format_age(status.oldestState))
   end

@@ -16,7 +16,7 @@ export const folders: Test[] = [
       await expectDiagnostics('emulators/bob/providers.tf', ['Error malformed-realm 22:45-22:59']);
       await expectDiagnostics('live/legacy/main.tf', ['Error duplicate-identity 4:1-4:44']);
       assert.equal(
-        await formatTree(3),
+        (await formatTree(3)).replace(/^ {2}Compared .*\n( {4}.*\n)*/gm, ''),
         [
           'emulators ',
           '  Duplicates 1',
@@ -44,7 +44,7 @@ export const folders: Test[] = [
       await waitUntil('the status', () => /2 stacks {2}\$\(copy\) 1 duplicate /.test(extension().status.text));
       assert.equal(serverProcesses().length, 1);
       await expectDiagnostics('live/legacy/main.tf', []);
-      assert.match(await formatTree(1), /^Duplicates 1\nStacks 2\n$/);
+      assert.match(await formatTree(1), /^Duplicates 1\nStacks 2\nCompared 7 of 10 resources\n$/);
     },
   ],
 ];

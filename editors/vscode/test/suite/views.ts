@@ -6,7 +6,7 @@ import * as path from 'node:path';
 import * as vscode from 'vscode';
 
 import { restrictPage } from '../../src/graph';
-import { formatText } from '../../src/status';
+import { chooseCommand, formatText } from '../../src/status';
 import type { Node } from '../../src/tree';
 import { collectMessages, extension, formatTree, open, ROOT, type Test, uri, waitUntil } from '../tools';
 
@@ -30,8 +30,9 @@ export const views: Test[] = [
     async () => {
       const { status } = extension();
       await waitUntil('the status', () => /stacks/.test(status.text) && !/loading/.test(status.text));
-      assert.match(status.text, /^\$\(layers\) 8 stacks {2}\$\(copy\) 2 duplicates {2}\$\(history\) \d+ (min|h|d)$/);
+      assert.match(status.text, /^\$\(layers\) 8 stacks {2}\$\(copy\) 2 duplicates {2}\$\(eye\) 45 of 50 compared {2}\$\(history\) \d+ (min|h|d)$/);
       assert.match((status.tooltip as vscode.MarkdownString).value, /^5 errors, 0 warnings/m);
+      assert.match((status.tooltip as vscode.MarkdownString).value, /^Compared 45 of 50 resources\n- 3.*invalid/m);
       assert.equal(status.backgroundColor, undefined);
     },
   ],
@@ -80,6 +81,21 @@ export const views: Test[] = [
     },
   ],
   [
+    'the status bar counts missing states, and a click fetches them',
+    async () => {
+      const running = { is: 'running', version: '0.1.0' } as const;
+      const coverage = { compared: 0, total: 0, stacksWithoutState: 128, gaps: [] };
+      const counts = { stacks: 128, duplicates: 0, unreadable: 0, errors: 1, warnings: 0, tree: 1 };
+      const status = { ...counts, coverage, oldestState: null, loading: false };
+      assert.equal(formatText(running, status, 0), '$(layers) 128 stacks  $(cloud-download) 128 without a state');
+      const clicks = [{}, { oldestState: 1, errors: 0 }, { oldestState: 1 }, { loading: true }];
+      assert.deepEqual(
+        clicks.map(change => chooseCommand(running, { ...status, ...change })),
+        ['gantrycd.refreshState', 'gantrycd.refreshState', 'gantrycd.showFindings', 'gantrycd.showFindings'],
+      );
+    },
+  ],
+  [
     'the tree shows duplicates and stacks',
     async () => {
       assert.equal(
@@ -97,6 +113,10 @@ export const views: Test[] = [
           '  live/web 18 resources',
           '  other-clouds/azure 2 resources',
           '  other-clouds/google 2 resources',
+          'Compared 45 of 50 resources',
+          '  3 have an invalid gantrycd tag (emulators/bob) ',
+          '  1 depends on unknown values (live/account): check a plan with `--plan` ',
+          '  1 has no known id (aws_acm_certificate_validation) ',
           '',
         ].join('\n'),
       );

@@ -98,6 +98,7 @@ impl<'a> Evaluations<'a> {
             modules_with_used_outputs: both.modules_with_used_outputs(),
             depends_on_all_modules: self.are_contradicted.get().is_some()
                 || both.depends_on_all_modules(),
+            unset_variables: both.find_unset_variables(other),
             limit_use: both.limit_use(other),
         }
     }

@@ -32,6 +32,15 @@ pub(in crate::engine::plan) trait PlannedObject {
             .predict_id(self.resource_type(), &argument, &placement)
     }
 
+    /// Whether the arguments would decide the id if its provider and placement were known.
+    fn lacks_only_placement(&self) -> bool {
+        let (known, argument) = (ResourceType::find(self.resource_type()), |name: &str| {
+            self.argument(name)
+        });
+        let placement = |part| self.placement(part).or_else(|| Some("any".into()));
+        self.predict_id().is_none() && known.fill_id(&argument, &placement).is_some()
+    }
+
     /// The result of the apply if a new object already exists. `None` if it is unknown.
     fn on_conflict(&self) -> Option<OnConflict> {
         ResourceType::find(self.resource_type()).on_conflict(&|name| self.argument(name))

@@ -21,6 +21,8 @@ pub(crate) struct Footprint {
     pub modules_with_used_outputs: BTreeSet<NodeId>,
     /// Whether a result in one module depends on the resources of all others.
     pub depends_on_all_modules: bool,
+    /// The root variables that a result needed, and that have no known value.
+    pub unset_variables: BTreeSet<Box<str>>,
     pub limit_use: LimitUse,
 }
 

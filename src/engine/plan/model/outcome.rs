@@ -9,6 +9,8 @@ use super::reason::PlanReason;
 #[derive(Debug)]
 pub struct PlannedOutcome {
     pub change: Change,
+    /// See [`ResolvedRow::is_uncertain`](super::ResolvedRow::is_uncertain).
+    pub(crate) is_uncertain: bool,
     /// The configuration of the resource, if it was needed.
     pub config: Option<ResourceConfig>,
     /// The row with its planned tags, if these decide its identity.
@@ -37,6 +39,7 @@ impl PlannedOutcome {
 impl From<Change> for PlannedOutcome {
     fn from(change: Change) -> Self {
         Self {
+            is_uncertain: change.action == Action::Unknown,
             change,
             config: None,
             planned_row: None,

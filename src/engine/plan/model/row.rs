@@ -21,6 +21,8 @@ pub struct ResolvedRow {
     /// The recorded identity, or why there is none. `None` for a resource that does not exist yet.
     pub claim: Option<Result<Identity, NoIdentity>>,
     pub change: Change,
+    /// Whether a value that is unknown here may make the next apply remove its object.
+    pub(crate) is_uncertain: bool,
     /// For a data source: the identity of the object that it reads.
     pub lookup: Option<Box<Identity>>,
     /// For a data source: the name or id by which it asks for its object. `None` if it searches.
@@ -74,6 +76,7 @@ impl ResolvedRow {
             address,
             claim: None,
             change,
+            is_uncertain: false,
             lookup: None,
             lookup_name: None,
             moved_to: None,

@@ -13,6 +13,7 @@ use crate::language::eval::Location;
 use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
 use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
+use super::gap::UnidentifiedInstances;
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
 use super::row::ResolvedRow;
@@ -27,6 +28,8 @@ pub struct Stack {
     pub rows: IndexVec<RowId, ResolvedRow>,
     /// The slots, lists and parents of its rows, sorted by row.
     pub(crate) overlap_uses: Arc<[OverlapUse]>,
+    /// The new resources whose identity is unknown, sorted by block.
+    pub(in crate::engine::plan) unidentified: Box<[UnidentifiedInstances]>,
     /// New objects that have the same type as a removed object.
     pub(crate) successors: Box<[Successor]>,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
@@ -58,6 +61,7 @@ pub struct Stack {
 pub(crate) struct StackPlan {
     pub rows: IndexVec<RowId, ResolvedRow>,
     pub overlap_uses: Vec<OverlapUse>,
+    pub unidentified: Vec<UnidentifiedInstances>,
     pub successors: Vec<Successor>,
     pub resource_configs: Vec<ResourceConfig>,
     pub provider_configs: Vec<ProviderConfig>,
@@ -120,6 +124,7 @@ impl Stack {
             rows_by_resource: declared.into_iter().map(|(_, id)| id).collect(),
             rows: plan.rows,
             overlap_uses: plan.overlap_uses.into(),
+            unidentified: plan.unidentified.into(),
             successors: plan.successors.into(),
             resource_configs: plan.resource_configs,
             provider_configs: plan.provider_configs,

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, InstanceId};
+use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, Evaluation, InstanceId};
 use crate::engine::plan::model::{Doubt, Exclusion, ResolvedRow};
 use crate::engine::plan::moves::recounted_module;
 use crate::identity::{Address, InstanceKey, ModulePath};
@@ -162,7 +162,14 @@ impl<'a> Planner<'a> {
         resource_id: ResourceId,
     ) -> Option<bool> {
         let context = self.module_context(&address.module);
-        let has = |instance| self.has_instance(instance, self.resource(resource_id), &address.key);
+        let has = |instance| {
+            has_instance(
+                self.without_defaults,
+                instance,
+                self.resource(resource_id),
+                &address.key,
+            )
+        };
         let has_block_instance = context.instance.and_then(has);
         let calls = &context.calls_have_instance;
         if calls.contains(&Some(false)) || has_block_instance == Some(false) {
@@ -171,20 +178,19 @@ impl<'a> Planner<'a> {
         has_block_instance.filter(|_| !calls.contains(&None))
     }
 
-    /// Whether a block has an instance with this key.
-    fn has_instance(
-        &self,
-        instance: InstanceId,
-        block: &MergedBlock,
-        key: &Option<InstanceKey>,
-    ) -> Option<bool> {
-        match self.without_defaults.block_instances(instance, block) {
-            BlockInstances::Known(known) => Some(match key {
-                Some(key) => known.get(key).is_some(),
-                None => known.all.iter().any(|instance| instance.key().is_none()),
-            }),
-            BlockInstances::Unknown => None,
-        }
+    /// Whether an instance is declared if all variables keep their defaults.
+    pub(super) fn is_declared_with_defaults(&self, address: &Address, id: ResourceId) -> bool {
+        let evaluation = self.evaluation;
+        let mut steps = address.module.steps().iter();
+        let module = steps.try_fold(InstanceId::ROOT, |caller, step @ (name, key)| {
+            let calls = &self.tree.nodes()[evaluation.module_node(caller)]
+                .module
+                .calls;
+            has_instance(evaluation, caller, calls.get(name)?, key)?.then_some(())?;
+            evaluation.called_instance(caller, step)
+        });
+        module.and_then(|it| has_instance(evaluation, it, self.resource(id), &address.key))
+            == Some(true)
     }
 
     fn module_context(&self, path: &ModulePath) -> Rc<ModuleContext> {
@@ -199,7 +205,7 @@ impl<'a> Planner<'a> {
             let caller = instance?;
             instance = evaluation.called_instance(caller, step);
             let module = &self.tree.nodes()[evaluation.module_node(caller)].module;
-            self.has_instance(caller, module.calls.get(name)?, key)
+            has_instance(evaluation, caller, module.calls.get(name)?, key)
         });
         let context = Rc::new(ModuleContext {
             calls_have_instance: calls.collect(),
@@ -235,5 +241,21 @@ impl<'a> Planner<'a> {
             }
         }
         true
+    }
+}
+
+/// Whether a block has an instance with this key. `None` if it is unknown.
+fn has_instance(
+    evaluation: &Evaluation,
+    instance: InstanceId,
+    block: &MergedBlock,
+    key: &Option<InstanceKey>,
+) -> Option<bool> {
+    match evaluation.block_instances(instance, block) {
+        BlockInstances::Known(known) => Some(match key {
+            Some(key) => known.get(key).is_some(),
+            None => known.all.iter().any(|instance| instance.key().is_none()),
+        }),
+        BlockInstances::Unknown => None,
     }
 }

@@ -36,8 +36,8 @@ impl Planner<'_> {
             (Some(IdChange::Renames(argument)), false) => {
                 Some((Action::Rename, PlanReason::Renamed(argument)))
             }
-            (None, true) => Some((Action::Replace, PlanReason::Tainted)),
-            (None, false) | (Some(IdChange::OtherPlacement), _) => None,
+            (None | Some(IdChange::Unknown), true) => Some((Action::Replace, PlanReason::Tainted)),
+            (None | Some(IdChange::Unknown), false) | (Some(IdChange::OtherPlacement), _) => None,
         };
         let mut outcome = self.tagged_outcome(resource, new_id);
         let change = &mut outcome.change;
@@ -47,6 +47,10 @@ impl Planner<'_> {
             }
             Some(IdChange::OtherPlacement) if change.action == Action::Keep => {
                 *change = PlannedOutcome::unknown(PlanReason::OtherRegionOrAccount).change;
+                outcome.is_uncertain = true;
+            }
+            Some(IdChange::Unknown) => {
+                outcome.is_uncertain = self.may_get_other_name(row, resource.address);
             }
             Some(IdChange::OtherPlacement) | None => {}
         }

@@ -21,6 +21,8 @@ pub(super) enum IdChange {
     /// The provider has another placement. Depending on its version and on the type, it then keeps
     /// the object, loses it, or fails.
     OtherPlacement,
+    /// No difference is certain, but a name is unknown.
+    Unknown,
 }
 
 /// The values that count as proof of another name.
@@ -58,7 +60,7 @@ pub(super) fn has_other_id(evaluation: &Evaluation, row: &StateRow) -> bool {
     find_id_change(evaluation, row, NameProof::KnownValues, || {
         evaluation.resource_at(&row.address)
     })
-    .is_some()
+    .is_some_and(|change| change != IdChange::Unknown)
         || contradicts_id(evaluation, row)
 }
 
@@ -75,7 +77,7 @@ fn contradicts_id(evaluation: &Evaluation, row: &StateRow) -> bool {
     ResourceType::find(&row.address.resource_type).contradicts_id(row, &argument, &placement)
 }
 
-/// Compares the id of a row with its block. `None` if no difference is certain.
+/// Compares the id of a row with its block. `None` if it has no names, or if all are equal.
 pub(super) fn find_id_change<'a>(
     evaluation: &Evaluation,
     row: &StateRow,
@@ -103,7 +105,12 @@ pub(super) fn find_id_change<'a>(
     let moving = PlacementPart::ALL
         .into_iter()
         .filter_map(|part| comparison.moving_argument(part));
-    let changed = names.iter().filter(|name| comparison.has_other_name(name));
+    let mut has_unknown_name = false;
+    let changed = names.iter().filter(|name| {
+        let differs = comparison.has_other_name(name);
+        has_unknown_name |= differs.is_none();
+        differs == Some(true)
+    });
     let mut rename = None;
     for argument in moving.chain(changed.map(|name| name.argument)) {
         if comparison
@@ -118,7 +125,7 @@ pub(super) fn find_id_change<'a>(
         }
         rename = Some(IdChange::Renames(argument));
     }
-    rename
+    rename.or(has_unknown_name.then_some(IdChange::Unknown))
 }
 
 /// A recorded row and the instance of its block.
@@ -145,15 +152,20 @@ impl IdComparison<'_> {
         (value.as_text()? != self.behavior.recorded_placement(self.row, part)?).then_some(name)
     }
 
-    fn has_other_name(&self, name: &RecordedName) -> bool {
+    /// `None` if it is unknown.
+    fn has_other_name(&self, name: &RecordedName) -> Option<bool> {
         let (evaluation, resource) = (self.evaluation, &self.resource);
         if self.proof == NameProof::KnownParts
             && let Some(pattern) = evaluation.argument_pattern(resource, name.argument)
             // A pattern cannot show a null value, which stands for the default.
             && (pattern.has_text() || !name.differs_from(&Value::null(Type::Unknown)))
         {
-            return name.is_excluded_by(pattern) && resource.block.is_complete();
+            let is_known = pattern.as_whole_text().is_some();
+            let differs = name.is_excluded_by(pattern) && resource.block.is_complete();
+            return (differs || is_known).then_some(differs);
         }
-        name.differs_from(&evaluation.argument_or_blocks(resource, name.argument))
+        let value = evaluation.argument_or_blocks(resource, name.argument);
+        let differs = name.differs_from(&value);
+        (differs || value.is_wholly_known()).then_some(differs)
     }
 }

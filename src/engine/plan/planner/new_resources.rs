@@ -10,7 +10,8 @@ use smallvec::SmallVec;
 use crate::engine::plan::data_sources::{configured_id, lookup_argument, planned_identity};
 use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, InstancePaths, is_repeated};
 use crate::engine::plan::model::{
-    Action, Change, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, StackPlan,
+    Action, Change, GapReason, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, StackPlan,
+    UnidentifiedInstances,
 };
 use crate::engine::plan::reuse::ReusableResults;
 use crate::engine::plan::tag_support::{shows_tags, takes_tags};
@@ -21,7 +22,6 @@ use crate::inputs::config::MergedBlock;
 use crate::inputs::project::{NodeId, ResourceId, RowId};
 
 use super::Planner;
-use super::ids::has_predictable_id;
 
 /// The results for the instances that have no row, by kind.
 #[derive(Default)]
@@ -32,6 +32,7 @@ struct NewRows {
     resources: Vec<(ResourceConfig, Option<ResolvedRow>)>,
     /// Resources that need a row only if they have a key for overlaps.
     without_identity: Vec<ResolvedRow>,
+    unidentified: Vec<UnidentifiedInstances>,
 }
 
 impl NewRows {
@@ -46,6 +47,19 @@ impl NewRows {
         for config in reusable.configs_without_record(node) {
             let row = config.row.map(|row| reusable.previous().rows[row].clone());
             self.resources.push((config.clone(), row));
+        }
+        self.unidentified.extend(reusable.unidentified(node));
+    }
+
+    /// Counts a new instance whose identity is unknown. The first one of a block gives the reason.
+    fn count_unidentified(&mut self, block: ResourceId, explain: impl FnOnce() -> GapReason) {
+        match self.unidentified.last_mut() {
+            Some(last) if last.block == block => last.count += 1,
+            _ => self.unidentified.push(UnidentifiedInstances {
+                block,
+                count: 1,
+                reason: explain(),
+            }),
         }
     }
 }
@@ -73,7 +87,7 @@ impl<'a> Planner<'a> {
                     resource,
                 };
                 let rows = blocks.get(&id).map_or(&[][..], |rows| rows);
-                if !self.may_need_rows(block) || self.keeps_all_instances(block, rows, &modules) {
+                if !self.needs_instances(block) || self.keeps_all_instances(block, rows, &modules) {
                     continue;
                 }
                 let (instances, are_all_known) = self.instances_in(block, &modules);
@@ -95,6 +109,7 @@ impl<'a> Planner<'a> {
             }
         }
         drop(blocks);
+        plan.unidentified = new.unidentified;
         plan.rows.extend(new.readers);
         for (config, row) in new.resources {
             let row = row.map(|row| plan.rows.push(row));
@@ -103,14 +118,10 @@ impl<'a> Planner<'a> {
         new.without_identity
     }
 
-    /// Whether a new instance of a block may get a row, or have tags that checks need.
-    fn may_need_rows(&self, block: &MergedBlock) -> bool {
+    /// Whether the new instances of a block count for the coverage, or may get a row.
+    fn needs_instances(&self, block: &MergedBlock) -> bool {
         match block.base().resource() {
-            Some((Mode::Managed, resource_type, _)) => {
-                self.needs_tags()
-                    || self.stack.completeness.is_deployed() && has_predictable_id(resource_type)
-                    || self.may_have_keys(resource_type)
-            }
+            Some((Mode::Managed, ..)) => true,
             Some((Mode::Data, ..)) => {
                 self.stack.completeness.is_root_module()
                     && !block.base().is_opted_out()
@@ -197,14 +208,13 @@ impl<'a> Planner<'a> {
         (instances, are_all_known)
     }
 
-    /// The checks of tags also need the resources whose instances are unknown.
+    /// The coverage and the checks of tags also need the resources whose instances are unknown.
     fn plan_unknown_instances(&mut self, id: ResourceId, new: &mut NewRows) {
-        if self.needs_tags()
-            && matches!(
-                self.resource(id).base().resource(),
-                Some((Mode::Managed, ..))
-            )
-        {
+        let Some((Mode::Managed, ..)) = self.resource(id).base().resource() else {
+            return;
+        };
+        new.count_unidentified(id, || GapReason::UnknownValue);
+        if self.needs_tags() {
             let instance = self.evaluation.any_resource_instance(id);
             new.resources
                 .push((self.reader.instance_config(id, &instance, None), None));
@@ -256,6 +266,7 @@ impl<'a> Planner<'a> {
             }
             new.resources.push((configured, None));
         }
+        new.count_unidentified(id, || self.explain_missing_identity(&address, instance));
         if self.may_have_keys(&address.resource_type) {
             let action = if self.stack.imports_of(&address).is_empty() {
                 Action::Create

@@ -54,7 +54,7 @@ impl Planner<'_> {
             row.refactoring_block = self.removed_block(row.planned_address()).map(Box::new);
         }
         let outcome = self.planned_outcome(at, record, &row);
-        row.change = outcome.change;
+        (row.change, row.is_uncertain) = (outcome.change, outcome.is_uncertain);
         row.lookup_name = self.lookup_name(&row, Some(record));
         (row, outcome.config)
     }
@@ -90,6 +90,7 @@ impl Planner<'_> {
         }
         if matches!(outcome.change.action, Action::Destroy | Action::Replace) {
             self.limit_removal(record, row, &mut outcome.change);
+            outcome.is_uncertain = outcome.change.action == Action::Unknown;
         }
         outcome
     }
@@ -118,6 +119,7 @@ impl Planner<'_> {
         // An unknown `count` or `for_each` may exclude the instance.
         if presence.is_none() && matches!(outcome.change.action, Action::Keep | Action::Update) {
             outcome.change.action = Action::Unknown;
+            outcome.is_uncertain |= !self.is_declared_with_defaults(address, resource_id);
         }
         outcome
     }

@@ -8,16 +8,16 @@ use crate::inputs::settings::Settings;
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Completeness {
     /// Whether all blocks of the root module are known.
-    pub(crate) files: Coverage<MissingFiles>,
+    pub(crate) files: Extent<MissingFiles>,
     /// Whether the stack is applied with the known values, and otherwise with the defaults.
-    pub(crate) inputs: Coverage<InputsGap>,
+    pub(crate) inputs: Extent<InputsGap>,
     /// Whether the recorded rows are all rows of the real state.
-    pub(crate) state: Coverage<RowsGap>,
+    pub(crate) state: Extent<RowsGap>,
 }
 
 /// How much of one part of a stack is known.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum Coverage<Reason> {
+pub(crate) enum Extent<Reason> {
     Complete,
     Partial(Reason),
 }
@@ -62,7 +62,7 @@ impl Completeness {
         variables: &InputVariables,
         settings: &Settings,
     ) -> Self {
-        let files = Coverage::from(module.and_then(|it| it.missing_files));
+        let files = Extent::from(module.and_then(|it| it.missing_files));
         let inputs = module.and_then(|module| {
             find_missing_inputs(stack, module, backend)
                 .filter(|_| !is_confirmed_by_settings(stack, settings))
@@ -79,24 +79,24 @@ impl Completeness {
     pub(crate) fn is_root_module(self) -> bool {
         !matches!(
             self.inputs,
-            Coverage::Partial(InputsGap::MayBeModule | InputsGap::MissingVarFiles)
+            Extent::Partial(InputsGap::MayBeModule | InputsGap::MissingVarFiles)
         )
     }
 
     /// Whether the stack certainly creates real objects. A `provider` block is no proof, because
     /// examples and tests have one too.
     pub(crate) fn is_deployed(self) -> bool {
-        self.state != Coverage::Partial(RowsGap::NoLocalState)
+        self.state != Extent::Partial(RowsGap::NoLocalState)
     }
 }
 
-impl<Reason> Coverage<Reason> {
+impl<Reason> Extent<Reason> {
     pub(crate) fn is_partial(&self) -> bool {
         matches!(self, Self::Partial(_))
     }
 }
 
-impl<Reason> From<Option<Reason>> for Coverage<Reason> {
+impl<Reason> From<Option<Reason>> for Extent<Reason> {
     fn from(gap: Option<Reason>) -> Self {
         gap.map_or(Self::Complete, Self::Partial)
     }
@@ -158,7 +158,7 @@ fn is_configured_elsewhere(stack: &StackDefinition, backend: &BackendConfig) -> 
 fn find_rows_gap(
     stack: &StackDefinition,
     backend: Option<&BackendConfig>,
-    files: Coverage<MissingFiles>,
+    files: Extent<MissingFiles>,
 ) -> Option<RowsGap> {
     let is_remote = backend.is_some_and(|it| !it.is_local());
     match stack.state {

@@ -6,6 +6,7 @@ pub(super) mod first_stacks;
 pub(super) mod layout;
 pub(super) mod load;
 pub(super) mod manifest;
+pub(super) mod missing_content;
 pub(super) mod paths;
 pub(super) mod pending_changes;
 pub(super) mod progress;

@@ -88,12 +88,6 @@ impl Workspace {
         }
         warnings
     }
-
-    /// How many configuration files git-crypt has locked.
-    pub(crate) fn encrypted_count(&self) -> usize {
-        let files = self.config_files.values();
-        files.filter(|file| file.is_encrypted).count()
-    }
 }
 
 /// A file that was removed while it was read is no problem.

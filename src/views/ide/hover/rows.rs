@@ -21,7 +21,10 @@ impl HoverPrinter<'_> {
         let mut lines = Vec::new();
         match report.recorded {
             IdentityStatus::NotInState if stack.state.is_none() => {
-                lines.push(format!("Stack {name} has no cached state"));
+                lines.push(format!(
+                    "Stack {name} {}",
+                    self.describe_missing_state(at.stack)
+                ));
             }
             IdentityStatus::NotInState => {
                 lines.push(format!("Not in the state of stack {name} yet"));

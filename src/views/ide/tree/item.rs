@@ -9,6 +9,7 @@ use crate::views::report::{
     Markup, ResourceReport, describe_dependency, describe_state, name_in_stack, row_name,
     summarise_harms, timing_prefix,
 };
+use crate::views::setup::{CoverageReport, GapReport};
 
 use super::{TreeLine, TreeLineKind, TreeNode};
 
@@ -30,6 +31,23 @@ pub(super) fn line_of_harm(finding: &Finding) -> TreeLine {
         tooltip: finding.multiline_message(),
         location: Some(finding.location.clone()),
         ..TreeLine::new(TreeLineKind::Harm, &finding.title, None)
+    }
+}
+
+/// The list of gaps. `None` if everything is compared.
+pub(super) fn line_of_gaps(coverage: &CoverageReport) -> Option<TreeLine> {
+    (!coverage.gaps.is_empty()).then(|| TreeLine {
+        description: coverage.share(),
+        tooltip: coverage.summary_lines().join("\n"),
+        is_open: coverage.stacks_without_state() > 0 || coverage.compared * 2 < coverage.total,
+        ..TreeLine::new(TreeLineKind::Gaps, "Compared", Some(TreeNode::Gaps))
+    })
+}
+
+pub(super) fn line_of_gap(gap: &GapReport) -> TreeLine {
+    TreeLine {
+        tooltip: gap.message.clone(),
+        ..TreeLine::new(TreeLineKind::Gap, &gap.message, None)
     }
 }
 
@@ -149,6 +167,7 @@ pub(super) fn line_of_duplicate(snapshot: &Snapshot, group: &Duplicate) -> TreeL
 pub(super) fn line_of_stack(snapshot: &Snapshot, stack: &StackInput, label: &str) -> TreeLine {
     let mut lines = vec![stack.name.to_string()];
     let description = match &stack.state {
+        None if stack.is_never_applied() => "never applied".to_owned(),
         None => "no state".to_owned(),
         Some(state) => {
             let count = count_noun(stack.record_count(), "resource");

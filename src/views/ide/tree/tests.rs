@@ -66,6 +66,9 @@ fn duplicates_stand_above_the_stacks() {
     assert_eq!(
         drawn(&snapshot, None, 3),
         "\
+Gaps Compared: 3 of 5 resources
+  Gap 1 is in 1 stack without a state (live/new): `gantrycd-ls status` says why: 
+  Gap 1 has no known id (aws_thing): 
 Duplicates Duplicates: 1
   Duplicate aws_s3_bucket: arn:aws:s3:::logs in realm live
     DuplicateResource aws_s3_bucket.logs: live/base
@@ -343,7 +346,9 @@ fn a_workspace_without_duplicates() {
     let snapshot = stacks(["a".to_owned()]);
     assert_eq!(
         drawn(&snapshot, None, 2),
-        "Duplicates Duplicates: 0\nStacks Stacks: 1\n  Stack a: 1 resource\n"
+        "Gaps Compared: 0 of 1 resource\n  \
+         Gap 1 is in 1 stack without a configuration (a): run `gantrycd-ls status`: \n\
+         Duplicates Duplicates: 0\nStacks Stacks: 1\n  Stack a: 1 resource\n"
     );
     let nothing = Fixture::new("#- README.md\n").snapshot();
     assert_eq!(
@@ -364,7 +369,7 @@ fn the_list_of_stacks_plans_no_cached_stack() {
             .filter_map(|it| it.if_planned())
             .count()
     };
-    assert_eq!(children(&snapshot, None).len(), 2);
+    assert_eq!(children(&snapshot, None).len(), 3);
     assert_eq!(
         children(&snapshot, Some(&TreeNode::Stacks(String::new()))).len(),
         2

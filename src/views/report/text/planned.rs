@@ -1,5 +1,6 @@
 //! The configured tags of a resource, and its identity after the next apply.
 
+use crate::engine::plan::GapReason;
 use crate::engine::plan::{Action, Change, IdentityAfter, PlanReason, ResolvedTagValue};
 use crate::identity::{DefaultTagsSyntax, TagScheme};
 
@@ -37,6 +38,10 @@ impl ReportPrinter<'_> {
             (None, None) => match self.planned_refusal(explanation) {
                 Some(reason) => format!("no identity: {reason} ({})", reason.name()),
                 None if self.has_state(explanation) => "unknown until it is created".to_owned(),
+                None if explanation.gap == Some(GapReason::UnknownScope) => {
+                    "unknown: its id needs the account, project or region of its provider"
+                        .to_owned()
+                }
                 None => "unknown: its arguments do not decide its id".to_owned(),
             },
         };

@@ -11,11 +11,13 @@ use crate::views::report::{StackReport, describe_gap, name_in_stack, timing_pref
 
 use super::ReportPrinter;
 
-/// Prints the reports. `describe_status` gives the text about the state of a stack.
+/// Prints the reports. `describe_status` gives the text about the state of a stack, and
+/// `describe_coverage` the lines about its coverage.
 pub(crate) fn render_stacks(
     snapshot: &Snapshot,
     reports: &[StackReport],
     describe_status: impl Fn(&Stack) -> String,
+    describe_coverage: impl Fn(&Stack) -> Vec<String>,
     coloured: bool,
 ) -> String {
     let mut printer = ReportPrinter {
@@ -24,13 +26,17 @@ pub(crate) fn render_stacks(
         out: String::new(),
     };
     for report in reports {
-        printer.write_stack(report, &describe_status(report.stack));
+        printer.write_stack(
+            report,
+            &describe_status(report.stack),
+            &describe_coverage(report.stack),
+        );
     }
     printer.out
 }
 
 impl ReportPrinter<'_> {
-    fn write_stack(&mut self, report: &StackReport, status: &str) {
+    fn write_stack(&mut self, report: &StackReport, status: &str, coverage: &[String]) {
         let stack = report.stack;
         self.write_title(&escape_control_characters(&stack.name));
         self.write_field("directory", &self.snapshot.relative(&stack.directory));
@@ -44,6 +50,9 @@ impl ReportPrinter<'_> {
         if stack.state.is_some() {
             let (rows, claims) = (stack.records().len(), report.claim_count());
             self.write_field("resources", &format!("{rows}, {claims} with an identity"));
+        }
+        for (index, line) in coverage.iter().enumerate() {
+            self.write_field(if index == 0 { "compared" } else { "" }, line);
         }
         self.write_dependencies("Reads from", &report.reads, |read| read.owner);
         self.write_dependencies("Is read by", &report.read_by, |read| read.reader);

@@ -1,0 +1,41 @@
+//! The last lines of `check`: the numbers of problems, and what was not compared.
+
+use crate::base::text::{count_noun, escape_control_characters};
+
+use super::finding_group::{FindingGroup, ProblemCounts};
+use super::report::CheckReport;
+
+/// The summary line, and its notes below it.
+pub(super) fn render(report: &CheckReport, problems: &[FindingGroup]) -> String {
+    let lines = report.summary.coverage.summary_lines().into_iter();
+    let gaps = lines.map(|line| format!("  {}\n", escape_control_characters(&line)));
+    let outside = describe_outside_paths(report).map(|note| note + "\n");
+    summary_line(report, problems) + &String::from_iter(gaps.chain(outside))
+}
+
+pub(super) fn summary_line(report: &CheckReport, problems: &[FindingGroup]) -> String {
+    let summary = &report.summary;
+    let counts = [
+        (summary.coverage.stacks_without_state(), "without a state"),
+        (summary.stacks_never_applied, "never applied"),
+    ];
+    let counts = counts.iter().filter(|(count, _)| *count > 0);
+    let counts = counts.map(|(count, words)| format!(", {count} {words}"));
+    format!(
+        "{} in {}{}. Compared {}.\n",
+        ProblemCounts::from_groups(problems),
+        count_noun(summary.stacks, "stack"),
+        String::from_iter(counts),
+        summary.coverage.share()
+    )
+}
+
+pub(super) fn describe_outside_paths(report: &CheckReport) -> Option<String> {
+    let problems = &report.summary.outside_paths;
+    (!problems.is_empty()).then(|| {
+        format!(
+            "Outside of the checked paths: {problems}. To see them, run `gantrycd-ls check` at the \
+             root of the workspace."
+        )
+    })
+}

@@ -1,0 +1,147 @@
+//! The one account of what was compared in a workspace, and why the rest was not. It plans no stack.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::SystemTime;
+
+use crate::engine::plan::{GapExtent, GapReason, LazyStack};
+use crate::inputs::project::StackId;
+use crate::inputs::settings::StateSettings;
+
+use super::{Snapshot, StateGap};
+
+/// Each managed resource is compared, or belongs to one gap.
+#[derive(Clone, PartialEq, Default, Debug)]
+pub(crate) struct Coverage {
+    pub compared: usize,
+    /// The gap with the most resources comes first.
+    pub gaps: Vec<Gap>,
+}
+
+/// Everything that is not compared for one reason. It can hide resources that are not counted.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct Gap {
+    pub reason: GapReason,
+    pub extent: GapExtent,
+    /// Sorted by name.
+    pub stacks: Vec<StackId>,
+}
+
+impl Coverage {
+    pub(crate) fn total(&self) -> usize {
+        self.compared
+            + self
+                .gaps
+                .iter()
+                .map(|it| it.extent.resources)
+                .sum::<usize>()
+    }
+}
+
+impl Snapshot {
+    pub(crate) fn coverage(&self, settings: &StateSettings, now: SystemTime) -> Coverage {
+        let mut sum = CoverageSum::default();
+        for stack in self.stacks.iter_lazy() {
+            sum.add_stack(stack, self.state_gap_reason(stack, settings, now));
+        }
+        sum.add_unread_parts(self);
+        sum.finish()
+    }
+
+    pub(crate) fn stack_coverage(
+        &self,
+        stack: StackId,
+        settings: &StateSettings,
+        now: SystemTime,
+    ) -> Coverage {
+        let (mut sum, stack) = (CoverageSum::default(), self.stacks.lazy(stack));
+        sum.add_stack(stack, self.state_gap_reason(stack, settings, now));
+        sum.finish()
+    }
+
+    fn state_gap_reason(
+        &self,
+        stack: &LazyStack,
+        settings: &StateSettings,
+        now: SystemTime,
+    ) -> Option<GapReason> {
+        Some(match self.state_gap(stack, settings, now)? {
+            StateGap::Missing | StateGap::Unreadable => GapReason::NoState,
+            _ => GapReason::OldState,
+        })
+    }
+}
+
+#[derive(Default)]
+struct CoverageSum {
+    compared: usize,
+    gaps: BTreeMap<GapReason, (GapExtent, Vec<StackId>)>,
+}
+
+impl CoverageSum {
+    fn add_stack(&mut self, stack: &LazyStack, state_gap: Option<GapReason>) {
+        if state_gap.is_none() && stack.state.is_none() && !stack.is_never_applied() {
+            // The stack stands for a Terraform workspace that does not exist.
+            return;
+        }
+        let coverage = &stack.outline.coverage;
+        for (reason, extent) in &coverage.gaps {
+            let sum = self.gap(*reason, Some(stack.id));
+            sum.resources += extent.resources;
+            sum.modules += extent.modules;
+            extent.causes.iter().for_each(|cause| sum.add_cause(cause));
+        }
+        // An old state proves nothing. Without any state, the planned identities are compared.
+        match state_gap.map(|reason| (reason, self.gap(reason, Some(stack.id)))) {
+            Some((GapReason::OldState, gap)) => gap.resources += coverage.compared,
+            _ => self.compared += coverage.compared,
+        }
+    }
+
+    /// Adds the parts of the workspace that can hide whole stacks.
+    fn add_unread_parts(&mut self, snapshot: &Snapshot) {
+        let mut add = |reason, path: &Path| {
+            self.gap(reason, None).add_cause(&snapshot.relative(path));
+        };
+        let missing = &snapshot.missing_content;
+        for path in snapshot.unread_paths.keys() {
+            add(GapReason::UnreadableFile, path);
+        }
+        for path in &missing.encrypted_files {
+            add(GapReason::EncryptedFile, path);
+        }
+        for location in snapshot.unread_stack_files() {
+            add(GapReason::UnreadUnits, &location.path);
+        }
+        for path in &missing.empty_submodules {
+            add(GapReason::EmptySubmodule, path);
+        }
+        if missing.is_sparse {
+            self.gap(GapReason::SparseCheckout, None);
+        }
+    }
+
+    fn gap(&mut self, reason: GapReason, stack: Option<StackId>) -> &mut GapExtent {
+        let (extent, stacks) = self.gaps.entry(reason).or_default();
+        stacks.extend(stack.filter(|stack| stacks.last() != Some(stack)));
+        extent
+    }
+
+    fn finish(self) -> Coverage {
+        let gaps = self.gaps.into_iter().map(|(reason, (extent, stacks))| Gap {
+            reason,
+            extent,
+            stacks,
+        });
+        let mut gaps = Vec::from_iter(gaps);
+        gaps.sort_by_key(|gap| Reverse(gap.extent.resources));
+        Coverage {
+            compared: self.compared,
+            gaps,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

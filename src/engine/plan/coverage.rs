@@ -1,0 +1,309 @@
+//! Counts the resources of one stack that are compared, and gives a reason for each other one.
+//!
+//! A resource is compared if it has an identity or a key, and its next apply is predicted.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use arcstr::ArcStr;
+use rustc_hash::FxHashSet;
+use serde::{Deserialize, Serialize};
+
+use crate::identity::{Address, IdentityRegistry, Mode, NoIdentity, ProviderRules, Support};
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::{
+    ModuleTree, NodeId, ResourceId, RowId, StackOrigin, is_editable, is_local, relative,
+};
+
+use super::model::{
+    GapReason, IdentityAfter, PlanReason, ResolvedRow, Stack, UnidentifiedInstances,
+    overlap_uses_of_row,
+};
+
+/// A module call, by its caller and its name.
+type ModuleCall<'a> = (NodeId, &'a str);
+
+/// The coverage of one stack, if its state is current.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct StackCoverage {
+    pub compared: usize,
+    pub gaps: BTreeMap<GapReason, GapExtent>,
+}
+
+/// Everything that one reason hides.
+#[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct GapExtent {
+    /// A module without known resources counts as one.
+    pub resources: usize,
+    /// The module calls that were not read, with the root modules of Terragrunt units.
+    pub modules: usize,
+    /// The variables, files, providers or types that cause the gap.
+    pub causes: BTreeSet<Box<str>>,
+}
+
+impl GapExtent {
+    pub(crate) fn add_cause(&mut self, cause: &str) {
+        if !self.causes.contains(cause) {
+            self.causes.insert(cause.into());
+        }
+    }
+}
+
+/// The coverage of one resource.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ResourceCoverage {
+    Compared,
+    NotCompared(GapReason),
+    /// It has nothing to compare, or the user opts it out.
+    LeftOut,
+}
+
+impl ResourceCoverage {
+    pub(crate) fn gap(self) -> Option<GapReason> {
+        match self {
+            Self::NotCompared(reason) => Some(reason),
+            Self::Compared | Self::LeftOut => None,
+        }
+    }
+}
+
+impl StackCoverage {
+    pub(super) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
+        let mut coverage = Self::default();
+        let mut calls_with_rows = FxHashSet::default();
+        for (id, row) in stack.rows.iter_enumerated() {
+            match stack.row_coverage(id, registry) {
+                ResourceCoverage::Compared => coverage.compared += 1,
+                ResourceCoverage::NotCompared(reason) => {
+                    coverage.add_resources(reason, &row.address.resource_type, 1);
+                    let tree = stack.tree.as_deref();
+                    calls_with_rows
+                        .extend(tree.and_then(|it| find_unread_call(it, row.planned_address())));
+                }
+                ResourceCoverage::LeftOut => {}
+            }
+        }
+        for instances in &stack.unidentified {
+            if let Some(reason) = stack.block_coverage(instances.block, registry).gap() {
+                let resource_type = stack.resource_type(instances.block);
+                coverage.add_resources(reason, resource_type, stack.count_without_row(instances));
+            }
+        }
+        // A real plan has all modules, files and variables.
+        if let Some(tree) = stack.tree.as_deref().filter(|_| stack.plan.is_none()) {
+            coverage.add_unread_modules(stack, tree, &calls_with_rows);
+            coverage.add_unreadable_files(stack, tree);
+            for name in &stack.footprint.unset_variables {
+                let gap = coverage.gap(GapReason::UnknownValue);
+                gap.add_cause(&format!("var.{name}"));
+            }
+        }
+        coverage
+    }
+
+    fn gap(&mut self, reason: GapReason) -> &mut GapExtent {
+        self.gaps.entry(reason).or_default()
+    }
+
+    fn add_resources(&mut self, reason: GapReason, resource_type: &str, count: usize) {
+        if count == 0 {
+            return;
+        }
+        let gap = self.gap(reason);
+        gap.resources += count;
+        match reason {
+            GapReason::NoRule => gap.add_cause(resource_type),
+            GapReason::UnsupportedProvider => gap.add_cause(first_word(resource_type)),
+            _ => {}
+        }
+    }
+
+    fn add_unread_modules(
+        &mut self,
+        stack: &Stack,
+        tree: &ModuleTree,
+        calls_with_rows: &FxHashSet<ModuleCall>,
+    ) {
+        if let Some(gap) = stack.unit.as_ref().and_then(|unit| unit.gap) {
+            let has_resources = self.compared > 0 || !tree.root_module().resources().is_empty();
+            let gap = self.gap(gap.into());
+            gap.modules += 1;
+            gap.resources = gap.resources.max(usize::from(!has_resources));
+        }
+        for (id, node) in tree.current_nodes() {
+            for call in node.module.calls.names().map(|name| (id, name)) {
+                if let Some(reason) = explain_unread_call(tree, call) {
+                    let gap = self.gap(reason);
+                    gap.modules += 1;
+                    gap.resources += usize::from(!calls_with_rows.contains(&call));
+                }
+            }
+        }
+    }
+
+    fn add_unreadable_files(&mut self, stack: &Stack, tree: &ModuleTree) {
+        // The syntax of a downloaded module is not checked, because that is slow.
+        let is_broken = |file: &ConfigFile| {
+            !file.is_complete() || is_editable(&file.path) && !file.syntax_errors().is_empty()
+        };
+        let mut seen = FxHashSet::default();
+        let modules = tree.current_nodes().map(|(_, node)| &node.module);
+        let modules = modules.filter(|module| seen.insert(std::sync::Arc::as_ptr(module)));
+        for file in modules.flat_map(|it| &it.files).filter(|it| is_broken(it)) {
+            let gap = self.gap(GapReason::UnreadableFile);
+            gap.add_cause(&relative(&stack.root, &file.path));
+        }
+    }
+}
+
+impl Stack {
+    pub(crate) fn row_coverage(&self, id: RowId, registry: &IdentityRegistry) -> ResourceCoverage {
+        let (row, record) = (&self.rows[id], self.record(id));
+        let is_deposed = record.is_some_and(|it| it.row.deposed.is_some());
+        if row.address.mode == Mode::Data || is_deposed || self.is_ignored(row.resource_id) {
+            return ResourceCoverage::LeftOut;
+        }
+        let is_known = row.recorded_claim().or(row.planned_claim()).is_some()
+            || !overlap_uses_of_row(&self.overlap_uses, id).is_empty();
+        let mut gap = None;
+        if !is_known {
+            let resource_type = &row.address.resource_type;
+            let source = match record {
+                Some(record) => record.row.provider.clone(),
+                None => self.provider_source(row.resource_id, resource_type),
+            };
+            gap = match (registry.support(resource_type, &source), refusal(row)) {
+                (Support::NothingToCompare, _) | (_, Some(NoIdentity::OptedOutByTag(_))) => {
+                    return ResourceCoverage::LeftOut;
+                }
+                (Support::NoRules, _) => {
+                    return ResourceCoverage::NotCompared(GapReason::UnsupportedProvider);
+                }
+                (Support::Rules, Some(NoIdentity::OlderInventory)) => Some(GapReason::OldState),
+                (
+                    Support::Rules,
+                    Some(NoIdentity::MalformedRealm(_) | NoIdentity::IdentityInDefaultTags(_)),
+                ) => Some(GapReason::InvalidTag),
+                (Support::Rules, _) => Some(GapReason::NoRule),
+            };
+        }
+        let uncertain = row.is_uncertain.then_some(GapReason::UnknownValue);
+        let gap = self.find_configuration_gap(row).or(gap).or(uncertain);
+        gap.map_or(ResourceCoverage::Compared, ResourceCoverage::NotCompared)
+    }
+
+    /// The coverage of the new instances of a block that have no row.
+    pub(crate) fn block_coverage(
+        &self,
+        id: ResourceId,
+        registry: &IdentityRegistry,
+    ) -> ResourceCoverage {
+        let position = self.unidentified.binary_search_by_key(&id, |it| it.block);
+        let Some(position) = position.ok().filter(|_| !self.is_ignored(Some(id))) else {
+            return ResourceCoverage::LeftOut;
+        };
+        let resource_type = self.resource_type(id);
+        let source = self.provider_source(Some(id), resource_type);
+        ResourceCoverage::NotCompared(match registry.support(resource_type, &source) {
+            Support::NothingToCompare => return ResourceCoverage::LeftOut,
+            Support::NoRules => GapReason::UnsupportedProvider,
+            Support::Rules if self.resource(id).is_complete() => self.unidentified[position].reason,
+            Support::Rules => GapReason::UnreadableFile,
+        })
+    }
+
+    /// Why a module above an address was not read. `None` if all were read.
+    pub(crate) fn explain_unread_module(&self, address: &Address) -> Option<GapReason> {
+        let tree = self.tree.as_ref()?;
+        explain_unread_call(tree, find_unread_call(tree, address)?)
+    }
+
+    /// Why the configuration of a recorded row was not read completely.
+    fn find_configuration_gap(&self, row: &ResolvedRow) -> Option<GapReason> {
+        match row.change.reason()? {
+            PlanReason::NoConfiguration => {
+                let needs_none = matches!(
+                    self.origin,
+                    StackOrigin::External { .. } | StackOrigin::StateOnly(_)
+                );
+                (!needs_none).then_some(GapReason::NoConfiguration)
+            }
+            PlanReason::BlockNotFound(_)
+            | PlanReason::UnreadFiles(_)
+            | PlanReason::OutdatedModule => self
+                .explain_unread_module(row.planned_address())
+                .or_else(|| Some(self.unit.as_ref()?.gap?.into()))
+                .or(Some(GapReason::UnreadableFile)),
+            _ => {
+                let is_broken = !self.resource(row.resource_id?).is_complete();
+                is_broken.then_some(GapReason::UnreadableFile)
+            }
+        }
+    }
+
+    fn count_without_row(&self, instances: &UnidentifiedInstances) -> usize {
+        let rows = self.rows_of_resource(instances.block);
+        let with_keys = rows.filter(|row| self.rows[*row].has_only_keys());
+        instances.count.saturating_sub(with_keys.count())
+    }
+
+    fn resource_type(&self, id: ResourceId) -> &str {
+        self.resource(id).base().block().label().unwrap_or_default()
+    }
+
+    /// The provider of a new resource. If its block does not show it, the type does.
+    fn provider_source(&self, block: Option<ResourceId>, resource_type: &str) -> ArcStr {
+        let configured = block.and_then(|id| {
+            let module = &self.tree.as_ref()?.nodes()[id.module_node].module;
+            module.provider_source(&module.provider_of(self.resource(id))?.name)
+        });
+        let source = configured.or_else(|| ProviderRules::for_type(resource_type).public_source());
+        let implied = || {
+            format!(
+                "registry.terraform.io/hashicorp/{}",
+                first_word(resource_type)
+            )
+        };
+        source.unwrap_or_else(implied).into()
+    }
+}
+
+/// Why a row has no identity, now or after the next apply.
+fn refusal(row: &ResolvedRow) -> Option<&NoIdentity> {
+    match (&row.change.identity_after, &row.claim) {
+        (IdentityAfter::Changed(Err(reason)), _) | (_, Some(Err(reason))) => Some(reason),
+        _ => None,
+    }
+}
+
+/// The usual name of the provider of a type.
+fn first_word(resource_type: &str) -> &str {
+    resource_type.split('_').next().unwrap_or_default()
+}
+
+/// The first call above an address whose module was not read.
+fn find_unread_call<'a>(tree: &ModuleTree, address: &'a Address) -> Option<ModuleCall<'a>> {
+    let mut node = NodeId::ROOT;
+    for (name, _) in address.module.steps() {
+        match tree.child(node, name) {
+            Some(child) if !tree.nodes()[child].is_outdated => node = child,
+            _ => {
+                return tree.nodes()[node]
+                    .module
+                    .calls
+                    .contains(name)
+                    .then_some((node, name));
+            }
+        }
+    }
+    None
+}
+
+/// `None` if the module of the call was read.
+fn explain_unread_call(tree: &ModuleTree, (caller, name): ModuleCall) -> Option<GapReason> {
+    let source = tree.nodes()[caller].module.call_source(name);
+    match tree.child(caller, name) {
+        Some(child) if !tree.nodes()[child].is_outdated => None,
+        _ if source.is_some_and(|it| !is_local(it)) => Some(GapReason::ModuleNotInstalled),
+        _ => Some(GapReason::ModuleNotFound),
+    }
+}

@@ -1,0 +1,81 @@
+//! The reasons why a resource is not compared with other stacks.
+
+use serde::{Deserialize, Serialize};
+
+use crate::inputs::project::ResourceId;
+use crate::inputs::terragrunt::UnitGap;
+
+/// Why resources are not compared, or why their next apply is unknown.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub(crate) enum GapReason {
+    NoState,
+    /// The state is outdated, or a part of it is missing.
+    OldState,
+    /// The stack has a state, but its directory has no configuration.
+    NoConfiguration,
+    /// A remote module is not downloaded, or the download is another version.
+    ModuleNotInstalled,
+    /// The source of a module is unknown, or its directory is missing or excluded.
+    ModuleNotFound,
+    /// A file has a syntax error, or cannot be opened.
+    UnreadableFile,
+    EncryptedFile,
+    /// Terragrunt may give Terraform other files than those that were read.
+    UnitFiles(UnitGap),
+    /// A Terragrunt stack file may have more units than were found.
+    UnreadUnits,
+    EmptySubmodule,
+    SparseCheckout,
+    /// The account, project, subscription or region of a new resource is unknown.
+    UnknownScope,
+    /// A name, `count` or `for_each` is unknown.
+    UnknownValue,
+    /// A gantrycd tag has an error, so that the resource has no identity.
+    InvalidTag,
+    UnsupportedProvider,
+    /// No rule gives the type an identity or a key, or predicts the id of a new object.
+    NoRule,
+}
+
+impl GapReason {
+    /// The name in JSON output. It must never change.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::NoState => "no-state",
+            Self::OldState => "old-state",
+            Self::NoConfiguration => "no-configuration",
+            Self::ModuleNotInstalled => "module-not-installed",
+            Self::ModuleNotFound => "module-not-found",
+            Self::UnreadableFile => "unreadable-file",
+            Self::EncryptedFile => "encrypted-file",
+            Self::UnitFiles(_) => "unknown-unit-files",
+            Self::UnreadUnits => "unread-units",
+            Self::EmptySubmodule => "empty-submodule",
+            Self::SparseCheckout => "sparse-checkout",
+            Self::UnknownScope => "unknown-scope",
+            Self::UnknownValue => "unknown-value",
+            Self::InvalidTag => "invalid-tag",
+            Self::UnsupportedProvider => "unsupported-provider",
+            Self::NoRule => "no-rule",
+        }
+    }
+}
+
+impl From<UnitGap> for GapReason {
+    fn from(gap: UnitGap) -> Self {
+        match gap {
+            UnitGap::NotDownloaded | UnitGap::OutdatedDownload => Self::ModuleNotInstalled,
+            _ => Self::UnitFiles(gap),
+        }
+    }
+}
+
+/// The new instances of one block whose identity is unknown. Some of them may have a row for their
+/// keys.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct UnidentifiedInstances {
+    pub block: ResourceId,
+    /// Unknown instances count as one.
+    pub count: usize,
+    pub reason: GapReason,
+}

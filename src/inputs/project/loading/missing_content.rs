@@ -1,0 +1,83 @@
+//! The content of a repository that its checkout lacks or hides. It reads the files of git, and starts
+//! no program.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use ignore::gitignore::GitignoreBuilder;
+
+use crate::base::files::read_text;
+use crate::inputs::github::paths::find_repository_root;
+use crate::inputs::project::Workspace;
+
+/// Each part can hide whole stacks.
+#[derive(Default, Debug)]
+pub(crate) struct MissingContent {
+    /// The configuration files that git-crypt has locked.
+    pub encrypted_files: Vec<Arc<Path>>,
+    pub empty_submodules: Vec<PathBuf>,
+    /// Whether a sparse checkout leaves out directories of the workspace.
+    pub is_sparse: bool,
+}
+
+impl Workspace {
+    pub(crate) fn missing_content(&self) -> MissingContent {
+        let encrypted = self.config_files.iter().filter(|(_, it)| it.is_encrypted);
+        let mut missing = MissingContent {
+            encrypted_files: encrypted.map(|(path, _)| path.clone()).collect(),
+            ..MissingContent::default()
+        };
+        if let Some(repository) = find_repository_root(&self.root) {
+            missing.empty_submodules = find_empty_submodules(repository, &self.root);
+            missing.is_sparse = is_sparse(repository, &self.root) == Some(true);
+        }
+        missing
+    }
+
+    pub(crate) fn is_encrypted_file(&self, path: &Path) -> bool {
+        let tracked = self.config_files.get(path);
+        tracked.is_some_and(|it| it.is_encrypted)
+    }
+}
+
+fn find_empty_submodules(repository: &Path, root: &Path) -> Vec<PathBuf> {
+    let text = read_text(&repository.join(".gitmodules")).unwrap_or_default();
+    let is_empty = |path: &PathBuf| path.read_dir().is_ok_and(|mut it| it.next().is_none());
+    let paths = config_values(&text, "path").map(|path| repository.join(path));
+    paths
+        .filter(|path| path.starts_with(root) && is_empty(path))
+        .collect()
+}
+
+/// Whether the patterns of a sparse checkout would leave out a new stack below `root`.
+fn is_sparse(repository: &Path, root: &Path) -> Option<bool> {
+    let git = find_git_directory(repository);
+    let patterns = read_text(&git.join("info/sparse-checkout")).ok()?;
+    // The patterns stay after the user turns the sparse checkout off.
+    let is_on = ["config.worktree", "config"].iter().find_map(|name| {
+        let text = read_text(&git.join(name)).ok()?;
+        Some(config_values(&text, "sparseCheckout").last()? == "true")
+    })?;
+    let mut included = GitignoreBuilder::new(repository);
+    for pattern in patterns.lines() {
+        included.add_line(None, pattern).ok()?;
+    }
+    let (included, new_file) = (included.build().ok()?, root.join("new stack/main.tf"));
+    Some(is_on && !(included.matched_path_or_any_parents(new_file, false)).is_ignore())
+}
+
+/// In a linked worktree or a submodule, `.git` is a file that names the directory.
+fn find_git_directory(repository: &Path) -> PathBuf {
+    let git = repository.join(".git");
+    let text = read_text(&git).unwrap_or_default();
+    let linked = text.strip_prefix("gitdir:");
+    linked.map_or(git, |path| repository.join(path.trim()))
+}
+
+/// The values of a key in any section of a configuration file of git.
+fn config_values<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
+    let entries = text.lines().filter_map(|line| line.split_once('='));
+    entries
+        .filter(move |(name, _)| name.trim().eq_ignore_ascii_case(key))
+        .map(|(_, value)| value.trim().trim_matches('"'))
+}

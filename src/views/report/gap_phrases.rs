@@ -1,0 +1,26 @@
+//! The reason why one resource is not compared, in words.
+
+use crate::engine::plan::GapReason;
+
+/// A clause after "because".
+pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
+    let text = match reason {
+        GapReason::NoState => "its stack has no state",
+        GapReason::OldState => "its stack has no current state",
+        GapReason::NoConfiguration => "its stack has no configuration",
+        GapReason::ModuleNotInstalled => "its module is not installed",
+        GapReason::ModuleNotFound => "its module is missing, excluded or unknown",
+        GapReason::UnitFiles(gap) => return gap.to_string(),
+        GapReason::UnreadableFile
+        | GapReason::EncryptedFile
+        | GapReason::UnreadUnits
+        | GapReason::EmptySubmodule
+        | GapReason::SparseCheckout => "a file cannot be read",
+        GapReason::UnknownScope => "its account, project or region is unknown",
+        GapReason::UnknownValue => "it depends on an unknown value",
+        GapReason::InvalidTag => "it has an invalid gantrycd tag",
+        GapReason::UnsupportedProvider => "there are no rules for its provider",
+        GapReason::NoRule => "no rule finds its id",
+    };
+    text.to_owned()
+}
