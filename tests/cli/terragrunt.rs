@@ -171,3 +171,29 @@ dependencies { paths = ["../vpc", run_cmd("pwd")] }
         "prod/db is no unit of this workspace"
     );
 }
+
+#[test]
+fn a_file_that_does_not_parse_fails_the_check_of_the_units_that_need_it() {
+    let nested = "stack \"s\" {\n  source = \"../catalog\"\n  path = \"s\"\n}\n";
+    for (file, failing, passing) in [
+        ("root.hcl", "dev/q", "more"),
+        ("prod/env.hcl", "prod/q", "dev/q"),
+        ("dev/q/terragrunt.hcl", "dev/q", "prod"),
+        ("catalog/terragrunt.stack.hcl", "more", "dev"),
+    ] {
+        let workspace = workspace();
+        workspace.write("more/terragrunt.stack.hcl", nested);
+        workspace.write("catalog/terragrunt.stack.hcl", "");
+        workspace.write(file, "locals {\n");
+        for (path, code) in [(".", 1), (failing, 1), (passing, 0)] {
+            let checked = run(workspace.root(), &["check", path]);
+            assert_eq!(checked.code, Some(code), "{file}, {path}: {}", checked.out);
+            assert_eq!(
+                checked.out.contains("[syntax]"),
+                code == 1,
+                "{}",
+                checked.out
+            );
+        }
+    }
+}

@@ -136,7 +136,8 @@ impl AppliedUnits {
     }
 }
 
-fn search_path() -> OsString {
+/// A `PATH` with the pinned Terragrunt and OpenTofu.
+pub fn search_path() -> OsString {
     let pinned = [
         programs::directory("terragrunt").join("bin"),
         Tool::OpenTofu.search_path(),

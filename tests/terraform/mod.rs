@@ -14,6 +14,8 @@ mod planned;
 mod providers;
 mod random_edits;
 mod shared_state;
+#[cfg(unix)]
+mod units;
 
 use std::fs;
 use std::path::Path;

@@ -43,7 +43,10 @@ impl<'a> PathSelection<'a> {
             return true;
         }
         if finding.stack().is_none() {
-            return !stacks_using(self.snapshot, path).is_disjoint(&self.stacks);
+            let broken = self.snapshot.broken_terragrunt_files().get(path);
+            let mut entry_files = broken.into_iter().flat_map(|it| &it.entry_files);
+            return entry_files.any(|file| is_in_paths(self.paths, file))
+                || !stacks_using(self.snapshot, path).is_disjoint(&self.stacks);
         }
         let does_harm = finding.caused_harm() > Some(Harm::Overwrites);
         finding.responsible_stacks().any(|stack| {

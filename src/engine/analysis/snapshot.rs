@@ -175,7 +175,7 @@ impl Snapshot {
     /// The configuration file with an absolute path.
     pub fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
         let file = self.files.get(path);
-        file.or_else(|| self.units.generated_file(path))
+        file.or_else(|| self.units.file(path))
     }
 
     /// The path of an unreadable workspace file, and the reason.

@@ -1,6 +1,6 @@
 //! The files of Terragrunt units that are not configuration files of the workspace.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -8,7 +8,9 @@ use crate::base::files::file_name;
 use crate::engine::plan::Stacks;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::{StackId, WORKSPACE_FILE, Workspace};
-use crate::inputs::terragrunt::{GeneratedFile, Unit, UnitFiles, may_be_terragrunt_file};
+use crate::inputs::terragrunt::{
+    BrokenFile, GeneratedFile, Unit, UnitFiles, may_be_terragrunt_file,
+};
 use crate::language::eval::Location;
 
 use super::Snapshot;
@@ -19,6 +21,7 @@ pub(super) struct UnitIndex {
     is_used: bool,
     generated: HashMap<Arc<Path>, Arc<GeneratedFile>>,
     unread_stacks: Vec<Location>,
+    broken_files: BTreeMap<Arc<Path>, BrokenFile>,
     files: UnitFiles,
 }
 
@@ -34,12 +37,27 @@ impl UnitIndex {
             is_used: true,
             generated: HashMap::from_iter(in_modules.map(|it| (it.file.path.clone(), it.clone()))),
             unread_stacks: all.unread_stacks().to_vec(),
+            broken_files: all.broken_files().clone(),
             files: all.to_editable_copy(),
         }
     }
 
-    pub(super) fn generated_file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
-        Some(&self.generated.get(path)?.file)
+    /// The files whose findings may differ from those of the `old` index. An edit of a unit can start
+    /// or end its use of a broken file.
+    pub(super) fn changed_broken_files(&self, old: &Self) -> Vec<Arc<Path>> {
+        let paths = self.broken_files.keys().chain(old.broken_files.keys());
+        let content = |index: &Self, path: &Path| {
+            let file = index.broken_files.get(path);
+            file.map(|it| it.content.as_ref().map(Arc::as_ptr))
+        };
+        let changed = paths.filter(|path| content(self, path) != content(old, path));
+        changed.cloned().collect()
+    }
+
+    /// A generated file, or a broken one that the workspace may not list.
+    pub(super) fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
+        let generated = self.generated.get(path).map(|it| &it.file);
+        generated.or_else(|| self.broken_files.get(path)?.content.as_ref())
     }
 }
 
@@ -56,7 +74,7 @@ impl Snapshot {
         written.unwrap_or(location)
     }
 
-    /// Whether only Terragrunt reads a file. Its own tools check the syntax of such files.
+    /// Whether only Terragrunt reads a file.
     pub(crate) fn is_terragrunt_file(&self, path: &Path) -> bool {
         may_be_terragrunt_file(file_name(path))
             && *path != *self.root.join(WORKSPACE_FILE)
@@ -74,6 +92,11 @@ impl Snapshot {
     /// The stack files, and the blocks in them, whose units are not known.
     pub(crate) fn unread_stack_files(&self) -> &[Location] {
         &self.units.unread_stacks
+    }
+
+    /// The files that Terragrunt must parse, and cannot.
+    pub(crate) fn broken_terragrunt_files(&self) -> &BTreeMap<Arc<Path>, BrokenFile> {
+        &self.units.broken_files
     }
 
     /// A unit as it would be after an edit of one file.

@@ -89,7 +89,11 @@ impl Analyzer {
         let stacks = cache.discover_stacks(workspace, &changes, &module_changes);
         let facts = cache.plan_stacks(workspace, stacks);
         if changes.units || !previous.has_same_ids(&cache.snapshot.stacks) || cache.is_new {
-            cache.snapshot.units = Arc::new(UnitIndex::new(workspace, &cache.snapshot.stacks));
+            let units = Arc::new(UnitIndex::new(workspace, &cache.snapshot.stacks));
+            changes
+                .files
+                .extend(units.changed_broken_files(&cache.snapshot.units));
+            cache.snapshot.units = units;
         }
         let has_new_listing = cache.is_new || changes.states_or_listing;
         cache.is_new = false;

@@ -16,6 +16,7 @@ use crate::inputs::settings::Settings;
 
 use super::finding_cache::{FindingCache, cached};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
+use super::rules::inputs::{syntax, unreadable_file};
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::{MergedFindings, Reporter, StackFindings};
 use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
@@ -157,7 +158,8 @@ impl Findings {
         let files = snapshot.editable_files().map(|file| file.path.clone());
         let unread = snapshot.unread_workspace_file();
         let unread = unread.map(|(path, _)| path).into_iter();
-        let unread = unread.chain(snapshot.unread_paths.keys());
+        let broken = snapshot.broken_terragrunt_files().keys();
+        let unread = unread.chain(snapshot.unread_paths.keys()).chain(broken);
         self.check_files(snapshot, files.chain(unread.cloned()));
     }
 
@@ -166,10 +168,13 @@ impl Findings {
         self.check_files_alone(snapshot, &paths);
         let check_file = |path: Arc<Path>| {
             let is_checked = is_checked_alone(snapshot, &path);
-            let findings = self.run_checks(snapshot, |scope| match scope {
-                CheckScope::File(check) if is_checked => check(snapshot, &path),
+            let is_broken = snapshot.broken_terragrunt_files().contains_key(&path);
+            let mut findings = self.run_checks(snapshot, |scope| match scope {
+                CheckScope::File(check) if is_checked || is_broken => check(snapshot, &path),
                 _ => Vec::new(),
             });
+            let codes = [syntax::CHECK.code, unreadable_file::CHECK.code];
+            findings.retain(|it| is_checked || codes.contains(&it.code));
             (FindingSource::File(path), findings)
         };
         let findings = paths.into_par_iter().map(check_file);

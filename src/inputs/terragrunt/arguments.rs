@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use crate::base::files::normalize;
 use crate::inputs::config::ConfigFile;
-use crate::language::eval::{Value, ValueEntry};
+use crate::language::eval::{Location, Value, ValueEntry, ValueOrigin};
 
 use super::context::UnitContext;
 use super::root_module::RootFiles;
-use super::sections::{LabeledBlock, field};
+use super::sections::{LabeledBlock, field, may_mention};
 
 /// An option of `plan` or `apply` that sets variables.
 #[derive(Debug)]
@@ -82,7 +82,7 @@ fn parse_options(block: &LabeledBlock, names: &[&str]) -> Vec<CommandOption> {
 pub(super) fn with_text(whole: &Value, part: &str) -> Value {
     let origin = whole.origin.clone();
     Value {
-        origin: origin.map(|it| crate::language::eval::ValueOrigin::computed(it.location)),
+        origin: origin.map(|it| ValueOrigin::computed(it.location)),
         ..Value::text(part).with_marks(whole.marks)
     }
 }
@@ -111,13 +111,20 @@ pub(super) fn find_variable_arguments(
     context: &UnitContext,
     files: &RootFiles,
     blocks: &[LabeledBlock],
+    environment: &Value,
 ) -> Vec<VariableArgument> {
     let read = |path: &Value, is_required: bool| match read_passed_file(context, files, path) {
         Some(Some(file)) => Some(VariableArgument::File(file)),
         Some(None) if !is_required => None,
         _ => Some(VariableArgument::Unknown),
     };
-    let mut found = Vec::new();
+    // Terraform puts the options from these variables before all others.
+    let sets_variables = |variable: &ValueEntry| {
+        ["TF_CLI_ARGS", "TF_CLI_ARGS_plan", "TF_CLI_ARGS_apply"].contains(&&*variable.key)
+            && may_mention(&variable.value, "-var")
+    };
+    let has_more = environment.entries().iter().any(sets_variables);
+    let mut found = Vec::from_iter(has_more.then_some(VariableArgument::Unknown));
     for block in blocks {
         let applies = applies_to(block, &["plan", "apply"]);
         if applies == Some(false) {
@@ -156,9 +163,21 @@ fn parse_assignment(pair: &Value) -> VariableArgument {
     }
 }
 
-/// The environment variables that the blocks set for `plan` or `apply`, as one object.
-pub(super) fn find_environment(blocks: &[LabeledBlock]) -> Value {
-    let (mut entries, mut may_have_more): (Vec<ValueEntry>, _) = (Vec::new(), false);
+/// The environment variables of Terraform in `plan` or `apply`, as one object. The blocks override
+/// the settings, whose values get `location` as their origin.
+pub(super) fn find_environment(
+    context: &UnitContext,
+    blocks: &[LabeledBlock],
+    location: &Location,
+) -> Value {
+    let given = context.environment().into_iter();
+    let given = given
+        .filter(|(name, _)| name.starts_with("TF_"))
+        .map(|(name, text)| {
+            let origin = ValueOrigin::computed(location.clone());
+            ValueEntry::new(name, Value::text(text).with_origin(origin))
+        });
+    let (mut entries, mut may_have_more) = (Vec::from_iter(given), false);
     for block in blocks {
         let applies = applies_to(block, &["plan", "apply"]);
         let Some(variables) = field(&block.value, "env_vars").filter(|_| applies != Some(false))

@@ -17,6 +17,7 @@ use crate::inputs::config::{ConfigFile, Module};
 use crate::inputs::settings::Settings;
 use crate::language::eval::{Budget, Value};
 
+use super::features::FeatureDefaults;
 use super::file::TerragruntFile;
 use super::file_cache::{FileCache, PathEntry, PathKind, TrackedFile};
 use super::gap::UnitGap;
@@ -100,6 +101,8 @@ pub(super) struct Reads {
     pub(super) entries: Vec<Arc<PathEntry>>,
     /// The files in which values have their location, unless the workspace tracks them.
     pub(super) data_files: BTreeMap<Arc<Path>, Source>,
+    /// The files that Terragrunt must parse, and that are unreadable or have a syntax error.
+    pub(super) broken_files: Vec<TrackedFile>,
     /// The names for which `get_env` had no value.
     pub(super) unknown_variables: BTreeSet<Box<str>>,
     /// Whether a result depends on the unit that asks for it.
@@ -109,6 +112,7 @@ pub(super) struct Reads {
 impl Reads {
     pub(super) fn extend(&mut self, other: &Self) {
         self.entries.extend_from_slice(&other.entries);
+        self.broken_files.extend_from_slice(&other.broken_files);
         let data_files = other.data_files.iter();
         self.data_files
             .extend(data_files.map(|(path, source)| (path.clone(), source.clone())));
@@ -130,6 +134,9 @@ pub(super) struct UnitContext<'a> {
     /// The files whose `read_terragrunt_config` has not returned yet.
     open_files: RefCell<Vec<EntryId>>,
     gap: Cell<Option<UnitGap>>,
+    pub(super) feature_defaults: Cell<FeatureDefaults>,
+    /// Whether `terragrunt.autoinclude.hcl` is being evaluated. The files that it reads get none.
+    pub(super) is_in_autoinclude: Cell<bool>,
 }
 
 impl<'a> UnitContext<'a> {
@@ -146,6 +153,8 @@ impl<'a> UnitContext<'a> {
             reads: RefCell::default(),
             open_files: RefCell::default(),
             gap: Cell::default(),
+            feature_defaults: Cell::default(),
+            is_in_autoinclude: Cell::default(),
         }
     }
 
@@ -166,11 +175,16 @@ impl<'a> UnitContext<'a> {
         self.reads.borrow_mut().is_unit_specific = true;
     }
 
-    /// The value that the settings give to an environment variable.
+    /// The environment variables that the settings give to the unit.
+    pub(super) fn environment(&self) -> BTreeMap<&'a str, &'a str> {
+        let stack = relative(self.shared.root, self.directory);
+        self.shared.settings.environment(&stack)
+    }
+
+    /// The value of one of them, for an expression.
     pub(super) fn environment_variable(&self, name: &str) -> Option<&str> {
         self.mark_unit_specific();
-        let stack = relative(self.shared.root, self.directory);
-        let value = self.shared.settings.environment(&stack).get(name).copied();
+        let value = self.environment().get(name).copied();
         if value.is_none() {
             self.reads
                 .borrow_mut()
@@ -189,6 +203,18 @@ impl<'a> UnitContext<'a> {
             Some(mount.source.iter().chain(below).collect::<PathBuf>())
         });
         self.real_entry(copied.as_deref().unwrap_or(path))
+    }
+
+    /// The file with a name in a directory, if it exists.
+    pub(super) fn find_file(&self, directory: &Path, name: &str) -> Option<Arc<PathEntry>> {
+        // The workspace has listed the unit's directory, which saves a system call for each unit.
+        if directory.as_os_str() == self.directory.as_os_str()
+            && let PathKind::TrackedDirectory(files) = &self.entry(directory)?.kind
+            && files.iter().all(|file| file_name(&file.path) != name)
+        {
+            return None;
+        }
+        self.entry(&directory.join(name)).filter(|it| it.is_file())
     }
 
     /// The entry at a normalized path on disk.
@@ -231,7 +257,20 @@ impl<'a> UnitContext<'a> {
     pub(super) fn shared_file(&self, entry: &Arc<PathEntry>) -> Option<Arc<TerragruntFile>> {
         let file = self.config_file(entry);
         let parse = || Some(Arc::new(TerragruntFile::parse(&file?)));
-        self.shared.parsed.get_or_compute(entry_id(entry), parse)
+        let parsed = self.shared.parsed.get_or_compute(entry_id(entry), parse);
+        if parsed.as_ref().is_none_or(|it| it.has_errors) {
+            self.add_broken_file(entry);
+        }
+        parsed
+    }
+
+    /// Notes that Terragrunt cannot parse a file, if it exists.
+    pub(super) fn add_broken_file(&self, entry: &Arc<PathEntry>) {
+        if entry.is_file() {
+            let (path, content) = (entry.path.clone(), self.config_file(entry));
+            let broken_files = &mut self.reads.borrow_mut().broken_files;
+            broken_files.push(TrackedFile { path, content });
+        }
     }
 
     /// Keeps the text of a file in which values will have locations.
@@ -272,7 +311,8 @@ impl<'a> UnitContext<'a> {
         evaluate: impl FnOnce() -> Value,
     ) -> Value {
         let id = entry_id(entry);
-        let configs = Some(&self.shared.configs).filter(|_| self.mounts.is_empty());
+        let is_shared = self.mounts.is_empty() && !self.is_in_autoinclude.get();
+        let configs = is_shared.then_some(&self.shared.configs);
         if let Some(known) = configs.and_then(|it| Some(it.get(&id)?.clone())) {
             self.reads.borrow_mut().extend(&known.1);
             return known.0.clone();

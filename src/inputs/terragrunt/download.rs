@@ -1,6 +1,6 @@
-//! Finds the copy of a remote module in `.terragrunt-cache`.
+//! Finds the copy of a remote module in `.terragrunt-cache`, or in the unit's `download_dir`.
 
-use std::path::Path;
+use std::path::{Path, is_separator};
 use std::sync::Arc;
 
 use base64::Engine as _;
@@ -10,18 +10,24 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use sha1::{Digest as _, Sha1};
 
 use crate::base::files::normalize;
+use crate::language::eval::Value;
 
 use super::context::{UnitContext, list_on_disk};
 use super::file::CACHE_DIRECTORY;
 use super::file_cache::{PathEntry, TrackedFile};
+use super::functions::path_value;
 use super::gap::UnitGap;
 use super::generated::has_signature;
 use super::root_module::is_module_input;
 
-/// Has the hash of the query with which Terragrunt downloaded the module.
-const VERSION_FILE: &str = ".terragrunt-source-version";
+/// Marks a copy of a module. Has the hash of the query with which Terragrunt downloaded it.
+pub(crate) const VERSION_FILE: &str = ".terragrunt-source-version";
 /// Lists the files that Terragrunt copied from the unit's directory.
 const MANIFEST_FILE: &str = ".terragrunt-module-manifest";
+/// The environment variable that overrides `download_dir`.
+const DIRECTORY_VARIABLE: &str = "TG_DOWNLOAD_DIR";
+/// The length of a result of [`hash_text`].
+const HASH_LENGTH: usize = 27;
 
 /// The characters that Go escapes in a query.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
@@ -30,19 +36,68 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'.')
     .remove(b'~');
 
+/// Whether a path lies in a copy that Terragrunt made in any download directory. The copy is below
+/// the hash of the unit's directory and the hash of the source.
+pub(crate) fn is_in_download(path: &Path) -> bool {
+    let is_hash = |name: &[u8]| {
+        name.len() == HASH_LENGTH
+            && name.iter().any(u8::is_ascii_uppercase)
+            && BASE64_URL_SAFE_NO_PAD.decode(name).is_ok()
+    };
+    let bytes = path.as_os_str().as_encoded_bytes();
+    let mut follows_hash = false;
+    bytes.len() > 2 * HASH_LENGTH
+        && bytes
+            .split(|byte| is_separator(char::from(*byte)))
+            .any(|name| std::mem::replace(&mut follows_hash, is_hash(name)) && follows_hash)
+}
+
+/// The directories with the unit's copies. `configured` is the value of `download_dir`.
+fn find_unit_directories(
+    context: &UnitContext,
+    configured: Option<&Value>,
+) -> Result<Vec<Arc<PathEntry>>, UnitGap> {
+    // Unlike a value, the place of a download belongs to this machine, and so to this process.
+    let variable = context
+        .environment()
+        .get(DIRECTORY_VARIABLE)
+        .map(|it| Value::text(it));
+    let variable = variable.or_else(|| Some(Value::text(&std::env::var(DIRECTORY_VARIABLE).ok()?)));
+    let mut chosen = variable.iter().chain(configured);
+    if let Some(directory) = chosen.find(|it| it.as_text() != Some("")) {
+        let unit = path_value(context.directory);
+        let entry = directory
+            .as_text()
+            .zip(unit.as_text())
+            .and_then(|(directory, unit)| {
+                context.real_entry(&normalize(
+                    &context.directory.join(directory).join(hash_text(unit)),
+                ))
+            });
+        return Ok(vec![entry.ok_or(UnitGap::UnknownDownloadDirectory)?]);
+    }
+    // The hash does not matter in the unit's own cache, so the repository may have moved.
+    let cache = context.real_entry(&context.directory.join(CACHE_DIRECTORY));
+    let paths = cache
+        .filter(|it| it.exists())
+        .map(|it| list_on_disk(&it.path));
+    Ok(paths
+        .iter()
+        .flatten()
+        .filter_map(|it| context.real_entry(it))
+        .collect())
+}
+
 /// The directory of the downloaded module, and the files that came with it.
 pub(super) fn find_download(
     context: &UnitContext,
+    download_directory: Option<&Value>,
     subfolder: &str,
     query: &str,
 ) -> Result<(Arc<Path>, Vec<TrackedFile>), UnitGap> {
     let existing = |path: &Path| context.real_entry(path).filter(|it| it.exists());
-    let children = |directory: Arc<PathEntry>| list_on_disk(&directory.path);
-    let cache = existing(&context.directory.join(CACHE_DIRECTORY));
-    let first_level = cache.into_iter().flat_map(children);
-    let downloads = first_level
-        .filter_map(|it| existing(&it))
-        .flat_map(children);
+    let directories = find_unit_directories(context, download_directory)?;
+    let downloads = directories.iter().flat_map(|it| list_on_disk(&it.path));
     let mut candidates = downloads.filter_map(|download| {
         let module = existing(&normalize(&download.join(subfolder.trim_matches('/'))))?;
         Some((download, module))
@@ -85,5 +140,9 @@ fn hash_query(query: &str) -> String {
         let value = percent_decode_str(value).decode_utf8_lossy();
         format!("{name}={}", utf8_percent_encode(&value, ESCAPED))
     });
-    BASE64_URL_SAFE_NO_PAD.encode(Sha1::digest(Vec::from_iter(encoded).join("&")))
+    hash_text(&Vec::from_iter(encoded).join("&"))
+}
+
+pub(super) fn hash_text(text: &str) -> String {
+    BASE64_URL_SAFE_NO_PAD.encode(Sha1::digest(text))
 }

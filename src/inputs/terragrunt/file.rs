@@ -13,6 +13,10 @@ use super::dependencies::{OutputReference, find_output_references};
 /// The files that make a directory a unit. Terragrunt takes the first that exists.
 pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
 pub(super) const STACK_FILE: &str = "terragrunt.stack.hcl";
+/// Terragrunt merges this file over each configuration beside it.
+pub(super) const AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.hcl";
+/// The same for a stack file.
+pub(super) const STACK_AUTOINCLUDE_FILE: &str = "terragrunt.autoinclude.stack.hcl";
 pub(super) const VALUES_FILE: &str = "terragrunt.values.hcl";
 
 /// The directory in which Terragrunt builds the root module of a unit.

@@ -190,7 +190,7 @@ fn read_terragrunt_config(scope: &FileScope, arguments: &[Value]) -> EvalResult 
             let file = context.shared_file(&entry).filter(|it| !it.has_errors);
             file.map_or_else(Value::unknown, |file| {
                 let scope = FileScope::new(context, file, directory, None);
-                scope.merged_sections().to_value(&scope)
+                scope.merged_sections(None).to_value(&scope)
             })
         }))
     })
@@ -211,6 +211,7 @@ fn read_tfvars_file(scope: &FileScope, arguments: &[Value]) -> EvalResult {
 /// The constant arguments of a file as an object.
 pub(super) fn read_variables_file(context: &UnitContext, entry: &Arc<PathEntry>) -> Value {
     let Some(file) = context.config_file(entry).filter(|it| it.is_complete()) else {
+        context.add_broken_file(entry);
         return Value::unknown();
     };
     let body = file.top_level();

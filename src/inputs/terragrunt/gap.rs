@@ -14,6 +14,8 @@ use crate::base::limits::Limit;
 pub(crate) enum UnitGap {
     #[error("the remote module is not downloaded; `terragrunt init` does it")]
     NotDownloaded,
+    #[error("`download_dir` or `TG_DOWNLOAD_DIR` is unknown, or outside of the repository")]
+    UnknownDownloadDirectory,
     #[error("the downloaded module is another version; `terragrunt init` updates it")]
     OutdatedDownload,
     #[error("`source` is unknown")]
@@ -33,6 +35,8 @@ pub(crate) enum UnitGap {
     /// A hook or `exclude_from_copy` may change the files.
     #[error("a hook or `exclude_from_copy` may change the module's files")]
     ChangedFiles,
+    #[error("a hook may change the state before the apply")]
+    ChangedState,
     #[error("Terragrunt refuses an included file that includes another")]
     NestedInclude,
     #[error("Terragrunt refuses two `generate` blocks with one label")]

@@ -2,6 +2,7 @@
 
 use crate::language::eval::{KeyLookup, Value, ValueData, ValueEntry};
 
+use super::file::AUTOINCLUDE_FILE;
 use super::gap::UnitGap;
 use super::scope::{FileScope, Include};
 use super::sections::{LabeledBlock, Sections};
@@ -28,14 +29,42 @@ impl MergeStrategy {
 
 impl FileScope<'_> {
     /// The sections of the file over those of its includes. Terragrunt starts with the last include.
-    pub(super) fn merged_sections(&self) -> Sections {
+    /// `autoinclude` is the block of a stack file, which replaces the file with that name.
+    pub(super) fn merged_sections(&self, autoinclude: Option<Sections>) -> Sections {
         let includes = self.includes().iter().rev();
         let merged = includes.filter(|it| it.strategy != MergeStrategy::NoMerge);
-        let mut own = Sections::read(self, &self.file.body);
-        own.output_references = self.file.output_references().to_vec();
+        let own = self.add_autoinclude(Sections::read(self, &self.file.body), autoinclude);
         merged.fold(own, |child, include| {
             child.merged_over(include.inherited_sections(), include.strategy)
         })
+    }
+
+    /// Completes the sections of this file with its references to outputs, and its autoinclude.
+    fn add_autoinclude(&self, mut own: Sections, block: Option<Sections>) -> Sections {
+        own.output_references = self.file.output_references().to_vec();
+        match block.or_else(|| self.read_autoinclude()) {
+            Some(autoinclude) => autoinclude.merged_over(own, MergeStrategy::Shallow),
+            None => own,
+        }
+    }
+
+    /// The sections of `terragrunt.autoinclude.hcl` beside this file.
+    fn read_autoinclude(&self) -> Option<Sections> {
+        let context = self.context;
+        if context.is_in_autoinclude.get() {
+            return None;
+        }
+        let entry = context.find_file(&self.file_directory, AUTOINCLUDE_FILE)?;
+        let Some(file) = context.shared_file(&entry) else {
+            context.add_gap(UnitGap::UnreadableFile);
+            return Some(Sections::unknown(&self.file.first_line()));
+        };
+        context.is_in_autoinclude.set(true);
+        let scope = self.sibling(file);
+        let sections = scope.merged_sections(None);
+        scope.evaluate_locals();
+        context.is_in_autoinclude.set(false);
+        Some(sections)
     }
 }
 
@@ -44,8 +73,7 @@ impl Include<'_> {
         let Some(scope) = &self.scope else {
             return Sections::unknown(&self.location);
         };
-        let mut sections = scope.sections().clone();
-        sections.output_references = scope.file.output_references().to_vec();
+        let mut sections = scope.add_autoinclude(scope.sections().clone(), None);
         for located in sections.source.iter_mut().chain(&mut sections.remote_state) {
             located.location = self.location.clone();
         }
@@ -86,6 +114,8 @@ impl Sections {
                 Some(it)
             }),
             inputs,
+            inputs_without_defaults: None,
+            download_directory: self.download_directory.or(parent.download_directory),
             generate,
             remote_state: self.remote_state.or(parent.remote_state),
             dependencies,

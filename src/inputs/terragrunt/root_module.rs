@@ -20,6 +20,9 @@ use super::generated::{GeneratedFile, has_signature};
 use super::sections::{LabeledBlock, Sections, field};
 use super::source::SourceAddress;
 
+/// The environment variables that replace the `source` of a unit.
+const SOURCE_VARIABLES: [&str; 2] = ["TG_SOURCE", "TG_SOURCE_MAP"];
+
 /// The directory of a root module, the addresses of its files, and whether these are all. Units with
 /// equal keys share one module.
 pub(super) type ModuleKey = (Arc<Path>, Vec<usize>, bool);
@@ -70,7 +73,7 @@ impl RootFiles {
             has_own_code: beside.iter().any(is_own_code),
         };
         if let Some(source) = &sections.source
-            && let Err(gap) = files.add_source(context, &source.value)
+            && let Err(gap) = files.add_source(context, &source.value, sections)
         {
             context.add_gap(gap);
         }
@@ -90,10 +93,25 @@ impl RootFiles {
         self.by_name.extend(named);
     }
 
-    fn add_source(&mut self, context: &UnitContext, source: &Value) -> Result<(), UnitGap> {
-        let source = source.as_text().ok_or(UnitGap::UnknownSource)?;
+    fn add_source(
+        &mut self,
+        context: &UnitContext,
+        source: &Value,
+        sections: &Sections,
+    ) -> Result<(), UnitGap> {
+        let environment = context.environment();
+        let is_replaced = SOURCE_VARIABLES
+            .iter()
+            .any(|name| environment.contains_key(name));
+        let source = source.as_text().filter(|_| !is_replaced);
+        let source = source.ok_or(UnitGap::UnknownSource)?;
         let (directory, files) = match SourceAddress::parse(source, context.directory) {
-            SourceAddress::Remote { subfolder, query } => find_download(context, subfolder, query)?,
+            SourceAddress::Remote { subfolder, query } => find_download(
+                context,
+                sections.download_directory.as_ref(),
+                subfolder,
+                query,
+            )?,
             SourceAddress::Local(path) => {
                 let entry = context
                     .entry(&path)

@@ -60,11 +60,23 @@ impl<'a> FileScope<'a> {
         directory: &Path,
         values: Option<Value>,
     ) -> Self {
-        let scope = Self::without_includes(context, file, directory, values);
-        let blocks = scope.file.body.blocks("include");
-        let includes = blocks.map(|block| scope.read_include(block)).collect();
-        scope.includes.get_or_init(|| includes);
-        scope
+        Self::without_includes(context, file, directory, values).with_includes()
+    }
+
+    /// The scope of another file in the same directory, for the same unit.
+    pub(super) fn sibling(&self, file: Arc<TerragruntFile>) -> Self {
+        let scope = Self {
+            file_directory: self.file_directory.clone(),
+            ..Self::without_includes(self.context, file, &self.directory, self.values.clone())
+        };
+        scope.with_includes()
+    }
+
+    fn with_includes(self) -> Self {
+        let blocks = self.file.body.blocks("include");
+        let includes = blocks.map(|block| self.read_include(block)).collect();
+        self.includes.get_or_init(|| includes);
+        self
     }
 
     fn without_includes(
@@ -172,7 +184,7 @@ impl<'a> FileScope<'a> {
     }
 
     /// Evaluates an attribute once. `None` if it refers to itself.
-    fn evaluate_once(&self, attribute: &Attribute) -> Option<Value> {
+    pub(super) fn evaluate_once(&self, attribute: &Attribute) -> Option<Value> {
         let key = std::ptr::from_ref(attribute).addr();
         let find = || self.results.borrow().binary_search_by_key(&key, |it| it.0);
         match find() {
@@ -222,17 +234,6 @@ impl<'a> FileScope<'a> {
             _ => scope.sections().to_value(scope),
         };
         Some(ResolvedReference::new(value, used))
-    }
-
-    /// The default of a feature. A unit also sees the features of the files that it includes.
-    fn feature(&self, name: &str) -> Option<Value> {
-        let mut features = self.file.body.blocks("feature");
-        let Some(feature) = features.find(|block| label(block) == name) else {
-            let mut includes = self.includes().iter().rev();
-            return includes.find_map(|it| it.scope.as_ref()?.feature(name));
-        };
-        let mut attributes = feature.body.attributes.iter();
-        self.evaluate_once(attributes.find(|it| *it.name.text == *"default")?)
     }
 
     /// The values from the stack file, or else from the file beside the unit.

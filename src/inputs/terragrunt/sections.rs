@@ -8,24 +8,8 @@ use crate::language::syntax::{Body, NestedBlock};
 use super::dependencies::OutputReference;
 use super::file::label;
 use super::gap::UnitGap;
+use super::hooks::find_hook_gap;
 use super::scope::FileScope;
-
-/// Programs that hooks run, and that write no file into the root module.
-const HARMLESS_PROGRAMS: &[&str] = &[
-    "aws",
-    "az",
-    "checkov",
-    "echo",
-    "gcloud",
-    "infracost",
-    "printf",
-    "terraform",
-    "tflint",
-    "tfsec",
-    "tofu",
-    "trivy",
-    "true",
-];
 
 /// A value, and the text that stands for it in the unit's own file.
 #[derive(Clone)]
@@ -49,6 +33,9 @@ pub(super) struct Sections {
     pub(super) source: Option<Located>,
     pub(super) extra_arguments: Vec<LabeledBlock>,
     pub(super) inputs: Option<Value>,
+    /// The inputs without the defaults of features, if the unit reads such a default.
+    pub(super) inputs_without_defaults: Option<Value>,
+    pub(super) download_directory: Option<Value>,
     pub(super) generate: Vec<LabeledBlock>,
     pub(super) remote_state: Option<Located>,
     pub(super) dependencies: Vec<LabeledBlock>,
@@ -73,6 +60,7 @@ impl Sections {
         };
         let mut sections = Self {
             inputs: scope.attribute(body, "inputs"),
+            download_directory: scope.attribute(body, "download_dir"),
             remote_state: located(body, "remote_state"),
             is_excluded: scope.attribute(body, "skip").map(|it| may_be_true(&it)),
             ..Self::default()
@@ -142,7 +130,9 @@ impl Sections {
     /// Looks for hooks and patterns in the `terraform` block that change the root module.
     fn read_side_effects(&mut self, scope: &FileScope, body: &Body) {
         let patterns = scope.attribute(body, "exclude_from_copy");
-        let mut changes_files = patterns.is_some_and(|it| may_mention(&it, ".tf"));
+        if patterns.is_some_and(|it| may_mention(&it, ".tf")) {
+            self.gap = Some(UnitGap::ChangedFiles);
+        }
         for hook in &body.blocks {
             let runs_before_apply = match &*hook.keyword.text {
                 "before_hook" => true,
@@ -153,13 +143,9 @@ impl Sections {
             };
             let command = runs_before_apply.then(|| scope.attribute(&hook.body, "execute"));
             if let Some(command) = command.flatten() {
-                let program = command.elements().first().and_then(Value::as_text);
-                changes_files |= program.is_none_or(|it| !HARMLESS_PROGRAMS.contains(&it));
+                self.gap = find_hook_gap(&command).or(self.gap);
                 self.may_select_workspace |= may_mention(&command, "workspace");
             }
-        }
-        if changes_files {
-            self.gap = Some(UnitGap::ChangedFiles);
         }
     }
 

@@ -11,7 +11,7 @@ use crate::language::syntax::NestedBlock;
 
 use super::context::{Mount, Reads, SharedContext, UnitContext};
 use super::dependencies::find_output_references;
-use super::file::{STACK_DIRECTORY, STACK_FILE, label};
+use super::file::{STACK_AUTOINCLUDE_FILE, STACK_DIRECTORY, STACK_FILE, label};
 use super::functions::path_value;
 use super::scope::FileScope;
 use super::sections::Sections;
@@ -164,7 +164,8 @@ fn read_components(context: &UnitContext, values: Option<Value>) -> Option<Vec<C
     let scope = FileScope::new(context, file.clone(), context.directory, values);
     let blocks = || file.body.blocks.iter().filter(|block| is_component(block));
     let has_expansion = blocks().any(|it| it.body.blocks("expansion").next().is_some());
-    if file.has_errors || has_expansion {
+    let autoinclude = context.find_file(context.directory, STACK_AUTOINCLUDE_FILE);
+    if file.has_errors || has_expansion || autoinclude.is_some() {
         return None;
     }
     let by_name = |keyword: &str| {

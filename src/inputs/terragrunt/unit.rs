@@ -14,8 +14,8 @@ use super::arguments::{VariableArgument, find_environment, find_variable_argumen
 use super::backend::find_backend;
 use super::context::{Mount, Reads, SharedContext, UnitContext};
 use super::dependencies::{DeclaredDependency, find_dependencies, find_unknown_dependencies};
-use super::file::{TerragruntFile, UNIT_FILES, is_entry_file};
-use super::file_cache::PathEntry;
+use super::file::{AUTOINCLUDE_FILE, TerragruntFile, UNIT_FILES, is_entry_file};
+use super::file_cache::{PathEntry, TrackedFile};
 use super::gap::UnitGap;
 use super::generated::GeneratedFile;
 use super::merge::MergeStrategy;
@@ -45,7 +45,9 @@ pub(crate) struct Unit {
     pub(crate) backend: Option<Arc<BackendConfig>>,
     /// An object, which may be known only in part.
     pub(crate) inputs: Value,
-    /// The same for the environment variables of `extra_arguments`.
+    /// The same without the defaults of features. `None` if the unit reads no such default.
+    pub(crate) inputs_without_defaults: Option<Value>,
+    /// The environment variables for Terraform, from the settings and from `extra_arguments`.
     pub(crate) environment: Value,
     /// The `.tfvars` files of the root module, by name. `None` is an unknown content.
     pub(crate) variable_files: Vec<(Box<str>, Option<Arc<ConfigFile>>)>,
@@ -64,6 +66,7 @@ pub(crate) struct Unit {
     template: Arc<Path>,
     pub(super) code: UnitCode,
     pub(super) includes: Vec<Arc<Path>>,
+    pub(super) broken_files: Box<[TrackedFile]>,
     reads: Box<[Arc<PathEntry>]>,
 }
 
@@ -107,10 +110,13 @@ impl Unit {
                 .is_none_or(|it| it.target != placement.directory);
         let entry = find_own_file(context).filter(|_| !is_unread_template);
         let file = entry.as_ref().and_then(|it| context.config_file(it));
-        let scope = file.map(|file| {
-            let file = Arc::new(TerragruntFile::parse(&file));
-            FileScope::new(context, file, context.directory, placement.values)
-        });
+        let file = file.map(|file| Arc::new(TerragruntFile::parse(&file)));
+        if let Some(entry) = &entry
+            && file.as_ref().is_none_or(|it| it.has_errors)
+        {
+            context.add_broken_file(entry);
+        }
+        let scope = file.map(|it| FileScope::new(context, it, context.directory, placement.values));
         let fallback = placement.location.clone().unwrap_or_else(|| match &scope {
             Some(scope) => scope.file.first_line(),
             None => {
@@ -118,17 +124,18 @@ impl Unit {
                 Location::new(&path, Span::empty_at(0))
             }
         });
-        let mut sections = match &scope {
-            Some(scope) => scope.merged_sections(),
+        let sections = match &scope {
+            Some(scope) => scope.unit_sections(placement.autoinclude),
             None => {
                 let gap = [UnitGap::UnreadableFile, UnitGap::UnreadTemplate];
                 context.add_gap(gap[usize::from(is_unread_template)]);
-                Sections::unknown(&fallback)
+                let unknown = Sections::unknown(&fallback);
+                match placement.autoinclude {
+                    Some(autoinclude) => autoinclude.merged_over(unknown, MergeStrategy::Shallow),
+                    None => unknown,
+                }
             }
         };
-        if let Some(autoinclude) = placement.autoinclude {
-            sections = autoinclude.merged_over(sections, MergeStrategy::Shallow);
-        }
         let mut unit = Self::from_sections(context, sections, fallback);
         if let Some(location) = placement.location {
             unit.location = location;
@@ -150,6 +157,7 @@ impl Unit {
         reads.entries.sort_unstable_by_key(Arc::as_ptr);
         reads.entries.dedup_by_key(|entry| Arc::as_ptr(entry));
         unit.unknown_variables = reads.unknown_variables.into_iter().collect();
+        unit.broken_files = reads.broken_files.into();
         (unit.reads, unit.data_files) = (reads.entries.into(), reads.data_files);
         unit
     }
@@ -160,7 +168,7 @@ impl Unit {
         }
         let files = RootFiles::new(context, &sections);
         let module = files.to_module(context);
-        let environment = find_environment(&sections.extra_arguments);
+        let environment = find_environment(context, &sections.extra_arguments, &fallback);
         let code = if files.has_own_code {
             UnitCode::Own
         } else if sections.source.is_some() || files.has_code() || context.gap().is_some() {
@@ -180,7 +188,12 @@ impl Unit {
             backend: find_backend(context, &sections, &files, &module),
             module,
             variable_files: files.variable_files(),
-            arguments: find_variable_arguments(context, &files, &sections.extra_arguments),
+            arguments: find_variable_arguments(
+                context,
+                &files,
+                &sections.extra_arguments,
+                &environment,
+            ),
             dependencies: find_dependencies(context.directory, &sections),
             unknown_dependencies: find_unknown_dependencies(&sections),
             is_excluded: sections.is_excluded == Some(true),
@@ -188,6 +201,7 @@ impl Unit {
                 || environment.entry_value("TF_WORKSPACE").is_some(),
             environment,
             inputs: sections.inputs.unwrap_or_else(no_inputs),
+            inputs_without_defaults: sections.inputs_without_defaults,
             template: files.own_directory,
             generated: files.generated,
             local_source: files.local_source,
@@ -195,6 +209,7 @@ impl Unit {
             unknown_variables: Box::default(),
             data_files: BTreeMap::new(),
             includes: Vec::new(),
+            broken_files: Box::default(),
             reads: Box::default(),
         }
     }
@@ -232,8 +247,10 @@ impl Unit {
             .into_iter()
             .flatten()
             .any(|it| path.parent() == Some(it));
+        let name = file_name(path);
         self.reads(path)
-            || is_copied && (is_module_input(file_name(path)) || is_entry_file(file_name(path)))
+            || is_copied
+                && (is_module_input(name) || is_entry_file(name) || name == AUTOINCLUDE_FILE)
     }
 
     /// Whether Terragrunt reads a variables file, or passes it to Terraform.

@@ -1,6 +1,6 @@
 //! All units of a workspace, and their update after an edit.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ffi::OsStr;
 use std::path::Path;
 use std::sync::Arc;
@@ -20,6 +20,15 @@ use super::file_cache::{FileCache, PathEntry, TrackedFile};
 use super::stack_file::StackContents;
 use super::unit::{Unit, UnitCode, UnitPlacement};
 
+/// A file that Terragrunt must parse, and that is unreadable or has a syntax error.
+#[derive(Clone)]
+pub(crate) struct BrokenFile {
+    /// `None` if it is unreadable.
+    pub(crate) content: Option<Arc<ConfigFile>>,
+    /// The files of the units, and the stack files, that need it.
+    pub(crate) entry_files: BTreeSet<Arc<Path>>,
+}
+
 /// The units that one `terragrunt.hcl` or stack file stands for.
 #[derive(Default)]
 struct EntryFile {
@@ -27,6 +36,8 @@ struct EntryFile {
     units: Vec<Arc<Unit>>,
     copied_directories: Vec<Arc<Path>>,
     unread: Vec<Location>,
+    /// Those of the stack files. Each unit has its own.
+    broken_files: Vec<TrackedFile>,
     reads: Vec<Arc<PathEntry>>,
 }
 
@@ -49,6 +60,7 @@ impl EntryFile {
             units: units.map(|it| Arc::new(Unit::read(shared, it))).collect(),
             copied_directories: contents.copied_directories,
             unread: contents.unread,
+            broken_files: contents.reads.broken_files,
             reads: contents.reads.entries,
         }
     }
@@ -71,6 +83,7 @@ pub(crate) struct Units {
     /// The directories that units or stack files copy, and those that stack files generate.
     copied_directories: HashSet<Arc<Path>>,
     unread_stacks: Vec<Location>,
+    broken_files: BTreeMap<Arc<Path>, BrokenFile>,
     is_index_outdated: bool,
 }
 
@@ -143,6 +156,28 @@ impl Units {
         self.unread_stacks.sort();
         copied.extend(self.iter().filter_map(|unit| unit.local_source.clone()));
         self.copied_directories = copied;
+        self.index_broken_files();
+    }
+
+    fn index_broken_files(&mut self) {
+        self.broken_files.clear();
+        let files = self.entry_files.iter();
+        for (path, file) in files.filter_map(|(path, file)| Some((path, file.as_ref()?))) {
+            let of_units = file.units.iter().flat_map(|unit| &unit.broken_files);
+            let all = file.broken_files.iter().chain(of_units);
+            for broken in all.filter(|_| !is_scaffold_template(path)) {
+                let known = self.broken_files.entry(broken.path.clone());
+                let known = known.or_insert_with(|| BrokenFile {
+                    content: broken.content.clone(),
+                    entry_files: BTreeSet::new(),
+                });
+                known.entry_files.insert(path.clone());
+            }
+        }
+    }
+
+    pub(crate) fn broken_files(&self) -> &BTreeMap<Arc<Path>, BrokenFile> {
+        &self.broken_files
     }
 
     /// All units, in no fixed order.
@@ -200,6 +235,13 @@ impl UnitFiles {
         let mut candidates = paths.flat_map(|path| EntryFile::read(&shared, path).units);
         candidates.find(|it| it.directory == unit.directory)
     }
+}
+
+/// Whether `terragrunt scaffold` renders a file before Terragrunt parses it.
+fn is_scaffold_template(path: &Path) -> bool {
+    let mut directories = path.ancestors().skip(1);
+    directories.any(|it| it.ends_with(".boilerplate"))
+        || path.with_file_name("boilerplate.yml").exists()
 }
 
 /// Units may read files above the workspace, but not outside of its repository.

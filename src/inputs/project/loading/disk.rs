@@ -14,7 +14,8 @@ use crate::inputs::config::is_configuration;
 use crate::inputs::settings::Settings;
 use crate::inputs::state::may_be_show_output;
 use crate::inputs::terragrunt::{
-    CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, may_be_terragrunt_file,
+    CACHE_DIRECTORY, STACK_DIRECTORY, VERSION_FILE, is_entry_file, is_in_download,
+    may_be_terragrunt_file,
 };
 
 use super::layout::{PassedFiles, WorkspaceLayout};
@@ -274,7 +275,20 @@ pub(crate) fn walk(root: &Path, layout: &WorkspaceLayout) -> Vec<Result<DirEntry
     let mut entries = entries.into_inner();
     // A set is built much faster from sorted paths.
     entries.par_sort_by_cached_key(|entry| Some(sort_key(entry.as_ref().ok()?.path())));
+    remove_downloads(&mut entries);
     entries
+}
+
+/// Removes the copies of modules that Terragrunt has made in a `download_dir`.
+fn remove_downloads(entries: &mut Vec<Result<DirEntry, ignore::Error>>) {
+    let markers = entries.iter().flatten();
+    let markers = markers.filter(|it| it.depth() > 1 && it.file_name() == VERSION_FILE);
+    let copies =
+        BTreeSet::from_iter(markers.filter_map(|it| it.path().parent().map(Path::to_owned)));
+    if !copies.is_empty() {
+        let is_copied = |entry: &DirEntry| entry.path().ancestors().any(|it| copies.contains(it));
+        entries.retain(|entry| !entry.as_ref().is_ok_and(is_copied));
+    }
 }
 
 /// Returns a key that sorts like the path, but is much faster to compare.
@@ -294,7 +308,7 @@ fn sort_key(path: &Path) -> Vec<u8> {
 pub(crate) fn is_walked(below: &Path) -> bool {
     let mut names = below.components().map(|it| it.as_os_str());
     match names.find(|part| SKIPPED_DIRECTORIES.iter().any(|name| *part == *name)) {
-        None => true,
+        None => !is_in_download(below),
         Some(name) if name == ".gantrycd" => names
             .next()
             .is_none_or(|part| part == "state" || part == "schemas" || part == "github.json"),

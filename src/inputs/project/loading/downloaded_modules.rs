@@ -1,4 +1,4 @@
-//! Reads the modules that a downloaded root module calls. They lie in `.terragrunt-cache`, which
+//! Reads the modules that a downloaded root module calls. They lie in Terragrunt's copy, which
 //! the workspace does not list.
 
 use std::collections::HashMap;

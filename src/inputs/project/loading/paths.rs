@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::base::files::file_name;
-use crate::inputs::terragrunt::CACHE_DIRECTORY;
+use crate::inputs::terragrunt::{CACHE_DIRECTORY, is_in_download};
 
 /// Whether the user may edit a file. Terraform and Terragrunt download modules into directories of
 /// their own.
@@ -11,10 +11,11 @@ pub(crate) fn is_editable(path: &Path) -> bool {
     // Most paths have only the dot of their extension, and components are slow.
     let bytes = path.as_os_str().as_encoded_bytes();
     let mut dots = memchr::memchr_iter(b'.', bytes);
-    !dots.any(|dot| bytes[dot..].starts_with(b".terra"))
-        || !path
+    let is_in_cache = dots.any(|dot| bytes[dot..].starts_with(b".terra"))
+        && path
             .iter()
-            .any(|name| name == ".terraform" || name == CACHE_DIRECTORY)
+            .any(|name| name == ".terraform" || name == CACHE_DIRECTORY);
+    !is_in_cache && !is_in_download(path)
 }
 
 /// Whether a file belongs to a module, by its name.

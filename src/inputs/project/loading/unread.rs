@@ -57,7 +57,11 @@ impl Workspace {
     pub(crate) fn is_unread_module_file(&self, path: &Path) -> bool {
         let tracked = self.config_files.get(path);
         tracked.is_some_and(|tracked| tracked.file().is_none() && tracked.problem.is_some())
-            && is_module_file(path)
+            && (is_module_file(path)
+                || self
+                    .units
+                    .iter()
+                    .any(|it| it.broken_files().contains_key(path)))
             && is_editable(path)
             && still_exists(path)
     }

@@ -10,6 +10,9 @@ use crate::language::eval::{Value, ValueData, constant};
 pub(crate) enum VariableLayer {
     /// Sets these variables.
     Values(Vec<(Box<str>, Value)>),
+    /// The current values of these variables need the default of a Terragrunt feature. Gives their
+    /// values without it.
+    WithoutDefaults(Vec<(Box<str>, Value)>),
     /// Sets these variables to unknown values.
     Unknown(Vec<Box<str>>),
     /// May or may not set these variables, so their values are as uncertain as defaults.
@@ -50,6 +53,8 @@ pub(crate) struct InputVariables {
     pub(crate) is_complete: bool,
     /// Variables whose `values` are as uncertain as defaults.
     overridable: BTreeSet<Box<str>>,
+    /// The certain part of the `values` that need the default of a Terragrunt feature.
+    certain_parts: BTreeMap<Box<str>, Value>,
 }
 
 impl InputVariables {
@@ -74,10 +79,13 @@ impl InputVariables {
             VariableLayer::Values(values) => {
                 for (name, value) in values {
                     self.overridable.remove(&name);
+                    self.certain_parts.remove(&name);
                     self.values.insert(name, value);
                 }
             }
+            VariableLayer::WithoutDefaults(values) => self.certain_parts.extend(values),
             VariableLayer::Unknown(names) => {
+                self.certain_parts.retain(|name, _| !names.contains(name));
                 let values = names.into_iter().map(|name| (name, Value::unknown()));
                 self.values.extend(values);
             }
@@ -87,6 +95,7 @@ impl InputVariables {
             }
             VariableLayer::Unreadable => {
                 self.values.clear();
+                self.certain_parts.clear();
                 self.is_complete = false;
             }
         }
@@ -108,7 +117,12 @@ impl InputVariables {
 
     pub(crate) fn digest(&self) -> Digest {
         let values = BTreeMap::from_iter(&self.values);
-        Digest::new((values, self.is_complete, &self.overridable))
+        Digest::new((
+            values,
+            self.is_complete,
+            &self.overridable,
+            &self.certain_parts,
+        ))
     }
 
     pub(crate) fn has_overridable_values(&self) -> bool {
@@ -125,6 +139,9 @@ impl InputVariables {
             .chain(self.overridable.clone())
             .collect();
         let mut inputs = self.clone();
+        inputs
+            .values
+            .extend(std::mem::take(&mut inputs.certain_parts));
         inputs.add_layer(VariableLayer::Unknown(uncertain));
         inputs
     }

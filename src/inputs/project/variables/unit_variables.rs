@@ -24,7 +24,23 @@ pub(super) struct UnitLayers<'a> {
 impl UnitLayers<'_> {
     /// `inputs`, which arrive as environment variables unless the environment has them already.
     pub(crate) fn inputs(&self) -> Vec<VariableLayer> {
-        self.environment_layers(&self.unit.inputs, "")
+        let mut layers = self.environment_layers(&self.unit.inputs, "");
+        layers.extend(self.without_defaults(|_| true));
+        layers
+    }
+
+    /// The layer for the selected inputs that need the default of a feature.
+    fn without_defaults(&self, is_selected: fn(&Value) -> bool) -> Option<VariableLayer> {
+        let certain = self.unit.inputs_without_defaults.as_ref()?;
+        let inputs = self.unit.inputs.entries().iter();
+        let inputs =
+            inputs.filter(|it| is_selected(&it.value) && self.module.variables.contains(&it.key));
+        let values = inputs.map(|input| {
+            let value = certain.entry_value(&input.key);
+            let value = value.map_or_else(Value::unknown, |it| self.parse(&input.key, it));
+            (Box::from(&*input.key), value)
+        });
+        Some(VariableLayer::WithoutDefaults(values.collect()))
     }
 
     /// Everything that overrides the environment of the pipeline, the weakest first.
@@ -41,7 +57,10 @@ impl UnitLayers<'_> {
             match file {
                 Some(Some(file)) => layers.extend(VariableLayer::from_file(file)),
                 Some(None) => layers.push(VariableLayer::Unreadable),
-                None => layers.push(self.null_inputs()),
+                None => {
+                    layers.push(self.null_inputs());
+                    layers.extend(self.without_defaults(Value::is_null));
+                }
             }
         }
         for argument in &self.unit.arguments {

@@ -110,7 +110,10 @@ fn each_update_gives_the_findings_of_a_fresh_analysis() {
             3,
         ),
         ("live/terragrunt.stack.hcl", "", stack, true, 3),
-        ("root.hcl", "inputs = {", "inputs = {{", false, 0),
+        ("root.hcl", "inputs = {", "inputs = {{", false, 1),
+        ("root.hcl", "inputs = {{", "inputs = {", false, 3),
+        ("live/env.hcl", "\"nearer\"", "", false, 4),
+        ("root.hcl", "read_terragrunt_config", "upper", false, 0),
     ] {
         let path = fixture.path(name);
         let text = fs::read_to_string(&path)

@@ -14,7 +14,6 @@ use crate::fixture::Fixture;
 use crate::inputs::terragrunt::context::{SharedContext, UnitContext};
 use crate::inputs::terragrunt::file::STACK_FILE;
 use crate::inputs::terragrunt::file_cache::FileCache;
-use crate::inputs::terragrunt::merge::MergeStrategy;
 use crate::inputs::terragrunt::scope::FileScope;
 use crate::inputs::terragrunt::stack_file::StackContents;
 use crate::inputs::terragrunt::unit::{UnitPlacement, find_own_file};
@@ -159,10 +158,9 @@ fn compare_render(
         .shared_file(&find_own_file(&context).unwrap())
         .unwrap();
     let scope = FileScope::new(&context, file, &directory, placement.values);
-    let mut sections = scope.merged_sections();
+    let sections = scope.unit_sections(placement.autoinclude.clone());
     let mut recorded = recorded.clone();
-    if let Some(autoinclude) = placement.autoinclude {
-        sections = autoinclude.merged_over(sections, MergeStrategy::Shallow);
+    if placement.autoinclude.is_some() {
         // Terragrunt makes this path relative. The dependencies of the stack show it too.
         recorded.as_object_mut().unwrap().remove("dependency");
     }

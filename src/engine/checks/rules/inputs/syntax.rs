@@ -4,6 +4,9 @@
 //! analyses the rest of the file. In an editor this is only a hint, because Terraform's own
 //! language server reports the error, too.
 //!
+//! Terragrunt's files count too: those of units, stack files, and the files that they include or
+//! read as configuration.
+//!
 //! # Example
 //!
 //! ```hcl
