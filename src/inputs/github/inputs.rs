@@ -205,6 +205,7 @@ impl GithubRepository {
                 })),
                 is_computed: false,
                 composition: None,
+                unconverted: None,
             },
             _ => ValueOrigin {
                 location: Location::new(workflow, input.text.span),
@@ -215,6 +216,7 @@ impl GithubRepository {
                     .slice(input.text.span)
                     != text,
                 composition: None,
+                unconverted: None,
             },
         };
         Some((text, origin))

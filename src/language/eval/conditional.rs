@@ -25,6 +25,24 @@ struct Branch {
 }
 
 impl Branch {
+    /// A branch that may be an error in Terraform may have no type there, and then the result is not
+    /// converted. That makes no difference if the branch leaves the `taken` type as it is.
+    fn doubt_type(&mut self, taken: Option<&Type>) {
+        if self.possible_errors == 0 {
+            return;
+        }
+        let keeps_type = match (&self.result, &self.ty, taken) {
+            (_, Some(Type::Tuple(_) | Type::Object(_)), _) => false,
+            (Ok(_), Some(own), Some(taken)) => {
+                unify(&[own.clone(), taken.clone()]).as_ref() == Some(taken)
+            }
+            _ => false,
+        };
+        if !keeps_type {
+            self.ty = Some(Type::Unknown);
+        }
+    }
+
     fn is_untyped_null(&self) -> bool {
         let value = self.result.as_ref().ok();
         value.is_some_and(|value| {
@@ -44,8 +62,19 @@ impl Evaluator<'_> {
         let [predicate, then, otherwise] = parts;
         let predicate = self.eval(predicate, frame)?;
         let taken = to_bool(&predicate)?;
-        let then = self.eval_branch(then, taken == Some(true), frame);
-        let otherwise = self.eval_branch(otherwise, taken == Some(false), frame);
+        let taken_span = if taken == Some(true) {
+            then.span
+        } else {
+            otherwise.span
+        };
+        let mut then = self.eval_branch(then, frame);
+        let mut otherwise = self.eval_branch(otherwise, frame);
+        if taken != Some(true) {
+            then.doubt_type(otherwise.ty.as_ref().filter(|_| taken.is_some()));
+        }
+        if taken != Some(false) {
+            otherwise.doubt_type(then.ty.as_ref().filter(|_| taken.is_some()));
+        }
         let (Some(then_type), Some(otherwise_type)) = (&then.ty, &otherwise.ty) else {
             return Ok(self.unsupported());
         };
@@ -76,7 +105,11 @@ impl Evaluator<'_> {
             }
         };
         self.discard_possible_errors(other.possible_errors);
-        let value = taken.result?;
+        let mut value = taken.result?;
+        if ty.contains_unknown() && value.children().next().is_none() {
+            // An empty tuple has no origin yet.
+            value = self.fill_origins(value, taken_span);
+        }
         if ty.contains_unknown() && !value.is_null() || !value.is_wholly_known() && value.ty() != ty
         {
             self.note_possible_error();
@@ -84,11 +117,9 @@ impl Evaluator<'_> {
         Ok(convert(&value, &ty)?.with_marks(marks))
     }
 
-    fn eval_branch(&self, expression: &Expression, is_taken: bool, frame: Frame<'_>) -> Branch {
+    fn eval_branch(&self, expression: &Expression, frame: Frame<'_>) -> Branch {
         let (result, possible_errors) = self.count_possible_errors(|| self.eval(expression, frame));
         let ty = match &result {
-            // if it is an error in Terraform, it can have another type there
-            _ if possible_errors > 0 && !is_taken => Some(Type::Unknown),
             Ok(value) => Some(value.ty()),
             Err(_) => {
                 let (ty, ignored) =

@@ -3,6 +3,7 @@
 use super::number::Number;
 use super::set;
 use super::types::{Type, is_convertible};
+use super::unconverted::Unconverted;
 use super::unify::unify;
 use super::value::{PartialObject, Value, ValueData, ValueEntry};
 
@@ -41,6 +42,11 @@ pub(super) fn convert(value: &Value, to: &Type) -> EvalResult {
 fn convert_compound(value: &Value, to: &Type) -> EvalResult {
     if let ValueData::Partial(partial) = &value.data {
         return Ok(value.with_data(convert_partial(value, partial, to)?));
+    }
+    if let Some(unconverted) = value.to_unconverted().filter(|_| !to.is_dynamic())
+        && let Ok(converted) = convert(&unconverted, to)
+    {
+        return Ok(converted);
     }
     let from = value.ty();
     if from == *to {
@@ -190,7 +196,7 @@ fn convert_partial(
 }
 
 /// The part of a value that stays the same if it is converted to an unknown type: texts, and
-/// texts in objects.
+/// texts in objects. The origins keep other simple values, see [`Unconverted`].
 pub(super) fn with_unknown_type(value: &Value) -> Value {
     let data = match &value.data {
         ValueData::Text(_) | ValueData::Null(Type::Any) => return value.clone(),
@@ -201,7 +207,13 @@ pub(super) fn with_unknown_type(value: &Value) -> Value {
             let entries = entries.map(|entry| entry.with_value(with_unknown_type(&entry.value)));
             Value::partial(entries.collect(), false).data
         }
-        _ => ValueData::Unknown(Type::Unknown),
+        _ => {
+            let mut unknown = value.with_data(ValueData::Unknown(Type::Unknown));
+            if let Some(origin) = &mut unknown.origin {
+                origin.unconverted = Unconverted::new(value);
+            }
+            return unknown;
+        }
     };
     value.with_data(data)
 }

@@ -21,6 +21,7 @@ mod template;
 mod text_pattern;
 mod traversal;
 pub mod types;
+mod unconverted;
 mod unify;
 pub mod value;
 

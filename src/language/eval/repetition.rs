@@ -30,6 +30,7 @@ impl Evaluator<'_> {
             ValueData::Map(..) | ValueData::Object(_) => key_values(collection),
             ValueData::Partial(partial) if partial.all_keys_known() => key_values(collection),
             ValueData::Partial(_) => return Ok(None),
+            _ if collection.is_untyped_empty_sequence() => Vec::new(),
             ValueData::Unknown(ty) if !ty.is_primitive() => return Ok(None),
             _ => return Err(EvalError),
         }))

@@ -15,6 +15,7 @@ use super::composition::Composition;
 use super::convert::{convert, to_bool};
 use super::number::Number;
 use super::types::Type;
+use super::unconverted::Unconverted;
 use crate::base::text::Span;
 
 /// The result of an expression.
@@ -189,13 +190,21 @@ pub struct ValueOrigin {
     pub is_computed: bool,
     /// The pieces of a text that may be code, if the [`Scope`](super::Scope) asks for them.
     pub(crate) composition: Option<Arc<Composition>>,
+    /// The written value, if only its conversion to an unknown type has made it unknown.
+    pub(crate) unconverted: Option<Unconverted>,
 }
 
 /// Leaves out earlier references and pieces, which can be too many for a recursion.
 impl Hash for ValueOrigin {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let reference = self.last_reference.as_ref().map(|step| &step.location);
-        (&self.location, reference, self.is_computed).hash(hasher);
+        (
+            &self.location,
+            reference,
+            self.is_computed,
+            self.unconverted,
+        )
+            .hash(hasher);
     }
 }
 
@@ -239,6 +248,7 @@ impl ValueOrigin {
             last_reference: None,
             is_computed: false,
             composition: None,
+            unconverted: None,
         }
     }
 
@@ -474,7 +484,7 @@ impl Value {
         match &self.data {
             ValueData::Number(number) => number.as_integer(),
             ValueData::Text(text) => text.parse().ok(),
-            _ => None,
+            _ => self.to_unconverted()?.as_integer(),
         }
     }
 

@@ -241,3 +241,48 @@ fn known_values_do_not_depend_on_unknown_variables() {
         }
     }
 }
+
+/// The analysis does not know `var.unset`, and Terraform gets values of several types.
+#[test]
+fn an_unknown_value_in_a_branch_that_is_not_taken_hides_only_the_type() {
+    let text = include_str!("untaken.txt");
+    let (known, unknown) = text
+        .split_once("# The type of `var.unset` decides these.\n")
+        .unwrap();
+    let lines = known.lines().skip(1).chain(unknown.lines());
+    let expressions = Vec::from_iter(lines.map(String::from));
+    let main = module();
+    let values = [
+        "\"1\"",
+        "7",
+        "true",
+        "toset([\"b\"])",
+        "tolist([\"b\"])",
+        "[]",
+        "{ a = \"x\" }",
+    ];
+    let answers = terraform::recorded("untaken_branches", || {
+        values.map(|value| {
+            let main = format!("{main}locals {{\nunset = {value}\n}}");
+            let with_local = expressions
+                .iter()
+                .map(|it| it.replace("var.unset", "local.unset"));
+            console::evaluate(&main, &Vec::from_iter(with_local))
+        })
+    });
+    let module = Module::read(&main);
+    for (position, text) in expressions.iter().enumerate() {
+        let theirs = answers.iter().map(|it| &it[position]);
+        let mut theirs = Vec::from_iter(theirs.filter(|it| **it != Answer::Error));
+        theirs.dedup();
+        let ours = ours(text, &module);
+        if unknown.lines().any(|line| line == text) {
+            assert!(
+                theirs.len() > 1 && ours == Answer::Unknown,
+                "{text}: {theirs:?}"
+            );
+        } else {
+            assert_eq!([&ours], *theirs, "{text}");
+        }
+    }
+}

@@ -83,11 +83,14 @@ impl EvaluationScope<'_> {
                 .zip(elements)
                 .map(|(index, element)| iterator(Value::integer(index), element))
                 .collect(),
-            ValueData::Object(entries) | ValueData::Map(_, entries) => entries
+            ValueData::Partial(partial) if !partial.all_keys_known() => return None,
+            ValueData::Object(_) | ValueData::Map(..) | ValueData::Partial(_) => each
+                .entries()
                 .iter()
                 .map(|entry| iterator(Value::text(&entry.key), &entry.value))
                 .collect(),
             ValueData::Null(_) => Vec::new(),
+            _ if each.is_untyped_empty_sequence() => Vec::new(),
             _ => return None,
         })
     }

@@ -105,7 +105,7 @@ impl Evaluation<'_> {
         if META.contains(&attribute) {
             return Value::unknown();
         }
-        let Some(argument) = resource.attribute(attribute) else {
+        let computed = || {
             if attribute == "output" && resource.base().block().label() == Some("terraform_data") {
                 return self.attribute_value(instance, repetition, resource, "input");
             }
@@ -115,7 +115,10 @@ impl Evaluation<'_> {
                 repetition: repetition.clone(),
             };
             let computed = self.computed_attribute(&resource, attribute);
-            return computed.unwrap_or_else(Value::unknown);
+            computed.unwrap_or_else(Value::unknown)
+        };
+        let Some(argument) = resource.attribute(attribute) else {
+            return computed();
         };
         let mode = resource.base().resource().map(|it| it.0);
         // With `ignore_changes`, the value in the state counts.
@@ -126,6 +129,7 @@ impl Evaluation<'_> {
         // Providers keep strings, unless the attribute has another type. They may complete other
         // values.
         match &value.data {
+            ValueData::Null(_) => computed(),
             ValueData::Text(text) if !reads_as_another_type(text) => value,
             // Providers add no tags. Whether `tags` is a map, and of which type, depends on the
             // provider.

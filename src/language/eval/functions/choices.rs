@@ -59,6 +59,7 @@ fn coalescelist(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
             ValueData::Null(ty) if ty.may_be_sequence() && *ty != Type::Any => {}
             ValueData::List(..) | ValueData::Tuple(_) if value.elements().is_empty() => {}
             ValueData::List(..) | ValueData::Tuple(_) => return Ok(value.clone()),
+            _ if value.is_untyped_empty_sequence() => {}
             ValueData::Unknown(_) | ValueData::Partial(_) => return Ok(Value::unknown()),
             _ => return Err(EvalError),
         }

@@ -7,7 +7,7 @@ use crate::language::eval::unify::unify;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("compact", &[TEXTS], TEXTS, compact),
-    variadic("concat", &[], COLLECTION, ANY, concat),
+    variadic("concat", &[], COLLECTION.allow(UNKNOWN), ANY, concat),
     fixed("distinct", &[LIST], ANY, distinct),
     fixed("flatten", &[COLLECTION], ANY, flatten),
     fixed("length", &[COLLECTION.allow(UNKNOWN)], NUMBER, length),
@@ -53,6 +53,19 @@ fn compact(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 }
 
 fn concat(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+    if !args.iter().all(Value::is_known) {
+        // One tuple makes the result a tuple, so the other types do not matter.
+        let has_tuple = args.iter().any(|it| matches!(it.data, ValueData::Tuple(_)));
+        let has_known_elements = |it: &Value| is_sequence(it) || it.is_untyped_empty_sequence();
+        let value = if has_tuple && args.iter().all(has_known_elements) {
+            Value::tuple(Vec::from_iter(
+                args.iter().flat_map(Value::elements).cloned(),
+            ))
+        } else {
+            Value::unknown()
+        };
+        return Ok(value.with_marks(args.iter().map(|list| list.marks).collect()));
+    }
     if args.is_empty() || !args.iter().all(is_sequence) {
         return Err(EvalError);
     }
@@ -109,6 +122,10 @@ fn flatten(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 fn flatten_into(value: &Value, elements: &mut Vec<Value>, marks: &mut Marks) -> bool {
     match &value.data {
         _ if value.is_uncertain_set() => {}
+        _ if value.is_untyped_empty_sequence() => {
+            *marks |= value.marks;
+            return true;
+        }
         ValueData::Unknown(ty) if ty.may_be_sequence() => {}
         _ if is_collection(value) => {
             *marks |= value.marks;
@@ -127,6 +144,7 @@ fn flatten_into(value: &Value, elements: &mut Vec<Value>, marks: &mut Marks) -> 
 fn length(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let length = match &args[0].data {
         _ if args[0].is_uncertain_set() => None,
+        _ if args[0].is_untyped_empty_sequence() => Some(0),
         ValueData::Text(text) => {
             texts::graphemes(evaluator, text).map(|characters| characters.len())
         }
