@@ -19,6 +19,7 @@ mod behavior;
 pub mod comment;
 mod data_source_type;
 mod declaration;
+mod deletion;
 mod endpoint;
 mod google;
 mod id_form;

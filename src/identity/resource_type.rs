@@ -6,6 +6,7 @@ use std::mem::take;
 use serde::Deserialize;
 
 use super::behavior::{PlacementLookup, PlacementSource};
+use super::deletion::Deletion;
 use super::id_form::{FormMiss, IdForm};
 use super::overlap::{OverlapRule, OverlapType};
 use super::tables::TABLES;
@@ -48,7 +49,7 @@ pub(crate) struct ResourceType {
     pub renames: Vec<&'static str>,
     /// The arguments in the id for which the provider plans an update that is no such renaming.
     uncompared: Vec<&'static str>,
-    deletion: Deletion,
+    pub(super) deletion: Deletion,
     /// For a setting without a rule as a content: the type of its parent, and the key that names it.
     pub(super) setting_of: Option<(&'static str, &'static str)>,
 
@@ -69,17 +70,6 @@ pub(crate) struct ResourceType {
     pub(super) keys: OverlapType,
     #[serde(skip)]
     tag_scheme: Option<&'static TagScheme>,
-}
-
-/// The provider's action when Terraform destroys a resource.
-#[derive(Clone, Copy, Default, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum Deletion {
-    #[default]
-    Deletes,
-    Forgets,
-    /// An argument decides that is not read from a state.
-    Unknown,
 }
 
 /// The noun for an object of a type in messages: "bucket" for `aws_s3_bucket`.
@@ -255,12 +245,16 @@ impl ResourceType {
     }
 
     /// Whether the object stays when Terraform destroys its resource. `None` if it is unknown.
-    pub(crate) fn survives_destroy(&self, row: &StateRow) -> Option<bool> {
-        match self.deletion {
-            Deletion::Deletes => Some(row.attributes.survives_destroy),
-            Deletion::Forgets => Some(true),
-            Deletion::Unknown => None,
+    /// `state` has all rows of its stack.
+    pub(crate) fn survives_destroy<'a>(
+        &self,
+        row: &StateRow,
+        state: impl Iterator<Item = &'a StateRow>,
+    ) -> Option<bool> {
+        if row.attributes.survives_destroy {
+            return Some(true);
         }
+        self.deletion.keeps_object(row, state)
     }
 }
 

@@ -144,8 +144,8 @@ fn resolve_change(
             action
         }
         ResourceAction::Create => Action::Create,
-        ResourceAction::Delete => limit_removal(entry, Action::Destroy),
-        ResourceAction::Replace => limit_removal(entry, Action::Replace),
+        ResourceAction::Delete => limit_removal(resolver.stack, entry, Action::Destroy),
+        ResourceAction::Replace => limit_removal(resolver.stack, entry, Action::Replace),
         ResourceAction::Forget | ResourceAction::ForgetAndCreate => Action::Forget,
     };
     let (identity_after, on_conflict) = match (&entry.after, action) {
@@ -187,9 +187,12 @@ fn classify_update(entry: &ResourceChange) -> (Action, Option<&'static str>) {
 }
 
 /// A plan says `delete` also if the provider keeps the object.
-fn limit_removal(entry: &ResourceChange, removal: Action) -> Action {
+fn limit_removal(stack: &StackContext, entry: &ResourceChange, removal: Action) -> Action {
     let row = entry.before.as_ref().map(|before| &before.row);
-    match row.and_then(|row| ResourceType::find(&row.address.resource_type).survives_destroy(row)) {
+    let state = stack.records().map(|record| &record.row);
+    match row
+        .and_then(|row| ResourceType::find(&row.address.resource_type).survives_destroy(row, state))
+    {
         Some(false) => removal,
         Some(true) => Action::Forget,
         None => Action::Unknown,

@@ -22,6 +22,8 @@ This page lists the types for which gantrycd-ls knows more than a recorded [iden
 - **Slot**: the attributes that name the slot, and the result of a second resource.
 - **List**: the argument that owns all children, or the types that can own this child.
 - **Parent**: whether other types are inside of it, and the types that it is inside of.
+- **Survives**: the objects that stay in the cloud when Terraform destroys their resource. These \
+facts were read in the sources of the providers, or follow from a slot that survives.
 
 A ✓ after a rule means that two stacks were applied with the real provider and the emulator moto, \
 which is not AWS. The other rules were only read: they follow from the schema and the known \
@@ -33,7 +35,7 @@ fn the_page_of_types_is_up_to_date() {
     let mut page = INTRODUCTION.to_owned();
     for provider in PROVIDERS {
         _ = write!(page, "\n## {}\n\n", provider.name);
-        page += "| type | new id | slot | list | parent |\n|---|---|---|---|---|\n";
+        page += "| type | new id | slot | list | parent | survives |\n|---|---|---|---|---|---|\n";
         let general = ResourceType::find(provider.name);
         if !general.keys.rules.is_empty() {
             page += &describe_type("*", general);
@@ -41,7 +43,9 @@ fn the_page_of_types_is_up_to_date() {
         let mut rows = Vec::from_iter(TABLES.rows());
         rows.retain(|(name, row)| {
             ProviderRules::for_type(name).name == provider.name
-                && (row.has_predictable_id() || own_rules(name, row).next().is_some())
+                && (row.has_predictable_id()
+                    || own_rules(name, row).next().is_some()
+                    || !row.deletion.describe().is_empty())
         });
         rows.sort_by_key(|(name, _)| *name);
         page.extend(rows.iter().map(|(name, row)| describe_type(name, row)));
@@ -90,7 +94,7 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
         texts.join("; ")
     };
     format!(
-        "| {} | {} | {} | {} | {} |\n",
+        "| {} | {} | {} | {} | {} | {} |\n",
         if name == "*" {
             "all types".to_owned()
         } else {
@@ -100,6 +104,7 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
         cell(&[OverlapRole::Slot]),
         cell(&[OverlapRole::List, OverlapRole::Child]),
         cell(&[OverlapRole::Parent, OverlapRole::Content]),
+        row.deletion.describe(),
     )
 }
 

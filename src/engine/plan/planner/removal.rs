@@ -72,7 +72,8 @@ impl Planner<'_> {
             return None;
         }
         let known = ResourceType::find(&record.row.address.resource_type);
-        Some(if known.survives_destroy(&record.row)? {
+        let state = self.stack.records().map(|record| &record.row);
+        Some(if known.survives_destroy(&record.row, state)? {
             Protection::Survives
         } else {
             Protection::Unprotected
