@@ -122,6 +122,30 @@ fn sarif_follows_its_schema() {
 }
 
 #[test]
+fn an_id_is_no_link_and_no_placeholder_in_sarif() {
+    let example = Example::empty();
+    let resource = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_sqs_queue\" \"q\" {\n  \
+                    tags = { \"gantrycd:resource-identity\" = \"[x](https://e.example){0}\" }\n}\n";
+    for stack in ["a", "b"] {
+        let backend = format!("\"s3\" {{\n    bucket = \"b\"\n    key = \"{stack}\"\n  }}");
+        let text = resource
+            .replace("\"s3\" {}", &backend)
+            .replace("\"q\"", &format!("\"{stack}\""));
+        example.write(&format!("infra/{stack}/main.tf"), text);
+    }
+    let log = sarif(&example);
+    let message = results(&log)[0]["message"]["text"].as_str().unwrap();
+    assert!(
+        message.contains(r"\[x\](https://e.example){{0}}"),
+        "{message}"
+    );
+    assert!(
+        message.ends_with("See [infra/b/main.tf:7](1)."),
+        "{message}"
+    );
+}
+
+#[test]
 fn sarif_has_the_links_and_descriptions_that_github_needs() {
     let example = tricky();
     example.write("infra/[x]/terraform.tfstate", queue());
@@ -314,6 +338,7 @@ fn sarif_fixes_equal_those_of_json_and_of_check_fix() {
     let mut safe = Vec::new();
     for (result, finding) in results(&log).iter().zip(findings) {
         let message = result["message"]["text"].as_str().unwrap();
+        let message = message.replace("{{", "{").replace("}}", "}");
         assert!(message.starts_with(finding["message"].as_str().unwrap()));
         let pair = (&result["fixes"], &finding["fixes"]);
         let (ours, theirs) = (pair.0.as_array().unwrap(), pair.1.as_array().unwrap());

@@ -78,15 +78,37 @@ fn full_description(check: &Check) -> &'static str {
 /// The message, and a link to each related location. GitHub shows only those with a link.
 fn message(paths: &RepositoryPaths, finding: &Finding) -> String {
     let links = finding.related.iter().zip(1..).map(|(related, id)| {
-        let path = paths.path(&related.location).replace('\\', r"\\");
-        let path = path.replace('[', r"\[").replace(']', r"\]");
+        let path = escape_braces(&escape_brackets(&paths.path(&related.location)));
         let line = paths.region(&related.location).start_line;
         format!("[{path}:{line}]({id})")
     });
+    let text = escape_message(&finding.message());
     match &Vec::from_iter(links)[..] {
-        [] => finding.message(),
-        links => format!("{} See {}.", finding.message(), links.join(", ")),
+        [] => text,
+        links => format!("{text} See {}.", links.join(", ")),
     }
+}
+
+/// A text without placeholders and links. Brackets that form no link stay as they are: addresses
+/// have many, and some readers show the backslashes.
+fn escape_message(text: &str) -> String {
+    if text.contains("](") {
+        escape_braces(&escape_brackets(text))
+    } else {
+        escape_braces(text)
+    }
+}
+
+/// `{0}` is a placeholder: section 3.11.5 of the standard.
+fn escape_braces(text: &str) -> String {
+    text.replace('{', "{{").replace('}', "}}")
+}
+
+/// `[text](target)` is a link: section 3.11.6 of the standard.
+fn escape_brackets(text: &str) -> String {
+    text.replace('\\', r"\\")
+        .replace('[', r"\[")
+        .replace(']', r"\]")
 }
 
 fn level(severity: Severity) -> &'static str {
@@ -112,7 +134,7 @@ fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint
     let related = finding.related.iter().zip(1..).map(|(related, id)| {
         json!({
             "id": id,
-            "message": { "text": related.message },
+            "message": { "text": escape_message(&related.message) },
             "physicalLocation": physical_location(paths, &related.location),
         })
     });
@@ -182,7 +204,7 @@ fn fix(paths: &RepositoryPaths, fix: &Fix) -> Value {
         })
     });
     json!({
-        "description": { "text": fix.title },
+        "description": { "text": escape_message(&fix.title) },
         "artifactChanges": changes.collect::<Vec<_>>(),
     })
 }
@@ -190,6 +212,12 @@ fn fix(paths: &RepositoryPaths, fix: &Fix) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_message_has_no_placeholders_and_no_links() {
+        assert_eq!(escape_message(r#"a["{0}"] \n"#), r#"a["{{0}}"] \n"#);
+        assert_eq!(escape_message(r"\[x](1) {}"), r"\\\[x\](1) {{}}");
+    }
 
     #[test]
     fn a_path_is_a_relative_uri() {

@@ -41,6 +41,7 @@ pub use parser::parse_expression;
 pub(crate) use parser::{parse_template, parsed_block_count};
 pub use string_literal::{string_literal, yaml_string};
 pub(crate) use yaml::IgnoredYaml;
+pub(crate) use yaml::parse_yaml_without_merging;
 pub use yaml::{find_ignored_yaml, parse_yaml};
 pub use yaml_cursor::yaml_key_path;
 pub(crate) use yaml_cursor::{KeyPath, LIST_ITEM};

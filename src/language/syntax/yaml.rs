@@ -3,7 +3,7 @@
 //! Everything before the first syntax error is read. Only the first document of a file counts.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Tag};
 
@@ -19,10 +19,21 @@ use super::expression::{
 const MAX_DEPTH: usize = Limit::Nesting.maximum();
 
 /// Reads a YAML text. Strings are literal: they have no templates of HCL. Keys are names without
-/// quotes. An empty text is `null`.
+/// quotes. An empty text is `null`. The merge key `<<` is replaced by the entries that it names.
 pub fn parse_yaml(source: &Source) -> (Expression, Option<SyntaxError>) {
-    let text = source.text();
-    let mut reader = YamlReader::new(text);
+    let reader = YamlReader {
+        merge_keys: Some(HashSet::new()),
+        ..YamlReader::new(source.text())
+    };
+    read_document(reader, source.text())
+}
+
+/// The same, but `<<` stays a key. `yamldecode` has other rules for it than the standard.
+pub(crate) fn parse_yaml_without_merging(source: &Source) -> (Expression, Option<SyntaxError>) {
+    read_document(YamlReader::new(source.text()), source.text())
+}
+
+fn read_document(mut reader: YamlReader, text: &str) -> (Expression, Option<SyntaxError>) {
     for event in Parser::new_from_str(text) {
         match event {
             Ok((Event::DocumentEnd, _)) => break,
@@ -174,6 +185,8 @@ struct YamlReader {
     value_count: usize,
     /// The first value that is nested too deeply.
     too_deep: Option<Span>,
+    /// The offsets of `<<` without quotes. `None` if it is an ordinary key.
+    merge_keys: Option<HashSet<u32>>,
 }
 
 impl YamlReader {
@@ -188,6 +201,7 @@ impl YamlReader {
             anchors: HashMap::new(),
             value_count: 0,
             too_deep: None,
+            merge_keys: None,
         }
     }
 
@@ -215,6 +229,11 @@ impl YamlReader {
         }
         match event {
             Event::Scalar(text, style, anchor, tag) => {
+                if let Some(keys) = &mut self.merge_keys
+                    && (&*text, style) == ("<<", ScalarStyle::Plain)
+                {
+                    keys.insert(span.start);
+                }
                 let value = read_scalar(text, style, tag.as_deref(), span);
                 self.add_value(anchor, value);
             }
@@ -264,6 +283,10 @@ impl YamlReader {
             }
             CollectionKind::Mapping(entries, _) => {
                 let last_end = entries.last().map(|entry| entry.value.span.end);
+                let entries = match self.merge_keys.as_ref().filter(|it| !it.is_empty()) {
+                    Some(keys) => merge_entries(entries, keys),
+                    None => entries,
+                };
                 (ExpressionKind::Object(entries), last_end)
             }
         };
@@ -344,6 +367,39 @@ impl YamlReader {
         }
         self.finish()
     }
+}
+
+/// Applies the merge keys of a mapping: <https://yaml.org/type/merge.html>. Its own entries win, and
+/// then those of the first mapping. A merge key with another value than mappings stays.
+fn merge_entries(entries: Vec<EntryExpression>, merge_keys: &HashSet<u32>) -> Vec<EntryExpression> {
+    let is_mapping = |value: &Expression| matches!(value.kind, ExpressionKind::Object(_));
+    let is_merge = |entry: &EntryExpression| {
+        let value = &entry.value;
+        merge_keys.contains(&entry.key.span().start)
+            && (is_mapping(value)
+                || matches!(&value.kind, ExpressionKind::Tuple(all) if all.iter().all(is_mapping)))
+    };
+    let name = |entry: &EntryExpression| Some(entry.key.literal()?.0.to_owned());
+    let mut names: HashSet<_> = entries.iter().filter_map(name).collect();
+    let mut merged = Vec::new();
+    for entry in entries {
+        if !is_merge(&entry) {
+            merged.push(entry);
+            continue;
+        }
+        let mappings = match entry.value.kind {
+            ExpressionKind::Tuple(all) => all.into_iter().map(|it| it.kind).collect(),
+            mapping => vec![mapping],
+        };
+        for mapping in mappings {
+            if let ExpressionKind::Object(inherited) = mapping {
+                let is_new =
+                    |entry: &EntryExpression| name(entry).is_none_or(|it| names.insert(it));
+                merged.extend(inherited.into_iter().filter(is_new));
+            }
+        }
+    }
+    merged
 }
 
 fn depth(value: &Expression) -> usize {
@@ -439,6 +495,22 @@ mod tests {
     fn check(text: &str, expected: &str) {
         let (root, error) = parse_yaml(&Source::new(text));
         assert_eq!((&*outline(&root), error), (expected, None), "{text}");
+    }
+
+    #[test]
+    fn a_merge_key_adds_the_entries_that_a_mapping_lacks() {
+        for (mapping, expected) in [
+            ("{x: 0, <<: *a}", "{x: 0, y: 1}"),
+            ("{<<: [*b, *a], y: 0}", "{x: 2, y: 0}"),
+            ("{<<: {<<: *a, z: 3}}", "{x: 1, y: 1, z: 3}"),
+            ("{'<<': *b}", "{<<: {x: 2}}"),
+            ("{<<: [1]}", "{<<: [1]}"),
+        ] {
+            check(
+                &format!("[&a {{x: 1, y: 1}}, &b {{x: 2}}, {mapping}]"),
+                &format!("[{{x: 1, y: 1}}, {{x: 2}}, {expected}]"),
+            );
+        }
     }
 
     #[test]

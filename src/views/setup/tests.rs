@@ -334,6 +334,18 @@ workflows:
         ],
     );
     check(
+        "api/ bucket key var.size\napi/large.tfvars: size
+#- atlantis.yaml
+defaults: &defaults { dir: other, workflow: large, terraform_distribution: opentofu }
+projects:
+- { dir: api, <<: *defaults }
+workflows:
+  base: &base { plan: { steps: [{ plan: { extra_args: [--var-file=large.tfvars] } }] } }
+  large: { <<: [*base] }
+",
+        &["api { tool = tofu var_files = [large.tfvars] }"],
+    );
+    check(
         "net/ bucket key\n#- atlantis.yaml\nprojects: [\n",
         &["atlantis.yaml? The projects of Atlantis were not read: this is not valid YAML"],
     );

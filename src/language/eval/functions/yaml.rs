@@ -15,7 +15,8 @@ use crate::base::text::{Source, Span};
 use crate::language::eval::convert::convert;
 use crate::language::eval::value::{Location, ValueEntry, ValueOrigin};
 use crate::language::syntax::{
-    EntryExpression, Expression, ExpressionKind, SyntaxError, find_ignored_yaml, parse_yaml,
+    EntryExpression, Expression, ExpressionKind, SyntaxError, find_ignored_yaml,
+    parse_yaml_without_merging,
 };
 
 pub(super) const FUNCTIONS: &[Function] =
@@ -54,7 +55,7 @@ fn decode(evaluator: &Evaluator<'_>, source: &Source, path: Option<Arc<Path>>) -
     if !evaluator.spend_steps(source.text().len() / 8) || find_ignored_yaml(source).is_some() {
         return evaluator.unsupported();
     }
-    let (root, error) = parse_yaml(source);
+    let (root, error) = parse_yaml_without_merging(source);
     if let Some(limit) = error.and_then(SyntaxError::limit) {
         evaluator.budget.refuse(limit);
         // Aliases make even a short text expensive.
