@@ -46,7 +46,7 @@ pub(crate) use behavior::{ArgumentLookup, OnConflict, Placement, PlacementPart, 
 pub(crate) use data_source_type::{DataSourceType, IdPart};
 pub(crate) use declaration::{Declaration, LookalikeKey, Section, opts_out};
 pub use declaration::{IDENTITY_TAG, REALM_TAG};
-pub(crate) use endpoint::{EndpointKind, EndpointRules};
+pub(crate) use endpoint::{EndpointKind, EndpointRules, Server};
 pub(crate) use id_form::{RecordedName, RecordedNames};
 pub(crate) use id_source::{IdSource, IdentityKeys};
 use provider::TagRules;

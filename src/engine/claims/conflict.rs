@@ -137,10 +137,12 @@ impl Conflict {
         self.causes.iter().copied().chain(victims)
     }
 
-    /// Whether the stacks only overwrite each other, or the next applies end the conflict.
-    /// In both cases, no single stack is to blame.
+    /// Whether the stacks only overwrite each other, the next applies end the conflict, or a
+    /// duplicate does no harm. In these cases, no single stack is to blame.
     pub(crate) fn is_mutual(&self) -> bool {
-        self.harm == Some(Harm::Overwrites) || self.is_resolved()
+        self.harm == Some(Harm::Overwrites)
+            || self.is_resolved()
+            || self.harm.is_none() && self.duplicate_key().is_some()
     }
 
     /// Whether the next applies end the conflict, and no stack loses anything.

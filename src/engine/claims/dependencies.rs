@@ -111,6 +111,7 @@ impl ClaimIndex {
             };
             for owner in self.managers_of(&object.key()) {
                 if !owner.stack.state.is_same(&stack.state)
+                    && !stack.is_apart(object.row, owner.stack, owner.object.row)
                     && let Some(timing) = dependency_timing(object.timing, role, owner)
                 {
                     let addresses = (&object.address, Some(&owner.object.address));

@@ -1,9 +1,10 @@
 //! Finds objects that are claimed at more than one address.
 
 use std::cmp::Reverse;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use crate::engine::plan::Action;
+use crate::identity::Server;
 use crate::inputs::project::OtherClaim;
 
 use super::facts::StatePresence;
@@ -20,7 +21,11 @@ pub struct Duplicate {
     pub planned: Claimants,
     /// The claims on the object that exists now: the recorded ones, and those of `import` blocks.
     existing: Claimants,
-    /// One for each harm, the worst first. Never empty.
+    /// If the claims are on several servers: those that are parties of the conflicts.
+    named: Option<Claimants>,
+    /// The servers, if each claim has its own. Then the objects only have the same id.
+    pub(crate) separate_servers: Vec<Server>,
+    /// One for each harm and server, the worst first. Never empty.
     pub(crate) conflicts: Vec<Conflict>,
 }
 
@@ -43,6 +48,51 @@ impl Duplicate {
     /// `None` if the claims never overlap, unless an apply destroys the object while another row
     /// keeps or imports it.
     pub(super) fn new(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
+        let mut group = Self::on_one_server(key, managers)?;
+        let servers = managers.iter().map(Claimant::server);
+        let servers = BTreeSet::from_iter(servers.filter(|it| **it != Server::Unknown));
+        if servers.len() > 1 {
+            group.separate(managers, &servers);
+        }
+        Some(group)
+    }
+
+    /// Keeps only the harm between claims that may be on one server.
+    fn separate(&mut self, managers: &[Claimant], servers: &BTreeSet<&Server>) {
+        let parts = Vec::from_iter(servers.iter().filter_map(|server| {
+            let claims = managers
+                .iter()
+                .filter(|it| !it.server().is_apart_from(server));
+            Self::on_one_server(&self.key, &Vec::from_iter(claims.copied()))
+        }));
+        if parts.is_empty() {
+            let claims = self.claimants().clone();
+            self.conflicts = vec![Conflict {
+                causes: claims.rows.iter().map(|row| (*row).into()).collect(),
+                victims: claims
+                    .rows
+                    .iter()
+                    .map(|row| Victim::new(*row, false))
+                    .collect(),
+                harm: None,
+                ..self.conflicts.swap_remove(0)
+            }];
+            self.named = Some(claims);
+            self.separate_servers = servers.iter().copied().cloned().collect();
+            return;
+        }
+        let claims = || parts.iter().map(Self::claimants);
+        let rows = BTreeSet::from_iter(claims().flat_map(|it| &it.rows).copied());
+        self.named = Some(Claimants {
+            rows: Vec::from_iter(rows),
+            across_stacks: claims().any(|it| it.across_stacks),
+        });
+        self.conflicts = parts.into_iter().flat_map(|it| it.conflicts).collect();
+        self.conflicts
+            .sort_by_key(|conflict| Reverse(conflict.harm));
+    }
+
+    fn on_one_server(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
         if managers.len() < 2 {
             return None;
         }
@@ -79,12 +129,20 @@ impl Duplicate {
             recorded: Claimants::new(&recorded),
             planned: Claimants::new(&planned),
             existing: Claimants::new(&existing),
+            named: None,
+            separate_servers: Vec::new(),
         })
     }
 
-    /// The worst harm of any next apply. `None` if the applies certainly end the duplicate.
+    /// The worst harm of any next apply. `None` if the applies certainly end the duplicate, or if
+    /// each claim has its own server.
     pub(crate) fn harm(&self) -> Option<Harm> {
         self.conflicts[0].harm
+    }
+
+    /// Whether some of the claims are certainly about different objects.
+    pub(crate) fn has_several_servers(&self) -> bool {
+        self.named.is_some()
     }
 
     /// Whether an apply destroys or renames the object, although another row needs it.
@@ -110,6 +168,11 @@ impl Duplicate {
 
     /// The conflict that concerns a row most.
     pub(crate) fn conflict_of(&self, row: RowRef) -> &Conflict {
+        if self.has_several_servers() {
+            let mut conflicts = self.conflicts.iter();
+            let own = conflicts.find(|it| it.parties().any(|party| party == row.into()));
+            return self.caused_by(row).or(own).unwrap_or(&self.conflicts[0]);
+        }
         let mutual = || self.conflicts.last().filter(|it| it.is_mutual());
         let conflict = self.caused_by(row).or_else(mutual);
         conflict.unwrap_or(&self.conflicts[0])
@@ -127,6 +190,9 @@ impl Duplicate {
 
     /// The claims that a finding names.
     pub(crate) fn claimants(&self) -> &Claimants {
+        if let Some(named) = &self.named {
+            return named;
+        }
         match self.timing() {
             _ if self.is_loss() => &self.existing,
             Timing::UntilApply => &self.recorded,

@@ -6,8 +6,8 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::{
-    Action, Doubt, IdentityAfter, LookupName, OnConflict, OverlapUse, Stack, StackOutputs,
-    Successor,
+    Action, Doubt, IdentityAfter, LookupName, OnConflict, OverlapUse, RowServers, Stack,
+    StackOutputs, Successor,
 };
 use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
 use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
@@ -29,6 +29,7 @@ pub(crate) struct StackFacts {
     /// Sorted by row.
     pub(super) overlap_uses: Arc<[OverlapUse]>,
     pub(super) successors: Box<[Successor]>,
+    pub(super) servers: RowServers,
     pub(super) state_reads: Box<[StateRead]>,
     /// The units that a Terragrunt unit declares as dependencies.
     pub(super) declared_dependencies: Box<[StateAddress]>,
@@ -107,6 +108,7 @@ impl StackFacts {
             objects: objects.into(),
             overlap_uses: stack.overlap_uses.clone(),
             successors: stack.successors.clone(),
+            servers: stack.servers.clone(),
             state_reads: state_reads(stack).collect(),
             declared_dependencies: declared_dependencies(stack).collect(),
             outputs: stack.outputs.clone(),
@@ -125,6 +127,13 @@ impl StackFacts {
             return Some(HarmDoubt::EmptyState);
         }
         doubt.cloned().map(HarmDoubt::Use)
+    }
+
+    /// Whether a row certainly uses another server than a row of another stack.
+    pub(super) fn is_apart(&self, row: RowId, other: &Self, other_row: RowId) -> bool {
+        self.servers
+            .get(row)
+            .is_apart_from(other.servers.get(other_row))
     }
 
     /// The states that the stack reads.

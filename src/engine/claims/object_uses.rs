@@ -1,6 +1,6 @@
 //! Collects the uses of one object from the facts of all stacks.
 
-use crate::identity::Address;
+use crate::identity::{Address, Server};
 
 use super::facts::{Manager, ObjectReader, ObjectUse, UseRole};
 use super::table::{ClaimEntry, object_hash};
@@ -33,7 +33,16 @@ impl<Role> ObjectUser<'_, Role> {
     }
 }
 
-impl Claimant<'_> {
+impl<'a> Claimant<'a> {
+    /// The server that has its object. An id from a tag names one object on all servers.
+    pub(super) fn server(&self) -> &'a Server {
+        if self.role.has_provider_id {
+            self.stack.servers.get(self.object.row)
+        } else {
+            &Server::Unknown
+        }
+    }
+
     /// The harm of its next apply for another manager of the object.
     pub(super) fn harm_for_managers(&self) -> Option<Harm> {
         let on_conflict = self.role.on_conflict;

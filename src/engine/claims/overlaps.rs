@@ -219,6 +219,9 @@ impl<'a> KeyUser<'a> {
         users.iter().copied().filter(move |other| {
             other.used.stays()
                 && !other.stack.state.is_same(&self.stack.state)
+                && !self
+                    .stack
+                    .is_apart(self.used.row, other.stack, other.used.row)
                 && !self.may_repeat(other)
                 && !other.may_repeat(self)
                 && !self.has_identity_of(other)

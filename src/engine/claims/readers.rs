@@ -12,13 +12,17 @@ impl ClaimIndex {
     /// `arguments` are the arguments that have its id.
     pub(crate) fn broken_readers(&self, key: &ObjectKey, arguments: &[Victim]) -> Vec<Conflict> {
         let uses = self.object_uses(key);
-        let is_created_again = uses.managers.iter().any(|manager| {
-            manager.object.timing.is_planned()
-                && manager.role.has_provider_id
-                && matches!(manager.role.action, Action::Create | Action::Replace)
-        });
+        let is_created_again = |owner: &Claimant| {
+            uses.managers.iter().any(|manager| {
+                manager.object.timing.is_planned()
+                    && manager.role.has_provider_id
+                    && !manager.server().is_apart_from(owner.server())
+                    && matches!(manager.role.action, Action::Create | Action::Replace)
+            })
+        };
         let owners = uses.managers.iter();
-        let owners = owners.filter(|owner| owner.role.action.removes_object() && !is_created_again);
+        let owners =
+            owners.filter(|owner| owner.role.action.removes_object() && !is_created_again(owner));
         let id = LookupName::certain(key.id.clone());
         let conflicts = owners.filter_map(|owner| {
             let readers = uses.readers.iter().filter_map(|reader| {
@@ -50,7 +54,11 @@ impl ClaimIndex {
     /// A reader of a removed object, with its doubt. `None` if it certainly finds a successor.
     fn as_victim(&self, owner: &Claimant, reader: Victim, wanted: &LookupName) -> Option<Victim> {
         let stack = self.facts(reader.party.stack);
-        if !self.compares(owner.stack.id, stack.id) || stack.state.is_same(&owner.stack.state) {
+        let is_apart = |row| stack.is_apart(row, owner.stack, owner.object.row);
+        if !self.compares(owner.stack.id, stack.id)
+            || stack.state.is_same(&owner.stack.state)
+            || reader.party.row.is_some_and(is_apart)
+        {
             return None;
         }
         let mut successor_doubt = None;

@@ -29,6 +29,7 @@ pub(crate) use coverage::{GapExtent, ResourceCoverage};
 pub(crate) use evaluation::{BlockInstances, Evaluation, InstanceId, Repetition, find_read_files};
 
 pub(crate) use lazy_stack::LazyStack;
+pub(crate) use model::RowServers;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,

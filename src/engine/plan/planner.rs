@@ -14,6 +14,7 @@ mod read_targets;
 mod recorded_rows;
 mod remote_states;
 mod removal;
+mod servers;
 mod successors;
 
 use std::cell::RefCell;
@@ -164,6 +165,7 @@ impl<'a> Planner<'a> {
             None => self.predict_rows(reusable),
         };
         self.plan_remote_states(reusable, &mut plan);
+        plan.servers = self.find_servers(&plan);
         for node in self.tree.nodes().indices() {
             plan.provider_configs
                 .extend(match reusable.filter(|it| it.can_reuse(node)) {

@@ -78,6 +78,10 @@ impl ProviderBehavior for AwsBehavior {
                         .split('.')
                         .any(|label| CUSTOMER_LABELS.contains(&label))
             },
+            service: |resource_type, id| match id.and_then(Arn::split) {
+                Some(arn) => Some(arn.service),
+                None => resource_type.split('_').nth(1),
+            },
             refuses_other_ids: false,
         })
     }

@@ -43,6 +43,7 @@ impl ProviderBehavior for GoogleBehavior {
                 name == "universe_domain" || name.ends_with("_custom_endpoint")
             },
             is_own_host: is_google,
+            service: |_, _| None,
             refuses_other_ids: true,
         })
     }

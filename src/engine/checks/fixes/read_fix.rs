@@ -93,6 +93,9 @@ impl<'a> ReadableResource<'a> {
             realm: claim.realm.clone(),
             resource_type: snapshot.address(at).resource_type.clone(),
         })?;
+        if group.has_several_servers() {
+            return None;
+        }
         let rows = &group.planned.rows;
         // The user set a realm that misses this resource, so the objects probably differ.
         let mut own_rows = rows.iter().filter(|row| !row.stack.is_elsewhere());

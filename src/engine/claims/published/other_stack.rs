@@ -13,7 +13,7 @@ use crate::engine::claims::facts::{
 };
 use crate::engine::claims::outputs::OutputUse;
 use crate::engine::claims::{ObjectKey, StackFacts, Timing};
-use crate::engine::plan::{Action, LookupName, OverlapUse, StackOutputs};
+use crate::engine::plan::{Action, LookupName, OverlapUse, RowServers, StackOutputs};
 use crate::identity::{Address, Mode, ModulePath};
 use crate::inputs::project::{RowId, StackId, StateAddress, StateIdentity};
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
@@ -210,6 +210,7 @@ impl FactsBuilder {
             objects: self.objects.into(),
             overlap_uses: self.overlap_uses.into(),
             successors: Box::default(),
+            servers: RowServers::default(),
             state_reads: self.state_reads.into(),
             declared_dependencies: Box::default(),
             outputs: self.outputs,

@@ -18,6 +18,7 @@ use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
 use super::row::ResolvedRow;
 use super::search_index::SearchIndex;
+use super::servers::RowServers;
 use super::successor::{Successor, SuccessorIndex};
 
 /// A planned stack.
@@ -32,6 +33,7 @@ pub struct Stack {
     pub(in crate::engine::plan) unidentified: Box<[UnidentifiedInstances]>,
     /// New objects that have the same type as a removed object.
     pub(crate) successors: Box<[Successor]>,
+    pub(crate) servers: RowServers,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
     pub resource_configs: Vec<ResourceConfig>,
     /// The evaluated tags of the provider blocks.
@@ -63,6 +65,7 @@ pub(crate) struct StackPlan {
     pub overlap_uses: Vec<OverlapUse>,
     pub unidentified: Vec<UnidentifiedInstances>,
     pub successors: Vec<Successor>,
+    pub servers: RowServers,
     pub resource_configs: Vec<ResourceConfig>,
     pub provider_configs: Vec<ProviderConfig>,
     pub remote_states: Vec<RemoteState>,
@@ -126,6 +129,7 @@ impl Stack {
             overlap_uses: plan.overlap_uses.into(),
             unidentified: plan.unidentified.into(),
             successors: plan.successors.into(),
+            servers: plan.servers,
             resource_configs: plan.resource_configs,
             provider_configs: plan.provider_configs,
             remote_states: plan.remote_states,

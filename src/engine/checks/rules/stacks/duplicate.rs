@@ -1,6 +1,8 @@
 //! Reports a group of duplicates. Used by the checks for duplicates.
 
 #[cfg(test)]
+mod server_tests;
+#[cfg(test)]
 mod tests;
 mod wording;
 
@@ -66,10 +68,13 @@ pub(crate) fn findings(
                 elsewhere.iter().map(|it| snapshot.describe_party(*it)),
             ),
         };
+        let relation = match group.separate_servers[..] {
+            [] => texts.relation,
+            _ => "has the same id as",
+        };
         let facts = format!(
-            "{} {} {names}: {}",
+            "{} {relation} {names}: {}",
             claim.describe(snapshot),
-            texts.relation,
             describe_object(group)
         );
         let conflict = group.conflict_of(claim.row);
@@ -217,6 +222,9 @@ impl Claim {
             return describe_change(snapshot, self.row);
         }
         let claim = self.describe(snapshot);
+        if !group.separate_servers.is_empty() {
+            return format!("{claim} has the same id on another server");
+        }
         let verb = match snapshot.row(self.row).change.action {
             Action::Import => "imports",
             _ if group.recorded.rows.contains(&self.row) => "manages",

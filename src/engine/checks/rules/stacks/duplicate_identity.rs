@@ -20,6 +20,9 @@
 //! If the same stacks also manage settings of the object, such as the policy of a bucket, the
 //! finding lists them. They get their own findings once the object is no longer a duplicate.
 //!
+//! Two S3-compatible servers can have buckets with one ARN. If the `endpoints` of the provider blocks
+//! name different public servers, the finding is only information.
+//!
 //! Two directories with the same `backend` settings and the same state lineage are two checkouts of
 //! one stack. They share a state, so their resources are not duplicates. An empty `backend` block
 //! is not enough to tell.

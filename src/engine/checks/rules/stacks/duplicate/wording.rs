@@ -9,6 +9,7 @@ use crate::engine::claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use crate::engine::plan::{
     Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun,
 };
+use crate::identity::Server;
 use crate::language::eval::Location;
 
 use super::{DuplicateTexts, have_one_identity};
@@ -32,6 +33,7 @@ impl DuplicateWording<'_> {
             Some(Harm::Overwrites) => self.overwriting(),
             Some(harm) if harm.is_loss() => self.loss(cause, harm),
             Some(harm) => self.collision(cause, harm),
+            None if !self.group.separate_servers.is_empty() => self.separate(),
             None => self.ending().with_severity(Severity::Information),
         }
     }
@@ -131,6 +133,25 @@ impl DuplicateWording<'_> {
                 .titled(format!("{} until the next apply", self.also_managed()))
                 .with_note("the next apply resolves this"),
         }
+    }
+
+    /// The objects only have the same id.
+    fn separate(&self) -> Finding {
+        let (_, others) = self.names(&self.group.claimants().rows, self.row);
+        let servers = &self.group.separate_servers;
+        let names = servers.iter().map(|server| match server {
+            Server::Other { address, .. } => address.to_string(),
+            Server::Cloud | Server::Unknown => "the provider's own cloud".to_owned(),
+        });
+        self.titled(format!(
+            "This id is also in {others}, but on another server"
+        ))
+        .with_severity(Severity::Information)
+        .with_note(format!(
+            "the endpoints differ: {}",
+            join_briefly(servers.len(), names)
+        ))
+        .with_help("give the resources different realms, so that gantrycd keeps them apart too")
     }
 
     fn also_managed(&self) -> String {
