@@ -20,6 +20,7 @@ mod real_plan;
 mod reuse;
 pub(crate) mod rows;
 mod sensitive_ids;
+mod servers;
 mod stacks;
 pub(crate) mod tag_support;
 

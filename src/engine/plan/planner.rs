@@ -14,7 +14,6 @@ mod read_targets;
 mod recorded_rows;
 mod remote_states;
 mod removal;
-mod servers;
 mod successors;
 
 use std::cell::RefCell;
@@ -33,6 +32,7 @@ use super::model::{
 use super::overlaps::{OverlapFinder, OverlapRow};
 use super::real_plan::{resolve_outputs, resolve_rows};
 use super::reuse::ReusableResults;
+use super::servers::find_servers;
 
 use declarations::ModuleContext;
 
@@ -165,7 +165,6 @@ impl<'a> Planner<'a> {
             None => self.predict_rows(reusable),
         };
         self.plan_remote_states(reusable, &mut plan);
-        plan.servers = self.find_servers(&plan);
         for node in self.tree.nodes().indices() {
             plan.provider_configs
                 .extend(match reusable.filter(|it| it.can_reuse(node)) {
@@ -195,6 +194,7 @@ impl<'a> Planner<'a> {
         let imported = self.plan_imports(&mut plan);
         let without_identity = self.plan_new_instances(&imported, reusable, &mut plan);
         self.plan_overlaps(without_identity, reusable, &mut plan);
+        plan.servers = find_servers(self.tree, self.evaluations, &plan.rows);
         plan
     }
 }

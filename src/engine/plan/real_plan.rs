@@ -17,12 +17,13 @@ use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceChange, SavedPlan};
 use crate::language::eval::{Type, Value, json_to_value};
 
-use super::evaluation::Evaluation;
+use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
     Action, Change, ChangeEvidence, IdentityAfter, PlanEvidence, ResolvedRow, StackContext,
     StackOutputs, StackPlan,
 };
 
+use super::servers::find_servers;
 use new_objects::ObjectResolver;
 
 /// The `resource` block of an address, or else its `removed` or `import` block.
@@ -97,6 +98,10 @@ pub(super) fn resolve_rows(
         row.is_uncertain = row.change.action == Action::Unknown;
     }
     resolved.successors = resolver.find_successors(&rows, &positions);
+    if let Some((tree, evaluation)) = stack.tree.as_ref().zip(evaluation.as_ref()) {
+        let evaluations = Evaluations::new([evaluation; 2], |_, _| false);
+        resolved.servers = find_servers(tree, &evaluations, &rows);
+    }
     resolved.rows = rows;
     resolved.overlap_uses = resolver.find_overlap_uses(&resolved, &positions, evaluation.as_ref());
     resolved

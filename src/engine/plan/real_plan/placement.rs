@@ -13,7 +13,7 @@ use crate::engine::plan::model::StackContext;
 use crate::identity::{Address, Mode, PlacementPart, ProviderBehavior, ProviderRules, StateRow};
 use crate::inputs::config::{ProviderInstance, ProviderRef};
 use crate::inputs::state::saved_plan::{ChangedObject, ProviderKeys, ResourceChange};
-use crate::language::eval::Value;
+use crate::language::eval::{Type, Value};
 
 /// The key of a provider configuration, and a part of its placement.
 type KeyAndPart<'a> = (&'a ArcStr, PlacementPart);
@@ -46,15 +46,13 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
         let is_placement = [PlacementPart::Region, PlacementPart::Zone]
             .into_iter()
             .any(|part| behavior.placement_argument(part) == Some(name));
-        let evaluation = self
-            .placements
-            .evaluation
-            .filter(|_| is_placement && !planned.is_known());
-        let configured = evaluation.and_then(|it| it.object_at(&self.entry.address));
-        configured
-            .map(|it| it.argument(name))
-            .filter(Value::is_null)
-            .unwrap_or(planned)
+        if is_placement
+            && !planned.is_known()
+            && self.placements.is_unset(&self.entry.address, name)
+        {
+            return Value::null(Type::Unknown);
+        }
+        planned
     }
 
     fn placement(&self, part: PlacementPart) -> Option<Arc<str>> {
@@ -89,6 +87,12 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
 }
 
 impl<'a> PlanPlacements<'a> {
+    /// Whether the block of a resource certainly leaves an argument to the provider.
+    pub(super) fn is_unset(&self, address: &Address, argument: &str) -> bool {
+        let object = self.evaluation.and_then(|it| it.object_at(address));
+        object.is_some_and(|it| it.argument(argument).is_null())
+    }
+
     pub(super) fn new(
         stack: &'a StackContext,
         keys: &'a ProviderKeys,

@@ -4,7 +4,7 @@ use index_vec::IndexSlice;
 
 use crate::engine::plan::evaluation::PlannedObject;
 use crate::engine::plan::model::{
-    Action, Doubt, ResolvedRow, StackContext, Successor, SuccessorName, removed_types,
+    Action, Doubt, ResolvedRow, Successor, SuccessorName, removed_types,
 };
 use crate::identity::Address;
 use crate::identity::naming::is_name_argument;
@@ -44,7 +44,7 @@ impl ObjectResolver<'_> {
                 let arguments = entry.after.iter().flat_map(|after| &after.arguments);
                 let names = arguments.filter(|(name, value)| {
                     is_successor_name(resource_type, name)
-                        && (value.is_some() || !is_unset(self.stack, row, name))
+                        && (value.is_some() || !self.placements.is_unset(&entry.address, name))
                 });
                 successors.extend(
                     names.filter_map(|(name, _)| to_successor(&object, &entry.address, name)),
@@ -70,10 +70,4 @@ fn to_successor(
         doubt: name.is_none().then(doubt),
         name: name.map_or_else(SuccessorName::any, SuccessorName::Known),
     })
-}
-
-/// Whether the block certainly leaves an argument to the provider.
-fn is_unset(stack: &StackContext, row: &ResolvedRow, argument: &str) -> bool {
-    let block = row.resource_id.map(|id| stack.resource(id));
-    block.is_some_and(|block| block.is_complete() && block.attribute(argument).is_none())
 }

@@ -1,55 +1,54 @@
 //! Finds the server of each row from the endpoints of its provider configuration.
 
+use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::engine::plan::evaluation::{Evaluation, InstanceId, ServingBlock};
-use crate::engine::plan::model::{ResolvedRow, RowServers, StackPlan};
 use crate::identity::{PROVIDERS, ProviderRules, Server};
 use crate::inputs::config::ProviderRef;
+use crate::inputs::project::{ModuleTree, RowId};
 use crate::language::eval::{Type, Value};
 
-use super::Planner;
+use super::evaluation::{Evaluation, Evaluations, InstanceId, ServingBlock};
+use super::model::{ResolvedRow, RowServers};
 
-impl Planner<'_> {
-    pub(super) fn find_servers(&self, plan: &StackPlan) -> RowServers {
-        if self.tree.root_module().missing_files.is_some() {
-            return RowServers::default();
-        }
-        if !self.may_set_endpoints() {
-            return RowServers {
-                usual: Server::Cloud,
-                exceptions: Box::default(),
-            };
-        }
-        let mut likely = ServerFinder::new(self.evaluation);
-        let mut certain = ServerFinder::new(self.without_defaults);
-        let known = plan.rows.iter_enumerated().filter_map(|(id, row)| {
-            let server = match certain.find(row) {
-                None if self.evaluations.have_defaults() => {
-                    likely.find(row).filter(|_| self.evaluations.accepts(false))
-                }
-                server => server,
-            };
-            Some((id, server?))
-        });
-        RowServers {
-            usual: Server::Unknown,
-            exceptions: known.collect(),
-        }
+pub(super) fn find_servers(
+    tree: &ModuleTree,
+    evaluations: &Evaluations,
+    rows: &IndexSlice<RowId, [ResolvedRow]>,
+) -> RowServers {
+    if tree.root_module().missing_files.is_some() {
+        return RowServers::default();
     }
+    if !may_set_endpoints(tree) {
+        return RowServers {
+            usual: Server::Cloud,
+            exceptions: Box::default(),
+        };
+    }
+    let mut likely = ServerFinder::new(evaluations.with_defaults);
+    let mut certain = ServerFinder::new(evaluations.without_defaults);
+    let known = rows.iter_enumerated().filter_map(|(id, row)| {
+        let server = match certain.find(row) {
+            None if evaluations.have_defaults() => {
+                likely.find(row).filter(|_| evaluations.accepts(false))
+            }
+            server => server,
+        };
+        Some((id, server?))
+    });
+    RowServers {
+        usual: Server::Unknown,
+        exceptions: known.collect(),
+    }
+}
 
-    fn may_set_endpoints(&self) -> bool {
-        let keywords = PROVIDERS
-            .iter()
-            .filter_map(|it| it.behavior.endpoints()?.block);
-        let keywords = Vec::from_iter(keywords);
-        let mut blocks = self
-            .tree
-            .nodes()
-            .iter()
-            .flat_map(|node| node.module.providers());
-        blocks.any(|block| block.has_blocks(&keywords) || !block.is_complete())
-    }
+fn may_set_endpoints(tree: &ModuleTree) -> bool {
+    let keywords = PROVIDERS
+        .iter()
+        .filter_map(|it| it.behavior.endpoints()?.block);
+    let keywords = Vec::from_iter(keywords);
+    let mut blocks = tree.nodes().iter().flat_map(|node| node.module.providers());
+    blocks.any(|block| block.has_blocks(&keywords) || !block.is_complete())
 }
 
 struct ServerFinder<'a> {
