@@ -137,16 +137,20 @@ fn the_readers_of_a_unit_that_is_not_downloaded_stay() {
 
 #[test]
 fn the_readers_in_a_file_with_a_syntax_error_stay() {
-    for start in ["locals {\n  a = <<END\n", "/*\n", "locals {\n"] {
-        let Some(organization) = Organization::new("") else {
+    for (valid, broken) in [
+        ("outputs.arn }", "outputs.arn + }"),
+        ("outputs.arn }", "outp"),
+        ("\"eu-west-1\" }", "\"eu"),
+    ] {
+        let Some(organization) = Organization::new(&readers()) else {
             return;
         };
-        organization.web.write("live/web/readers.tf", readers());
         let (index, web) = (&organization.index, &organization.web);
         index.publish(web, &[]);
-        web.write("live/web/readers.tf", start.to_owned() + &readers());
-        index.publish(web, &[]);
-        assert_eq!(organization.warnings(), [true; 2], "{start}");
+        web.write_blocks("live/web", &readers().replace(valid, broken));
+        let output = index.publish(web, &[]);
+        assert!(output.contains("has a syntax error"), "{output}");
+        assert_eq!(organization.warnings(), [true; 2], "{broken}");
     }
 }
 
