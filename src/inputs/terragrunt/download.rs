@@ -57,7 +57,7 @@ fn find_unit_directories(
     context: &UnitContext,
     configured: Option<&Value>,
 ) -> Result<Vec<Arc<PathEntry>>, UnitGap> {
-    // Unlike a value, the place of a download belongs to this machine, and so to this process.
+    // Downloads are on this machine, so the environment of this process counts too.
     let variable = context
         .environment()
         .get(DIRECTORY_VARIABLE)
