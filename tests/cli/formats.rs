@@ -139,10 +139,7 @@ fn an_id_is_no_link_and_no_placeholder_in_sarif() {
         message.contains(r"\[x\](https://e.example){{0}}"),
         "{message}"
     );
-    assert!(
-        message.ends_with("See [infra/b/main.tf:7](1)."),
-        "{message}"
-    );
+    assert!(message.ends_with("See [b/main.tf:7](1)."), "{message}");
 }
 
 #[test]
