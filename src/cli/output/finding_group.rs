@@ -10,13 +10,35 @@ use crate::base::text::count_noun;
 
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::ObjectKey;
+use crate::inputs::project::StackId;
 
-/// One problem: all findings about one duplicate object or one cycle, or any other finding alone.
+/// One problem: all findings about one duplicate object, cycle or missing output, or any other finding alone.
 pub(super) struct FindingGroup<'a> {
     /// The first of its most severe findings. One in the stack that does the harm is preferred.
     pub(super) main: &'a Finding,
     /// Its findings at other blocks.
     pub(super) others: Vec<&'a Finding>,
+}
+
+impl FindingGroup<'_> {
+    /// The findings about a missing output whose locations the main finding does not list.
+    pub(super) fn further_reads(&self) -> impl Iterator<Item = &Finding> {
+        self.others.iter().copied().filter(|finding| {
+            let (conflict, mut related) = (finding.conflict.as_ref(), self.main.related.iter());
+            conflict.is_some_and(|conflict| conflict.missing_output().is_some())
+                && !related.any(|related| related.location == finding.location)
+        })
+    }
+}
+
+/// The subject that the findings of one problem share in a text for people.
+#[derive(PartialEq, Eq, Hash)]
+enum ProblemKey<'a> {
+    Object((&'a ObjectKey, bool)),
+    /// The first stack and the severity. A cycle that the next apply resolves stays apart.
+    Cycle(StackId, &'static str),
+    /// The owner and the name.
+    Output(StackId, &'a str),
 }
 
 fn rank(finding: &Finding) -> impl Ord {
@@ -33,14 +55,16 @@ pub(super) fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     group_by(findings, object_key)
 }
 
-/// Groups findings by object and by cycle. A cycle that the next apply resolves stays apart.
+/// Groups findings by object, by cycle and by missing output.
 pub(super) fn group_findings_and_cycles(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     group_by(findings, |finding| {
-        let cycle = finding
-            .cycle
-            .as_ref()
-            .map(|it| (it[0], finding.severity.as_str()));
-        Some((object_key(finding), cycle)).filter(|key| *key != (None, None))
+        if let Some(cycle) = &finding.cycle {
+            return Some(ProblemKey::Cycle(cycle[0], finding.severity.as_str()));
+        }
+        match finding.conflict.as_ref()?.missing_output() {
+            Some(output) => Some(ProblemKey::Output(output.owner, &output.name)),
+            None => object_key(finding).map(ProblemKey::Object),
+        }
     })
 }
 

@@ -153,7 +153,11 @@ impl SummaryPage<'_> {
         for related in finding.related.iter().take(MAX_NAMES) {
             add_detail(&self.location(&related.location), Some(&related.message));
         }
-        if finding.related.len() > MAX_NAMES {
+        let mut reads = problem.further_reads();
+        for read in reads.by_ref().take(MAX_NAMES) {
+            add_detail(&self.location(&read.location), read.label.as_deref());
+        }
+        if finding.related.len() > MAX_NAMES || reads.next().is_some() {
             add_detail("and more locations", None);
         }
         for row in finding.elsewhere.iter().take(MAX_NAMES) {

@@ -1,6 +1,7 @@
 //! One configuration file. Its blocks are found by their headers. Bodies are parsed only on demand,
 //! because the analysis needs few of them.
 
+use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
@@ -215,10 +216,12 @@ impl ConfigFile {
     }
 
     /// Whether a part that could not be parsed contains `word`, so that it may be a block with it.
+    /// Comments do not count.
     pub(crate) fn may_have_unparsed_block(&self, word: &str) -> bool {
         let Content::Native(syntax) = &self.content else {
             return !self.is_complete();
         };
+        let code = LazyCell::new(|| self.code());
         !syntax.is_well_formed()
             && syntax.chunks().iter().any(|chunk| {
                 let is_unparsed = match &chunk.kind {
@@ -227,7 +230,7 @@ impl ConfigFile {
                     syntax::ChunkKind::Block(block) => block.body.is_none(),
                     syntax::ChunkKind::Space | syntax::ChunkKind::Attribute { .. } => false,
                 };
-                is_unparsed && self.source().slice(chunk.span).contains(word)
+                is_unparsed && code[chunk.span.range()].contains(word)
             })
     }
 

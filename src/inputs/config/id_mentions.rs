@@ -1,8 +1,10 @@
 //! Finds the ids of objects that a text may evaluate to. Fast, with false positives.
 //!
 //! An id starts with the word of its provider, such as `arn`. Templates and most functions only add
-//! text behind that word. So the text from there on is a pattern for the id.
+//! text behind that word. So the text from there on is a pattern for the id. If the word itself may be
+//! joined from pieces, the text may give any id.
 
+use std::ops::Range;
 use std::sync::LazyLock;
 
 use regex::bytes::Regex;
@@ -36,10 +38,37 @@ const REVEALING_FUNCTIONS: [&str; 6] = [
 ];
 
 static FIRST_WORDS: LazyLock<Regex> = LazyLock::new(|| {
-    let words = id_prefixes().map(|prefix| regex::escape(prefix.trim_matches([':', '/'])));
-    let pattern = format!("(?i-u){}", Vec::from_iter(words).join("|"));
-    Regex::new(&pattern).expect("the words are escaped")
+    let words = Vec::from_iter(first_words().map(regex::escape));
+    compile(&words.join("|"))
 });
+
+/// A whole piece of text that is the start of a first word, such as `"ar"`.
+static WORD_STARTS: LazyLock<Regex> = LazyLock::new(|| {
+    let starts = word_pieces(|cut, _| 0..cut);
+    compile(&format!(r#"(^|["}}])/?({starts})($|["$%])"#))
+});
+
+/// A piece of text that begins with the end of a first word, such as `"n:aws"`.
+static WORD_ENDS: LazyLock<Regex> = LazyLock::new(|| {
+    let ends = word_pieces(|cut, length| cut..length);
+    compile(&format!(r#"(^|["}}]|%[sv])({ends})($|["$%:/])"#))
+});
+
+fn first_words() -> impl Iterator<Item = &'static str> {
+    id_prefixes().map(|prefix| prefix.trim_matches([':', '/']))
+}
+
+/// The alternatives for one side of each cut through a first word. `side` gets the position of the cut
+/// and the length of the word.
+fn word_pieces(side: fn(usize, usize) -> Range<usize>) -> String {
+    let pieces =
+        first_words().flat_map(|word| (1..word.len()).map(move |cut| &word[side(cut, word.len())]));
+    Vec::from_iter(pieces.map(regex::escape)).join("|")
+}
+
+fn compile(pattern: &str) -> Regex {
+    Regex::new(&format!("(?i-u){pattern}")).expect("the words are escaped")
+}
 
 /// An id in the form that [`IdMentions`] compares.
 pub(crate) struct IdMention(String);
@@ -56,6 +85,8 @@ pub(crate) struct IdMentions {
     patterns: FxHashSet<TextPattern>,
     may_rewrite: bool,
     may_reveal: bool,
+    has_word_start: bool,
+    has_word_end: bool,
 }
 
 impl IdMentions {
@@ -75,6 +106,8 @@ impl IdMentions {
     }
 
     pub(crate) fn add_text(&mut self, text: &str) {
+        self.has_word_start |= WORD_STARTS.is_match(text.as_bytes());
+        self.has_word_end |= WORD_ENDS.is_match(text.as_bytes());
         for word in FIRST_WORDS.find_iter(text.as_bytes()) {
             let (before, after) = (&text[..word.start()], &text[word.end()..]);
             let is_in_name = before.ends_with(|c: char| c.is_alphanumeric() || "._".contains(c));
@@ -88,11 +121,15 @@ impl IdMentions {
         self.patterns.extend(other.patterns.iter().cloned());
         self.may_rewrite |= other.may_rewrite;
         self.may_reveal |= other.may_reveal;
+        self.has_word_start |= other.has_word_start;
+        self.has_word_end |= other.has_word_end;
     }
 
     pub(crate) fn contains(&self, id: &IdMention) -> bool {
         let mut patterns = self.patterns.iter();
-        self.may_reveal || patterns.any(|pattern| self.may_rewrite || pattern.may_match(&id.0))
+        self.may_reveal
+            || self.has_word_start && self.has_word_end
+            || patterns.any(|pattern| self.may_rewrite || pattern.may_match(&id.0))
     }
 }
 
@@ -130,6 +167,9 @@ mod tests {
             ),
             (r#""arn:${lower("AWS")}:sqs""#, true),
             (r#"replace("arn:aws:sqs:", "sqs", "sns")"#, true),
+            (r#"join("", ["ar", "n:aws:sns:"])"#, true),
+            (r#"format("%sn:%s", "${"a"}r", local.rest)"#, true),
+            (r#"zones = ["a", "b"]"#, false),
             (r#"file ("topic.txt")"#, true),
             (
                 r#""arn:aws:sns:${local.region}:${var.account}:orders""#,

@@ -134,3 +134,46 @@ fn a_teardown_in_the_right_order_passes() {
         assert_reported(&workspace, "error", "The next apply");
     }
 }
+
+#[test]
+fn the_text_has_one_report_for_each_missing_output() {
+    let workspace = deleted_topic();
+    let read = |line: &str| {
+        let (local, output) = line.split_once(' ').unwrap();
+        format!("  {local} = data.terraform_remote_state.a.outputs.{output}\n")
+    };
+    let reads = ["a never", "b never", "c never", "d old", "e old"]
+        .map(read)
+        .concat();
+    let code = format!("{STATE_READER}locals {{\n{reads}}}\n");
+    write_stack(&workspace, "b", &code, &[topic("aws_sns_topic.own", "own")]);
+    for (format, code) in [
+        ("text", "[missing-output]"),
+        ("markdown", "`missing-output`"),
+    ] {
+        let text = run(workspace.root(), &["check", "--format", format]).out;
+        assert_eq!(text.matches(code).count(), 1, "{text}");
+        assert!(text.contains("1 error, 1 warning, 0 notes"), "{text}");
+        for line in 9..=13 {
+            let is_shown = text.contains(&format!("{line} |   "))
+                || text.contains(&format!("b/main.tf:{line}"));
+            assert!(is_shown, "{line}: {text}");
+        }
+    }
+    let report = check(&workspace, &[]);
+    assert_eq!(report["findings"].as_array().unwrap().len(), 6);
+    assert_eq!(report["summary"]["warnings"], 5);
+}
+
+#[test]
+fn a_comment_in_broken_text_decides_no_finding() {
+    for comment in ["", "# provider required_providers"] {
+        let workspace = workspace();
+        let code = "resource \"aws_sns_topic\" \"t\" {\n  name = \"other\"\n}\n";
+        write_stack(&workspace, "a", code, &[topic("aws_sns_topic.t", "pages")]);
+        workspace.write("a/broken.tf", format!("?? [\n  {comment}\n]\n"));
+        write_reader(&workspace, "b");
+        let found = reported(&workspace, &["--only", "breaks-reader"]);
+        assert_eq!(found, ["a breaks-reader"], "{comment}");
+    }
+}

@@ -181,6 +181,10 @@ fn an_argument_is_found_by_its_value_and_no_comment_decides() {
         ),
         ("replace('START:orders', 'orders', local.topic)", DANGLES),
         ("lower('Arn:aws:sns:eu-west-1:111122223333:SALES')", DANGLES),
+        (
+            "join('', ['ar', 'n:aws:sns:eu-west-1:111122223333:sales'])",
+            DANGLES,
+        ),
         ("yamldecode(file('topics.yaml')).sales", DANGLES),
         ("'START:${local.topic}-2'", ""),
         ("'START:${random_pet.p.id}'", ""),
