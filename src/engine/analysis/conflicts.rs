@@ -94,8 +94,17 @@ impl Snapshot {
     fn locate_read(&self, output: &MissingOutput, victim: &mut Victim) {
         if let Some(reader) = self.stacks.get(victim.party.stack) {
             let reads = reader.reads_of_output(&output.state, &output.name);
-            let read = reads.min_by_key(|read| (!read.is_required, read.doubt.is_none()));
-            victim.location = read.map(|read| self.written_location(read.location.clone()));
+            let reads = reads.filter(|read| read.is_required || read.doubt.is_some());
+            let read = reads.min_by_key(|read| !read.is_required);
+            let location = read.map(|read| &read.location).or_else(|| {
+                let mut reads = reader.possible_reads.iter();
+                Some(
+                    &reads
+                        .find(|(read, _)| read.may_read(&output.state, &output.name))?
+                        .1,
+                )
+            });
+            victim.location = location.map(|location| self.written_location(location.clone()));
         } else if let Some(subject) = IndexSubject::output(&output.state, &output.name)
             && let Some(row) = self.use_elsewhere(victim.party.stack, &subject)
         {

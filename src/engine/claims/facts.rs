@@ -6,13 +6,13 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::{
-    Action, Doubt, IdentityAfter, LookupName, OnConflict, OverlapUse, RowServers, Stack,
-    StackOutputs, Successor,
+    Action, Doubt, IdentityAfter, LookupName, OnConflict, OverlapUse, PossibleRead, RowServers,
+    Stack, StackOutputs, Successor,
 };
 use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
 use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
 
-use super::outputs::{OutputUse, output_uses};
+use super::outputs::{OutputUse, output_uses, possible_reads};
 use super::{HarmDoubt, ObjectKey, Timing};
 
 /// The uses and changes of one stack. They have no spans, so most edits leave them equal.
@@ -35,6 +35,7 @@ pub(crate) struct StackFacts {
     pub(super) declared_dependencies: Box<[StateAddress]>,
     pub(crate) outputs: StackOutputs,
     pub(super) output_uses: Box<[OutputUse]>,
+    pub(super) possible_reads: Box<[PossibleRead]>,
 }
 
 /// One row manages or reads one object.
@@ -113,6 +114,7 @@ impl StackFacts {
             declared_dependencies: declared_dependencies(stack).collect(),
             outputs: stack.outputs.clone(),
             output_uses: output_uses(stack),
+            possible_reads: possible_reads(stack),
         }
     }
 

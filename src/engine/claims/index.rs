@@ -64,6 +64,11 @@ impl ClaimIndex {
         &self.stacks[&stack]
     }
 
+    /// In no useful order.
+    pub(super) fn all_facts(&self) -> impl Iterator<Item = &StackFacts> {
+        self.stacks.values().map(|facts| &**facts)
+    }
+
     pub(crate) fn shared_facts(&self, stack: StackId) -> Option<Arc<StackFacts>> {
         self.stacks.get(&stack).cloned()
     }
@@ -104,13 +109,14 @@ impl ClaimIndex {
         stacks: Vec<(StackId, Option<Arc<StackFacts>>)>,
     ) -> ClaimIndexDiff {
         let mut diff = ClaimIndexDiff::default();
-        let mut changes = Vec::new();
+        let (mut changes, mut has_possible_reads) = (Vec::new(), false);
         for (stack, new) in stacks {
             let old = self.stacks.get(&stack).cloned();
             // The blocks of the stack may have moved, also if its facts are equal.
             let watched = self.watched_objects.get(&stack).into_iter().flatten();
             diff.shared.extend(watched.cloned().map(SharedKey::Object));
             for facts in old.iter().chain(&new) {
+                has_possible_reads |= !facts.possible_reads.is_empty();
                 let states = facts.state.addresses().chain(facts.read_states());
                 diff.shared.extend(states.cloned().map(SharedKey::State));
                 diff.shared
@@ -122,6 +128,10 @@ impl ClaimIndex {
         }
         if !changes.is_empty() {
             self.apply_changes(&changes, &mut diff);
+        }
+        if has_possible_reads {
+            let states = self.states_that_lose_outputs().cloned();
+            diff.shared.extend(states.map(SharedKey::State));
         }
         diff
     }

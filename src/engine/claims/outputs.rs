@@ -6,7 +6,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::{Doubt, Stack};
+use crate::engine::plan::{Doubt, PossibleRead, Stack};
 use crate::inputs::project::{StackId, StateAddress};
 
 use super::{ClaimIndex, Conflict, ConflictSubject, Usage, Victim, harm};
@@ -57,7 +57,39 @@ pub(super) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
     BTreeSet::from_iter(uses).into_iter().collect()
 }
 
+/// The possible reads of a stack, sorted, each once.
+pub(super) fn possible_reads(stack: &Stack) -> Box<[PossibleRead]> {
+    let by_read = stack.possible_reads.chunk_by(|a, b| a.0 == b.0);
+    by_read.map(|locations| locations[0].0.clone()).collect()
+}
+
 impl ClaimIndex {
+    /// The states whose findings can depend on the possible reads of any stack.
+    pub(super) fn states_that_lose_outputs(&self) -> impl Iterator<Item = &StateAddress> {
+        let owners = self.all_facts();
+        let owners = owners.filter(|owner| owner.outputs.removed().next().is_some());
+        owners.flat_map(|owner| owner.state.addresses())
+    }
+
+    /// The other stacks that may read an output, although none of their references names it.
+    fn possible_readers(
+        &self,
+        owner: StackId,
+        state: &StateAddress,
+        name: &str,
+    ) -> impl Iterator<Item = Victim> {
+        self.all_facts().filter_map(move |reader| {
+            let mut reads = reader.possible_reads.iter();
+            let read = reads.find(|read| read.may_read(state, name))?;
+            let is_compared =
+                self.compares(owner, reader.id) && !reader.state.is_same(&self.facts(owner).state);
+            is_compared.then(|| Victim {
+                doubt: reader.reader_doubt(Some(&read.doubt)),
+                ..Victim::new(reader.id, false)
+            })
+        })
+    }
+
     /// The missing outputs of each owner of a state, sorted by owner and name.
     pub(crate) fn missing_outputs(&self, state: &StateAddress) -> Vec<Conflict> {
         let owners = self.states.owners(state).iter();
@@ -73,6 +105,10 @@ impl ClaimIndex {
             harm(*action?, Usage::Reads)
         };
         let mut readers: BTreeMap<_, BTreeMap<StackId, Victim>> = BTreeMap::new();
+        for name in outputs.removed().filter(|name| harm_of(name).is_some()) {
+            let victims = self.possible_readers(owner, state, name);
+            readers.insert(name, victims.map(|it| (it.party.stack, it)).collect());
+        }
         for (reader, used) in self.uses_of_outputs(state) {
             let is_mocked = used.is_mocked_without_outputs && outputs.planned().next().is_none();
             // A doubtful read of an output that never existed may be half-typed, or never evaluated.
@@ -89,14 +125,14 @@ impl ClaimIndex {
                     ..Victim::new(reader, false)
                 };
                 // A required use follows the doubtful ones of its stack, and replaces them.
-                let victims = readers.entry((&used.name, &used.state)).or_default();
+                let victims = readers.entry(&used.name).or_default();
                 victims.insert(reader, victim);
             }
         }
-        let conflicts = readers.into_iter().filter_map(|((name, state), victims)| {
+        let conflicts = readers.into_iter().filter_map(|(name, victims)| {
             let harm = harm_of(name);
             let subject = ConflictSubject::Output(MissingOutput {
-                state: state.clone(),
+                state: Arc::new(state.clone()),
                 name: name.clone(),
                 owner,
                 is_recorded: harm.is_some(),

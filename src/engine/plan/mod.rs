@@ -34,7 +34,7 @@ pub(crate) use model::RowServers;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
-    LookupName, OutputRead, OverlapUse, PlannedOutcome, ProviderConfig, ReadTarget,
+    LookupName, OutputRead, OverlapUse, PlannedOutcome, PossibleRead, ProviderConfig, ReadTarget,
     ResolvedTagValue, ResourceConfig, SearchIndex, SectionTags, StackOutputs, Successor,
     UnknownReference, UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row,
 };

@@ -53,6 +53,12 @@ impl TextPattern {
         (!self.contains(GAP)).then_some(&self.0)
     }
 
+    /// The reverse of [`Self::to_glob`].
+    pub(crate) fn from_glob(glob: &str) -> Self {
+        let characters = glob.chars().map(|it| if it == '*' { GAP } else { it });
+        Self(characters.collect())
+    }
+
     /// The text with `*` for each gap.
     pub(crate) fn to_glob(&self) -> String {
         self.0.replace(GAP, "*")
@@ -103,7 +109,7 @@ mod tests {
             ("*b*a*", "ab", false),
             ("e*", "é", true),
         ] {
-            let parsed = TextPattern(pattern.replace('*', "\0").into());
+            let parsed = TextPattern::from_glob(pattern);
             assert_eq!(parsed.may_match(text), expected, "{pattern} {text}");
         }
     }

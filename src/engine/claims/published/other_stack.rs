@@ -215,6 +215,7 @@ impl FactsBuilder {
             declared_dependencies: Box::default(),
             outputs: self.outputs,
             output_uses: self.output_uses.into(),
+            possible_reads: Box::default(),
         }
     }
 }

@@ -33,7 +33,7 @@ impl Evaluation<'_> {
     }
 
     /// The known parts of an expression.
-    pub(super) fn pattern_in(
+    pub(in crate::engine::plan) fn pattern_in(
         &self,
         instance: InstanceId,
         repetition: &Repetition,

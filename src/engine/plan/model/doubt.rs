@@ -37,6 +37,8 @@ pub(crate) enum Doubt {
     UnknownArgument(ArcStr),
     #[error("the instances of {0} are unknown")]
     UnknownInstances(ArcStr),
+    #[error("the address of the state that {0} reads is not fully known")]
+    UnknownState(ArcStr),
     #[error("an unknown value decides whether Terraform evaluates the reference")]
     UnknownCondition,
     #[error("the copy of its state lacks the name that it has found")]
@@ -89,6 +91,7 @@ impl Doubt {
             | Self::NoConfiguration
             | Self::UnknownArgument(_)
             | Self::UnknownInstances(_)
+            | Self::UnknownState(_)
             | Self::UnknownCondition => None,
         }
     }

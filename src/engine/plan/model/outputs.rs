@@ -145,6 +145,12 @@ impl StackOutputs {
         remaining.map(|(name, _)| name.as_str())
     }
 
+    /// The outputs that the next apply removes, sorted.
+    pub(crate) fn removed(&self) -> impl Iterator<Item = &ArcStr> {
+        let actions = self.actions.iter();
+        actions.filter_map(|(name, action)| (*action == Action::Destroy).then_some(name))
+    }
+
     /// Whether the state certainly lacks an output after the next apply.
     pub(crate) fn will_lack(&self, name: &str) -> bool {
         self.actions

@@ -16,6 +16,7 @@ use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
 use super::gap::UnidentifiedInstances;
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
+use super::possible_read::PossibleRead;
 use super::row::ResolvedRow;
 use super::search_index::SearchIndex;
 use super::servers::RowServers;
@@ -44,6 +45,8 @@ pub struct Stack {
     pub(crate) remote_states: Vec<RemoteState>,
     /// Its references to the outputs of these states, sorted by location.
     pub(crate) output_reads: Vec<OutputRead>,
+    /// Its reads whose state or name is unknown, sorted.
+    pub(crate) possible_reads: Vec<(PossibleRead, Location)>,
     /// Its own outputs.
     pub(crate) outputs: StackOutputs,
     /// All realms of its rows after the next apply.
@@ -70,6 +73,7 @@ pub(crate) struct StackPlan {
     pub provider_configs: Vec<ProviderConfig>,
     pub remote_states: Vec<RemoteState>,
     pub output_reads: Vec<OutputRead>,
+    pub possible_reads: Vec<(PossibleRead, Location)>,
     pub footprint: Footprint,
 }
 
@@ -134,6 +138,7 @@ impl Stack {
             provider_configs: plan.provider_configs,
             remote_states: plan.remote_states,
             output_reads: plan.output_reads,
+            possible_reads: plan.possible_reads,
             outputs,
             footprint: plan.footprint,
             indexes: LazyIndexes::default(),

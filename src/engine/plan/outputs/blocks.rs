@@ -11,11 +11,11 @@ use regex::Regex;
 use rustc_hash::FxHashSet;
 
 use crate::engine::plan::evaluation::{Evaluation, Evaluations, InstanceId, Repetition};
-use crate::engine::plan::model::{Doubt, OutputRead, StackContext};
+use crate::engine::plan::model::{Doubt, OutputRead, PossibleRead, StackContext};
 use crate::engine::plan::reuse::ReusableResults;
 use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, MissingFiles, Module};
 use crate::inputs::project::{ModuleTree, NodeId, ProviderLookup};
-use crate::language::eval::{Value, ValueEntry};
+use crate::language::eval::{Location, Value, ValueEntry};
 use crate::language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
 
 use super::expressions::may_test_presence;
@@ -31,22 +31,25 @@ static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?-u)\b(data|local|var|module)(\.[\w-]+)+").expect("the pattern is valid")
 });
 
-/// The reads of a stack, sorted by location.
+/// The reads of a stack, sorted by location, and those whose state or name is unknown.
 pub(in crate::engine::plan) fn find_output_reads<'a>(
     stack: &'a StackContext,
     tree: &'a ModuleTree,
     evaluations: &Evaluations<'a>,
     reusable: Option<&ReusableResults>,
-) -> Vec<OutputRead> {
+) -> (Vec<OutputRead>, Vec<(PossibleRead, Location)>) {
+    // Possible reads are rare, and do not record their module.
+    let reusable = reusable.filter(|reusable| reusable.previous().possible_reads.is_empty());
     let trace = |evaluation| {
-        let mut reads = OutputTracer::new(stack, tree, evaluation).into_reads(reusable);
+        let tracer = OutputTracer::new(stack, tree, evaluation);
+        let mut reads = tracer.find_reads(reusable);
         reads.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
         reads.dedup_by(|later, first| sort_key(later).0 == sort_key(first).0);
-        reads
+        (reads, tracer.possible_reads.take())
     };
-    let mut reads = trace(evaluations.with_defaults);
+    let (mut reads, possible_reads) = trace(evaluations.with_defaults);
     if evaluations.have_defaults() {
-        let certain = LazyCell::new(|| trace(evaluations.without_defaults));
+        let certain = LazyCell::new(|| trace(evaluations.without_defaults).0);
         for read in reads.iter_mut().filter(|read| read.is_required) {
             let found = certain.binary_search_by(|other| sort_key(other).cmp(&sort_key(read)));
             read.is_required = evaluations.accepts(found.is_ok());
@@ -54,7 +57,7 @@ pub(in crate::engine::plan) fn find_output_reads<'a>(
         }
     }
     reads.shrink_to_fit();
-    reads
+    (reads, Vec::from_iter(possible_reads))
 }
 
 /// Among the instances of one read, a required one is the first, and a doubtful one the next.
@@ -88,7 +91,7 @@ pub(crate) fn find_output_reads_in_block(
 }
 
 impl OutputTracer<'_> {
-    fn into_reads(self, reusable: Option<&ReusableResults>) -> Vec<OutputRead> {
+    fn find_reads(&self, reusable: Option<&ReusableResults>) -> Vec<OutputRead> {
         let reusable = reusable.filter(|reusable| self.has_same_sources(reusable));
         self.visit_module(InstanceId::ROOT, (ReadMode::Required, None), reusable);
         let (mut reads, reused_nodes) = (self.reads.take(), self.reused_nodes.take());
@@ -285,7 +288,10 @@ impl OutputTracer<'_> {
                 }
                 return;
             }
-            "module" => module.calls.get(label),
+            "module" => {
+                self.visit_unread_call(label, scope);
+                module.calls.get(label)
+            }
             "output" => module.outputs.get(label),
             "provider" => module.providers().iter().find(|provider| {
                 provider.base().header_location() == block.header_location()
@@ -298,6 +304,38 @@ impl OutputTracer<'_> {
         match evaluated {
             Some(merged) => self.visit_block(block, merged, scope),
             None => self.visit_body(&block.body(), &scope.branch(false)),
+        }
+    }
+
+    /// A module that was not read may need each output of a state whose outputs it gets as a whole.
+    fn visit_unread_call(&self, name: &str, scope: &TraceScope) {
+        let node = self.evaluation.module_node(scope.instance);
+        let call = self.module(scope.instance).calls.get(name);
+        let Some(call) = call.filter(|_| self.tree.child(node, name).is_none()) else {
+            return;
+        };
+        if self.instance_scope(call, scope).mode != ReadMode::Required {
+            return;
+        }
+        let names = call.attribute_names();
+        let inputs = names.iter().filter(|input| ***input != *"depends_on");
+        for input in inputs.filter_map(|input| call.attribute(input)) {
+            let location = Location::new(&input.file.path, input.value.span);
+            let outputs = self
+                .trace_argument(scope.instance, Some(input))
+                .contained_outputs();
+            let reads = outputs
+                .iter()
+                .filter(|outputs| !outputs.is_glob)
+                .map(|outputs| {
+                    let read = PossibleRead {
+                        state: outputs.state.clone(),
+                        name: None,
+                        doubt: Doubt::for_unread_call(self.stack, node, name),
+                    };
+                    (read, location.clone())
+                });
+            self.possible_reads.borrow_mut().extend(reads);
         }
     }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::base::limits::Limit;
 use crate::base::text::Span;
-use crate::engine::plan::model::OutputRead;
+use crate::engine::plan::model::{OutputRead, PossibleRead};
 use crate::language::eval::{Location, Value, ValueData};
 use crate::language::syntax::{
     BinaryOperator, Call, EntryExpression, Expression, ExpressionKind, ForExpression,
@@ -170,17 +170,26 @@ impl OutputTracer<'_> {
                     && is_selected
                     && !outputs.may_have_default(key.text);
                 let doubt = outputs.doubt.as_ref().or(scope.doubt.as_ref());
-                self.reads.borrow_mut().push(OutputRead {
-                    state: outputs.state.clone(),
-                    name: key.text.into(),
-                    location: Location::new(&scope.file.path, key.span),
-                    reference,
-                    is_literal: key.is_literal,
-                    is_required: may_fail && doubt.is_none(),
-                    doubt: doubt.filter(|_| may_fail).cloned(),
-                    is_mocked_without_outputs: false,
-                    module_node: Some(self.evaluation.module_node(scope.instance)),
-                });
+                let doubt = doubt.filter(|_| may_fail).cloned();
+                let (state, name) = (outputs.state.clone(), key.text.into());
+                let location = Location::new(&scope.file.path, key.span);
+                if !outputs.is_glob {
+                    self.reads.borrow_mut().push(OutputRead {
+                        state,
+                        name,
+                        location,
+                        reference,
+                        is_literal: key.is_literal,
+                        is_required: may_fail && doubt.is_none(),
+                        doubt,
+                        is_mocked_without_outputs: false,
+                        module_node: Some(self.evaluation.module_node(scope.instance)),
+                    });
+                } else if let Some(doubt) = doubt {
+                    let name = Some(name);
+                    let read = PossibleRead { state, name, doubt };
+                    self.possible_reads.borrow_mut().insert((read, location));
+                }
             }
         }
         source.get(Some(key.text))

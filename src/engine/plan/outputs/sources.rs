@@ -4,7 +4,8 @@ use crate::engine::plan::evaluation::{BlockInstance, Evaluation, ServingBlock};
 use crate::engine::plan::model::{ReadTarget, StackContext};
 use crate::inputs::config::{BackendConfig, MergedBlock};
 use crate::inputs::project::{AddressGap, DEFAULT_WORKSPACE, StateAddress};
-use crate::language::eval::{Marks, Type, Value, ValueEntry, value_to_json};
+use crate::language::eval::{Marks, TextPattern, Type, Value, ValueEntry, value_to_json};
+use crate::language::syntax::ExpressionKind;
 
 /// A type of data source that reads the outputs of another state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,6 +61,35 @@ impl OutputSource {
         let mut location = self.read_arguments(evaluation, data);
         if data.block.attribute("workspace").is_none() {
             location.workspace = Value::text(DEFAULT_WORKSPACE);
+        }
+        location.locate(stack).ok()
+    }
+
+    /// The address of an unknown state, with `*` for each unknown part of its arguments.
+    pub(super) fn find_state_glob(
+        self,
+        stack: &StackContext,
+        evaluation: &Evaluation,
+        data: &BlockInstance,
+    ) -> Option<StateAddress> {
+        let mut location = self.read_location(evaluation, data)?;
+        let to_text = |pattern: Option<TextPattern>| {
+            Value::text(&pattern.unwrap_or_else(TextPattern::unknown).to_glob())
+        };
+        if !location.workspace.is_known() {
+            location.workspace = to_text(evaluation.argument_pattern(data, "workspace"));
+        }
+        if let Err(AddressGap::Arguments { unknown, .. }) = location.locate(stack) {
+            let config = Some(&location.config).filter(|config| config.is_known())?;
+            let entries = config.entries().iter().map(|entry| {
+                if unknown.contains(&&*entry.key) {
+                    let pattern = config_pattern(evaluation, data, &entry.key);
+                    ValueEntry::new(&entry.key, to_text(pattern))
+                } else {
+                    entry.clone()
+                }
+            });
+            location.config = Value::object(entries.collect());
         }
         location.locate(stack).ok()
     }
@@ -180,6 +210,22 @@ impl StateLocation {
         self.config = hide(&Value::object(entries.collect()).with_marks(self.config.marks));
         self.workspace = hide(&self.workspace);
     }
+}
+
+/// The known parts of an entry of `config`. `None` unless the block writes the entry itself.
+fn config_pattern(evaluation: &Evaluation, data: &BlockInstance, key: &str) -> Option<TextPattern> {
+    let config = data.block.attribute("config")?;
+    let ExpressionKind::Object(entries) = &config.value.kind else {
+        return None;
+    };
+    let mut entries = entries.iter();
+    let entry = entries.rfind(|entry| entry.key.literal().is_some_and(|(name, _)| name == key))?;
+    Some(evaluation.pattern_in(
+        data.module_instance,
+        &data.repetition,
+        config.file,
+        &entry.value,
+    ))
 }
 
 /// The provider block has the host, and the default for the organization.

@@ -14,6 +14,8 @@ const MAX_ALTERNATIVES: usize = 256;
 /// The object with all outputs of one state.
 pub(super) struct RemoteOutputs {
     pub state: Arc<StateAddress>,
+    /// Whether `state` has `*` for unknown parts.
+    pub is_glob: bool,
     /// The values that the reader gets for missing outputs. Null if there are none.
     pub defaults: Value,
     /// The reason why the data source may have no instance, or may read another state.
@@ -88,6 +90,17 @@ impl OutputTrace {
             Self::Uncertain(traces) => traces,
             _ => std::slice::from_ref(self),
         }
+    }
+
+    /// The outputs that the value may be, or may have as an attribute or an element.
+    pub(crate) fn contained_outputs(&self) -> Vec<Rc<RemoteOutputs>> {
+        let elements = self.get(None);
+        let traces = self.alternatives().iter().chain(elements.alternatives());
+        let outputs = traces.filter_map(|trace| match trace {
+            Self::Outputs(outputs) => Some(outputs.clone()),
+            _ => None,
+        });
+        outputs.collect()
     }
 
     /// The elements that a splat visits, each with its index if that is certain.

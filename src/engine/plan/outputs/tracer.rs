@@ -2,7 +2,7 @@
 //! variables and module calls.
 
 use std::cell::{Cell, RefCell};
-use std::rc::Rc;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use index_vec::IndexVec;
@@ -11,11 +11,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::engine::plan::evaluation::{
     BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition,
 };
-use crate::engine::plan::model::{Doubt, OutputRead, StackContext};
+use crate::engine::plan::model::{Doubt, OutputRead, PossibleRead, StackContext};
 use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock, Module};
 use crate::inputs::project::{ModuleTree, NodeId};
-use crate::language::eval::{Type, Value, ValueEntry};
+use crate::language::eval::{Location, Type, Value, ValueEntry};
 use crate::language::syntax::{Expression, ExpressionKind};
 
 use super::OutputSource;
@@ -31,6 +31,7 @@ pub(super) struct OutputTracer<'a> {
     /// By module instance and reference, such as `local.network`.
     symbols: RefCell<FxHashMap<(InstanceId, String), OutputTrace>>,
     pub reads: RefCell<Vec<OutputRead>>,
+    pub possible_reads: RefCell<BTreeSet<(PossibleRead, Location)>>,
     /// The module nodes whose reads from before an edit are still valid.
     pub reused_nodes: RefCell<FxHashSet<NodeId>>,
     /// The number of elements that loops have traced in the current block.
@@ -146,6 +147,7 @@ impl<'a> OutputTracer<'a> {
             contains_source: find_nodes_with_sources(tree),
             symbols: RefCell::default(),
             reads: RefCell::default(),
+            possible_reads: RefCell::default(),
             reused_nodes: RefCell::default(),
             iterations: Cell::new(0),
             selections: Cell::new(0),
@@ -246,28 +248,11 @@ impl<'a> OutputTracer<'a> {
                 module_instance: instance,
                 repetition,
             };
-            let (state, doubt) = if block.is_complete() {
-                let state = source.find_state(self.stack, self.evaluation, &data);
-                let is_unknown = self.has_instances(instance, block).is_none();
-                let doubt = || Doubt::UnknownInstances(format!("data.{data_type}.{name}").into());
-                (state, is_unknown.then(doubt))
-            } else {
-                let doubt = Doubt::for_syntax_error(self.stack, &block.base().file.path);
-                (
-                    source.guess_state(self.stack, self.evaluation, &data),
-                    Some(doubt),
-                )
-            };
-            let Some(state) = state else {
+            let address = || format!("data.{data_type}.{name}");
+            let Some(outputs) = self.find_outputs(source, &data, address) else {
                 return OutputTrace::Empty;
             };
-            let defaults = block.attribute("defaults");
-            let defaults = defaults.map(|_| self.evaluation.argument(&data, "defaults"));
-            let outputs = OutputTrace::Outputs(Rc::new(RemoteOutputs {
-                state: Arc::new(state),
-                defaults: defaults.unwrap_or_else(|| Value::null(Type::Unknown)),
-                doubt,
-            }));
+            let outputs = OutputTrace::Outputs(outputs.into());
             OutputTrace::object(
                 source
                     .attributes()
@@ -275,6 +260,46 @@ impl<'a> OutputTracer<'a> {
                     .map(|name| (*name, outputs.clone())),
             )
         }))
+    }
+
+    /// The outputs that one instance of a data source reads. `None` if nothing locates its state.
+    fn find_outputs(
+        &self,
+        source: OutputSource,
+        data: &BlockInstance,
+        address: impl Fn() -> String,
+    ) -> Option<RemoteOutputs> {
+        let (stack, evaluation, block) = (self.stack, self.evaluation, data.block);
+        let (state, is_glob, doubt) = if !block.is_complete() {
+            let doubt = Doubt::for_syntax_error(stack, &block.base().file.path);
+            (
+                source.guess_state(stack, evaluation, data)?,
+                false,
+                Some(doubt),
+            )
+        } else if let Some(state) = source.find_state(stack, evaluation, data) {
+            let is_unknown = self.has_instances(data.module_instance, block).is_none();
+            let doubt = is_unknown.then(|| Doubt::UnknownInstances(address().into()));
+            (state, false, doubt)
+        } else if stack.record_count() > 0 {
+            let doubt = Doubt::UnknownState(address().into());
+            (
+                source.find_state_glob(stack, evaluation, data)?,
+                true,
+                Some(doubt),
+            )
+        } else {
+            // Without rows, nothing shows that the stack has ever read a state.
+            return None;
+        };
+        let defaults = block.attribute("defaults");
+        let defaults = defaults.map(|_| evaluation.argument(data, "defaults"));
+        Some(RemoteOutputs {
+            state: Arc::new(state),
+            is_glob,
+            defaults: defaults.unwrap_or_else(|| Value::null(Type::Unknown)),
+            doubt,
+        })
     }
 
     /// The trace of a reference to a block, from the traces of its instances.

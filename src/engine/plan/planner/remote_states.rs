@@ -29,12 +29,9 @@ impl Planner<'_> {
             let rows = recorded.remove(&resource_id).unwrap_or_default();
             self.plan_remote_state(resource_id, rows, plan);
         }
-        // A block that is outdated or has a syntax error can still have doubtful reads.
-        let is_unread = |id: ResourceId| {
-            self.tree.nodes()[id.module_node].is_outdated || !self.resource(id).is_complete()
-        };
-        if !plan.remote_states.is_empty() || self.stack.state_readers().any(is_unread) {
-            plan.output_reads =
+        // A block whose state is unknown can still have doubtful reads.
+        if self.stack.state_readers().next().is_some() {
+            (plan.output_reads, plan.possible_reads) =
                 find_output_reads(self.stack, self.tree, self.evaluations, reusable);
         }
     }

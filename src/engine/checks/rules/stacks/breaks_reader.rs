@@ -6,15 +6,38 @@
 //! For objects, this is reported in two cases:
 //!
 //! - A data source reads the object by its name or id. It is not reported if the data source
-//!   searches with a filter, if its block is deleted or changed too, or if a new object may get the
-//!   same name. It is a warning if the owner calls a new module that is not installed, or an
-//!   outdated one, because that module may create such an object.
+//!   searches with a filter, if its block is deleted or asks for another object, or if a new object
+//!   certainly gets the same name.
 //! - A whole argument of a resource, or an element of its list, is the ARN or the full id. This is a
 //!   warning, because no plan fails. Tags, descriptions and policy documents do not count.
 //!
 //! An output is reported if the state has it, and the configuration no longer declares it. The same
 //! references count as for `missing-output`. After you rename an output, a quick fix updates its
 //! readers. Apply the owner before them.
+//!
+//! A reader counts until its configuration proves that it is gone or asks for something else. If that
+//! is unknown, the finding is a warning, and a note says why:
+//!
+//! - The reader is in a module that is not installed or is outdated, in a Terragrunt unit that is not
+//!   downloaded, or in text with a syntax error. A recorded data source also counts in a stack without
+//!   configuration.
+//! - Its name, its `count` or a condition around it is unknown, as in `"${var.env}-pages"`. The known
+//!   parts of a name can prove that it asks for another object.
+//! - It reads an output of this name from a state whose address is only partly known.
+//! - It passes all outputs of the state to a module that is not installed.
+//!
+//! It is also a warning if the owner may create an object with the same name:
+//!
+//! - A new resource of the type has an unknown `count`, or an unknown name whose known parts fit. If
+//!   the reader builds its name from the same texts and root variables, there is no finding.
+//! - The owner calls an outdated module, or one that is not installed. A module with resources in the
+//!   state counts only for their types.
+//!
+//! A reader whose state exists and is empty was destroyed, so the finding is only information. A stack
+//! that was never applied has no state, and counts as any other reader.
+//!
+//! A `terraform_remote_state` inside a module that is not installed gives no finding, because
+//! gantrycd-ls does not store which state it has read.
 //!
 //! # Example
 //!

@@ -7,7 +7,10 @@
 //! If the owner's state still has the output, the owner also gets the error `breaks-reader`.
 //! Otherwise an editor shows this warning at the line where you have just removed the output, too.
 //!
-//! Only a certain failure is reported. There is no finding:
+//! It is only information if the reader's state exists and is empty, as after `destroy`.
+//!
+//! Only a certain failure is reported. `breaks-reader` also warns of a possible one. There is no
+//! finding:
 //!
 //! - inside `try` or `can`, for `lookup` with a default, or if `defaults` may have the name
 //! - in a branch, loop or block that Terraform skips, or may skip because a value is unknown

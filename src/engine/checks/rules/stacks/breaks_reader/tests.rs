@@ -1,6 +1,8 @@
 //! Doubt about a reader or a successor gives a warning with its reason. `'` stands for `"`.
 
-use crate::engine::checks::{self, Severity};
+use crate::base::text::Source;
+use crate::engine::analysis::Analyzer;
+use crate::engine::checks::{self, Findings, Severity};
 use crate::fixture::Fixture;
 
 use Expected::{Error, Information, Quiet, Warning};
@@ -279,6 +281,80 @@ fn a_data_source_for_a_state_may_be_broken_or_counted() {
         let source = SOURCE.replace("}\n}", &format!("}}\n  {argument}\n}}"));
         let b = format!("{source}#- b/use.tf\nlocals {{ a = {read} }}");
         assert_harm(&output_stacks(&b), expected);
+    }
+}
+
+const APPLIED: &str = "#- b/terraform.tfstate\ndata.terraform_remote_state.a untaggable";
+
+#[test]
+fn a_state_whose_address_is_partly_known_may_be_that_of_the_owner() {
+    let unknown = Warning("the address of the state that data.terraform_remote_state.a reads");
+    for (path, read, state, expected) in [
+        (
+            "../${var.on}/terraform.tfstate",
+            "OUT.old",
+            APPLIED,
+            unknown,
+        ),
+        ("../${var.on}/terraform.tfstate", "OUT.old", "", Quiet),
+        ("../${var.on}/terraform.tfstate", "OUT.kept", APPLIED, Quiet),
+        (
+            "../${var.on}/terraform.tfstate",
+            "OUT.never",
+            APPLIED,
+            Quiet,
+        ),
+        (
+            "../${var.on}/terraform.tfstate",
+            "try(OUT.old, 1)",
+            APPLIED,
+            Quiet,
+        ),
+        (
+            "../net-${var.on}/terraform.tfstate",
+            "OUT.old",
+            APPLIED,
+            Quiet,
+        ),
+    ] {
+        let source = SOURCE.replace("../a/terraform.tfstate", path);
+        let b = format!("{source}locals {{ a = {read} }}\n{state}");
+        assert_harm(&output_stacks(&b), expected);
+    }
+}
+
+#[test]
+fn an_unread_module_may_need_each_output_that_it_gets() {
+    for (arguments, expected) in [
+        ("net = OUT", Warning("module.m is not installed")),
+        (
+            "net = data.terraform_remote_state.a",
+            Warning("module.m is not installed"),
+        ),
+        ("net = OUT.old", Error),
+        ("net = OUT.kept", Quiet),
+        ("net = OUT\ncount = 0", Quiet),
+        ("depends_on = [data.terraform_remote_state.a]", Quiet),
+    ] {
+        let b = format!("{SOURCE}module 'm' {{\nsource = 'org/m/aws'\n{arguments}\n}}");
+        assert_harm(&output_stacks(&b), expected);
+    }
+}
+
+#[test]
+fn an_edit_of_a_possible_reader_updates_the_finding() {
+    let source = SOURCE.replace("../a/", "../${var.on}/");
+    let text = output_stacks(&format!("{source}#- b/use.tf\n{APPLIED}\n"));
+    let fixture = Fixture::new(&text.replace('\'', "\""));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
+    for (name, count) in [("old", 1), ("kept", 0), ("old", 1)] {
+        let text = format!("locals {{ a = data.terraform_remote_state.a.outputs.{name} }}\n");
+        workspace.open_document(&fixture.path("b/use.tf"), Source::new(&text));
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        findings.update_single_stack(&snapshot, &diff, &Default::default());
+        findings.update_cross_stack(&snapshot);
+        assert_eq!(findings.by_file().all().count(), count, "{name}");
     }
 }
 
