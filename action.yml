@@ -11,6 +11,9 @@ inputs:
   refresh:
     description: Whether to fetch all remote states first, with the credentials of the job
     default: "false"
+  all-workspaces:
+    description: Whether `refresh` fetches all Terraform workspaces, and not only `default`
+    default: "true"
   require-states:
     description: Whether a stack without a current state fails the job
     default: "false"
@@ -63,6 +66,7 @@ runs:
       env:
         INPUT_CHECK: ${{ inputs.check }}
         INPUT_REFRESH: ${{ inputs.refresh }}
+        INPUT_ALL_WORKSPACES: ${{ inputs.all-workspaces }}
         INPUT_REQUIRE_STATES: ${{ inputs.require-states }}
         INPUT_PLANS: ${{ inputs.plans }}
         INPUT_BASELINE: ${{ inputs.baseline }}

@@ -4,6 +4,7 @@ mod change;
 mod file_encoding;
 mod lists;
 pub(crate) mod nearest;
+pub(crate) mod secrets;
 
 use std::borrow::Cow;
 use std::hash::{Hash, Hasher};

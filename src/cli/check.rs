@@ -61,7 +61,7 @@ pub(super) struct CheckArgs {
     /// Write all problems of the workspace to a baseline instead of reporting them
     #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "fix", "plan"])]
     write_baseline: Option<PathBuf>,
-    /// Exit with 2 if a stack has no readable state, or one older than `states.max_age_days`
+    /// Exit with 2 if a stack has no current state, or a plan does not fit its stack
     #[arg(long)]
     require_states: bool,
     /// Exit with 2 if the organization index is not configured or does not answer, or if no stack
@@ -258,7 +258,7 @@ impl CheckArgs {
 
     fn check_requirements(&self, read: &LoadedWorkspace) -> Result<(), String> {
         if self.require_states {
-            require_states(&read.snapshot).map_err(|error| error.to_string())?;
+            require_states(read).map_err(|error| error.to_string())?;
             require_published_serials(&read.outdated_states)?;
         }
         if self.require_index {

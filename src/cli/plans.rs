@@ -83,6 +83,15 @@ impl PlanOptions {
         for (option, plan) in self.plan.iter().zip(&plans) {
             check_attached(&loaded.snapshot, plan).map_err(|error| option.describe(&error))?;
         }
+        for stack in loaded.snapshot.stacks.iter_lazy() {
+            if let Some(plan) = &stack.rejected_plan {
+                super::print_message(format!(
+                    "warning: the plan for {} is not used, because {}. Make the plan again, or \
+                     fetch the state if the known one is outdated",
+                    stack.name, plan.misfit
+                ));
+            }
+        }
         for note in find_notes(&loaded.snapshot) {
             super::print_message(format!("note: {note}"));
         }
@@ -169,8 +178,8 @@ fn check_attached(snapshot: &Snapshot, plan: &Arc<GivenPlan>) -> Result<(), Plan
     let mut attached = snapshot
         .stacks
         .iter_lazy()
-        .filter_map(|stack| stack.plan.as_ref());
-    if attached.any(|it| Arc::ptr_eq(&it.given, plan)) {
+        .filter_map(|stack| stack.given_plan());
+    if attached.any(|it| Arc::ptr_eq(it, plan)) {
         return Ok(());
     }
     if snapshot

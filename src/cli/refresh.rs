@@ -1,5 +1,6 @@
 //! `refresh` and `import-state`: download and import states.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -13,7 +14,7 @@ use crate::network::fetch::{
     self, FetchOutcome, FetchProgress, FetchRun, FetchSummary, StackFilter, TargetSelection,
     WorkspaceFilter,
 };
-use crate::views::setup::{Advisor, Proposal};
+use crate::views::setup::{Advisor, NextStep, Proposal};
 
 use super::progress;
 use super::stack_argument::possible_names;
@@ -37,8 +38,8 @@ pub(super) struct RefreshArgs {
     /// All Terraform workspaces of each stack
     #[arg(long, conflicts_with = "workspaces")]
     all_workspaces: bool,
-    /// Replace a cached state even if it is newer or has another lineage. Delete it if the backend
-    /// has no state
+    /// Replace a cached state even if it is newer or has another lineage, or if the backend has no
+    /// state. For a named stack whose directory is gone, delete the cached state
     #[arg(long)]
     force: bool,
     /// Also run `init` for uninitialised stacks that cannot be read without a write. Their
@@ -64,7 +65,7 @@ pub(super) struct ImportStateArgs {
     stack: String,
     /// A state file, or the output of `show -json`; `-` is standard input
     file: PathBuf,
-    /// Replace a cached state even if it is newer or has another lineage
+    /// Replace a cached state even if it is newer, has another lineage, or has mostly other objects
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -75,17 +76,23 @@ pub(super) struct ImportStateArgs {
 pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
     let snapshot = super::load_workspace(&arguments.workspace.directory)?.snapshot;
     let settings = Settings::merged(&snapshot, &Settings::default()).states;
-    let which = match (arguments.all, arguments.changed) {
-        (true, _) => StackFilter::All,
-        (_, true) => StackFilter::Changed,
-        _ => {
-            let names = arguments.stacks.iter();
-            StackFilter::Named(
-                names
-                    .map(|it| resolve_argument(&snapshot, &arguments.workspace.directory, it))
-                    .collect(),
-            )
+    let mut names = arguments.stacks.clone();
+    if arguments.force && !names.is_empty() {
+        names = delete_orphaned_copies(&snapshot, names)?;
+        if names.is_empty() {
+            return Ok(ExitCode::SUCCESS);
         }
+    }
+    let which = if names.is_empty() {
+        mention_orphaned_copies(&snapshot);
+        if arguments.all {
+            StackFilter::All
+        } else {
+            StackFilter::Changed
+        }
+    } else {
+        let resolve = |it: &String| resolve_argument(&snapshot, &arguments.workspace.directory, it);
+        StackFilter::Named(names.iter().map(resolve).collect())
     };
     let workspaces = match &arguments.workspaces[..] {
         [] if arguments.all_workspaces || settings.all_workspaces => WorkspaceFilter::All,
@@ -138,6 +145,31 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
     } else {
         ExitCode::SUCCESS
     })
+}
+
+/// Deletes the cached states of the named stacks whose directories are gone. Returns the other names.
+fn delete_orphaned_copies(snapshot: &Snapshot, names: Vec<String>) -> Result<Vec<String>, String> {
+    let mut others = Vec::new();
+    for name in names.into_iter().collect::<BTreeSet<_>>() {
+        let stack = snapshot.stack_id(name.trim_end_matches('/'));
+        let Some(copy) = stack.and_then(|id| snapshot.stacks.lazy(id).orphaned_copy()) else {
+            others.push(name);
+            continue;
+        };
+        let path = escape_control_characters(&snapshot.relative(&copy.path));
+        std::fs::remove_file(&copy.path).map_err(|it| format!("cannot delete {path}: {it}"))?;
+        super::print(&format!("deleted {path}\n"))?;
+    }
+    Ok(others)
+}
+
+fn mention_orphaned_copies(snapshot: &Snapshot) {
+    let stacks = snapshot.stacks.iter_lazy();
+    for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
+        let step = NextStep::DeleteCopy;
+        let (cause, command) = (step.describe_cause(stack), step.command(stack));
+        super::print_message(format!("note: {}: {cause}: run `{command}`", stack.name));
+    }
 }
 
 /// Makes an argument absolute if it is a directory and not the name of a stack. `.` is always the

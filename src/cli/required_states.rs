@@ -3,9 +3,11 @@
 use std::time::SystemTime;
 
 use crate::base::text::{escape_control_characters, join_names};
-use crate::engine::analysis::{Snapshot, StateGap};
+use crate::engine::analysis::Snapshot;
 use crate::inputs::project::INVENTORY_DIRECTORY;
 use crate::inputs::settings::Settings;
+
+use super::LoadedWorkspace;
 
 /// The stacks that fail `--require-states`, each with its reason.
 #[derive(Debug, thiserror::Error)]
@@ -17,15 +19,18 @@ use crate::inputs::settings::Settings;
 pub(super) struct MissingStates(Vec<String>);
 
 /// # Errors
-/// A stack has no complete state, or one that is older than the settings allow.
-pub(super) fn require_states(snapshot: &Snapshot) -> Result<(), MissingStates> {
+/// A stack has no current state, or the states of an `external` block may be missing.
+pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStates> {
+    let snapshot = &loaded.snapshot;
     let settings = Settings::merged(snapshot, &Settings::default()).states;
     let now = SystemTime::now();
     let reasons = snapshot.stacks.iter_lazy().filter_map(|stack| {
-        let gap: StateGap = snapshot.state_gap(stack, &settings, now)?;
+        let gap = snapshot.state_gap(stack, &settings, now)?;
         Some(gap.describe(&escape_control_characters(&stack.name)))
     });
-    let reasons: Vec<_> = reasons.collect();
+    let external = loaded.workspace.external_problems();
+    let external = external.map(|problem| escape_control_characters(&problem));
+    let reasons = Vec::from_iter(reasons.chain(external));
     if reasons.is_empty() {
         Ok(())
     } else {

@@ -91,6 +91,9 @@ fn describe(snapshot: &Snapshot, stack: &Stack, settings: &StateSettings) -> Str
             format!("{}{details}{origin}", snapshot.relative(&state.path))
         }
         (None, Some(unread)) => format!("{} cannot be read", snapshot.relative(&unread.path)),
+        (None, None) if stack.is_never_applied() => {
+            format!("never applied{}", describe_state(stack, Some(settings)))
+        }
         (None, None) => "no state".to_owned(),
     }
 }

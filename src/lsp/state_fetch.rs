@@ -193,7 +193,7 @@ async fn fetch(
         if let FetchOutcome::Fetched { path, .. } = &result.outcome {
             written.push(path.clone());
         }
-        written.extend_from_slice(&result.cached_schemas);
+        written.extend_from_slice(&result.changed_files);
     }
     session.add_file_changes(FileChanges::from_paths(written));
     _ = progress_task.await;

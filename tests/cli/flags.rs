@@ -107,7 +107,7 @@ fn stacks_without_a_state_are_counted() {
     );
     let status = run(example.root(), &["status"]);
     assert!(status.out.starts_with("a: no state; "));
-    assert!(status.out.contains("\nb: b/terraform.tfstate, "));
+    assert!(status.out.contains("\nb: b/terraform.tfstate\n"));
     example.write("b/terraform.tfstate", r#"{"version": 3}"#);
     let status = run(example.root(), &["status"]);
     assert!(

@@ -34,6 +34,7 @@ mod repository;
 #[cfg(target_os = "linux")]
 mod security;
 mod terragrunt;
+mod wrong_states;
 
 use std::path::Path;
 use std::process::{Command, Output, Stdio};

@@ -9,6 +9,7 @@ use crate::packaging::release::serve;
 use crate::packaging::runner::{self, ACTION, Job};
 use crate::packaging::yaml::{self, items, text};
 use crate::packaging::{in_repository, read};
+use crate::refresh::mock::{StateBucket, state};
 use crate::support::example::Example;
 use crate::support::programs::{self, Tool};
 use crate::support::tools;
@@ -109,6 +110,16 @@ impl Repository {
         })
     }
 
+    /// Adds `live/new`, which was never applied, and `live/named`, which has only the workspace `prod`.
+    fn with_unapplied_defaults(self) -> Self {
+        let states = StateBucket::start(vec![("env:/prod/named", state("prod", 1))]);
+        for name in ["new", "named"] {
+            let text = states.backend(name) + "resource \"terraform_data\" \"d\" {}\n";
+            self.files.write(&format!("live/{name}/main.tf"), text);
+        }
+        self
+    }
+
     /// A job on a runner that has the binary. Only the real plan shows the effect of `keep`.
     fn job_with_binary(&self, keep: bool) -> Job<'_> {
         let mut job = Job::new(&self.files);
@@ -200,38 +211,91 @@ fn the_job_for_gitlab_fails_only_for_a_harmful_plan() {
     }
 }
 
+/// The steps of a stage as Atlantis runs them for one project.
+fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
+    let to_step = |step: &Value| {
+        let script = match step.as_str() {
+            Some("init") => "tofu init -input=false",
+            Some("plan") => "tofu plan -input=false -out=$WORKSPACE.tfplan",
+            Some("show") => "tofu show -json $WORKSPACE.tfplan > \"$SHOWFILE\"",
+            // the server of the states refuses writes
+            Some("apply") => "echo reached the apply",
+            _ => text(&step["run"]),
+        };
+        let file = format!("{workspace}.json");
+        let variables =
+            json!({ "WORKSPACE": workspace, "TF_WORKSPACE": workspace, "SHOWFILE": file });
+        json!({ "run": script, "working-directory": directory, "env": variables })
+    };
+    items(&stage["steps"]).iter().map(to_step).collect()
+}
+
 #[test]
 fn the_workflow_for_atlantis_applies_only_a_harmless_plan() {
     let Some(repository) = Repository::new() else {
         return;
     };
     let workflow = &recipe("Atlantis")["workflows"]["gantrycd"];
-    let plan = repository.files.path("live/web/default.json");
-    let to_step = |step: &Value| {
-        let script = match step.as_str() {
-            Some("init") => "tofu init -input=false",
-            Some("plan") => "tofu plan -input=false -out=default.tfplan",
-            Some("show") => "tofu show -json default.tfplan > \"$SHOWFILE\"",
-            // the server of the states refuses writes
-            Some("apply") => "echo reached the apply",
-            _ => text(&step["run"]),
-        };
-        json!({ "run": script, "working-directory": "live/web", "env": { "WORKSPACE": "default", "SHOWFILE": plan } })
-    };
     for keep in [true, false] {
         for stage in ["plan", "apply"] {
             let mut job = repository.job_with_binary(keep);
-            let code = job.run_steps(
-                &items(&workflow[stage]["steps"])
-                    .iter()
-                    .map(to_step)
-                    .collect(),
-            );
+            let code = job.run_steps(&atlantis_steps(&workflow[stage], "live/web", "default"));
             assert_gate(&job, code, keep);
             assert_eq!(
                 job.log.contains("reached the apply"),
                 keep && stage == "apply"
             );
         }
+    }
+}
+
+/// Runs a recipe in a repository with a new stack, and one that has only a named workspace.
+fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
+    let Some(repository) = Repository::new().map(Repository::with_unapplied_defaults) else {
+        return;
+    };
+    let mut job = repository.job_with_binary(true);
+    assert_eq!(run(&mut job), 0, "{}", job.log);
+    for result in ["live/new: no state yet", "live/named@prod: 1 resource"] {
+        assert!(job.log.contains(result), "{}", job.log);
+    }
+}
+
+#[test]
+fn the_workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
+    for heading in ["GitHub", "Code scanning"] {
+        let steps = &recipe(heading)["jobs"]["check"]["steps"];
+        assert_passes_without_defaults(|job| job.run_steps(steps));
+    }
+}
+
+#[test]
+fn the_workflow_with_plans_passes_for_new_stacks_and_named_workspaces() {
+    for (name, is_planned) in [("live/new", true), ("live/named", false)] {
+        assert_passes_without_defaults(|job| {
+            job.context["matrix"]["stack"] =
+                json!({ "name": name, "directory": name, "backend_files": [], "var_files": [] });
+            let code = job.run_steps(&recipe("With plans")["jobs"]["plan"]["steps"]);
+            assert_eq!(job.scratch.path("plan.json").exists(), is_planned);
+            code
+        });
+    }
+}
+
+#[test]
+fn the_job_for_gitlab_passes_for_new_stacks_and_named_workspaces() {
+    let recipe = &recipe("GitLab")["gantrycd"];
+    let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
+    let variables = json!({ "STACK": "live/named", "TF_WORKSPACE": "prod" });
+    let step = json!({ "run": script, "env": variables });
+    assert_passes_without_defaults(|job| job.run_script(&step));
+}
+
+#[test]
+fn the_workflow_for_atlantis_passes_for_new_stacks_and_named_workspaces() {
+    let stage = &recipe("Atlantis")["workflows"]["gantrycd"]["plan"];
+    for (directory, workspace) in [("live/new", "default"), ("live/named", "prod")] {
+        let steps = atlantis_steps(stage, directory, workspace);
+        assert_passes_without_defaults(|job| job.run_steps(&steps));
     }
 }

@@ -291,3 +291,50 @@ fn invalid_commands_and_arguments_are_refused() {
     assert_eq!(receive_answer(&mut client, id)["result"]["refreshed"], 1);
     client.finish();
 }
+
+#[test]
+fn a_stack_without_a_state_is_recorded_and_its_workspaces_are_named() {
+    let world = World::new(&["a"]);
+    world.set_behaviour("a", "nothing");
+    let mut client = start(&world, &json!(null));
+    let mut refresh = |argument: Value| {
+        let id = client.send_request(REFRESH, refresh_command(&argument));
+        let token = receive_token(&mut client);
+        receive_progress(&mut client, &token);
+        let (kind, _) = receive_message(&mut client);
+        if kind == 2 {
+            client.receive_log_message();
+        }
+        let result = receive_answer(&mut client, id)["result"].clone();
+        let status = json!({ "command": "gantrycd.status", "arguments": [] });
+        (result, client.request(REFRESH, status)["stacks"][0].clone())
+    };
+    let (result, stack) = refresh(json!({}));
+    let message = result["failed"][0]["message"].as_str().unwrap();
+    assert!(message.contains("it has dev"), "{message}");
+    assert!(stack["never_applied"].is_null());
+    let (result, stack) = refresh(json!({ "workspaces": "all" }));
+    assert_eq!(result["failed"], json!([]));
+    assert!(stack["never_applied"]["checked_at"].is_u64(), "{stack}");
+    client.finish();
+}
+
+#[test]
+fn a_state_counts_again_when_the_edit_of_its_key_is_undone() {
+    let world = World::new(&["a"]);
+    let text = |key: &str| {
+        format!("terraform {{\n  backend \"gcs\" {{\nbucket = \"b\"\nprefix = \"{key}\"\n}}\n}}\n")
+    };
+    world.workspace.write("a/main.tf", text("a"));
+    let state = world.outside.path("states/a.json");
+    world.run(&["import-state", "a", state.to_str().unwrap()]);
+    let mut client = start(&world, &json!(null));
+    client.open("a/main.tf");
+    for (version, key) in [(2, "other"), (3, "a")] {
+        client.edit("a/main.tf", version, &[([0, 0, 6, 0], &text(key))]);
+        let status = json!({ "command": "gantrycd.status", "arguments": [] });
+        let status = client.request(REFRESH, status);
+        assert_eq!(status["stacks"][0]["state"].is_object(), key == "a");
+    }
+    client.finish();
+}

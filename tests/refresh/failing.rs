@@ -50,6 +50,7 @@ fn each_error_has_its_message_and_affects_one_stack() {
     let well = ["fork", "good", "nothing"];
     let names: Vec<_> = failing.iter().map(|it| it.0).chain(well).collect();
     let world = World::new(&names);
+    world.outside.write("workspaces", "* default\n");
     let first = world.run(&["refresh", "--all"]);
     assert_eq!(first.code, Some(0), "{first:?}");
     assert_eq!(first.out, "14 of 14 stacks refreshed\n");
@@ -288,6 +289,7 @@ fn only_force_deletes_the_cache_of_a_state_that_is_gone() {
     let world = World::new(&["a"]);
     world.run(&["refresh", "a"]);
     world.set_behaviour("a", "nothing");
+    world.outside.write("workspaces", "* default\n");
     let run = world.run(&["refresh", "a"]);
     assert!(
         run.err
@@ -297,7 +299,8 @@ fn only_force_deletes_the_cache_of_a_state_that_is_gone() {
     assert!(world.cached("a").is_some());
     let forced = world.run(&["refresh", "--force", "a"]);
     assert_eq!(forced.stack_messages(), ["a: no state yet"]);
-    assert_eq!(world.cached("a"), None);
+    assert!(world.run(&["status"]).out.starts_with("a: never applied"));
+    assert!(!world.run(&["export"]).out.contains(&arn("a")));
 }
 
 #[test]

@@ -47,6 +47,47 @@ impl ReadOnlyServer {
     }
 }
 
+/// The S3 bucket `states`, which cannot be written.
+pub struct StateBucket(pub ReadOnlyServer);
+
+impl StateBucket {
+    /// Each object has a key and a content.
+    pub fn start(objects: Vec<(&'static str, String)>) -> Self {
+        Self(ReadOnlyServer::start(move |_, path, query| {
+            let key = path.strip_prefix("/states")?.trim_start_matches('/');
+            if !key.is_empty() {
+                return Some(objects.iter().find(|it| it.0 == key)?.1.clone());
+            }
+            let prefix = query.split('&').find_map(|it| it.strip_prefix("prefix="))?;
+            let keys = objects.iter().filter(|it| it.0.starts_with(prefix));
+            let keys = keys.map(|it| format!("<Contents><Key>{}</Key></Contents>", it.0));
+            let keys = String::from_iter(keys);
+            Some(format!("<ListBucketResult>{keys}</ListBucketResult>"))
+        }))
+    }
+
+    pub fn backend(&self, key: &str) -> String {
+        let host = &self.0.host;
+        format!(
+            r#"terraform {{
+  backend "s3" {{
+    bucket = "states"
+    key = "{key}"
+    region = "eu-west-1"
+    endpoints = {{ s3 = "http://{host}" }}
+    access_key = "dummy"
+    secret_key = "dummy"
+    use_path_style = true
+    skip_credentials_validation = true
+    skip_metadata_api_check = true
+    skip_requesting_account_id = true
+  }}
+}}
+"#
+        )
+    }
+}
+
 fn answer(
     mut stream: &TcpStream,
     read: &impl Fn(&str, &str, &str) -> Option<String>,
@@ -65,10 +106,11 @@ fn answer(
     let (path, query) = target.split_once('?').unwrap_or((&target, ""));
     let host = stream.local_addr().ok()?.to_string();
     let (status, body) = match read(&host, path, query) {
-        _ if method != "GET" => {
+        _ if !["GET", "HEAD"].contains(&method) => {
             writes.lock().push(format!("{method} {target}"));
             (403, String::new())
         }
+        Some(_) if method == "HEAD" => (200, String::new()),
         Some(body) => (200, body),
         None => (404, String::new()),
     };

@@ -1,15 +1,9 @@
-//! Notes about a passed plan: it may belong to another stack, or a part of it was not compared.
-
-use std::collections::BTreeSet;
-
-use rustc_hash::FxHashSet;
+//! Notes about a passed plan: its stack is new, or a part of it was not compared.
 
 use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::{Action, IdentityAfter, ResolvedRow, Stack};
-use crate::identity::{IdSource, Mode, NoIdentity, StateRow};
-use crate::inputs::config::Module;
-use crate::inputs::state::saved_plan::SavedPlan;
+use crate::identity::NoIdentity;
 
 /// A note names at most this many resources.
 const MAX_ADDRESSES: usize = 3;
@@ -17,15 +11,11 @@ const MAX_ADDRESSES: usize = 3;
 pub(in crate::cli) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
     let mut notes = Vec::new();
     for stack in snapshot.stacks.iter_lazy() {
-        let Some(plan) = stack.saved_plan() else {
+        if stack.plan.is_none() {
             continue;
-        };
+        }
         let stack = stack.force();
         let name = &stack.name;
-        let mismatch = compare_states(stack, plan).or_else(|| compare_blocks(stack, plan));
-        notes.extend(mismatch.map(|reason| {
-            format!("the plan for {name} seems to belong to another stack: {reason}")
-        }));
         if stack.origin.suffix().is_some()
             && !stack.origin.is_backend_file()
             && stack.stored_state().is_none()
@@ -103,52 +93,4 @@ fn list_rows(stack: &Stack, is_wanted: fn(&ResolvedRow) -> bool) -> Option<(Stri
         .collect();
     addresses.extend((rows.len() > MAX_ADDRESSES).then(|| "…".to_owned()));
     (!rows.is_empty()).then(|| (count_noun(rows.len(), "resource"), addresses.join(", ")))
-}
-
-/// Compares ids, because the plan already has moved addresses.
-fn compare_states(stack: &Stack, plan: &SavedPlan) -> Option<&'static str> {
-    let stored = stack
-        .stored_state()?
-        .file
-        .rows
-        .iter()
-        .map(|record| &record.row);
-    let stored: Vec<_> = stored
-        .filter(|row| !plan.vanished.contains(&row.address))
-        .filter_map(managed_id)
-        .collect();
-    let prior: FxHashSet<_> = stack
-        .records()
-        .filter_map(|record| managed_id(&record.row))
-        .collect();
-    let found = stored.iter().filter(|id| prior.contains(*id)).count();
-    (2 * found < stored.len()).then_some("it lacks most objects of the known state")
-}
-
-fn managed_id(row: &StateRow) -> Option<&str> {
-    let id = row.attributes.text(IdSource::for_row(row).name())?;
-    (row.address.mode == Mode::Managed).then_some(id)
-}
-
-fn compare_blocks(stack: &Stack, plan: &SavedPlan) -> Option<&'static str> {
-    let declared = declared_blocks(stack.module().filter(|root| root.is_complete())?);
-    let (found, missing): (Vec<_>, Vec<_>) = plan
-        .provider_keys
-        .blocks()
-        .partition(|block| declared.contains(block));
-    (found.len() < missing.len()).then_some("most of its blocks are not in this directory")
-}
-
-fn declared_blocks(root: &Module) -> BTreeSet<String> {
-    let resources = root
-        .resources()
-        .iter()
-        .filter_map(|block| block.base().resource());
-    let resources = resources.map(|(mode, resource_type, name)| match mode {
-        Mode::Managed => format!("{resource_type}.{name}"),
-        Mode::Data => format!("data.{resource_type}.{name}"),
-    });
-    resources
-        .chain(root.calls.names().map(|name| format!("module.{name}")))
-        .collect()
 }

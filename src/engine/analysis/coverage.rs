@@ -67,7 +67,10 @@ impl Snapshot {
         now: SystemTime,
     ) -> Option<GapReason> {
         Some(match self.state_gap(stack, settings, now)? {
-            StateGap::Missing | StateGap::Unreadable => GapReason::NoState,
+            StateGap::Missing | StateGap::Unreadable | StateGap::OtherAddress(_) => {
+                GapReason::NoState
+            }
+            StateGap::UnfittingPlan(_) if stack.state.is_none() => GapReason::NoState,
             _ => GapReason::OldState,
         })
     }

@@ -4,6 +4,7 @@ use std::time::SystemTime;
 
 use crate::base::text::count_noun;
 use crate::engine::plan::LazyStack;
+use crate::inputs::project::PlanMisfit;
 use crate::inputs::settings::StateSettings;
 
 use super::Snapshot;
@@ -11,10 +12,16 @@ use super::Snapshot;
 /// Why a stack has no current state. The first reason that applies counts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum StateGap {
+    /// The real plan that the user passed for it does not fit.
+    UnfittingPlan(PlanMisfit),
     /// Its state cannot be read.
     Unreadable,
+    /// Its stored state is from this address, which its backend no longer has.
+    OtherAddress(Box<str>),
     /// No state was found or fetched.
     Missing,
+    /// It has only this file, a local state or a plan, although its backend is remote.
+    LeftOver(Box<str>),
     /// Some rows of its state cannot be read.
     PartlyUnreadable,
     /// The release that stored its state left out facts that checks need today.
@@ -28,6 +35,13 @@ impl StateGap {
     pub(crate) fn describe(&self, name: &str) -> String {
         match self {
             Self::Missing | Self::Unreadable => format!("{name} has no readable state"),
+            Self::UnfittingPlan(misfit) => format!("the plan for {name} does not fit: {misfit}"),
+            Self::OtherAddress(address) => {
+                format!("the backend of {name} has changed: its stored state is from {address}")
+            }
+            Self::LeftOver(path) => {
+                format!("{name} has only {path}, which does not come from its backend")
+            }
             Self::PartlyUnreadable => format!("a part of the state of {name} cannot be read"),
             Self::OlderRelease => format!("an older gantrycd-ls stored the state of {name}"),
             Self::Old { max_days } => {
@@ -47,10 +61,19 @@ impl Snapshot {
         settings: &StateSettings,
         now: SystemTime,
     ) -> Option<StateGap> {
+        if let Some(plan) = &stack.rejected_plan {
+            return Some(StateGap::UnfittingPlan(plan.misfit.clone()));
+        }
         match &stack.state {
             None if self.is_replaced_by_workspaces(stack) => return None,
             None if !stack.unreadable.is_empty() => return Some(StateGap::Unreadable),
-            None if !stack.is_never_applied() => return Some(StateGap::Missing),
+            None if !stack.is_never_applied() => {
+                let address = stack.former_address().map(Box::from);
+                return Some(address.map_or(StateGap::Missing, StateGap::OtherAddress));
+            }
+            Some(state) if stack.has_left_over_state() => {
+                return Some(StateGap::LeftOver(self.relative(&state.path)));
+            }
             Some(state) if state.file.malformed_rows > 0 => {
                 return Some(StateGap::PartlyUnreadable);
             }

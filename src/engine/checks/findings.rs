@@ -16,6 +16,7 @@ use crate::inputs::settings::Settings;
 
 use super::finding_cache::{FindingCache, cached};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
+use super::outdated_copies::append_outdated_copies;
 use super::rules::inputs::{syntax, unreadable_file};
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::{MergedFindings, Reporter, StackFindings};
@@ -314,6 +315,7 @@ impl Findings {
             self.settings.apply_severity(finding);
             state_age::append_state_age(snapshot, &self.settings.states, finding);
             state_age::append_published_age(&self.settings.states, finding);
+            append_outdated_copies(snapshot, finding);
             if let Some(generator) = snapshot.generator(&finding.location.path) {
                 finding.notes.push(generator.describe());
             }

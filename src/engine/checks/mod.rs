@@ -11,6 +11,7 @@ mod finding_store;
 mod findings;
 mod fixes;
 mod generated_code;
+mod outdated_copies;
 mod preview;
 mod rules;
 mod settings;

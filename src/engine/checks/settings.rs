@@ -7,6 +7,7 @@ use crate::engine::analysis::Snapshot;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::project::StackDefinition;
 use crate::inputs::settings::{Settings, SettingsProblem, SeveritySetting, StateSettings};
+use crate::inputs::state::StateFormat;
 
 use super::{ALL, Check, Finding, Severity};
 
@@ -105,6 +106,10 @@ impl StateSettings {
     /// The maximum age in days, if the cached state of a stack is older.
     pub(crate) fn is_old(&self, stack: &StackDefinition, now: SystemTime) -> Option<u64> {
         let state = stack.state.as_ref().or(stack.absent_state.as_ref())?;
+        // A local state is no copy. It stays current however long no apply writes it.
+        if state.file.format == StateFormat::StateV4 && !stack.origin.is_external() {
+            return None;
+        }
         self.exceeded_days(now.duration_since(state.modified?).ok()?)
     }
 

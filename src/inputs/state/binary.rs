@@ -12,7 +12,7 @@ use smallvec::SmallVec;
 
 use super::interner::Interner;
 use super::rows::{RecordedRows, RowLoader};
-use super::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat};
+use super::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat, StoredAddress};
 use crate::identity::{
     Address, InstanceKey, MissingValues, Mode, ModulePath, RowAttributes, RowTags, StateRow,
 };
@@ -25,6 +25,7 @@ struct BinaryHeader {
     lineage: Option<Box<str>>,
     name: Option<Box<str>>,
     cached_at: Option<SystemTime>,
+    address: Option<StoredAddress>,
     is_absent: bool,
     row_count: usize,
     malformed_rows: usize,
@@ -74,6 +75,7 @@ pub fn encode(state: &State) -> Option<Vec<u8>> {
         lineage: state.lineage.clone(),
         name: state.name.clone(),
         cached_at: state.cached_at,
+        address: state.address.clone(),
         is_absent: state.is_absent,
         row_count: state.rows.len(),
         malformed_rows: state.malformed_rows,
@@ -157,6 +159,7 @@ impl BinaryHeader {
             lineage: self.lineage,
             name: self.name,
             cached_at: self.cached_at,
+            address: self.address,
             is_absent: self.is_absent,
             rows,
             malformed_rows: self.malformed_rows,

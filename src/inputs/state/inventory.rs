@@ -16,7 +16,7 @@ use super::json::{Field, json_object};
 use super::output_names::OutputNames;
 use super::rows::ReadRows;
 use super::v4::deposed_key;
-use super::{Problem, RecordedRow, State, StateFormat};
+use super::{Problem, RecordedRow, State, StateFormat, StoredAddress};
 use crate::identity::{Address, IdOrigin, Identity, Mode, NoIdentity, Realm, StateRow, TagScheme};
 
 /// The version of the format. A new [`InventoryFact`] does not change it.
@@ -51,6 +51,7 @@ json_object! {
     pub(super) struct Inventory {
         name: Field<Box<str>> = "name",
         cached_at: Field<u64> = "cached_at",
+        backend: Field<InventoryBackend> = "backend",
         is_absent: Field<bool> = "no_state",
         state: Field<InventorySource> = "state",
         resources: Field<Vec<Field<InventoryRow>>> = "resources",
@@ -66,6 +67,13 @@ json_object! {
     struct InventorySource {
         serial: Field<u64> = "serial",
         lineage: Field<Box<str>> = "lineage",
+    }
+}
+
+json_object! {
+    struct InventoryBackend {
+        address: Field<Box<str>> = "address",
+        digest: Field<Box<str>> = "digest",
     }
 }
 
@@ -127,7 +135,10 @@ impl Inventory {
         rows.malformed = rows.malformed.saturating_add(earlier as usize);
         let source = self.state.get().unwrap_or_default();
         let cached_at = self.cached_at.get().map(Duration::from_secs);
+        let backend = self.backend.get().unwrap_or_default();
+        let address = backend.address.get().zip(backend.digest.get());
         Ok(State {
+            address: address.map(|(text, digest)| StoredAddress { text, digest }),
             serial: source.serial.get(),
             lineage: source.lineage.get(),
             name: self.name.get(),

@@ -7,7 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use arcstr::ArcStr;
 use serde_json::{Value, json};
 
-use super::{InventoryFact, RowVerdict, State, inventory};
+use super::{InventoryFact, RowVerdict, State, StoredAddress, inventory};
 use crate::identity::{Identity, NoIdentity, RowTags, StateRow, TagScheme};
 
 /// Joins JSON objects. Other values are left out.
@@ -67,6 +67,8 @@ pub(crate) struct InventoryWriter<'a> {
     pub directory: &'a str,
     /// The Terraform workspace of the stack.
     pub workspace: &'a str,
+    /// Where the backend stores the state, if that is known.
+    pub address: Option<StoredAddress>,
     /// When the state was fetched.
     pub cached_at: SystemTime,
     /// The state.
@@ -87,13 +89,15 @@ impl InventoryWriter<'_> {
         let resources = rows.iter().map(|(row, verdict)| cached_row(row, verdict));
         let since_epoch = self.cached_at.duration_since(UNIX_EPOCH);
         let outputs = self.state.outputs.as_deref();
-        let inventory = json!({
+        let address = self.address.as_ref();
+        let mut inventory = json!({
             "version": inventory::VERSION,
             "facts": InventoryFact::ALL.map(InventoryFact::as_str),
             "malformed_resources": self.state.malformed_rows,
             "name": self.name,
             "directory": self.directory,
             "workspace": self.workspace,
+            "backend": address.map(|it| json!({ "address": it.text, "digest": it.digest })),
             "cached_at": since_epoch.unwrap_or_default().as_secs(),
             "state": {
                 "path": null, // the state was not read from a file
@@ -104,6 +108,11 @@ impl InventoryWriter<'_> {
             "outputs": outputs.map(|names| names.iter().map(ArcStr::as_str).collect::<Value>()),
             "resources": resources.collect::<Vec<_>>(),
         });
+        if self.state.is_absent {
+            inventory["version"] = inventory::NO_STATE_VERSION.into();
+            inventory["no_state"] = true.into();
+            inventory["state"] = Value::Null;
+        }
         Ok(serde_json::to_writer(to, &inventory)?)
     }
 }
@@ -202,6 +211,7 @@ mod tests {
             }
         });
         let inventory = InventoryWriter {
+            address: None,
             name: "live/net@blue",
             directory: "live/net",
             workspace: "blue",

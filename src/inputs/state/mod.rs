@@ -15,6 +15,7 @@ mod inventory_writer;
 mod json;
 mod json_stream;
 mod key_attributes;
+mod objects;
 mod output_names;
 mod recognise;
 mod rows;
@@ -38,6 +39,7 @@ pub(crate) use inventory_writer::{
     InventoryWriter, identity_json, merge_objects, no_identity_json, resource_json, resource_order,
 };
 
+pub(crate) use objects::ObjectSet;
 pub(crate) use recognise::may_be_show_output;
 pub(crate) use rows::RecordedRows;
 pub use saved_plan::read_whole_plan;
@@ -63,6 +65,8 @@ pub struct State {
     pub name: Option<Box<str>>,
     /// When the state was fetched. Only inventories have it.
     pub cached_at: Option<SystemTime>,
+    /// Where the backend stored the state. Only inventories can have it.
+    pub address: Option<StoredAddress>,
     /// Whether the file only records that the backend had no state. Only inventories do.
     pub is_absent: bool,
     /// In the order of the file.
@@ -87,6 +91,7 @@ impl State {
             lineage: None,
             name: None,
             cached_at: None,
+            address: None,
             is_absent: false,
             has_sensitive_names: rows.iter().any(|it| it.row.attributes.has_sensitive_name),
             rows: rows.into(),
@@ -94,6 +99,14 @@ impl State {
             missing_facts: Box::default(),
             outputs: None,
             digest: None,
+        }
+    }
+
+    /// The record that a backend has no state.
+    pub(crate) fn absent() -> Self {
+        Self {
+            is_absent: true,
+            ..Self::new(StateFormat::Inventory, Vec::new())
         }
     }
 
@@ -108,6 +121,15 @@ impl State {
     pub(crate) fn is_from_older_release(&self) -> bool {
         self.cached_at.is_some() && !self.missing_facts.is_empty()
     }
+}
+
+/// The address of a state in its backend, as an inventory records it. It has no credentials.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct StoredAddress {
+    /// For users, such as `s3:states/web`.
+    pub text: Box<str>,
+    /// Equal for equal addresses. Unlike the text, it also stands for the server.
+    pub digest: Box<str>,
 }
 
 /// The supported formats.

@@ -3,11 +3,13 @@
 use std::io;
 use std::path::Path;
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
-use crate::inputs::state::{self, ReadError, StateFormat};
+use crate::inputs::state::{self, ObjectSet, ReadError, State, StateFormat};
 
-use super::pull::{FailureKind, FetchFailure, FetchOutcome, write_inventory};
-use super::targets::find_target;
+use super::inventories::write_inventory;
+use super::pull::{FailureKind, FetchFailure, FetchOutcome};
+use super::targets::{FetchTarget, find_target};
 
 /// Caches a state from a file, or from standard input without one. Returns the name of the stack: the
 /// first of `names` that exists.
@@ -45,6 +47,33 @@ pub(crate) fn import_state(
         let problem = "this is an inventory of gantrycd-ls: copy it to .gantrycd/state";
         return Err(unreadable(&problem));
     }
+    if !force && let Some(loss) = describe_loss(&target, &state) {
+        let message = format!(
+            "{name} {loss}, so it may come from another environment or from a directory without a \
+             state: to replace the cached state, use `--force`"
+        );
+        return Err(FetchFailure::new(FailureKind::OtherLineage, message));
+    }
     let outcome = write_inventory(snapshot, &target, &state, force)?;
     Ok((target.name, outcome))
+}
+
+/// Says what the cached state would lose, if that is most of it. With two lineages, these decide.
+fn describe_loss(target: &FetchTarget, state: &State) -> Option<String> {
+    let cached = target.stack.local_state()?;
+    let has_lineage = state.lineage.as_ref().is_some_and(|it| !it.is_empty());
+    if target.name != target.stack.name
+        || cached.file.format != StateFormat::Inventory
+        || has_lineage && cached.lineage().is_some()
+    {
+        return None;
+    }
+    let (objects, known) = (ObjectSet::new(state), cached.file.managed_rows());
+    let total = known.clone().count();
+    let lost = known.filter(|row| !objects.contains(row)).count();
+    if 2 * lost > total {
+        let known = count_noun(total, "known resource");
+        return Some(format!("lacks {lost} of {known}"));
+    }
+    (cached.file.has_content() && !state.has_content()).then(|| "has an empty state".to_owned())
 }

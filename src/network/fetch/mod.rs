@@ -10,6 +10,7 @@ mod direct;
 pub(crate) mod https;
 mod import;
 mod init;
+mod inventories;
 mod pull;
 mod run;
 mod schemas;

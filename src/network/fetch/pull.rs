@@ -3,28 +3,27 @@
 use std::io::{self, BufRead as _, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use tokio::time::Instant;
 
 use crate::base::text::{MAX_NAMES, join_first};
 use crate::engine::analysis::Snapshot;
-use crate::identity::Mode;
 use crate::inputs::project::WorkspaceScheme;
 use crate::inputs::settings::Tool;
-use crate::inputs::state::{self, ReadError, RowVerdict, State};
+use crate::inputs::state::{self, ReadError, State};
 
 use super::CancelToken;
 use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
 use super::direct::{self, DirectError, ServiceClient};
 use super::init::{initialise, not_initialised_message, owns_directory};
+use super::inventories::{discard_inventory, record_absent_state, write_inventory};
 use super::schemas::RequestedSchemas;
-use super::store::{self, InventoryWrite};
 use super::targets::{FetchTarget, relative_directory};
 use super::terragrunt::{self, UnitTurns};
 use super::tool::InstalledTools;
 use super::tool_errors;
-use super::workspaces::workspace_variable;
+use super::workspaces::{search_other_workspaces, workspace_variable};
 
 /// The longest list of workspaces that is read, in bytes.
 const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;
@@ -52,8 +51,8 @@ pub(crate) struct StackResult {
     pub name: Box<str>,
     /// What happened to its state.
     pub outcome: FetchOutcome,
-    /// The absolute paths of provider schemas that were cached too.
-    pub cached_schemas: Vec<PathBuf>,
+    /// The absolute paths of further files that were written or deleted, such as provider schemas.
+    pub changed_files: Vec<PathBuf>,
     /// A problem with provider schemas, an old cached state or Terraform workspaces.
     pub note: Option<String>,
 }
@@ -142,7 +141,7 @@ impl StackResult {
         Self {
             name: target.name.clone(),
             outcome,
-            cached_schemas: Vec::new(),
+            changed_files: Vec::new(),
             note: target.note.clone(),
         }
     }
@@ -182,8 +181,11 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
     let deadline = Instant::now() + context.timeout;
     let mut result = fetch_state(&context, &target, deadline).await;
     match result.outcome {
-        FetchOutcome::NoState => {
-            result.add_note(discard_cached_state(&context, &target, context.force));
+        FetchOutcome::NoState => record_absent_state(&context, &target, &mut result),
+        FetchOutcome::Failed(ref failure)
+            if failure.kind == FailureKind::NoWorkspace && !target.is_default_workspace() =>
+        {
+            discard_inventory(&context, &target.name, context.force, &mut result);
         }
         FetchOutcome::Fetched { .. } if may_read_schemas(&target) => {
             // the providers are installed in the stack's own directory
@@ -192,7 +194,7 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
                 ..target
             };
             match context.schemas.cache_schemas(&context, &target).await {
-                Ok(paths) => result.cached_schemas = paths,
+                Ok(paths) => result.changed_files = paths,
                 Err(error) => result.add_note(Some(format!(
                     "the schemas of its providers could not be read: {error}"
                 ))),
@@ -209,29 +211,6 @@ fn may_read_schemas(target: &FetchTarget) -> bool {
     let is_own = target.scheme == WorkspaceScheme::Plain || owns_directory(&target.stack);
     // The providers of a unit are in Terragrunt's cache.
     is_own && target.stack.unit.is_none()
-}
-
-/// Deletes the inventory of a stack whose backend has no state, but only with `force`. Returns a
-/// note if it stays.
-pub(super) fn discard_cached_state(
-    context: &FetchContext,
-    target: &FetchTarget,
-    force: bool,
-) -> Option<String> {
-    let name = &target.name;
-    let path = store::inventory_path(&context.snapshot.root, name);
-    if !path.exists() {
-        None
-    } else if force {
-        let error = std::fs::remove_file(path).err()?;
-        Some(format!(
-            "the cached state of {name} could not be deleted: {error}"
-        ))
-    } else {
-        Some(format!(
-            "the cached state of {name} still counts: to delete it, use `--force`"
-        ))
-    }
 }
 
 /// Reads a state directly if that is possible, and else with the tool.
@@ -256,13 +235,28 @@ async fn fetch_state(
         has_state: matches!(obstacle, DirectError::Encrypted),
         ..target.clone()
     };
+    let mut result = match initialise(context, target, deadline).await {
+        Ok(ready) => fetch_with_tool(context, &ready, deadline).await,
+        Err(outcome) => StackResult::new(target, outcome),
+    };
+    result.explain(&obstacle);
+    result
+}
+
+/// `target` must be initialised.
+async fn fetch_with_tool(
+    context: &Arc<FetchContext>,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> StackResult {
     let outcome = match pull_state(context, target, deadline).await {
         Ok(state) => cache_state(context, target, state).await,
         Err(outcome) => outcome,
     };
-    let mut result = StackResult::new(target, outcome);
-    result.explain(&obstacle);
-    result
+    match outcome {
+        FetchOutcome::NoState => search_other_workspaces(context, target, deadline).await,
+        outcome => StackResult::new(target, outcome),
+    }
 }
 
 /// Runs `state pull`. `None` if the stack has no state yet.
@@ -271,7 +265,6 @@ async fn pull_state(
     target: &FetchTarget,
     deadline: Instant,
 ) -> Result<Option<State>, FetchOutcome> {
-    let target = &initialise(context, target, deadline).await?;
     // `state pull` would create a workspace that does not exist
     if !target.is_default_workspace() && !target.workspace_exists {
         let names = list_workspaces(context, target, deadline).await?;
@@ -488,77 +481,6 @@ pub(super) async fn run_program<T: Send + 'static>(
         message,
         tool_message: tool_errors::summarize(&output.stderr, &secrets),
     }))
-}
-
-/// Writes the inventory of a stack's state to the cache.
-pub(super) fn write_inventory(
-    snapshot: &Snapshot,
-    target: &FetchTarget,
-    state: &State,
-    force: bool,
-) -> Result<FetchOutcome, FetchFailure> {
-    let inventory = state::InventoryWriter {
-        name: &target.name,
-        directory: &relative_directory(snapshot, target),
-        workspace: &target.workspace,
-        cached_at: SystemTime::now(),
-        state,
-        verdicts: &row_verdicts(snapshot, target, state),
-    };
-    match store::write(&snapshot.root, &inventory, force) {
-        Ok(InventoryWrite::Written(path)) => Ok(FetchOutcome::Fetched {
-            path,
-            serial: state.serial,
-            lineage: state.lineage.as_deref().map(str::to_owned),
-            rows: state.rows.len(),
-        }),
-        Ok(InventoryWrite::CacheIsNewer {
-            cached_serial,
-            new_serial,
-        }) => {
-            let message = format!(
-                "the state has serial {new_serial}, but the cached state has serial \
-                 {cached_serial}: to replace it, use `--force`"
-            );
-            Err(FetchFailure::new(FailureKind::OlderState, message))
-        }
-        Ok(InventoryWrite::OtherLineage) => {
-            let message = format!(
-                "the state has another lineage than the cached state, so it may belong to another \
-                 environment: to keep both, import it as {}@NAME; to replace it, use `--force`",
-                relative_directory(snapshot, target)
-            );
-            Err(FetchFailure::new(FailureKind::OtherLineage, message))
-        }
-        Err(error) => {
-            let path = snapshot.relative(&store::inventory_path(&snapshot.root, &target.name));
-            let message = format!("{path} could not be written: {error}");
-            Err(FetchFailure::new(FailureKind::NotWritten, message))
-        }
-    }
-}
-
-/// The identity of each row, which the inventory stores in place of the row's attributes.
-fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec<RowVerdict> {
-    let registry = &snapshot.registry;
-    let mut stacks = snapshot
-        .stacks
-        .plan_all()
-        .filter(|stack| stack.tree.is_some());
-    let stack = stacks.find(|stack| stack.directory == target.directory);
-    let rows = state.rows.iter().map(|entry| &entry.row);
-    rows.map(|row| {
-        let is_ignored = stack.is_some_and(|stack| stack.has_ignore_comment(&row.address));
-        let is_data_source = row.address.mode == Mode::Data;
-        RowVerdict {
-            identity: registry.claim(row, is_ignored),
-            looks_up: is_data_source
-                .then(|| registry.look_up(row, is_ignored).ok())
-                .flatten(),
-            is_by_comment: is_ignored,
-        }
-    })
-    .collect()
 }
 
 #[cfg(test)]

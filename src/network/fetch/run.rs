@@ -19,7 +19,9 @@ use super::targets::FetchTarget;
 use super::terragrunt::UnitTurns;
 use super::tool::InstalledTools;
 use super::tool_errors;
-use super::workspaces::{ResolvedTargets, discard_missing_default, resolve_workspaces};
+use super::workspaces::{
+    ResolvedTargets, discard_missing_default, discard_unlisted_workspaces, resolve_workspaces,
+};
 
 /// The parameters of one run.
 pub(crate) struct FetchRun {
@@ -72,6 +74,8 @@ impl FetchRun {
         let parallelism = self.settings.parallelism;
         let mut missing_defaults = self.targets.clone();
         missing_defaults.retain(|it| it.is_default_workspace() && it.stack.is_missing_default());
+        let mut with_all_workspaces = self.targets.clone();
+        with_all_workspaces.retain(|it| it.has_all_workspaces && it.scheme.has_list());
         let ResolvedTargets {
             targets,
             mut results,
@@ -95,6 +99,9 @@ impl FetchRun {
         results.sort_by(|a, b| a.name.cmp(&b.name));
         for default in &missing_defaults {
             discard_missing_default(&context, default, &mut results);
+        }
+        for default in &with_all_workspaces {
+            discard_unlisted_workspaces(&context, default, &mut results);
         }
         FetchSummary { results }
     }

@@ -1,15 +1,15 @@
 //! The state of each stack and its age, for programs.
 
-use std::time::SystemTime;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::Stack;
-use crate::inputs::project::AddressGap;
+use crate::inputs::project::{AddressGap, StackState};
 use crate::inputs::settings::StateSettings;
 use crate::inputs::state::merge_objects;
-use crate::views::report::json::timed_state_json;
+use crate::views::report::json::state_json;
 
 /// The state of each stack at a time, sorted by stack.
 pub(crate) fn stack_states_json(
@@ -18,20 +18,47 @@ pub(crate) fn stack_states_json(
     now: SystemTime,
 ) -> Vec<Value> {
     let stacks = snapshot.stacks.plan_all().map(|stack| {
+        let is_old = settings.is_old(stack, now).is_some();
         let state = stack.local_state().map(|state| {
-            let is_old = settings.is_old(stack, now).is_some();
             let missing: Vec<_> = state
                 .file
                 .missing_facts
                 .iter()
                 .map(|it| it.as_str())
                 .collect();
-            let state = timed_state_json(snapshot, state, "cached_at");
-            merge_objects([state, json!({ "is_old": is_old, "missing_facts": missing })])
+            let age = json!({ "cached_at": cached_at(state), "is_old": is_old });
+            merge_objects([
+                state_json(snapshot, state),
+                age,
+                json!({ "missing_facts": missing }),
+            ])
         });
-        json!({ "name": stack.name, "state": state, "backend": backend_json(stack) })
+        let absent = stack
+            .absent_state
+            .as_ref()
+            .filter(|_| stack.is_never_applied());
+        let never_applied =
+            absent.map(|it| json!({ "checked_at": cached_at(it), "is_old": is_old }));
+        json!({
+            "name": stack.name,
+            "state": state,
+            "never_applied": never_applied,
+            "backend": backend_json(stack),
+        })
     });
     stacks.collect()
+}
+
+/// The seconds since 1970. `None` for a file that `refresh` or `import-state` did not write.
+fn cached_at(state: &StackState) -> Option<u64> {
+    Some(
+        state
+            .file
+            .cached_at?
+            .duration_since(UNIX_EPOCH)
+            .ok()?
+            .as_secs(),
+    )
 }
 
 /// The type of the backend, and the address of the state or the arguments that it lacks.

@@ -65,17 +65,39 @@ pub(super) fn write(
     force: bool,
 ) -> io::Result<InventoryWrite> {
     let path = inventory_path(root, inventory.name);
-    if !force && let Some(refusal) = refuse_replacement(&path, inventory.state) {
+    if !force
+        && let Some(refusal) =
+            refuse_replacement(&path, inventory.state, inventory.address.as_ref())
+    {
         return Ok(refusal);
     }
     write_private(root, &path, |file| inventory.write(file))?;
     Ok(InventoryWrite::Written(path))
 }
 
+/// Whether a stack has an inventory that is more than the record of a missing state.
+pub(super) fn may_have_state(root: &Path, stack: &str) -> bool {
+    let path = inventory_path(root, stack);
+    path.exists() && read_inventory(&path).is_none_or(|cached| !cached.is_absent)
+}
+
+fn read_inventory(path: &Path) -> Option<state::State> {
+    state::read(&files::read(path).ok()?).ok()
+}
+
 /// The reason why a state must not replace the cached one. The output of `show -json` has no
 /// lineage, so it is never refused.
-fn refuse_replacement(path: &Path, state: &state::State) -> Option<InventoryWrite> {
-    let cached = state::read(&files::read(path).ok()?).ok()?;
+fn refuse_replacement(
+    path: &Path,
+    state: &state::State,
+    address: Option<&state::StoredAddress>,
+) -> Option<InventoryWrite> {
+    let cached = read_inventory(path)?;
+    let mut addresses = cached.address.iter().zip(address);
+    if addresses.any(|(old, new)| old.digest != new.digest) {
+        // The stack has another state now, and the cached one no longer counts.
+        return None;
+    }
     let lineage = |state: &state::State| state.lineage.clone().filter(|it| !it.is_empty());
     if lineage(&cached)? != lineage(state)? {
         return Some(InventoryWrite::OtherLineage);
@@ -179,7 +201,7 @@ mod tests {
         std::thread::spawn(move || {
             let state = state::read(br#"{"version":4,"serial":1,"lineage":"l","resources":[]}"#);
             let Ok(state) = state else { return };
-            _ = done.send(refuse_replacement(&path, &state).is_none());
+            _ = done.send(refuse_replacement(&path, &state, None).is_none());
         });
         let limit = std::time::Duration::from_secs(180);
         assert_eq!(is_done.recv_timeout(limit), Ok(true));

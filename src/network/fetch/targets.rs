@@ -7,6 +7,7 @@ use std::time::SystemTime;
 
 use tempfile::TempDir;
 
+use crate::base::text::secrets::is_secret_name;
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::Stack;
 use crate::inputs::config::BackendConfig;
@@ -14,7 +15,7 @@ use crate::inputs::project::{
     DEFAULT_WORKSPACE, StackOrigin, WorkspaceScheme, is_editable, normalize, relative,
 };
 use crate::inputs::settings::{InvalidGlob, StackName, StateSettings, Tool, compile_glob};
-use crate::inputs::state::StateFormat;
+use crate::inputs::state::{StateFormat, StoredAddress};
 use crate::views::report::suggest_stacks_in;
 
 use super::tool_errors;
@@ -67,6 +68,8 @@ pub(crate) struct FetchTarget {
     pub(super) is_requested: bool,
     /// Whether this stands for all workspaces of the directory, which must be listed first.
     pub(super) has_all_workspaces: bool,
+    /// For `default`: the other workspaces of the directory that this run fetches.
+    pub(super) fetched_workspaces: Vec<String>,
     /// Whether the backend has listed the workspace.
     pub(super) workspace_exists: bool,
     /// Whether the backend has sent the state, which only the tool can decrypt.
@@ -98,6 +101,14 @@ impl FetchTarget {
         }
     }
 
+    /// The address for its inventory. A backend file says nothing about other stacks of its directory.
+    pub(super) fn stored_address(&self) -> Option<StoredAddress> {
+        let is_own = self.name == self.stack.name || !self.stack.origin.is_backend_file();
+        self.stack
+            .stored_address(&self.workspace)
+            .filter(|_| is_own)
+    }
+
     fn into_requested(self) -> Self {
         Self {
             is_requested: true,
@@ -113,6 +124,11 @@ pub(crate) enum TargetError {
     InvalidGlob(#[from] InvalidGlob),
     #[error("{0} has no configuration, so its backend is not known")]
     NoConfiguration(String),
+    #[error(
+        "{0} has no configuration, so its backend is not known: to delete its cached state, run \
+         `gantrycd-ls refresh --force {0}`"
+    )]
+    OrphanedCopy(String),
     #[error("no stack of this workspace is called {name}: {hint}")]
     UnknownStack { name: String, hint: String },
 }
@@ -199,6 +215,9 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
     {
         return match &stack.tree {
             Some(_) => Ok(vec![target(stack)]),
+            None if stack.orphaned_copy().is_some() => {
+                Err(TargetError::OrphanedCopy(name.to_owned()))
+            }
             None => Err(TargetError::NoConfiguration(name.to_owned())),
         };
     }
@@ -270,6 +289,7 @@ fn target(stack: &Arc<Stack>) -> FetchTarget {
         scheme: WorkspaceScheme::new(stack),
         is_requested: false,
         has_all_workspaces: false,
+        fetched_workspaces: Vec::new(),
         workspace_exists: false,
         has_state: false,
         stack: stack.clone(),
@@ -321,7 +341,7 @@ fn is_config_newer(snapshot: &Snapshot, stack: &Stack) -> bool {
 fn backend_secrets(backend: &BackendConfig) -> Vec<String> {
     let names = backend.arguments.keys();
     names
-        .filter(|name| tool_errors::is_secret_name(name))
+        .filter(|name| is_secret_name(name))
         .filter_map(|name| Some(backend.text(name)?.to_owned()))
         .filter(|value| value.len() >= tool_errors::MIN_SECRET_LENGTH)
         .collect()

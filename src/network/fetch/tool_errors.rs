@@ -7,6 +7,8 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 
+use crate::base::text::secrets::{SECRET_WORDS, is_secret_name};
+
 use super::pull::FailureKind;
 
 const MASK: &str = "***";
@@ -125,10 +127,6 @@ fn regex(pattern: &str) -> Regex {
     Regex::new(pattern).expect("the pattern is valid")
 }
 
-/// Parts of names whose values are secrets.
-const SECRET_WORDS: &str = "secret|token|passw|passphrase|pwd|credential|\
-                     (?:api|access|private|account|encryption)[_-]?key|conn_str";
-
 /// A value in quotes. It can contain escaped quotes, be part of a quoted text, and be cut.
 const QUOTED: &str = r#"\\+".*?(?:\\+"|$)|"(?:[^"\\]|\\.)*(?:"|$)|'[^']*(?:'|$)"#;
 
@@ -193,13 +191,6 @@ fn looks_random(word: &str) -> bool {
 
 /// Shorter secrets are not masked everywhere, because they could be part of any word.
 pub(super) const MIN_SECRET_LENGTH: usize = 4;
-
-/// Whether the value of a name is a secret.
-pub(super) fn is_secret_name(name: &str) -> bool {
-    static NAMES: LazyLock<Regex> =
-        LazyLock::new(|| regex(&format!(r"(?i){SECRET_WORDS}|auth$|sas$")));
-    NAMES.is_match(name)
-}
 
 /// The secrets among the environment variables.
 pub(super) fn environment_secrets() -> Vec<String> {

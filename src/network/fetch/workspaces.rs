@@ -4,8 +4,6 @@
 //! some do, so their own list is read if possible. HCP Terraform has no `default` workspace.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
-use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
 use tokio::time::Instant;
@@ -16,9 +14,10 @@ use crate::inputs::state::StateFormat;
 use super::command::ToolCommand;
 use super::direct::{self, DirectError};
 use super::init::initialise;
+use super::inventories::discard_inventory;
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, describe_workspaces,
-    discard_cached_state, list_workspaces,
+    list_workspaces,
 };
 use super::targets::FetchTarget;
 
@@ -53,7 +52,7 @@ pub(super) async fn resolve_workspaces(
     targets: Vec<FetchTarget>,
     parallelism: usize,
 ) -> ResolvedTargets {
-    let (defaults, named): (Vec<_>, Vec<_>) = targets
+    let (mut defaults, named): (Vec<_>, Vec<_>) = targets
         .into_iter()
         .partition(FetchTarget::is_default_workspace);
     let mut named_workspaces: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -61,9 +60,12 @@ pub(super) async fn resolve_workspaces(
         let names = named_workspaces.entry(target.directory.clone());
         names.or_default().push(target.workspace.to_string());
     }
+    for target in &mut defaults {
+        let names = named_workspaces.get(&target.directory);
+        target.fetched_workspaces = names.cloned().unwrap_or_default();
+    }
     let resolver = &WorkspaceResolver {
         context,
-        named_workspaces,
         variable: read_variable(defaults.iter().chain(&named)),
     };
     let mut all = ResolvedTargets {
@@ -101,11 +103,120 @@ pub(super) fn discard_missing_default(
         _ => false,
     };
     let is_copy = is_same_state(first) || own.any(|result| is_same_state(result));
-    first.add_note(discard_cached_state(
-        context,
-        default,
-        is_copy || context.force,
-    ));
+    discard_inventory(context, &default.name, is_copy || context.force, first);
+}
+
+/// Handles the cached states of the workspaces that the backend no longer lists, after a run has
+/// fetched all workspaces of a directory.
+pub(super) fn discard_unlisted_workspaces(
+    context: &FetchContext,
+    default: &FetchTarget,
+    results: &mut [StackResult],
+) {
+    let prefix = format!("{}@", default.name);
+    let is_own = |name: &str| *name == *default.name || name.starts_with(&prefix);
+    let own = Vec::from_iter(results.iter_mut().filter(|it| is_own(&it.name)));
+    let is_done = |outcome: &FetchOutcome| {
+        !matches!(outcome, FetchOutcome::Failed(_) | FetchOutcome::Cancelled)
+    };
+    if !own.iter().all(|result| is_done(&result.outcome)) {
+        return;
+    }
+    let listed = BTreeSet::from_iter(own.iter().map(|result| result.name.clone()));
+    let Some(first) = own.into_iter().next() else {
+        return;
+    };
+    for stack in context.snapshot.stacks.iter_lazy() {
+        let is_named = *stack.workspace != *DEFAULT_WORKSPACE;
+        if is_named && stack.directory == default.directory && !listed.contains(&stack.name) {
+            discard_inventory(context, &stack.name, context.force, first);
+        }
+    }
+}
+
+/// The result for a target in which the tool found no state. An empty `default` must not hide that
+/// the resources are in other workspaces.
+pub(super) async fn search_other_workspaces(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> StackResult {
+    let mut result = StackResult::new(target, FetchOutcome::NoState);
+    let is_http = (target.stack.backend.as_ref()).is_some_and(|it| *it.kind == *"http");
+    let is_listed = target.workspace_exists || target.scheme != WorkspaceScheme::Plain;
+    if is_http || is_listed || !target.is_default_workspace() {
+        return result;
+    }
+    match list_if_supported(context, target, deadline).await {
+        Ok(names) => match describe_others(target, names, target.is_requested) {
+            Ok(note) => result.add_note(note),
+            Err(outcome) => result.outcome = outcome,
+        },
+        // A login can have the permission to read a state, but not to list.
+        Err(FetchOutcome::Failed(failure)) if failure.kind == FailureKind::NoCredentials => {
+            result.add_note(Some(describe_unlisted(&failure)));
+        }
+        Err(outcome) => result.outcome = outcome,
+    }
+    result
+}
+
+async fn list_if_supported(
+    context: &FetchContext,
+    target: &FetchTarget,
+    deadline: Instant,
+) -> Result<Vec<String>, FetchOutcome> {
+    match list_workspaces(context, target, deadline).await {
+        // some backends only have the default workspace
+        Err(FetchOutcome::Failed(failure))
+            if failure.tool_message.contains("workspaces not supported") =>
+        {
+            Ok(vec![DEFAULT_WORKSPACE.to_owned()])
+        }
+        listed => listed,
+    }
+}
+
+/// Selects among the workspaces that have a state, and names the rest.
+fn resolve_listed(target: &FetchTarget, mut names: Vec<String>) -> ResolvedTargets {
+    let mut default = target.clone();
+    if target.has_all_workspaces {
+        names.retain(|name| name != DEFAULT_WORKSPACE);
+        return [vec![default], listed_targets(target, &names)]
+            .concat()
+            .into();
+    }
+    let has_default = names.iter().any(|name| name == DEFAULT_WORKSPACE);
+    match describe_others(target, names, has_default) {
+        Ok(note) => default.note = note,
+        Err(outcome) => return StackResult::new(target, outcome).into(),
+    }
+    vec![default].into()
+}
+
+/// A note with the listed workspaces that the run does not fetch.
+///
+/// # Errors
+/// The user would get no state of the directory, although it has some.
+fn describe_others(
+    target: &FetchTarget,
+    mut names: Vec<String>,
+    is_default_enough: bool,
+) -> Result<Option<String>, FetchOutcome> {
+    names.retain(|name| name != DEFAULT_WORKSPACE && !target.fetched_workspaces.contains(name));
+    if names.is_empty() {
+        return Ok(None);
+    }
+    let hint = describe_unfetched(target, &names);
+    if is_default_enough || !target.fetched_workspaces.is_empty() {
+        return Ok(Some(format!("besides the fetched workspaces, {hint}")));
+    }
+    let message = format!("the workspace `default` has no state, but {hint}");
+    Err(no_workspace(message))
+}
+
+fn describe_unlisted(failure: &FetchFailure) -> String {
+    format!("its workspaces could not be listed: {failure}")
 }
 
 /// The user's `TF_WORKSPACE`, unless several directories would get the same state from it.
@@ -118,8 +229,6 @@ fn read_variable<'a>(targets: impl Iterator<Item = &'a FetchTarget>) -> Option<S
 
 struct WorkspaceResolver<'a> {
     context: &'a FetchContext,
-    /// The workspaces other than `default` that this run fetches, by directory.
-    named_workspaces: BTreeMap<Arc<Path>, Vec<String>>,
     /// The name for [`WorkspaceScheme::FromVariable`].
     variable: Option<String>,
 }
@@ -149,42 +258,19 @@ impl WorkspaceResolver<'_> {
                 names => listed_targets(target, names).into(),
             }),
             WorkspaceScheme::CreatesDefault if !target.is_requested => match list.await {
-                Ok(names) => Ok(self.resolve_listed(target, names)),
+                Ok(names) => Ok(resolve_listed(target, names)),
                 // A login can have the permission to read a state, but not to list.
                 Err(DirectError::Failed(failure))
                     if failure.kind == FailureKind::NoCredentials && !target.has_all_workspaces =>
                 {
                     let mut target = target.clone();
-                    target.note = Some(format!("its workspaces could not be listed: {failure}"));
+                    target.note = Some(describe_unlisted(&failure));
                     Ok(vec![target].into())
                 }
                 Err(error) => Err(error),
             },
             _ => Err(DirectError::OtherBackend),
         }
-    }
-
-    /// Selects among the workspaces that have a state, and names the rest.
-    fn resolve_listed(&self, target: &FetchTarget, mut others: Vec<String>) -> ResolvedTargets {
-        let has_default = others.iter().any(|name| name == DEFAULT_WORKSPACE);
-        others.retain(|name| name != DEFAULT_WORKSPACE);
-        let mut default = target.clone();
-        if target.has_all_workspaces {
-            return [vec![default], listed_targets(target, &others)]
-                .concat()
-                .into();
-        }
-        let fetched = self.named_workspaces.get(&target.directory);
-        others.retain(|name| fetched.is_none_or(|it| !it.contains(name)));
-        if !others.is_empty() {
-            let hint = describe_unfetched(target, &others);
-            if !has_default && fetched.is_none() {
-                let message = format!("the workspace `default` has no state, but {hint}");
-                return StackResult::new(target, no_workspace(message)).into();
-            }
-            default.note = Some(format!("besides the fetched workspaces, {hint}"));
-        }
-        vec![default].into()
     }
 
     async fn resolve_with_tool(&self, target: &FetchTarget) -> ResolvedTargets {
@@ -204,15 +290,7 @@ impl WorkspaceResolver<'_> {
     async fn list(&self, target: &FetchTarget) -> Result<(FetchTarget, Vec<String>), FetchOutcome> {
         let deadline = Instant::now() + self.context.timeout;
         let ready = initialise(self.context, target, deadline).await?;
-        let names = match list_workspaces(self.context, &ready, deadline).await {
-            // some backends only have the default workspace
-            Err(FetchOutcome::Failed(failure))
-                if failure.tool_message.contains("workspaces not supported") =>
-            {
-                vec![DEFAULT_WORKSPACE.to_owned()]
-            }
-            listed => listed?,
-        };
+        let names = list_if_supported(self.context, &ready, deadline).await?;
         if names.is_empty() {
             return Err(no_workspace(NONE_LISTED));
         }
@@ -238,7 +316,7 @@ impl WorkspaceResolver<'_> {
         }
         let misses_others = !others.is_empty()
             && !target.has_all_workspaces
-            && !self.named_workspaces.contains_key(&target.directory);
+            && target.fetched_workspaces.is_empty();
         let hint = describe_unfetched(target, &others);
         // `--init` has just created it
         if others.is_empty() || may_read_default(target) || ready.temporary.is_some() {
@@ -261,7 +339,7 @@ impl WorkspaceResolver<'_> {
     fn resolve_variable(&self, target: &FetchTarget) -> Result<ResolvedTargets, FetchOutcome> {
         let named = self.variable.iter().map(|name| target.with_workspace(name));
         let named: Vec<_> = named.collect();
-        if named.is_empty() && !self.named_workspaces.contains_key(&target.directory) {
+        if named.is_empty() && target.fetched_workspaces.is_empty() {
             return Err(no_workspace(format!(
                 "its `cloud` block names no workspace: run `gantrycd-ls refresh {}@NAME`",
                 target.name

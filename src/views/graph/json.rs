@@ -90,7 +90,7 @@ fn stack_json(graph: &Graph, at: usize) -> Value {
         "workspace": stack.workspace,
         "rows": stack.records().len(),
         "claims": node.claims,
-        "state": state.map(|it| timed_state_json(snapshot, it, "modified")),
+        "state": state.map(|it| timed_state_json(snapshot, it)),
         "unreadable": unreadable.collect::<Vec<_>>(),
         "source": stack.location().map(|it| location_json(snapshot, &it)),
         "cycle": node.cycle,

@@ -60,7 +60,7 @@ pub(crate) fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -
         "type": *explanation.address.resource_type,
         "provider": explanation.provider_source.as_deref(),
         "deposed": record.and_then(|it| it.row.deposed.as_deref()),
-        "state": state.map(|it| timed_state_json(snapshot, it, "modified")),
+        "state": state.map(|it| timed_state_json(snapshot, it)),
         "not_compared": explanation.gap.map(|reason| reason.name()),
         "is_recorded": record.is_some(),
         "source": block.as_ref().map(location),

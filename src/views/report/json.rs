@@ -101,11 +101,11 @@ pub(crate) fn state_json(snapshot: &Snapshot, state: &StackState) -> Value {
     })
 }
 
-/// The state of a stack. The member `time_key` is when its file was last written.
-pub(crate) fn timed_state_json(snapshot: &Snapshot, state: &StackState, time_key: &str) -> Value {
+/// The state of a stack. `modified` is when its file was last written.
+pub(crate) fn timed_state_json(snapshot: &Snapshot, state: &StackState) -> Value {
     let modified = state.modified;
     let since_epoch = modified.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    let time = json!({ time_key: since_epoch.map(|it| it.as_secs()) });
+    let time = json!({ "modified": since_epoch.map(|it| it.as_secs()) });
     merge_objects([state_json(snapshot, state), time])
 }
 

@@ -107,15 +107,19 @@ pub(crate) fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
 /// The serial and the age of a stack's state, each after a comma. `settings` decide whether the
 /// state is too old.
 pub(crate) fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>) -> String {
-    let Some(state) = &stack.state else {
+    let Some(state) = stack.state.as_ref().or(stack.absent_state.as_ref()) else {
         return String::new();
     };
     let now = SystemTime::now();
-    let age = state
-        .modified
-        .and_then(|time| now.duration_since(time).ok());
+    // The time of any other file may be that of a clone.
+    let cached_at = state.file.cached_at;
+    let age = cached_at.and_then(|time| now.duration_since(time).ok());
     let serial = state.file.serial.map(|it| format!(", serial {it}"));
-    let verb = stack.published.as_ref().map_or("cached", |_| "published");
+    let verb = match stack.published {
+        Some(_) => "published",
+        None if state.file.is_absent => "checked",
+        None => "cached",
+    };
     let cached = age.map(|age| format!(", {verb} {} ago", format_age(age)));
     let max_days = settings.and_then(|it| it.is_old(stack, now));
     let old = max_days.map(|days| format!(", older than {}", count_noun(days as usize, "day")));

@@ -32,6 +32,8 @@ pub(crate) enum NextStep {
     Import,
     /// The same, because this tool generates the backend.
     ImportGenerated(&'static str),
+    /// The directory of the stack is gone, but its cached state is still there.
+    DeleteCopy,
 }
 
 /// Finds the next steps of the stacks in one snapshot.
@@ -64,6 +66,9 @@ impl<'a> Advisor<'a> {
 
     /// `None` if the stack has a current state.
     pub(crate) fn next_step(&self, stack: &LazyStack) -> Option<NextStep> {
+        if stack.orphaned_copy().is_some() {
+            return Some(NextStep::DeleteCopy);
+        }
         self.snapshot
             .state_gap(stack, &self.settings, SystemTime::now())?;
         let is_completed = self
@@ -193,7 +198,19 @@ impl NextStep {
         let gap = stack
             .address_gap()
             .map(|it| describe_gap("the backend", &it));
+        if let Some(address) = stack.former_address() {
+            return format!("its backend has changed, and the stored state is from {address}");
+        }
         match (self, gap) {
+            (Self::DeleteCopy, _) => "its directory is gone or has no configuration. To delete \
+                                      the copy"
+                .to_owned(),
+            (Self::Refresh, _) if stack.has_left_over_state() => {
+                "this file does not come from its backend".to_owned()
+            }
+            (Self::Refresh, _) if stack.is_never_applied() => {
+                "it may have been applied since then".to_owned()
+            }
             (Self::ImportGenerated(name), _) => format!("the files of {name} are not read"),
             (Self::RefreshWorkspaces, _) => "it may be in other Terraform workspaces".to_owned(),
             (Self::Refresh, _) | (Self::Import, None) if stack.state.is_some() => {
@@ -218,6 +235,7 @@ impl NextStep {
         let arguments = match self {
             Self::Init => "init".to_owned(),
             Self::Refresh => format!("refresh {name}"),
+            Self::DeleteCopy => format!("refresh --force {name}"),
             Self::RefreshWorkspaces => format!("refresh {name} --all-workspaces"),
             Self::ImportGenerated(_) if stack.origin.suffix().is_none() => {
                 format!("import-state {name}@NAME FILE")

@@ -9,6 +9,7 @@ use rayon::prelude::*;
 use crate::base::files::{normalize, relative};
 use crate::inputs::config::Module;
 use crate::inputs::github::inputs::SiblingStacks;
+use crate::inputs::state::State;
 
 use super::module_sources::{local_directories, source_patterns};
 use super::root_modules::RootModules;
@@ -84,8 +85,10 @@ impl<'a> FoundStack<'a> {
             directory: self.directory,
             state,
             absent_state,
+            foreign_state: None,
             unreadable,
             plan: None,
+            rejected_plan: None,
             published: None,
         }
     }
@@ -334,16 +337,9 @@ fn attach_inventories<'a>(
                 None => stack.module.and_then(|it| Some(&it.backend()?.config)),
             };
             let is_local = backend.is_none_or(|it| it.is_local()) && stack.module.is_some();
-            // A new local state replaces whatever was cached before.
+            let own = stack.state.as_ref();
             let is_current = |cached: &StackState| {
-                let Some(own) = &stack.state else {
-                    return true;
-                };
-                if own.file.lineage == cached.file.lineage {
-                    own.file.serial <= cached.file.serial
-                } else {
-                    !is_local || own.file.lineage.is_none()
-                }
+                own.is_none_or(|own| replaces(&cached.file, &own.file, is_local))
             };
             if let Some(cached) = state.filter(is_current) {
                 stack.unreadable.retain(|it| !it.is_superseded_by(&cached));
@@ -356,8 +352,9 @@ fn attach_inventories<'a>(
         let origin = StackOrigin::parse(&name, |it| root_module(&root.join(it)).is_some());
         let directory: Arc<Path> =
             normalize(&root.join(origin.directory().unwrap_or(&name))).into();
-        if !workspace.layout.is_excluded(root, &directory) {
-            let module = root_module(&directory);
+        let module = root_module(&directory);
+        let is_nothing = module.is_none() && state.as_ref().is_some_and(|it| it.file.is_absent);
+        if !is_nothing && !workspace.layout.is_excluded(root, &directory) {
             positions.insert(name, stacks.len());
             stacks.push(FoundStack::new(
                 origin,
@@ -366,6 +363,20 @@ fn attach_inventories<'a>(
                 (state, unreadable),
             ));
         }
+    }
+}
+
+/// Whether an inventory replaces a state from the stack's own directory.
+fn replaces(cached: &State, own: &State, is_local: bool) -> bool {
+    if cached.is_absent {
+        // The user may not have moved the state to a new backend yet.
+        own.lineage.is_none() && own.managed_rows().next().is_none()
+    } else if own.lineage == cached.lineage {
+        let was_moved_here = is_local && cached.address.is_some() && own.serial == cached.serial;
+        own.serial <= cached.serial && !was_moved_here
+    } else {
+        // A new local state replaces whatever was cached before.
+        !is_local || own.lineage.is_none()
     }
 }
 

@@ -64,8 +64,10 @@ impl StackDefinition {
             siblings,
             state,
             absent_state,
+            foreign_state: _,
             unreadable,
             plan: None,
+            rejected_plan: _,
             published: None,
         } = self
         else {

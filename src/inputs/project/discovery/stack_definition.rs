@@ -6,6 +6,7 @@ use std::time::SystemTime;
 
 use crate::inputs::github::inputs::{AppliedStack, SiblingStacks};
 use crate::inputs::project::states::given_plans::AttachedPlan;
+use crate::inputs::project::states::plan_fit::RejectedPlan;
 use crate::inputs::project::states::published_states::PublishedState;
 use crate::inputs::project::{StackId, StackOrigin};
 use crate::inputs::settings::{Settings, StackName, Tool};
@@ -37,10 +38,14 @@ pub struct StackDefinition {
     pub state: Option<StackState>,
     /// The inventory which records that the backend had no state.
     pub(crate) absent_state: Option<StackState>,
+    /// An inventory that was made when the backend had another address. It counts for nothing.
+    pub(crate) foreign_state: Option<StackState>,
     /// States that exist but could not be read.
     pub unreadable: Vec<UnreadableState>,
     /// The real plan that replaces the prediction. `state` is then its prior state.
     pub(crate) plan: Option<AttachedPlan>,
+    /// A real plan that does not fit the stack, and so replaces nothing.
+    pub(crate) rejected_plan: Option<RejectedPlan>,
     /// The rows from the organization index that stand in for a missing state.
     pub(crate) published: Option<Arc<PublishedState>>,
 }
@@ -59,6 +64,14 @@ impl StackDefinition {
     /// stack, it has no `state`.
     pub(crate) fn is_never_applied(&self) -> bool {
         self.state.is_none() && self.absent_state.is_some()
+    }
+
+    /// The cached state, if the directory of the stack is gone or has no configuration. `refresh` can
+    /// never update it.
+    pub(crate) fn orphaned_copy(&self) -> Option<&StackState> {
+        let is_gone = self.root_module.is_none() && self.origin.directory().is_some();
+        let state = self.local_state().filter(|_| is_gone)?;
+        state.file.cached_at.is_some().then_some(state)
     }
 
     /// The name without `@NAME`.

@@ -103,6 +103,15 @@ impl Workspace {
             .collect()
     }
 
+    /// The reasons why states of `external` blocks may be missing.
+    pub(crate) fn external_problems(&self) -> impl Iterator<Item = String> {
+        let directories = self.external_files.unreadable_directories.iter();
+        let directories =
+            directories.map(|(path, reason)| format!("{}: {reason}", relative(&self.root, path)));
+        let problems = self.external_files.problems.iter().cloned();
+        problems.chain(directories)
+    }
+
     /// Whether an `external` block can match this path.
     pub(crate) fn is_external_file(&self, path: &Path) -> bool {
         self.external_blocks().iter().any(|it| it.matches(path))

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use crate::identity::Address;
 use crate::inputs::project::discovery::discover::FoundStack;
 use crate::inputs::project::{
-    DEFAULT_WORKSPACE, NodeId, StackDefinition, StackInput, StackOrigin, StackState, Workspace,
-    is_editable,
+    DEFAULT_WORKSPACE, NodeId, StackDefinition, StackInput, StackOrigin, StackState,
+    UnreadableState, Workspace, is_editable,
 };
 use crate::inputs::state::State;
 use crate::inputs::state::saved_plan::SavedPlan;
@@ -30,6 +30,8 @@ pub(crate) struct AttachedPlan {
     pub given: Arc<GivenPlan>,
     /// The state that the stack has without the plan.
     pub stored: Option<StackState>,
+    /// The states that the stack cannot read without the plan.
+    pub unreadable: Vec<UnreadableState>,
 }
 
 impl PartialEq for AttachedPlan {
@@ -57,6 +59,12 @@ impl Workspace {
 impl StackDefinition {
     pub(crate) fn saved_plan(&self) -> Option<&SavedPlan> {
         Some(&self.plan.as_ref()?.given.saved)
+    }
+
+    /// The plan that the user passed for the stack, also if it does not fit.
+    pub(crate) fn given_plan(&self) -> Option<&Arc<GivenPlan>> {
+        let attached = self.plan.as_ref().map(|plan| &plan.given);
+        attached.or(self.rejected_plan.as_ref().map(|plan| &plan.given))
     }
 
     /// The state on disk, also if a plan replaces it. A plan has no lineage and no location.
@@ -137,10 +145,10 @@ pub(crate) fn attach_plans(workspace: &Workspace, stacks: &mut [StackDefinition]
             file: given.prior_state.clone(),
             modified: None,
         });
-        stack.unreadable.clear();
         stack.plan = Some(AttachedPlan {
             given: given.clone(),
             stored,
+            unreadable: std::mem::take(&mut stack.unreadable),
         });
     }
 }

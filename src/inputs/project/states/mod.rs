@@ -2,9 +2,11 @@
 
 pub(super) mod external;
 pub(super) mod given_plans;
+pub(super) mod plan_fit;
 pub(super) mod published_states;
 pub(super) mod same_state;
 pub(super) mod state_address;
 pub(super) mod state_files;
 pub(super) mod state_selection;
+mod stored_address;
 pub(super) mod workspace_scheme;

@@ -6,7 +6,7 @@ mod reader;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::inputs::config::BackendConfig;
 use crate::inputs::project::{DEFAULT_WORKSPACE, StackInput, relative};
@@ -18,9 +18,18 @@ pub enum StateAddress {
     /// The absolute path of a local state.
     File(PathBuf),
     /// The type of the backend, its server, then the values that locate the state in it.
-    Remote(Box<[Box<str>]>),
+    Remote(#[serde(serialize_with = "serialize_without_query")] Box<[Box<str>]>),
     /// The state of the Terragrunt unit in this directory, wherever it is stored.
     Unit(PathBuf),
+}
+
+/// The query of a URL can have a token. The error keeps each result with such an address out of the
+/// cache.
+fn serialize_without_query<S: Serializer>(values: &[Box<str>], to: S) -> Result<S::Ok, S::Error> {
+    if values.iter().any(|value| value.contains('?')) {
+        return Err(serde::ser::Error::custom("the address has a query"));
+    }
+    values.serialize(to)
 }
 
 /// Stands for the name of any Terraform workspace in an address. No real name has this character.

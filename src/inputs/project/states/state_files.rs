@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use crate::base::files::file_name;
 use crate::inputs::config::{BackendConfig, Module};
-use crate::inputs::project::{StackState, StateFile, UnreadableState, Workspace, normalize};
+use crate::inputs::project::{
+    StackInput, StackState, StateFile, UnreadableState, Workspace, normalize,
+};
 use crate::inputs::state::{Problem, StateFormat};
 
 /// The state file that a `local` backend names. `None` for another backend or the default file.
@@ -181,4 +183,25 @@ pub(crate) fn default_state(
         unreadable.extend(damaged.filter(|it| !state.iter().any(|copy| it.is_superseded_by(copy))));
     }
     (state, unreadable)
+}
+
+impl StackState {
+    /// Whether Terraform wrote the file for another purpose, so that it says nothing about the present
+    /// state in a remote backend. Only the user saves `show -json` of a state, as a copy.
+    pub(crate) fn is_left_over(&self, backend: Option<&BackendConfig>) -> bool {
+        backend.is_some_and(|it| !it.is_local())
+            && match self.file.format {
+                StateFormat::StateV4 => file_name(&self.path) != "errored.tfstate",
+                StateFormat::ShowPlan => true,
+                StateFormat::ShowState | StateFormat::Inventory => false,
+            }
+    }
+}
+
+impl StackInput {
+    /// Whether a left-over file stands in for its remote state.
+    pub(crate) fn has_left_over_state(&self) -> bool {
+        let state = self.state.as_ref().filter(|_| self.plan.is_none());
+        state.is_some_and(|state| state.is_left_over(self.backend.as_deref()))
+    }
 }

@@ -29,6 +29,11 @@ pub(crate) enum WorkspaceScheme {
 }
 
 impl WorkspaceScheme {
+    /// Whether the backend can list the workspaces of a stack.
+    pub(crate) fn has_list(&self) -> bool {
+        matches!(self, Self::Plain | Self::CreatesDefault | Self::Matched)
+    }
+
     pub(crate) fn new(stack: &StackInput) -> Self {
         let backend = match stack.backend.as_deref() {
             Some(backend) if backend.is_cloud() => backend,

@@ -73,6 +73,9 @@ impl InputSources {
         let settings = &self.workspace_file.settings;
         let module = tree.as_ref().map(|tree| &**tree.root_module());
         let backend = module.and_then(|it| self.backend(&stack, it));
+        let stack = stack
+            .with_backend(backend.as_deref(), &workspace.root)
+            .without_unfitting_plan(tree.as_deref(), backend.as_deref());
         let variables = module.map(|it| self.variables(&stack, it, backend.as_deref()));
         let variables = variables.unwrap_or_default();
         let github = self.github.applying(&stack.directory);

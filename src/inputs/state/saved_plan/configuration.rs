@@ -1,7 +1,7 @@
-//! Reads from `configuration` which provider configuration serves each resource block.
+//! Reads the blocks in `configuration`, and which provider configuration serves each resource block.
 
 use arcstr::ArcStr;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::identity::{Address, Mode};
 use crate::inputs::state::json_stream::{JsonStream, StreamError};
@@ -12,6 +12,8 @@ pub(crate) struct ProviderKeys {
     /// By the address of the block in its module.
     resources: FxHashMap<String, ArcStr>,
     calls: FxHashMap<String, ProviderKeys>,
+    /// The names of the module's `output` blocks.
+    pub(crate) outputs: FxHashSet<String>,
 }
 
 impl ProviderKeys {
@@ -35,12 +37,21 @@ impl ProviderKeys {
         self.resources.keys().cloned().chain(calls)
     }
 
+    /// The keys of a called module.
+    pub(crate) fn call(&self, name: &str) -> Option<&Self> {
+        self.calls.get(name)
+    }
+
     /// Reads the configuration, a module call or a module.
     pub(super) fn read(json: &mut JsonStream) -> Result<Self, StreamError> {
         let mut keys = Self::default();
         json.for_each_key(|json, key| match key {
             b"root_module" | b"module" => Self::read(json).map(|module| keys = module),
             b"resources" => json.for_each_element(|json| keys.read_resource(json)),
+            b"outputs" => json.for_each_key(|json, name| {
+                keys.outputs.insert(String::from_utf8_lossy(name).into());
+                json.skip()
+            }),
             b"module_calls" => json.for_each_key(|json, name| {
                 keys.calls
                     .insert(String::from_utf8_lossy(name).into(), Self::read(json)?);

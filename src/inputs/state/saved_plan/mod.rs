@@ -20,6 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::fmt::Debug;
 use std::io::{BufRead as _, Read};
+use std::time::SystemTime;
 
 use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
@@ -40,6 +41,8 @@ pub(crate) type ArgumentFilter = fn(&str, &str) -> bool;
 /// The parts of a plan that rules need. It has secrets, so it is never stored.
 #[derive(Debug)]
 pub(crate) struct SavedPlan {
+    /// When the plan was made. Terraform writes it since 1.5.
+    pub made_at: Option<SystemTime>,
     /// The managed resources that the apply changes or imports.
     pub changes: Vec<ResourceChange>,
     /// The resources whose objects were deleted outside of this stack.

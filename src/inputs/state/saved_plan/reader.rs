@@ -1,8 +1,10 @@
 //! Walks through the top level of a plan, and recognises the files that are no plan.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::SystemTime;
 
 use arcstr::ArcStr;
+use chrono::DateTime;
 use rayon::Scope;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Deserialize;
@@ -24,6 +26,7 @@ struct PlanReader {
     is_plan: bool,
     /// Whether the file has a key that neither plans nor states need.
     has_other_keys: bool,
+    made_at: Option<SystemTime>,
     prior_state: PriorStateReader,
     changes: BatchQueue<Result<Vec<ResourceChange>, PlanFileError>>,
     vanished: FxHashSet<Address>,
@@ -67,6 +70,7 @@ pub(super) fn read_document(
         has_version: false,
         is_plan: false,
         has_other_keys: false,
+        made_at: None,
         prior_state: PriorStateReader::new(),
         changes: BatchQueue::new(move |batch| changes::parse_batch(batch, is_needed)),
         vanished: FxHashSet::default(),
@@ -105,6 +109,11 @@ impl PlanReader {
                 if json.parse()? {
                     return Err(PlanFileError::Errored);
                 }
+            }
+            b"timestamp" => {
+                let value: serde_json::Value = json.parse()?;
+                let time = value.as_str().map(DateTime::parse_from_rfc3339);
+                self.made_at = time.and_then(Result::ok).map(SystemTime::from);
             }
             b"resource_changes" => json.for_each_element(|json| {
                 let offset = json.offset();
@@ -161,6 +170,7 @@ impl PlanReader {
             .filter(|(_, action)| **action != ResourceAction::Create);
         state.outputs = Some(recorded.map(|(name, _)| name.clone()).collect());
         let plan = SavedPlan {
+            made_at: self.made_at,
             changes,
             vanished: self.vanished,
             outputs,

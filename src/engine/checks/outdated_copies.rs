@@ -1,0 +1,51 @@
+//! Says in a finding if a cached state that proves it may be outdated, and what to run.
+
+use std::collections::BTreeSet;
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::Harm;
+use crate::engine::plan::LazyStack;
+use crate::inputs::project::StackId;
+
+use super::Finding;
+
+/// The number of parties that are searched. Each party of a large duplicate has a finding with all others.
+const MAX_PARTIES: usize = 16;
+
+pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding) {
+    let sources = BTreeSet::from_iter(finding.source_stacks().take(MAX_PARTIES));
+    let stacks = sources.into_iter().map(|id| snapshot.stacks.lazy(id));
+    for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
+        let name = &stack.name;
+        finding.notes.push(format!(
+            "the directory of {name} is gone or has no configuration. If {name} was destroyed, \
+             delete its cached state with `gantrycd-ls refresh --force {name}`"
+        ));
+    }
+    if let Some(stack) = find_former_owner(snapshot, finding) {
+        let advice = format!(
+            "if {0} has already given it up, run `gantrycd-ls refresh {0}`: its cached state is \
+             the older one",
+            stack.name
+        );
+        finding.help = Some(match finding.help.take() {
+            Some(help) => format!("{help}; {advice}"),
+            None => advice,
+        });
+    }
+}
+
+/// The stack that destroys an object of another stack, if its state was cached first. The object may
+/// have moved between the two fetches.
+fn find_former_owner<'a>(snapshot: &'a Snapshot, finding: &Finding) -> Option<&'a LazyStack> {
+    let conflict = finding.conflict.as_ref()?;
+    if conflict.harm != Some(Harm::Destroys) || !conflict.is_about_managed_object() {
+        return None;
+    }
+    let cached_at = |id: StackId| snapshot.stacks.get_lazy(id)?.state.as_ref()?.file.cached_at;
+    let cause = conflict.causes[0].stack;
+    let own = cached_at(cause)?;
+    let mut victims = conflict.victims.iter().take(MAX_PARTIES);
+    let is_older = victims.any(|victim| cached_at(victim.party.stack) > Some(own));
+    is_older.then(|| &**snapshot.stacks.lazy(cause))
+}

@@ -1,0 +1,173 @@
+//! Decides whether a real plan was made for a stack as it is now.
+//!
+//! The JSON of a plan has no serial, lineage or backend. So its objects are compared with the stored
+//! state, and its blocks with the directory.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::identity::{Address, Mode};
+use crate::inputs::config::{BackendConfig, Module};
+use crate::inputs::project::{
+    GivenPlan, ModuleTree, NodeId, StackDefinition, StackState, is_editable,
+};
+use crate::inputs::state::saved_plan::{ProviderKeys, SavedPlan};
+use crate::inputs::state::{ObjectSet, State};
+
+/// Why a plan does not fit a stack.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub(crate) enum PlanMisfit {
+    #[error("it was made without a state, but the stack has one")]
+    NoState,
+    #[error("it seems to belong to another stack: it lacks most objects of the known state")]
+    OtherObjects,
+    #[error("it seems to belong to another stack: most of its blocks are not in this directory")]
+    OtherBlocks,
+    #[error("it is older than the known state, and lacks its {0}")]
+    OlderState(String),
+    #[error("it was made from other configuration: it still has {0}")]
+    DeletedBlock(String),
+    #[error("it was made from other configuration: it lacks {0}")]
+    AddedBlock(String),
+}
+
+/// A plan that does not fit its stack.
+#[derive(Clone, Debug)]
+pub(crate) struct RejectedPlan {
+    pub given: Arc<GivenPlan>,
+    pub misfit: PlanMisfit,
+}
+
+impl PartialEq for RejectedPlan {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.given, &other.given) && self.misfit == other.misfit
+    }
+}
+
+impl StackDefinition {
+    /// Gives the stack its stored state back if its plan does not fit.
+    pub(crate) fn without_unfitting_plan(
+        self: Arc<Self>,
+        tree: Option<&ModuleTree>,
+        backend: Option<&BackendConfig>,
+    ) -> Arc<Self> {
+        let Some(plan) = &self.plan else {
+            return self;
+        };
+        let known = self.local_state().filter(|it| !it.is_left_over(backend));
+        let misfit = known.and_then(|known| compare_states(known, &plan.given));
+        let misfit = misfit.or_else(|| compare_blocks(tree?, known, &plan.given.saved));
+        let Some(misfit) = misfit else {
+            return self;
+        };
+        let given = plan.given.clone();
+        Arc::new(Self {
+            state: plan.stored.clone(),
+            unreadable: plan.unreadable.clone(),
+            plan: None,
+            rejected_plan: Some(RejectedPlan { given, misfit }),
+            ..Self::clone(&self)
+        })
+    }
+}
+
+fn compare_states(known: &StackState, given: &GivenPlan) -> Option<PlanMisfit> {
+    let (plan, prior) = (&given.saved, ObjectSet::new(&given.prior_state));
+    if known.file.has_content() && !given.prior_state.has_content() && plan.vanished.is_empty() {
+        return Some(PlanMisfit::NoState);
+    }
+    let rows = known.file.managed_rows();
+    let rows = rows.filter(|row| !plan.vanished.contains(&row.address));
+    let (found, lost): (Vec<_>, Vec<_>) = rows.partition(|row| prior.contains(row));
+    // An apply after the known state may have destroyed the objects of deleted blocks.
+    let unexplained = lost
+        .iter()
+        .filter(|row| found.is_empty() || plan.provider_keys.get(&row.address).is_some());
+    if unexplained.count() > found.len() {
+        return Some(PlanMisfit::OtherObjects);
+    }
+    let newer = lost.iter().find(|row| prior.lacks_without_successor(row))?;
+    (plan.made_at? < known.modified?).then(|| PlanMisfit::OlderState(newer.address.to_string()))
+}
+
+fn compare_blocks(
+    tree: &ModuleTree,
+    known: Option<&StackState>,
+    plan: &SavedPlan,
+) -> Option<PlanMisfit> {
+    let root = Some(tree.root_module()).filter(|root| root.is_complete())?;
+    let declared = declared_blocks(root);
+    let planned = plan.provider_keys.blocks();
+    let planned = planned.filter(|block| !block.starts_with("ephemeral."));
+    let (found, missing): (Vec<_>, Vec<_>) = planned.partition(|block| declared.contains(block));
+    if found.len() < missing.len() {
+        return Some(PlanMisfit::OtherBlocks);
+    }
+    let deleted = known.and_then(|known| find_deleted_block(tree, &known.file, plan));
+    let added = || find_added_block(tree, NodeId::ROOT, &plan.provider_keys);
+    let deleted = deleted.map(PlanMisfit::DeletedBlock);
+    deleted.or_else(|| added().map(PlanMisfit::AddedBlock))
+}
+
+/// Finds a recorded resource or output whose deletion the plan would hide. Other blocks that only the
+/// plan has may come from generated files.
+fn find_deleted_block(tree: &ModuleTree, known: &State, plan: &SavedPlan) -> Option<String> {
+    let mut addresses = known.managed_rows().map(|row| &row.address);
+    let resource = addresses
+        .find(|address| plan.provider_keys.get(address).is_some() && lacks_block(tree, address));
+    resource.map(Address::to_string).or_else(|| {
+        let output = known.outputs.iter().flatten().find(|name| {
+            plan.provider_keys.outputs.contains(name.as_str())
+                && tree.root_module().outputs.get(name).is_none()
+        })?;
+        Some(format!("output.{output}"))
+    })
+}
+
+/// Whether the repository certainly has no block for a resource.
+fn lacks_block(tree: &ModuleTree, address: &Address) -> bool {
+    let (mut node, mut calls) = (Some(NodeId::ROOT), address.module.steps().iter());
+    while let Some((parent, module)) = node.and_then(|it| Some((it, own_module(tree, it)?))) {
+        let Some((call, _)) = calls.next() else {
+            let block = module.resource(address.mode, &address.resource_type, &address.name);
+            return block.is_none();
+        };
+        if module.calls.get(call).is_none() {
+            return true;
+        }
+        node = tree.child(parent, call);
+    }
+    false
+}
+
+/// Finds a block of the repository that the plan does not know.
+fn find_added_block(tree: &ModuleTree, node: NodeId, planned: &ProviderKeys) -> Option<String> {
+    let blocks = BTreeSet::from_iter(planned.blocks());
+    // A pipeline can leave the configuration out of the JSON.
+    let module = own_module(tree, node).filter(|_| !blocks.is_empty())?;
+    let mut declared = declared_blocks(module).into_iter();
+    declared.find(|it| !blocks.contains(it)).or_else(|| {
+        module.calls.names().find_map(|name| {
+            let block = find_added_block(tree, tree.child(node, name)?, planned.call(name)?)?;
+            Some(format!("module.{name}.{block}"))
+        })
+    })
+}
+
+/// The module of a node, if all its blocks are known. A download can have another version than the
+/// plan.
+fn own_module(tree: &ModuleTree, node: NodeId) -> Option<&Module> {
+    let module = &*tree.nodes()[node].module;
+    (module.is_complete() && is_editable(&module.directory)).then_some(module)
+}
+
+fn declared_blocks(module: &Module) -> BTreeSet<String> {
+    let resources = module.resources().iter();
+    let resources = resources.filter_map(|block| block.base().resource());
+    let resources = resources.map(|(mode, resource_type, name)| match mode {
+        Mode::Managed => format!("{resource_type}.{name}"),
+        Mode::Data => format!("data.{resource_type}.{name}"),
+    });
+    let calls = module.calls.names().map(|name| format!("module.{name}"));
+    resources.chain(calls).collect()
+}

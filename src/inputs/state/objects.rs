@@ -1,0 +1,59 @@
+//! Compares the objects of two states if no lineage shows that they are versions of one state.
+
+use arcstr::ArcStr;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::State;
+use crate::identity::{Address, IdSource, Mode, StateRow};
+
+/// The objects that a state manages.
+pub(crate) struct ObjectSet<'a> {
+    ids: FxHashSet<&'a str>,
+    /// For each address, whether its row has an id.
+    addresses: FxHashMap<&'a Address, bool>,
+}
+
+impl<'a> ObjectSet<'a> {
+    pub(crate) fn new(state: &'a State) -> Self {
+        let rows = state.managed_rows();
+        Self {
+            ids: rows.clone().filter_map(find_id).collect(),
+            addresses: rows
+                .map(|row| (&row.address, find_id(row).is_some()))
+                .collect(),
+        }
+    }
+
+    /// Compares ids, because a resource can move. Without an id, the address decides.
+    pub(crate) fn contains(&self, row: &StateRow) -> bool {
+        let has_id_at_address = self.addresses.get(&row.address);
+        match find_id(row) {
+            Some(id) => self.ids.contains(id) || has_id_at_address == Some(&false),
+            None => has_id_at_address.is_some(),
+        }
+    }
+
+    /// Whether the object of a row is proven to be missing, and no other has replaced it.
+    pub(crate) fn lacks_without_successor(&self, row: &StateRow) -> bool {
+        find_id(row).is_some_and(|id| !self.ids.contains(id))
+            && !self.addresses.contains_key(&row.address)
+    }
+}
+
+impl State {
+    /// The rows of managed resources, without deposed objects.
+    pub(crate) fn managed_rows(&self) -> impl Iterator<Item = &StateRow> + Clone {
+        let rows = self.rows.iter().map(|record| &record.row);
+        rows.filter(|row| row.address.mode == Mode::Managed && row.deposed.is_none())
+    }
+
+    /// Whether it has a managed resource or an output.
+    pub(crate) fn has_content(&self) -> bool {
+        self.managed_rows().next().is_some() || self.outputs.iter().flatten().next().is_some()
+    }
+}
+
+fn find_id(row: &StateRow) -> Option<&str> {
+    let id = row.attributes.text(IdSource::for_row(row).name());
+    id.map(ArcStr::as_str)
+}

@@ -1,0 +1,130 @@
+//! Replaces and deletes the inventories of stacks. Without `--force`, no known state is lost.
+
+use std::time::SystemTime;
+
+use crate::engine::analysis::Snapshot;
+use crate::identity::Mode;
+use crate::inputs::state::{self, RowVerdict, State};
+
+use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult};
+use super::store::{self, InventoryWrite};
+use super::targets::{FetchTarget, relative_directory};
+
+/// Writes the inventory of a stack's state to the cache.
+pub(super) fn write_inventory(
+    snapshot: &Snapshot,
+    target: &FetchTarget,
+    state: &State,
+    force: bool,
+) -> Result<FetchOutcome, FetchFailure> {
+    let inventory = state::InventoryWriter {
+        name: &target.name,
+        directory: &relative_directory(snapshot, target),
+        workspace: &target.workspace,
+        address: target.stored_address(),
+        cached_at: SystemTime::now(),
+        state,
+        verdicts: &row_verdicts(snapshot, target, state),
+    };
+    match store::write(&snapshot.root, &inventory, force) {
+        Ok(InventoryWrite::Written(path)) => Ok(FetchOutcome::Fetched {
+            path,
+            serial: state.serial,
+            lineage: state.lineage.as_deref().map(str::to_owned),
+            rows: state.rows.len(),
+        }),
+        Ok(InventoryWrite::CacheIsNewer {
+            cached_serial,
+            new_serial,
+        }) => {
+            let message = format!(
+                "the state has serial {new_serial}, but the cached state has serial \
+                 {cached_serial}: to replace it, use `--force`"
+            );
+            Err(FetchFailure::new(FailureKind::OlderState, message))
+        }
+        Ok(InventoryWrite::OtherLineage) => {
+            let message = format!(
+                "the state has another lineage than the cached state, so it may belong to another \
+                 environment: to keep both, import it as {}@NAME; to replace it, use `--force`",
+                relative_directory(snapshot, target)
+            );
+            Err(FetchFailure::new(FailureKind::OtherLineage, message))
+        }
+        Err(error) => {
+            let path = snapshot.relative(&store::inventory_path(&snapshot.root, &target.name));
+            let message = format!("{path} could not be written: {error}");
+            Err(FetchFailure::new(FailureKind::NotWritten, message))
+        }
+    }
+}
+
+/// The identity of each row, which the inventory stores in place of the row's attributes.
+fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec<RowVerdict> {
+    let registry = &snapshot.registry;
+    let mut stacks = snapshot
+        .stacks
+        .plan_all()
+        .filter(|stack| stack.tree.is_some());
+    let stack = stacks.find(|stack| stack.directory == target.directory);
+    let rows = state.rows.iter().map(|entry| &entry.row);
+    rows.map(|row| {
+        let is_ignored = stack.is_some_and(|stack| stack.has_ignore_comment(&row.address));
+        let is_data_source = row.address.mode == Mode::Data;
+        RowVerdict {
+            identity: registry.claim(row, is_ignored),
+            looks_up: is_data_source
+                .then(|| registry.look_up(row, is_ignored).ok())
+                .flatten(),
+            is_by_comment: is_ignored,
+        }
+    })
+    .collect()
+}
+
+/// Records that the backend has no state for a stack, unless a cached state stays.
+pub(super) fn record_absent_state(
+    context: &FetchContext,
+    target: &FetchTarget,
+    result: &mut StackResult,
+) {
+    let root = &context.snapshot.root;
+    if !context.force && store::may_have_state(root, &target.name) {
+        return result.add_note(Some(describe_kept_state(context, &target.name)));
+    }
+    match write_inventory(&context.snapshot, target, &State::absent(), true) {
+        Ok(_) => (result.changed_files).push(store::inventory_path(root, &target.name)),
+        Err(failure) => result.outcome = failure.into(),
+    }
+}
+
+/// Deletes the inventory of a Terraform workspace that does not exist. A state stays without `force`,
+/// and `result` gets a note.
+pub(super) fn discard_inventory(
+    context: &FetchContext,
+    name: &str,
+    force: bool,
+    result: &mut StackResult,
+) {
+    let root = &context.snapshot.root;
+    let path = store::inventory_path(root, name);
+    if !force && store::may_have_state(root, name) {
+        result.add_note(Some(describe_kept_state(context, name)));
+    } else if path.exists() {
+        let error = std::fs::remove_file(&path).err();
+        let note = error.map(|it| format!("the cached state of {name} could not be deleted: {it}"));
+        result.add_note(note);
+        result.changed_files.push(path);
+    }
+}
+
+fn describe_kept_state(context: &FetchContext, name: &str) -> String {
+    let stack = context.snapshot.stack_id(name);
+    match stack.and_then(|id| context.snapshot.stacks.lazy(id).former_address()) {
+        Some(address) => format!(
+            "the cached state of {name} is from {address}: move that state with \
+             `init -migrate-state`, or use `--force` to start without it"
+        ),
+        None => format!("the cached state of {name} still counts: to delete it, use `--force`"),
+    }
+}
