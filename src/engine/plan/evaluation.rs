@@ -303,16 +303,20 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    /// The root variables that this or the `other` evaluation has read, and that get no value here.
+    /// The root variables that this or the `other` evaluation has read, and whose value is unknown here.
     fn find_unset_variables(&self, other: &Self) -> BTreeSet<Box<str>> {
         let variables = self.tree.root_module().variables.iter();
         let unset = variables.filter(|(name, variable)| {
-            let key = (InstanceId::ROOT, ModuleSymbol::Variable((*name).into()));
-            !self.inputs.values.contains_key(*name)
+            let is_unset = match self.inputs.values.get(*name) {
+                // An unknown input of a unit is usually an output of a dependency.
+                Some(value) => !value.is_known() && self.stack.unit.is_none(),
+                None => !self.inputs.is_complete || variable.attribute("default").is_none(),
+            };
+            let key = || (InstanceId::ROOT, ModuleSymbol::Variable((*name).into()));
+            is_unset
                 && [self, other]
                     .iter()
-                    .any(|it| it.symbol_values.borrow().contains_key(&key))
-                && (!self.inputs.is_complete || variable.attribute("default").is_none())
+                    .any(|it| it.symbol_values.borrow().contains_key(&key()))
         });
         unset.map(|(name, _)| name.into()).collect()
     }
