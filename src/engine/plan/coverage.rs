@@ -3,15 +3,16 @@
 //! A resource is compared if it has an identity or a key, and its next apply is predicted.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::{Address, IdentityRegistry, Mode, NoIdentity, ProviderRules, Support};
-use crate::inputs::config::ConfigFile;
+use crate::inputs::config::{ConfigFile, Module};
 use crate::inputs::project::{
-    ModuleTree, NodeId, ResourceId, RowId, StackOrigin, is_editable, is_local, relative,
+    ModuleTree, NodeId, ResourceId, RowId, StackOrigin, is_editable, relative,
 };
 
 use super::model::{
@@ -141,14 +142,10 @@ impl StackCoverage {
     }
 
     fn add_unreadable_files(&mut self, stack: &Stack, tree: &ModuleTree) {
-        // The syntax of a downloaded module is not checked, because that is slow.
-        let is_broken = |file: &ConfigFile| {
-            !file.is_complete() || is_editable(&file.path) && !file.syntax_errors().is_empty()
-        };
         let mut seen = FxHashSet::default();
         let modules = tree.current_nodes().map(|(_, node)| &node.module);
-        let modules = modules.filter(|module| seen.insert(std::sync::Arc::as_ptr(module)));
-        for file in modules.flat_map(|it| &it.files).filter(|it| is_broken(it)) {
+        let modules = modules.filter(|module| seen.insert(Arc::as_ptr(module)));
+        for file in modules.flat_map(|module| find_broken_files(module)) {
             let gap = self.gap(GapReason::UnreadableFile);
             gap.add_cause(&relative(&stack.root, &file.path));
         }
@@ -267,6 +264,16 @@ impl Stack {
     }
 }
 
+/// Parsing a whole downloaded module is slow, so only its data sources are checked here. A broken
+/// resource has its own gap.
+fn find_broken_files(module: &Module) -> impl Iterator<Item = &Arc<ConfigFile>> {
+    let files = module.files.iter().filter(|file| {
+        !file.is_complete() || is_editable(&file.path) && !file.syntax_errors().is_empty()
+    });
+    let readers = module.data_sources().filter(|(_, it)| !it.is_complete());
+    files.chain(readers.map(|(_, block)| &block.base().file))
+}
+
 /// Why a row has no identity, now or after the next apply.
 fn refusal(row: &ResolvedRow) -> Option<&NoIdentity> {
     match (&row.change.identity_after, &row.claim) {
@@ -300,10 +307,9 @@ fn find_unread_call<'a>(tree: &ModuleTree, address: &'a Address) -> Option<Modul
 
 /// `None` if the module of the call was read.
 fn explain_unread_call(tree: &ModuleTree, (caller, name): ModuleCall) -> Option<GapReason> {
-    let source = tree.nodes()[caller].module.call_source(name);
     match tree.child(caller, name) {
         Some(child) if !tree.nodes()[child].is_outdated => None,
-        _ if source.is_some_and(|it| !is_local(it)) => Some(GapReason::ModuleNotInstalled),
+        _ if tree.is_remote_call(caller, name) => Some(GapReason::ModuleNotInstalled),
         _ => Some(GapReason::ModuleNotFound),
     }
 }

@@ -6,7 +6,7 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::inputs::config::{MissingFiles, Module};
-use crate::inputs::project::{NodeId, StackId, StackInput, is_local};
+use crate::inputs::project::{NodeId, StackId, StackInput};
 
 /// The reason why it is unknown whether a stack uses or creates an object after its next apply.
 #[derive(
@@ -49,8 +49,8 @@ impl Doubt {
     /// The doubt about a call in `caller` whose module was not read.
     pub(crate) fn for_unread_call(stack: &StackInput, caller: NodeId, call: &str) -> Self {
         let path = module_address(stack, caller, Some(call));
-        match stack.node_module(caller).call_source(call) {
-            Some(source) if !is_local(source) => Self::ModuleNotInstalled(path),
+        match &stack.tree {
+            Some(tree) if tree.is_remote_call(caller, call) => Self::ModuleNotInstalled(path),
             _ => Self::UnreadModule(path),
         }
     }

@@ -333,14 +333,17 @@ impl ModuleTree {
         let mut node = NodeId::ROOT;
         for (name, _) in path.steps() {
             let Some(child) = self.child(node, name) else {
-                return self.nodes[node]
-                    .module
-                    .call_source(name)
-                    .is_some_and(|it| !is_local(it));
+                return self.is_remote_call(node, name);
             };
             node = child;
         }
         false
+    }
+
+    /// Whether the source of a call is a literal that needs a download.
+    pub(crate) fn is_remote_call(&self, caller: NodeId, name: &str) -> bool {
+        let source = self.nodes[caller].module.call_source(name);
+        source.is_some_and(|it| !is_local(it))
     }
 
     /// Finds the provider configuration that serves a resource: a block in this module or in a
