@@ -138,7 +138,7 @@ impl WorkspaceStatus {
                 .iter_lazy()
                 .filter_map(|stack| stack.local_state());
             oldest = states
-                .filter_map(|state| state.file.cached_at)
+                .filter_map(|state| state.modified)
                 .chain(oldest)
                 .min();
         }

@@ -39,7 +39,9 @@ fn claiming_rows(stack: &Stack) -> impl Iterator<Item = RowRef> {
 fn describe_unit(stack: &Stack) -> String {
     let objects = count_noun(claiming_rows(stack).count(), "known object");
     let mut text = format!("The unit {} has {objects}.", code(&stack.name));
-    if stack.state.is_none() {
+    if stack.is_never_applied() {
+        text += " It was never applied.";
+    } else if stack.state.is_none() {
         text += " It has no cached state.";
     }
     if let Some(gap) = stack.unit.as_ref().and_then(|unit| unit.gap) {

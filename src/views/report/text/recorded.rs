@@ -17,7 +17,9 @@ impl ReportPrinter<'_> {
             self.write_field("state", &text);
         }
         let Some(state) = &stack.state else {
-            if stack.unreadable.is_empty() {
+            if stack.is_never_applied() {
+                self.write_field("state", "this stack was never applied");
+            } else if stack.unreadable.is_empty() {
                 self.write_field("state", "this stack has no cached state");
             }
             return;
