@@ -37,13 +37,13 @@ pub(super) fn run(args: &WorkspaceArgs) -> Result<ExitCode, String> {
 fn export_json(snapshot: &Snapshot) -> Value {
     let stacks = snapshot.stacks.plan_all();
     let stacks = stacks.map(|stack| stack_json(snapshot, stack));
-    let duplicates = recorded_duplicates(snapshot).map(|group| {
-        let claims = group.recorded.rows.iter();
+    let duplicates = recorded_duplicates(snapshot).map(|(group, rows)| {
+        let claims = rows.iter();
         json!({
             "cloud_identity_id": *group.key.id,
             "cloud_identity_realm": group.key.realm.as_ref().map(|it| it.as_str()),
             "type": *group.key.resource_type,
-            "across_stacks": group.recorded.across_stacks,
+            "across_stacks": rows.iter().any(|it| !snapshot.is_same_state(it.stack, rows[0].stack)),
             "claims": claims.map(|it| row_name_json(snapshot, *it)).collect::<Vec<_>>(),
         })
     });
@@ -81,16 +81,27 @@ fn stack_json(snapshot: &Snapshot, stack: &Stack) -> Value {
     })
 }
 
-fn recorded_duplicates(snapshot: &Snapshot) -> impl Iterator<Item = &Duplicate> {
-    let groups = snapshot.duplicates();
-    groups.filter(|it| it.recorded.are_several())
+/// The objects that several rows claim in their states, with these rows.
+fn recorded_duplicates(snapshot: &Snapshot) -> impl Iterator<Item = (&Duplicate, Vec<RowRef>)> {
+    snapshot.duplicates().filter_map(|group| {
+        let rows = group.recorded.rows.iter().copied();
+        let rows = Vec::from_iter(rows.filter(|row| !is_ignored(snapshot, *row)));
+        (rows.len() > 1).then_some((group, rows))
+    })
+}
+
+/// The checks also use an ignored row if the next apply removes its object. gantrycd does not.
+fn is_ignored(snapshot: &Snapshot, row: RowRef) -> bool {
+    snapshot.row(row).ignored_removal.is_some()
 }
 
 /// The recorded dependencies on objects, and the configured ones on states.
 fn exported_dependencies(snapshot: &Snapshot) -> impl Iterator<Item = &StackDependency> {
     let dependencies = snapshot.dependencies();
-    dependencies
-        .filter(|dependency| dependency.timing.is_recorded() || dependency.owner.row().is_none())
+    dependencies.filter(|dependency| {
+        let owner = dependency.owner.row();
+        owner.is_none_or(|owner| dependency.timing.is_recorded() && !is_ignored(snapshot, owner))
+    })
 }
 
 /// One line for each row, then the duplicates and the dependencies.
@@ -109,9 +120,8 @@ fn render_text(snapshot: &Snapshot) -> String {
             write_line(format!("  {}  {identity}", snapshot.address(row)));
         }
     }
-    for group in recorded_duplicates(snapshot) {
-        let claimants = group.recorded.rows.iter();
-        let claimants: Vec<_> = claimants.map(|it| row_name(snapshot, *it)).collect();
+    for (group, rows) in recorded_duplicates(snapshot) {
+        let claimants: Vec<_> = rows.iter().map(|it| row_name(snapshot, *it)).collect();
         write_line(format!(
             "duplicate {}: {}",
             group.key.id,

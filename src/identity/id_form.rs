@@ -235,6 +235,19 @@ impl<'a> RecordedName<'a> {
         })
     }
 
+    /// The value that the argument had. `None` if another value gives the same id, and the provider
+    /// may tell the two apart.
+    pub(super) fn spelling(&self) -> Option<&'a str> {
+        let (path, _) = self.template.attributes().next()?;
+        let is_exact = match self.forms {
+            [] | [NormalForm::Lower | NormalForm::CleanPath] => true,
+            // Only a name without a further `/` may lack the first one.
+            [NormalForm::LeadingSlash] => self.text.trim_start_matches('/').contains('/'),
+            _ => false,
+        };
+        (is_exact && path == self.argument).then_some(self.text)
+    }
+
     /// Whether a value of the argument certainly gives another name.
     pub(crate) fn differs_from(&self, value: &Value) -> bool {
         let mut terms = self.template.terms();

@@ -52,6 +52,8 @@ pub(crate) struct ResourceType {
     pub(super) deletion: Deletion,
     /// For a setting without a rule as a content: the type of its parent, and the key that names it.
     pub(super) setting_of: Option<(&'static str, &'static str)>,
+    /// The type whose data source can ask for its object by the name of an object of this type.
+    pub alias_of: Option<&'static str>,
 
     /// The argument with its own tags, if that is not the usual one of the provider.
     own_tags: Option<&'static str>,
@@ -204,6 +206,24 @@ impl ResourceType {
         }
         names.retain(|name| !self.uncompared.contains(&name.argument));
         names
+    }
+
+    /// The attributes and the names in the id of a managed row. A text is `None` if the argument may
+    /// have had another spelling, or if the state reader hid it.
+    pub(crate) fn recorded_arguments<'a>(
+        &'static self,
+        row: &'a StateRow,
+    ) -> BTreeMap<&'a str, Option<&'a str>> {
+        let names = self.recorded_names(row).into_iter();
+        let mut arguments = BTreeMap::from_iter(names.map(|name| (name.argument, name.spelling())));
+        for (name, _) in row.attributes.others.iter() {
+            let text = OverlapType::recorded_reference(&row.attributes, name);
+            // Several lines are the elements of a list.
+            let text = text.filter(|text| !text.contains('\n'));
+            let spelling = arguments.entry(name).or_default();
+            *spelling = text.or(*spelling);
+        }
+        arguments
     }
 
     /// Whether the arguments give another id than a row has. Unlike [`Self::recorded_names`], this

@@ -109,28 +109,61 @@ fn without_outputs(name: &str) -> Example {
     workspace
 }
 
-/// Applies the last fix of each finding with this code, which must hide it.
+/// Writes an `allow` comment above a line.
+fn insert_comment(workspace: &Example, location: &Value, comment: &str) {
+    let path = location["path"].as_str().unwrap();
+    let text = workspace.read(path);
+    let mut lines: Vec<_> = text.split_inclusive('\n').collect();
+    let line = location["range"]["start"]["line"].as_u64().unwrap();
+    lines.insert(line as usize, comment);
+    workspace.write(path, lines.concat());
+}
+
+/// Writes the comment at each finding with this code, which must hide it. No fix does that for harm.
 fn allow(workspace: &Example, code: &str) {
     let found = findings(workspace, &["--only", code]);
     assert!(!found.is_empty(), "{code}");
     for finding in found {
-        let fix = finding["fixes"].as_array().unwrap().last().unwrap();
-        assert!(fix["title"].as_str().unwrap().starts_with("Allow"), "{fix}");
-        let edit = &fix["edits"][0];
-        let path = edit["path"].as_str().unwrap();
-        let text = workspace.read(path);
-        let mut lines: Vec<_> = text.split_inclusive('\n').collect();
-        let line = edit["range"]["start"]["line"].as_u64().unwrap();
-        lines.insert(line as usize, edit["new_text"].as_str().unwrap());
-        workspace.write(path, lines.concat());
+        assert_eq!(finding["fixes"], Value::Array(Vec::new()));
+        insert_comment(
+            workspace,
+            &finding,
+            &format!("# gantrycd-ls: allow {code}\n"),
+        );
     }
     assert_eq!(harm(workspace, &["--only", code]), [""; 0]);
 }
 
+/// Writes the comment at the reader of [`without_outputs`], which must hide the harm of the owner.
+fn allow_at_reader(workspace: &Example) {
+    let only = ["--only", "breaks-reader"];
+    let fixes = findings(workspace, &only)[0]["fixes"].to_string();
+    assert!(!fixes.contains("Allow"), "{fixes}");
+    let comment = "# gantrycd-ls: allow breaks-reader\nlocals {";
+    replace(workspace, "live/web/remote.tf", "locals {", comment);
+    assert_eq!(harm(workspace, &only), [""; 0]);
+}
+
 #[test]
 fn the_last_fix_allows_the_finding() {
-    allow(&without_outputs("zone_id"), "breaks-reader");
-    allow(&without_outputs("never_declared"), "missing-output");
+    let (workspace, only) = (
+        without_outputs("never_declared"),
+        ["--only", "missing-output"],
+    );
+    let found = findings(&workspace, &only);
+    assert!(!found.is_empty());
+    for finding in found {
+        let fix = finding["fixes"].as_array().unwrap().last().unwrap();
+        assert!(fix["title"].as_str().unwrap().starts_with("Allow"), "{fix}");
+        let edit = &fix["edits"][0];
+        insert_comment(&workspace, edit, edit["new_text"].as_str().unwrap());
+    }
+    assert_eq!(harm(&workspace, &only), [""; 0]);
+}
+
+#[test]
+fn only_a_comment_that_the_user_writes_allows_harm() {
+    allow_at_reader(&without_outputs("zone_id"));
     let workspace = workspace();
     workspace.write(
         "copy/main.tf",
@@ -140,11 +173,32 @@ fn the_last_fix_allows_the_finding() {
 }
 
 #[test]
+fn an_ignore_comment_hides_no_destruction_and_changes_no_exported_identity() {
+    let workspace = workspace();
+    destroy_bucket(&workspace);
+    let near_miss = format!("# gantrycd.resource-identity: ignore=true\n{BUCKET}");
+    replace(&workspace, "legacy/main.tf", BUCKET, &near_miss);
+    assert_eq!(run(workspace.root(), &["check", "--fix"]).code, Some(1));
+    assert!(workspace.read("legacy/main.tf").contains(&near_miss));
+
+    replace(
+        &workspace,
+        "legacy/main.tf",
+        "gantrycd.resource",
+        "gantrycd:resource",
+    );
+    assert_eq!(harm(&workspace, &[]), ["destroys"; 2]);
+    let export = run(workspace.root(), &["export", "--format", "json"]);
+    assert!(export.out.contains("opted-out-by-comment"), "{export:?}");
+    assert_eq!(json(&export)["duplicates"], Value::Array(Vec::new()));
+}
+
+#[test]
 fn a_further_reader_is_new_harm() {
     let workspace = without_outputs("zone_id");
     let reader = workspace.read("live/web/remote.tf");
     run(workspace.root(), &WRITE_BASELINE);
-    allow(&workspace, "breaks-reader");
+    allow_at_reader(&workspace);
     workspace.write("live/orders/remote.tf", reader);
     assert_eq!(
         harm(

@@ -1,5 +1,7 @@
 //! The real plan after a quick fix destroys nothing that another stack manages.
 
+mod needed_objects;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value as Json;
@@ -44,6 +46,11 @@ fn apply_fix(workspace: &Example, title: &str) -> Option<()> {
         .filter(|finding| finding["stack"] == "b")
         .flat_map(|finding| items(&finding["fixes"]))
         .find(|fix| text(&fix["title"]).starts_with(title))?;
+    apply_edits(workspace, fix);
+    Some(())
+}
+
+fn apply_edits(workspace: &Example, fix: &Json) {
     let mut edits = items(&fix["edits"]).to_vec();
     edits.sort_by_key(edited_range);
     for edit in edits.iter().rev() {
@@ -58,7 +65,6 @@ fn apply_fix(workspace: &Example, title: &str) -> Option<()> {
         file.replace_range(start..end, text(&edit["new_text"]));
         workspace.write(text(&edit["path"]), file);
     }
-    Some(())
 }
 
 /// Line and column of both ends. The files are ASCII, so a column counts bytes.
@@ -204,7 +210,7 @@ module "emptied" {
     assert!(
         apply_fix(
             &workspace,
-            "Keep the object: remove aws_s3_bucket.with_setting and its setting"
+            "Keep the object: remove aws_s3_bucket.with_setting from b with destroy = false, and keep 1"
         )
         .is_some()
     );

@@ -20,7 +20,8 @@ impl Snapshot {
                 let duplicates = indexes().filter_map(|claims| claims.duplicates.get(key));
                 conflicts.extend(duplicates.flat_map(|it| &it.conflicts).cloned());
                 if self.claims.removed_objects.contains(key) {
-                    let arguments = self.arguments_with_id(key);
+                    let mut arguments = self.claims.alias_readers(key, self.stacks.ids());
+                    arguments.extend(self.arguments_with_id(key));
                     conflicts.extend(indexes().flat_map(|it| it.broken_readers(key, &arguments)));
                 }
             }

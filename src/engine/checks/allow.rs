@@ -1,7 +1,5 @@
 //! Hides the findings that a `gantrycd-ls: allow` comment accepts, and writes such comments.
 
-use std::collections::BTreeSet;
-
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::Harm;
@@ -59,41 +57,20 @@ impl Finding {
     }
 }
 
-/// For checks that attach their other fix to the finding.
-pub(super) fn allow_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    allow_fix(snapshot, finding).into_iter().collect()
-}
-
-/// Adds the comment that hides a finding. A check lists it after its real fixes.
-///
-/// For a deleted block, the readers get the comment: at the backend, it would also hide every
-/// later deletion.
+/// Adds the comment that hides a finding. A check lists it after its real fixes. `None` for harm
+/// beyond overwritten settings: `check` would pass, and the apply would still do it.
 pub(super) fn allow_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
+    // At the backend, the comment would also hide the findings of every deleted block.
+    let is_misplaced = finding.listed_victims().is_some() && finding.lacks_block(snapshot);
+    if is_misplaced || finding.harm() > Some(Harm::Overwrites) {
+        return None;
+    }
     let code = finding.code;
-    let user = match finding.harm() {
-        _ if finding.is_loss_of_shared_object() => return None,
-        Some(Harm::Breaks) => Some("reader"),
-        _ => finding.listed_victims().map(|_| "resource"),
-    };
-    let (locations, title) = if let Some(user) = user.filter(|_| finding.lacks_block(snapshot)) {
-        (
-            finding.victim_locations()?.collect(),
-            format!("Allow {code} with a comment at each {user}"),
-        )
-    } else {
-        (
-            vec![&finding.location],
-            format!("Allow {code} here with a comment"),
-        )
-    };
-    let mut edits: Vec<_> = locations
-        .into_iter()
-        .filter(|location| !finding.is_allowed_at(snapshot, location))
-        .map(|location| insert_comment(snapshot, location, code))
-        .collect::<Option<_>>()?;
-    let mut seen = BTreeSet::new();
-    edits.retain(|edit| seen.insert(edit.location.clone()));
-    Some(Fix::new(title, edits))
+    let edit = insert_comment(snapshot, &finding.location, code)?;
+    Some(Fix::new(
+        format!("Allow {code} here with a comment"),
+        vec![edit],
+    ))
 }
 
 /// Inserts the comment above the smallest argument or block that starts a line, so never in a heredoc.

@@ -30,6 +30,8 @@ impl Finding {
             Some(output) => Some(format!("output.{}", output.name)),
             None => parties[0].row().and_then(|row| snapshot.address_text(row)),
         };
+        self.notes
+            .extend(describe_ignore_comment(snapshot, conflict));
         self.parties = parties;
         self.conflict = Some(Arc::new(conflict.clone()));
         self.with_doubts(conflict)
@@ -172,6 +174,14 @@ impl Finding {
         let duplicates = &self.claim_index(snapshot).duplicates;
         duplicates.get(self.object()?).map(|duplicate| &**duplicate)
     }
+}
+
+/// The note for a cause with an ignore comment, which then has no effect.
+fn describe_ignore_comment(snapshot: &Snapshot, conflict: &Conflict) -> Option<String> {
+    let cause = conflict.causing_row()?;
+    let stack = snapshot.stacks.get(cause.stack)?;
+    let is_ignored = stack.is_ignored(stack.rows[cause.row].resource_id);
+    is_ignored.then(|| "an ignore comment does not hide the removal of an object".to_owned())
 }
 
 /// The time since a stack of another repository was published.

@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 
 use crate::base::cache::{Cache, Digest, DigestBuilder};
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::SharedKey;
+use crate::engine::claims::{Harm, SharedKey};
 use crate::inputs::project::StackId;
 use crate::inputs::settings::Settings;
 
@@ -108,6 +108,14 @@ impl<'a> FindingCache<'a> {
                 && finding.object().is_none()
                 && conflict.is_none_or(|it| it.relation().is_none())
             {
+                return None;
+            }
+            // The fix that restores a name plans all stacks that use the edited literal.
+            let is_removal = conflict.is_some_and(|it| match it.overlap_use() {
+                Some(used) => used.is_removal(),
+                None => it.harm.is_some_and(Harm::is_loss),
+            });
+            if is_removal {
                 return None;
             }
             builder.add(postcard::to_allocvec(finding).ok()?);

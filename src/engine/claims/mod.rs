@@ -4,6 +4,7 @@
 //! the facts of all stacks by object, by key and by state. [`harm()`] decides the result of one stack's
 //! change for another stack's use. Each search returns a [`Conflict`] for each harm that it finds.
 
+mod aliases;
 mod conflict;
 mod dependencies;
 mod digests;

@@ -99,7 +99,8 @@ impl ClaimIndex {
         })
     }
 
-    fn overlaps_with_keys_of(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
+    /// The overlaps of all keys that a row uses, also those between other rows.
+    pub(crate) fn overlaps_with_keys_of(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
         let uses = self.overlap_uses(row).iter();
         uses.flat_map(|used| self.overlaps_of_key(used.key))
     }

@@ -8,6 +8,7 @@ mod computed;
 mod defaults;
 mod endpoints;
 mod instances;
+mod literals;
 mod nested_blocks;
 mod object_references;
 mod patterns;
@@ -45,6 +46,7 @@ pub(super) use blocks::{BlockInstance, ServingBlock};
 pub(super) use defaults::Evaluations;
 pub(crate) use instances::{BlockInstances, InstanceId, Repetition};
 pub(super) use instances::{InstancePaths, is_repeated};
+pub(crate) use literals::LiteralEdit;
 pub(super) use object_references::LastingObjects;
 pub(super) use placement::PlacedProvider;
 

@@ -9,6 +9,7 @@ mod coverage;
 mod data_sources;
 mod evaluation;
 mod id_arguments;
+mod ignored_removals;
 mod lazy_stack;
 mod model;
 mod moves;
@@ -27,14 +28,16 @@ pub(crate) mod tag_support;
 pub(crate) use crate::identity::{OnConflict, object_noun};
 pub(crate) use crate::inputs::config::IdMention;
 pub(crate) use coverage::{GapExtent, ResourceCoverage};
-pub(crate) use evaluation::{BlockInstances, Evaluation, InstanceId, Repetition, find_read_files};
+pub(crate) use evaluation::{
+    BlockInstances, Evaluation, InstanceId, LiteralEdit, Repetition, find_read_files,
+};
 
 pub(crate) use lazy_stack::LazyStack;
 pub(crate) use model::RowServers;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
-    LookupName, OutputRead, OverlapUse, PlannedOutcome, PossibleRead, ProviderConfig, ReadTarget,
+    LookupName, Move, NewAddress, NewAddresses, OutputRead, OverlapUse, PlannedOutcome, PossibleRead, ProviderConfig, ReadTarget,
     ResolvedTagValue, ResourceConfig, SearchIndex, SectionTags, StackOutputs, Successor,
     UnknownReference, UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row,
 };

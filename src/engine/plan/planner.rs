@@ -7,6 +7,7 @@ mod given_plan;
 mod ids;
 mod imports;
 mod lookup_names;
+mod new_addresses;
 mod new_resources;
 mod object_names;
 mod overlap_uses;

@@ -18,6 +18,7 @@ use crate::inputs::state::saved_plan::{ChangedObject, ResourceAction, ResourceCh
 use crate::language::eval::{Type, Value, json_to_value};
 
 use super::evaluation::{Evaluation, Evaluations};
+use super::ignored_removals::find_ignored_removal;
 use super::model::{
     Action, Change, ChangeEvidence, IdentityAfter, PlanEvidence, ResolvedRow, StackContext,
     StackOutputs, StackPlan,
@@ -96,6 +97,9 @@ pub(super) fn resolve_rows(
         }
         row.change = resolve_change(&mut resolver, entry, row);
         row.is_uncertain = row.change.action == Action::Unknown;
+        if let Some((evaluation, record)) = evaluation.as_ref().zip(stack.record(position)) {
+            row.ignored_removal = find_ignored_removal(stack, registry, evaluation, (record, row));
+        }
     }
     resolved.successors = resolver.find_successors(&rows, &positions);
     if let Some((tree, evaluation)) = stack.tree.as_ref().zip(evaluation.as_ref()) {

@@ -4,8 +4,8 @@ use crate::identity::{Address, IdentityRegistry};
 use crate::inputs::project::{ResourceId, RowId};
 use crate::language::eval::Value;
 
-use super::evaluation::Evaluation;
-use super::model::{PlannedOutcome, ReadTarget, ResourceConfig, Stack};
+use super::evaluation::{Evaluation, LiteralEdit};
+use super::model::{NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig, Stack};
 use super::planner::with_planner;
 
 pub(crate) use super::model::rule_input;
@@ -54,6 +54,28 @@ pub(crate) fn argument_values<'a>(
         let resource = evaluation.resource_at(address)?;
         let argument = resource.block.attribute(name);
         argument.map(|_| evaluation.argument(&resource, name))
+    })
+}
+
+/// The edits of literals that give an argument at an address the wanted text.
+pub(crate) fn literal_edits(
+    stack: &Stack,
+    address: &Address,
+    name: &str,
+    wanted: &str,
+) -> Vec<LiteralEdit> {
+    let edits = stack.tree.as_ref().and_then(|tree| {
+        let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
+        Some(evaluation.find_literal_edits(&evaluation.resource_at(address)?, name, wanted))
+    });
+    edits.unwrap_or_default()
+}
+
+/// The addresses at which the next apply creates destroyed objects again.
+pub(crate) fn new_addresses<'a>(stack: &'a Stack, registry: &IdentityRegistry) -> &'a NewAddresses {
+    stack.indexes.new_addresses.get_or_init(|| {
+        with_planner(stack, registry, |planner| planner.find_new_addresses(stack))
+            .unwrap_or_default()
     })
 }
 

@@ -45,7 +45,7 @@ fn has_key(row: &'static ResourceType, key: &str) -> bool {
 }
 
 /// An object that can have settings. It has the name by which its settings refer to it.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct ParentObject {
     /// The type of the object itself.
     pub resource_type: &'static str,

@@ -99,10 +99,13 @@ impl Module {
         })
     }
 
-    /// The references to a resource from other blocks. Addresses in `moved`, `removed` and `import`
+    /// The references to a resource or a module call from other blocks. Addresses in `moved`, `removed` and `import`
     /// blocks are no references. `None` if there may be more: in JSON, or in text that was not read.
     pub(crate) fn references_to(&self, resource: &BlockRef) -> Option<Vec<ResourceReference>> {
-        let (_, resource_type, name) = resource.resource()?;
+        let (resource_type, name) = match resource.resource() {
+            Some((_, resource_type, name)) => (resource_type, name),
+            None => (resource.block().keyword, resource.block().label()?),
+        };
         let mut index = self.reference_index.0.lock();
         let by_name = index
             .entry(resource_type.into())

@@ -52,7 +52,7 @@ pub(crate) fn actions<'a>(
             let mut rows = snapshot.rows_of(file, block.id).into_iter();
             let has_identity =
                 rows.any(|row| ResourceReport::new(snapshot, row).identity().is_some());
-            let fix = ignore_comment_fix(&BlockRef::new(file, block.id));
+            let fix = ignore_comment_fix(snapshot, &BlockRef::new(file, block.id));
             if let Some(fix) = fix.filter(|_| has_identity) {
                 offer(fix.with_stack_count(snapshot), None);
             }

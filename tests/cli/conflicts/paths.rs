@@ -167,7 +167,7 @@ fn fixes_stay_within_the_paths() {
     let workspace = renamed_in_module();
     let typo = MODULE.replace(
         "resource",
-        "# gantrycd.resource-identity: ignore=true\nresource",
+        "# gantrycd.resource-identity: ignore=false\nresource",
     );
     workspace.write("modules/m/main.tf", &typo);
     let options = ["--only", "malformed-ignore", "--fix"];

@@ -50,7 +50,7 @@ fn comments_allow_the_harm_only_if_each_victim_has_one() {
     let workspace = with_readers(22);
     let report = check(&workspace, &[]);
     let fixes = report["findings"][0]["fixes"].as_array().unwrap();
-    assert_eq!(fixes.last().unwrap()["edits"].as_array().unwrap().len(), 22);
+    assert!(fixes.iter().all(|fix| !fix.to_string().contains("allow")));
     for number in 0..22 {
         if number == 21 {
             assert_eq!(reported(&workspace, &[]), ["a breaks-reader"]);

@@ -143,15 +143,17 @@ fn an_argument_can_keep_the_object() {
 }
 
 #[test]
-fn an_ignore_comment_counts() {
-    let example = workspace(&user(), json!({ "actions": ["delete"] }));
-    let block = example.read("live/b/main.tf");
-    example.write(
-        "live/b/main.tf",
-        format!("# gantrycd:resource-identity: ignore=true\n{block}"),
-    );
-    let checked = run_with_plan(&example, "check");
-    assert_eq!((checked.code, &*checked.err), (Some(0), ""));
+fn an_ignore_comment_counts_unless_the_plan_removes_the_object() {
+    for (action, code) in [("no-op", 0), ("delete", 1)] {
+        let example = workspace(&user(), json!({ "actions": [action] }));
+        let block = example.read("live/b/main.tf");
+        example.write(
+            "live/b/main.tf",
+            format!("# gantrycd:resource-identity: ignore=true\n{block}"),
+        );
+        let checked = run_with_plan(&example, "check");
+        assert_eq!((checked.code, &*checked.err), (Some(code), ""));
+    }
 }
 
 #[test]

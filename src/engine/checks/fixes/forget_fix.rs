@@ -1,61 +1,50 @@
-//! The quick fix that makes a stack forget an object instead of destroying it.
+//! The edits that make a stack forget an object instead of destroying it.
 
 use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Edit;
 use crate::engine::checks::fixes::tag_fix::append_to_body;
-use crate::engine::checks::{Edit, Fix};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{Action, Stack};
-use crate::inputs::config::{BlockRef, ConfigFile, is_override};
+use crate::identity::{Address, ModulePath, ModuleStep};
+use crate::inputs::config::{BlockRef, ConfigFile, MergedBlock, Module, is_override};
 use crate::inputs::project::{NodeId, ResourceId, StackTool, is_editable};
 use crate::language::eval::constant;
 
-/// Keeps the object of a row with a `removed` block, and also those of its settings that other stacks
-/// have too. `None` where Terraform refuses such a block.
-pub(crate) fn forget_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
-    let stack = snapshot.stack(at);
-    if snapshot.row(at).change.action != Action::Destroy || !can_forget(stack) {
-        return None;
-    }
-    let mut edits = RemovalEdits::default();
-    edits.add(snapshot, at)?;
-    for setting in shared_settings(snapshot, at) {
-        // A setting that cannot be kept still has its own finding.
-        _ = edits.add(snapshot, setting);
-    }
-    let settings = match edits.addresses.len() - 1 {
-        0 => String::new(),
-        1 => " and its setting".to_owned(),
-        count => format!(" and its {count} settings"),
-    };
-    if !edits.new_blocks.is_empty() {
-        let blocks = edits.new_blocks.join("\n\n");
-        edits.edits.push(add_to_stack(snapshot, at, &blocks)?);
-    }
-    let title = format!(
-        "Keep the object: remove {}{settings} from {} with destroy = false",
-        edits.addresses[0], stack.name
-    );
-    Some(Fix::new(title, edits.edits))
-}
-
 /// The edits that make one stack forget some resources.
 #[derive(Default)]
-struct RemovalEdits {
-    addresses: Vec<String>,
-    edits: Vec<Edit>,
-    /// They become one edit, because they go to one place.
-    new_blocks: Vec<String>,
+pub(super) struct RemovalEdits {
+    /// The forgotten resources and module calls.
+    pub(super) addresses: Vec<String>,
+    /// The forgotten module calls.
+    calls: Vec<ModulePath>,
+    pub(super) edits: Vec<Edit>,
+    /// The `removed` blocks that the root module needs besides.
+    pub(super) new_blocks: Vec<String>,
 }
 
 impl RemovalEdits {
-    fn add(&mut self, snapshot: &Snapshot, at: RowRef) -> Option<()> {
-        // A `removed` block cannot name single instances.
-        let (row, address) = (snapshot.row(at), snapshot.planned_address(at));
-        let modules = address.module.steps().iter();
-        let modules: String = modules.map(|(name, _)| format!("module.{name}.")).collect();
+    /// Forgets the resource of a row, or its whole module call if that is gone. `None` where
+    /// Terraform refuses a `removed` block.
+    pub(super) fn add(&mut self, snapshot: &Snapshot, at: RowRef) -> Option<()> {
+        let (stack, row) = (snapshot.stack(at), snapshot.row(at));
+        let address = row.planned_address();
+        if self.has_call_of(address) && row.refactoring_block.is_none() {
+            return Some(());
+        }
+        if row.change.action != Action::Destroy || !can_forget(stack) {
+            return None;
+        }
+        if row.refactoring_block.is_none()
+            && let Some(call) = GoneCall::find(stack, address)
+        {
+            return self.add_call(snapshot, stack, call);
+        }
         let resource = format!("{}.{}", address.resource_type, address.name);
-        let whole = format!("{modules}{resource}");
+        let whole = match address.module.steps() {
+            [] => resource.clone(),
+            steps => format!("{}.{resource}", without_keys(steps)),
+        };
         if self.addresses.contains(&whole) {
             return Some(());
         }
@@ -64,27 +53,108 @@ impl RemovalEdits {
             (None, Some(removed)) => Some(turn_off_destroy(removed)?),
             (None, None) => None,
         };
+        self.push(whole, edit);
+        Some(())
+    }
+
+    fn add_call(&mut self, snapshot: &Snapshot, stack: &Stack, call: GoneCall) -> Option<()> {
+        // The call may only have a new name, and then `init` has not installed its module yet.
+        if call.block.is_none() && stack.plan.is_none() && has_new_unread_call(stack) {
+            return None;
+        }
+        let edit = match call.block {
+            Some((module, block)) => {
+                let from = format!("module.{}", block.base().block().label()?);
+                Some(replace_with_removed_block(snapshot, module, block, &from)?)
+            }
+            None => None,
+        };
+        self.push(call.path.to_string(), edit);
+        self.calls.push(call.path);
+        Some(())
+    }
+
+    /// Without an edit, the address needs a new block.
+    fn push(&mut self, address: String, edit: Option<Edit>) {
         match edit {
             // One `removed` block can name a whole module.
-            Some(edit) if self.edits.contains(&edit) => {}
+            Some(edit) if self.edits.contains(&edit) => return,
             Some(edit) => self.edits.push(edit),
-            None => self.new_blocks.push(removed_block(&whole)),
+            None => self.new_blocks.push(removed_block(&address)),
         }
-        self.addresses.push(whole);
-        Some(())
+        self.addresses.push(address);
+    }
+
+    pub(super) fn has_calls(&self) -> bool {
+        !self.calls.is_empty()
+    }
+
+    /// Whether a forgotten module call contains an address.
+    pub(super) fn has_call_of(&self, address: &Address) -> bool {
+        let steps = address.module.steps();
+        self.calls.iter().any(|call| {
+            let own = steps.iter().take(call.steps().len());
+            own.map(|(name, _)| name)
+                .eq(call.steps().iter().map(|(name, _)| name))
+        })
     }
 }
 
-/// The settings of an object that the apply also destroys, although another stack has them too.
-fn shared_settings(snapshot: &Snapshot, parent: RowRef) -> impl Iterator<Item = RowRef> {
-    let contents = snapshot.claims.own_contents(parent).into_iter();
-    contents.filter(|&row| {
-        let is_duplicate = snapshot
-            .duplicate_of(row)
-            .is_some_and(|it| it.caused_by(row).is_some());
-        snapshot.row(row).change.action == Action::Destroy
-            && (is_duplicate || snapshot.claims.slot_overlaps(row).next().is_some())
+/// A module call that is deleted, or whose `count` is 0 in all stacks.
+struct GoneCall<'a> {
+    path: ModulePath,
+    /// The call with `count`, and the module that has it.
+    block: Option<(&'a Module, &'a MergedBlock)>,
+}
+
+impl<'a> GoneCall<'a> {
+    /// The outermost one around an address.
+    fn find(stack: &'a Stack, address: &Address) -> Option<Self> {
+        let (tree, steps) = (stack.tree.as_ref()?, address.module.steps());
+        let mut node = NodeId::ROOT;
+        for (depth, (name, _)) in steps.iter().enumerate() {
+            let module = stack.node_module(node);
+            let call = module.calls.get(name);
+            if call.is_none_or(has_zero_count) {
+                return Some(Self {
+                    path: without_keys(&steps[..=depth]),
+                    block: call.map(|call| (module, call)),
+                });
+            }
+            node = tree.child(node, name)?;
+        }
+        None
+    }
+}
+
+/// Whether the stack calls a module that was not read, and that has no rows yet.
+fn has_new_unread_call(stack: &Stack) -> bool {
+    let has_rows = |path: &[Box<str>]| {
+        stack.rows.iter().any(|row| {
+            let steps = row.planned_address().module.steps().iter();
+            steps.take(path.len()).map(|(name, _)| name).eq(path)
+        })
+    };
+    stack.tree.iter().any(|tree| {
+        tree.nodes().iter_enumerated().any(|(id, node)| {
+            let mut unread = node
+                .module
+                .calls
+                .names()
+                .filter(|call| tree.child(id, call).is_none());
+            unread.any(|call| !has_rows(&[tree.call_path(id), vec![call.into()]].concat()))
+        })
     })
+}
+
+/// A `removed` block cannot name single instances.
+fn without_keys(steps: &[ModuleStep]) -> ModulePath {
+    steps.iter().map(|(name, _)| (name.clone(), None)).collect()
+}
+
+fn has_zero_count(block: &MergedBlock) -> bool {
+    let count = block.attribute("count");
+    count.is_some_and(|count| constant(&count.value, &count.file.path).as_integer() == Some(0))
 }
 
 /// Whether the tool of a stack accepts [`removed_block`], as far as is known.
@@ -130,22 +200,31 @@ fn replace_unused_block(
     let stack = snapshot.stack(at);
     let resource = stack.resource(id);
     let (block, module) = (resource.base(), stack.node_module(id.module_node));
-    let count = resource.attribute("count")?;
+    resource.attribute("count")?;
     if stack
         .rows_of_resource(id)
         .any(|row| stack.rows[row].keeps_object())
     {
         return None;
     }
-    let is_zero = constant(&count.value, &count.file.path).as_integer() == Some(0)
+    let is_zero = has_zero_count(resource)
         // In a called module, other callers may pass other values.
         || id.module_node == NodeId::ROOT && snapshot.nodes_of_file(&block.file).len() == 1 && snapshot.instance_count(block)? == 0;
     // Terraform refuses an import into a resource that is not declared.
     let imports = stack.imports_of(snapshot.planned_address(at));
-    let is_replaceable = is_zero
-        && imports.is_empty()
-        && !resource.has_overrides()
-        && takes_blocks(snapshot, &block.file);
+    replace_with_removed_block(snapshot, module, resource, from)
+        .filter(|_| is_zero && imports.is_empty())
+}
+
+/// `None` if another block refers to the resource or the module call.
+fn replace_with_removed_block(
+    snapshot: &Snapshot,
+    module: &Module,
+    declared: &MergedBlock,
+    from: &str,
+) -> Option<Edit> {
+    let block = declared.base();
+    let is_replaceable = !declared.has_overrides() && takes_blocks(snapshot, &block.file);
     (is_replaceable && module.references_to(block)?.is_empty())
         .then(|| write_lines(&block.file, block.block().span, &removed_block(from)))
 }

@@ -1,55 +1,156 @@
-//! Chooses the quick fix that keeps an object which the next apply would destroy.
+//! The quick fix "Keep the object". It keeps an object that the next apply would destroy, together
+//! with its settings, its parts and its parents.
+//!
+//! A resource that only has a new address gets a `moved` block. After a `removed` block, the apply
+//! would fail, or create a second object.
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::RowRef;
-use crate::engine::plan::Action;
-use crate::identity::Address;
+use crate::engine::plan::rows::new_addresses;
+use crate::engine::plan::{Action, Move, NewAddress, NewAddresses};
+use crate::inputs::project::RowId;
 
 use super::Fix;
-use super::forget_fix::{add_to_stack, forget_fix};
+use super::forget_fix::{RemovalEdits, add_to_stack};
 
-/// A `moved` block if the object only has a new address, otherwise a `removed` block. After a
-/// `removed` block, the creation at the new address would fail.
+/// Each finding of a group repeats the fix, so larger groups have none.
+const MAX_RELATED_ROWS: usize = 1000;
+
+/// The most `moved` and `removed` blocks of one fix.
+const MAX_BLOCKS: usize = 100;
+
+/// `None` if the apply would still destroy the object, or something that belongs to it.
 pub(crate) fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
-    let Some(to) = new_address(snapshot, row) else {
-        return forget_fix(snapshot, row);
-    };
-    let from = snapshot.planned_address(row);
-    let block = format!("moved {{\n  from = {from}\n  to   = {to}\n}}");
-    let title = format!("Keep the object: move {from} to {to} in {}", row.stack);
-    Some(Fix::new(title, vec![add_to_stack(snapshot, row, &block)?]))
+    KeptObjects::find(snapshot, row)?.into_fix(snapshot, row)
 }
 
 /// The help for a finding that [`keep_fix`] resolves.
 pub(crate) fn describe_keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<&'static str> {
-    if new_address(snapshot, row).is_some() {
-        return Some("keep it with a `moved` block");
-    }
-    forget_fix(snapshot, row)?;
-    Some(match snapshot.row(row).refactoring_block {
-        Some(_) => "keep it with `destroy = false` in the `removed` block",
-        None => "keep it with a `removed` block and `destroy = false`",
-    })
+    let kept = KeptObjects::find(snapshot, row)?;
+    let help = match (kept.is_moved, &snapshot.row(row).refactoring_block) {
+        (true, _) => "keep it with a `moved` block",
+        (false, Some(_)) => "keep it with `destroy = false` in the `removed` block",
+        (false, None) => "keep it with a `removed` block and `destroy = false`",
+    };
+    kept.into_fix(snapshot, row).map(|_| help)
 }
 
-/// The address at which the stack creates the destroyed object of a row again.
-fn new_address(snapshot: &Snapshot, at: RowRef) -> Option<&Address> {
-    let (stack, row) = (snapshot.stack(at), snapshot.row(at));
-    let is_deposed = stack.record(at.row)?.row.deposed.is_some();
-    if row.change.action != Action::Destroy || is_deposed || row.refactoring_block.is_some() {
-        return None;
+/// The changes that keep one object. The first move or removal is that of the object itself.
+#[derive(Default)]
+struct KeptObjects<'a> {
+    is_moved: bool,
+    moves: Vec<&'a Move>,
+    removals: RemovalEdits,
+}
+
+impl<'a> KeptObjects<'a> {
+    fn find(snapshot: &'a Snapshot, at: RowRef) -> Option<Self> {
+        let stack = snapshot.stack(at);
+        let is_destroyed = |row: &RowId| stack.rows[*row].change.action == Action::Destroy;
+        if !is_destroyed(&at.row) {
+            return None;
+        }
+        let new = new_addresses(stack, &snapshot.registry);
+        let related = stack.related_removals().group(at.row);
+        if related.len() > MAX_RELATED_ROWS {
+            return None;
+        }
+        let is_moved = match new.get(&at.row) {
+            Some(NewAddress::Evident(_)) => true,
+            // A new object without the settings of the old one is another object.
+            Some(NewAddress::Likely(_)) => {
+                let mut destroyed = related.iter().copied().filter(is_destroyed);
+                destroyed.all(|row| new.contains_key(&row))
+            }
+            Some(NewAddress::Unknown) => return None,
+            None => false,
+        };
+        let mut kept = Self {
+            is_moved,
+            ..Self::default()
+        };
+        for &row in [&at.row].into_iter().chain(related) {
+            match new.get(&row) {
+                // After the move, it refers to the old object again.
+                _ if is_moved && !is_destroyed(&row) => {}
+                Some(NewAddress::Evident(moved)) => kept.add_move(moved),
+                Some(NewAddress::Likely(moved)) if is_moved => kept.add_move(moved),
+                Some(NewAddress::Unknown) if is_moved => return None,
+                _ => kept.removals.add(snapshot, RowRef { row, ..at })?,
+            }
+            if kept.block_count() > MAX_BLOCKS {
+                return None;
+            }
+        }
+        kept.add_moves_out_of_calls(snapshot, at, new)?;
+        Some(kept)
     }
-    let resource_type = &snapshot.address(at).resource_type;
-    let id = &row.recorded_claim()?.id;
-    let with_id = snapshot
-        .identity_matches(id)
-        .planned
-        .into_iter()
-        .filter(|new| new.stack == at.stack && snapshot.row(*new).change.action == Action::Create)
-        .map(|new| snapshot.address(new));
-    // A successor without a row has no predicted id, so its name decides.
-    let with_name = stack.unplanned_successors(id);
-    with_id
-        .chain(with_name)
-        .find(|new| new.resource_type == *resource_type)
+
+    /// A forgotten module call can have further resources that only have a new address.
+    fn add_moves_out_of_calls(
+        &mut self,
+        snapshot: &Snapshot,
+        at: RowRef,
+        new: &'a NewAddresses,
+    ) -> Option<()> {
+        if !self.removals.has_calls() {
+            return Some(());
+        }
+        for (&row, address) in new {
+            if let NewAddress::Evident(moved) = address
+                && self
+                    .removals
+                    .has_call_of(snapshot.planned_address(RowRef { row, ..at }))
+            {
+                self.add_move(moved);
+                (self.block_count() <= MAX_BLOCKS).then_some(())?;
+            }
+        }
+        Some(())
+    }
+
+    fn add_move(&mut self, moved: &'a Move) {
+        if !self.moves.contains(&moved) {
+            self.moves.push(moved);
+        }
+    }
+
+    fn block_count(&self) -> usize {
+        self.moves.len() + self.removals.addresses.len()
+    }
+
+    fn into_fix(self, snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
+        let title = self.title(at);
+        let RemovalEdits {
+            mut edits,
+            new_blocks,
+            ..
+        } = self.removals;
+        let moved = self.moves.iter();
+        let moved =
+            moved.map(|Move { from, to }| format!("moved {{\n  from = {from}\n  to   = {to}\n}}"));
+        let blocks = Vec::from_iter(moved.chain(new_blocks));
+        // The blocks become one edit, because they go to one place.
+        if !blocks.is_empty() {
+            edits.push(add_to_stack(snapshot, at, &blocks.join("\n\n"))?);
+        }
+        Some(Fix::new(title, edits))
+    }
+
+    fn title(&self, at: RowRef) -> String {
+        let related = match self.block_count() - 1 {
+            0 => String::new(),
+            count => format!(", and keep {}", count_noun(count, "related resource")),
+        };
+        let stack = at.stack;
+        let action = match self.moves.first().filter(|_| self.is_moved) {
+            Some(Move { from, to }) => format!("move {from} to {to} in {stack}"),
+            None => format!(
+                "remove {} from {stack} with destroy = false",
+                self.removals.addresses[0]
+            ),
+        };
+        format!("Keep the object: {action}{related}")
+    }
 }

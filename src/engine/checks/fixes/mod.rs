@@ -4,8 +4,10 @@ pub(super) mod forget_fix;
 pub(super) mod keep_fix;
 mod lister;
 pub(super) mod object_editor;
+pub(super) mod opt_out;
 pub(super) mod output_fix;
 pub(super) mod read_fix;
+pub(super) mod restore_fix;
 pub(super) mod tag_fix;
 
 use std::path::Path;
@@ -24,6 +26,7 @@ use crate::language::eval::Location;
 use crate::language::syntax::CommentPosition;
 
 use super::Finding;
+use super::allow::allow_fix;
 
 pub(crate) use lister::{FixLister, list_fixes};
 
@@ -113,24 +116,37 @@ pub(super) fn indent_before(source: &Source, offset: u32) -> Option<&str> {
     indent.trim().is_empty().then_some(indent)
 }
 
-/// Whether a new ignore comment or gantrycd tag in a block can have an effect.
-fn takes_declarations(block: &BlockRef) -> bool {
+/// Whether a new ignore comment or gantrycd tag in a block can have an effect, and hides no harm.
+fn takes_declarations(snapshot: &Snapshot, block: &BlockRef) -> bool {
     let path = &block.file.path;
     let name = path.file_name().and_then(|it| it.to_str());
-    !block.is_opted_out() && is_editable(path) && name.is_some_and(|it| !is_override(it))
+    !block.is_opted_out()
+        && is_editable(path)
+        && name.is_some_and(|it| !is_override(it))
+        && opt_out::may_opt_out(snapshot, block)
+}
+
+/// The fixes of a conflict, besides the one that its check attaches to the finding.
+pub(super) fn conflict_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    let cause = finding.conflict.as_ref().and_then(|it| it.causing_row());
+    let restore = cause.and_then(|row| restore_fix::restore_fix(snapshot, row));
+    restore
+        .into_iter()
+        .chain(allow_fix(snapshot, finding))
+        .collect()
 }
 
 /// Adds an ignore comment to the block with the finding.
 pub(super) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let block = snapshot.block_at(&finding.location);
-    Vec::from_iter(block.and_then(|it| ignore_comment_fix(&it)))
+    Vec::from_iter(block.and_then(|it| ignore_comment_fix(snapshot, &it)))
 }
 
 /// Adds an ignore comment above a block and above its other comments. `None` if the block is
-/// already ignored, if the file is not editable or is an override file, or if the block does not
-/// start its line.
-pub(crate) fn ignore_comment_fix(block: &BlockRef) -> Option<Fix> {
-    if !takes_declarations(block) {
+/// already ignored, if the file is not editable or is an override file, if the block does not
+/// start its line, or if the comment would hide harm.
+pub(crate) fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> {
+    if !takes_declarations(snapshot, block) {
         return None;
     }
     let (file, block) = (&block.file, block.block());

@@ -6,12 +6,11 @@ use std::sync::Arc;
 use crate::base::text::nearest::nearest;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
-use crate::engine::checks::allow::allow_fix;
 use crate::engine::claims::MissingOutput;
 use crate::engine::plan::{Action, OutputRead};
 use crate::language::eval::Location;
 
-use super::{Edit, Fix};
+use super::{Edit, Fix, conflict_fixes};
 
 /// The line of an open file at which the user deleted or renamed the output.
 fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
@@ -75,8 +74,8 @@ pub(in crate::engine::checks) fn suggest_name<'a>(
 
 /// The fixes of a finding about a broken reader.
 pub(in crate::engine::checks) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let fixes = [output_fix(snapshot, finding), allow_fix(snapshot, finding)];
-    fixes.into_iter().flatten().collect()
+    let fixes = output_fix(snapshot, finding).into_iter();
+    fixes.chain(conflict_fixes(snapshot, finding)).collect()
 }
 
 /// The fix of a finding about an output, in its owner or in a reader.

@@ -132,7 +132,7 @@ impl<'a> TaggableResource<'a> {
         let (Mode::Managed, resource_type, name) = block.resource()? else {
             return None;
         };
-        if !takes_declarations(&block) {
+        if !takes_declarations(snapshot, &block) {
             return None;
         }
         let is_taggable = |row: &RowRef| {

@@ -44,11 +44,11 @@ fn comments_of_other_tools_stand_above_or_below_or_on_the_line() {
 fn ignore_comment_at_header_in_body_and_after_prose() {
     for block in [
         format!("resource \"aws_s3_bucket\" \"x\" {{ # {IGNORE}\n}}\n"),
-        format!("resource \"aws_s3_bucket\" \"x\" {{ /* x */ // {IGNORE}\n  bucket = 1\n}}\n"),
-        format!("resource \"aws_s3_bucket\" \"x\" {{\n  bucket = 1\n  # {IGNORE}\n}}\n"),
-        format!("resource \"aws_s3_bucket\" \"x\" {{\n  bucket = 1 # {IGNORE}\n}}\n"),
+        format!("resource \"aws_s3_bucket\" \"x\" {{ /* x */ // {IGNORE}\n  bucket = \"x\"\n}}\n"),
+        format!("resource \"aws_s3_bucket\" \"x\" {{\n  bucket = \"x\"\n  # {IGNORE}\n}}\n"),
+        format!("resource \"aws_s3_bucket\" \"x\" {{\n  bucket = \"x\" # {IGNORE}\n}}\n"),
         format!("resource \"aws_s3_bucket\" \"x\" {{}} # {IGNORE}\n"),
-        format!("resource \"aws_s3_bucket\" \"x\" {{ bucket = 1 }} # {IGNORE}\n"),
+        format!("resource \"aws_s3_bucket\" \"x\" {{ bucket = \"x\" }} # {IGNORE}\n"),
         format!(
             "# shared with team b, so {IGNORE}, see the handbook\nresource \"aws_s3_bucket\" \"x\" {{}}\n"
         ),

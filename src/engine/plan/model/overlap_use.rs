@@ -75,6 +75,12 @@ impl OverlapUse {
         matches!(self.action, Action::Create | Action::Import)
     }
 
+    /// Whether the next apply empties the slot or the list, or deletes the parent or the content.
+    pub(crate) fn is_removal(&self) -> bool {
+        self.action == Action::Destroy
+            || self.action == Action::Replace && self.role() == OverlapRole::Parent
+    }
+
     /// Whether the stack has the use after its next apply, as far as is known.
     pub(crate) fn stays(&self) -> bool {
         !matches!(self.action, Action::Destroy | Action::Forget)

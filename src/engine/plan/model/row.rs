@@ -20,6 +20,8 @@ pub struct ResolvedRow {
     pub address: Address,
     /// The recorded identity, or why there is none. `None` for a resource that does not exist yet.
     pub claim: Option<Result<Identity, NoIdentity>>,
+    /// The identity that an ignore comment hides, if the next apply removes its object.
+    pub(crate) ignored_removal: Option<Box<Identity>>,
     pub change: Change,
     /// Whether a value that is unknown here may make the next apply remove its object.
     pub(crate) is_uncertain: bool,
@@ -75,6 +77,7 @@ impl ResolvedRow {
         Self {
             address,
             claim: None,
+            ignored_removal: None,
             change,
             is_uncertain: false,
             lookup: None,
@@ -128,13 +131,14 @@ impl ResolvedRow {
 
     /// The identity that it claims in the state.
     pub(crate) fn recorded_claim(&self) -> Option<&Identity> {
-        self.claim.as_ref()?.as_ref().ok()
+        let claim = self.claim.as_ref()?.as_ref().ok();
+        claim.or(self.ignored_removal.as_deref())
     }
 
     /// The identity that it claims after the next apply.
     pub fn planned_claim(&self) -> Option<&Identity> {
         match &self.change.identity_after {
-            IdentityAfter::Unchanged => self.recorded_claim(),
+            IdentityAfter::Unchanged => self.claim.as_ref()?.as_ref().ok(),
             IdentityAfter::Changed(claim) => claim.as_ref().ok(),
             IdentityAfter::UnknownId | IdentityAfter::Reads(_) | IdentityAfter::Gone => None,
         }

@@ -14,9 +14,11 @@ use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
 use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
 use super::gap::UnidentifiedInstances;
+use super::new_address::NewAddresses;
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
 use super::possible_read::PossibleRead;
+use super::related_removals::RelatedRemovals;
 use super::row::ResolvedRow;
 use super::search_index::SearchIndex;
 use super::servers::RowServers;
@@ -83,6 +85,8 @@ pub(in crate::engine::plan) struct LazyIndexes {
     /// With the files that their evaluation read.
     pub id_arguments: OnceLock<(Vec<IdArgument>, FileStamps)>,
     unplanned_successors: OnceLock<SuccessorIndex>,
+    pub new_addresses: OnceLock<NewAddresses>,
+    related_removals: OnceLock<RelatedRemovals>,
     /// The positions in `output_reads`, sorted by name.
     reads_by_name: OnceLock<Box<[usize]>>,
     names: OnceLock<SearchIndex>,
@@ -186,6 +190,11 @@ impl Stack {
         index
             .get_or_init(|| SuccessorIndex::new(&self.successors, &self.rows))
             .find(id)
+    }
+
+    pub(crate) fn related_removals(&self) -> &RelatedRemovals {
+        let index = &self.indexes.related_removals;
+        index.get_or_init(|| RelatedRemovals::new(self))
     }
 
     /// The references of this stack to one output of a state.

@@ -5,9 +5,11 @@
 use rustc_hash::FxHashMap;
 
 use crate::engine::plan::config_reader::StackConfigReader;
-use crate::engine::plan::model::{IdentityAfter, ProviderConfig, StackContext, Tag};
+use crate::engine::plan::model::{IdentityAfter, OverlapUse, ProviderConfig, StackContext, Tag};
+use crate::identity::overlap::OverlapRole;
 use crate::identity::{
-    Declaration, IdOrigin, NoIdentity, ProviderRules, Realm, StateRow, opts_out,
+    Declaration, IdOrigin, Identity, IdentityResult, NoIdentity, ProviderRules, Realm, StateRow,
+    opts_out,
 };
 
 use super::{OverlapRow, StackConfiguration};
@@ -18,6 +20,17 @@ pub(super) struct KeyTags {
     pub realm: Option<Realm>,
     /// Whether a tag declares the id, so that the user decides which objects are the same.
     pub has_declared_id: bool,
+}
+
+impl KeyTags {
+    /// The use with its key in the realm. `None` for a slot of a resource with a declared id.
+    pub(super) fn apply(&self, used: &OverlapUse) -> Option<OverlapUse> {
+        let realm = self.realm.as_ref();
+        (!self.has_declared_id || used.role() != OverlapRole::Slot).then(|| OverlapUse {
+            key: realm.map_or(used.key, |realm| used.key.in_realm(realm)),
+            ..used.clone()
+        })
+    }
 }
 
 /// The facts that hold for all resources of one provider in a stack.
@@ -58,9 +71,28 @@ impl<'a> RealmFinder<'a> {
             (Some(id), _) => self.stack.resource(id).base().is_opted_out(),
             (None, record) => self.stack.tree.is_none() && record?.is_ignored_by_comment(),
         };
-        if is_ignored || is_refused(row) {
+        let planned = match &row.resolved.change.identity_after {
+            IdentityAfter::Changed(claim) => Some(claim),
+            _ => row.resolved.claim.as_ref(),
+        };
+        if is_ignored || is_refused(planned) {
             return None;
         }
+        self.find_tags(row, row.resolved.planned_claim())
+    }
+
+    /// The same for the keys that the next apply removes. An ignore comment or a new tag in the
+    /// same edit cannot hide them.
+    pub(super) fn find_recorded(&mut self, row: &OverlapRow) -> Option<KeyTags> {
+        let is_opted_out = declaration(&row.record?.row).opts_out();
+        if is_opted_out || is_refused(row.resolved.claim.as_ref()) {
+            return None;
+        }
+        self.find_tags(row, None)
+    }
+
+    /// The tags of the `planned` identity win over the recorded ones.
+    fn find_tags(&mut self, row: &OverlapRow, planned: Option<&Identity>) -> Option<KeyTags> {
         let rules = ProviderRules::for_type(&row.address.resource_type);
         if rules.tags.is_none() {
             return Some(KeyTags::default());
@@ -75,7 +107,7 @@ impl<'a> RealmFinder<'a> {
             .map(|record| &record.row)
             .filter(|row| has_tags(row));
         let tags = match (tagged, row.resolved.resource_id, &mut self.configuration) {
-            (Some(recorded), ..) => recorded_tags(recorded, row),
+            (Some(recorded), ..) => recorded_tags(recorded, planned),
             (None, Some(id), Some((configuration, reader))) if configuration.mentions_gantrycd => {
                 let configured = reader.resource_config(id, row.address, None);
                 configured_tags(configured.identity_tag(), configured.realm_tag())
@@ -142,13 +174,9 @@ impl<'a> RealmFinder<'a> {
 }
 
 /// Whether the rules for identities refuse the resource for a reason that also holds for keys.
-fn is_refused(row: &OverlapRow) -> bool {
-    let reason = match (&row.resolved.change.identity_after, &row.resolved.claim) {
-        (IdentityAfter::Changed(claim), _) | (_, Some(claim)) => claim.as_ref().err(),
-        (_, None) => None,
-    };
+fn is_refused(claim: Option<&IdentityResult>) -> bool {
     matches!(
-        reason,
+        claim.and_then(|claim| claim.as_ref().err()),
         Some(
             NoIdentity::OptedOutByTag(_)
                 | NoIdentity::IdentityInDefaultTags(_)
@@ -169,9 +197,9 @@ fn declaration(row: &StateRow) -> Declaration<'_> {
     )
 }
 
-fn recorded_tags(recorded: &StateRow, row: &OverlapRow) -> Option<KeyTags> {
+fn recorded_tags(recorded: &StateRow, planned: Option<&Identity>) -> Option<KeyTags> {
     let declared = declaration(recorded);
-    let realm = match row.resolved.planned_claim() {
+    let realm = match planned {
         Some(claim) => claim.realm.clone(),
         None => declared
             .realm
@@ -179,11 +207,8 @@ fn recorded_tags(recorded: &StateRow, row: &OverlapRow) -> Option<KeyTags> {
             .transpose()
             .ok()?,
     };
-    let has_declared_id = declared.id().is_some()
-        || row
-            .resolved
-            .planned_claim()
-            .is_some_and(|claim| claim.origin == IdOrigin::Declared);
+    let has_declared_id =
+        declared.id().is_some() || planned.is_some_and(|claim| claim.origin == IdOrigin::Declared);
     Some(KeyTags {
         realm,
         has_declared_id,

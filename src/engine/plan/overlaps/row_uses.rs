@@ -103,19 +103,19 @@ impl<'a> OverlapFinder<'a> {
         if found.is_empty() {
             return;
         }
-        let Some(tags) = self.realms.find(row) else {
-            return;
-        };
-        found.retain(|used| !tags.has_declared_id || used.role() != OverlapRole::Slot);
-        uses.extend(found.into_iter().map(|used| {
-            OverlapUse {
-                key: tags
-                    .realm
-                    .as_ref()
-                    .map_or(used.key, |realm| used.key.in_realm(realm)),
-                ..used
+        let (start, tags) = (uses.len(), self.realms.find(row));
+        uses.extend(found.iter().filter_map(|used| tags.as_ref()?.apply(used)));
+        found.retain(|used| used.is_removal());
+        if !found.is_empty()
+            && let Some(recorded) = self.realms.find_recorded(row)
+            && Some(&recorded) != tags.as_ref()
+        {
+            for used in found.iter().filter_map(|used| recorded.apply(used)) {
+                if !uses[start..].contains(&used) {
+                    uses.push(used);
+                }
             }
-        }));
+        }
     }
 
     /// Whether the row is from the provider of its type, and has the attributes that keys need.
@@ -207,9 +207,6 @@ impl<'a> RowReader<'a, '_> {
     /// The use of a row from the organization index. Without attributes, an edit of its key is not seen.
     fn published_use(&self, published: &PublishedOverlap) -> Option<OverlapUse> {
         let resolved = self.row.resolved;
-        if self.stack.is_ignored(resolved.resource_id) {
-            return None;
-        }
         let mut used = OverlapUse::from_published(self.row.position, published)?;
         let rule = used.rule();
         let action = match resolved.change.identity_after {
@@ -225,7 +222,7 @@ impl<'a> RowReader<'a, '_> {
         }
         used.action = self.limit_removal(rule, action);
         used.effect = self.effect(rule, action);
-        Some(used)
+        (used.is_removal() || !self.stack.is_ignored(resolved.resource_id)).then_some(used)
     }
 
     /// Whether the planned keys may differ from the recorded ones.

@@ -1,6 +1,7 @@
 //! Plans the rows that are in the state, and explains the change of any row.
 
 use crate::engine::plan::data_sources::{configured_id, planned_identity};
+use crate::engine::plan::ignored_removals::find_ignored_removal;
 use crate::engine::plan::model::{
     Action, IdentityAfter, PlanReason, PlannedOutcome, ResolvedRow, ResourceConfig, StackPlan,
 };
@@ -55,6 +56,12 @@ impl Planner<'_> {
         }
         let outcome = self.planned_outcome(at, record, &row);
         (row.change, row.is_uncertain) = (outcome.change, outcome.is_uncertain);
+        row.ignored_removal = find_ignored_removal(
+            self.stack,
+            self.registry,
+            self.without_defaults,
+            (record, &row),
+        );
         row.lookup_name = self.lookup_name(&row, Some(record));
         (row, outcome.config)
     }

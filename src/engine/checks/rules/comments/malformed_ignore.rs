@@ -29,9 +29,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::opt_out::{may_opt_out, may_opt_out_at};
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
 use crate::identity::comment::{IGNORE_FALSE, IGNORE_TRUE, IgnoreDirective, parse_directives};
+use crate::inputs::config::BlockRef;
 use crate::language::eval::Location;
+use crate::language::syntax::CommentPosition;
 
 pub(crate) const CHECK: Check = Check {
     code: "malformed-ignore",
@@ -54,8 +57,8 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     findings.collect()
 }
 
-/// The correct comment. `None` if the meaning is not clear, or if the rest of the line would break
-/// the comment again.
+/// The correct comment. `None` if the meaning is not clear, if the comment would hide harm, or if
+/// the rest of the line would break it again.
 fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let location = &finding.location;
     let file = snapshot.file(&location.path)?;
@@ -64,7 +67,11 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let IgnoreDirective::NearMiss { intended, .. } = comment.directive else {
         return None;
     };
-    let intended = intended?;
+    let may_ignore = || match comment.placement {
+        CommentPosition::Above(block) => may_opt_out(snapshot, &BlockRef::new(file, block)),
+        _ => may_opt_out_at(snapshot, location),
+    };
+    let intended = intended.filter(|ignores| !ignores || may_ignore())?;
     let new_text = if intended { IGNORE_TRUE } else { IGNORE_FALSE };
     let following = file.source().text().get(location.span.end as usize..)?;
     let line = following.lines().next().unwrap_or_default();

@@ -104,7 +104,7 @@ fn move_comment_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
         CommentPosition::Elsewhere => file.syntax()?.block_after_space(comment.span.start)?,
         _ => return None,
     };
-    let ignore_fix = fixes::ignore_comment_fix(&BlockRef::new(file, target))?;
+    let ignore_fix = fixes::ignore_comment_fix(snapshot, &BlockRef::new(file, target))?;
     let mut edits = fixes::remove_comment_fix(snapshot, &finding.location)?.edits;
     edits.extend(ignore_fix.edits);
     let (_, resource_type, name) = file.find_block(target)?.resource()?;

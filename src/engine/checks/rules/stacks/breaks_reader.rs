@@ -1,13 +1,14 @@
 //! The next apply removes an object or an output that another stack reads.
 //!
-//! The apply succeeds, and then each plan of the other stack fails. Change the reader first, or keep
-//! the object with a `removed` block.
+//! The apply succeeds, and then each plan of the other stack fails. Change the reader first, or
+//! [keep the object](../next-apply.md#the-fix-keep-the-object).
 //!
 //! For objects, this is reported in two cases:
 //!
 //! - A data source reads the object by its name or id. It is not reported if the data source
 //!   searches with a filter, if its block is deleted or asks for another object, or if a new object
-//!   certainly gets the same name.
+//!   certainly gets the same name. A data source that asks for a KMS key by an alias
+//!   also needs that alias.
 //! - A whole argument of a resource, or an element of its list, is the ARN or the full id. This is a
 //!   warning, because no plan fails. Tags, descriptions and policy documents do not count.
 //!

@@ -4,7 +4,7 @@
 //! rules. The plan shows only the parent. For other parents, the cloud or the provider refuses, and
 //! the apply fails halfway. The message says which, or names both.
 //!
-//! Move or delete the contents first, or keep the parent with a `removed` block.
+//! Move or delete the contents first, or [keep the parent](../next-apply.md#the-fix-keep-the-object).
 //!
 //! # Example
 //!
@@ -39,7 +39,7 @@
 //! }
 //! ```
 
-use crate::engine::checks::allow::allow_fixes;
+use crate::engine::checks::fixes::conflict_fixes;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::Harm;
 use crate::identity::overlap::{OverlapEffect, OverlapRelation};
@@ -53,7 +53,7 @@ pub(crate) const CHECK: Check = Check {
     scope: CheckScope::Conflicts(|snapshot, conflicts| {
         overlap::findings(snapshot, conflicts, OverlapRelation::Parent, finding)
     }),
-    fixes: allow_fixes,
+    fixes: conflict_fixes,
 };
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {

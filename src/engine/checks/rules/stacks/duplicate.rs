@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
+use crate::engine::checks::fixes::restore_fix::restore_fix;
 use crate::engine::checks::{Check, Finding, Fix, RelatedLocation, limit_related};
 use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
 use crate::engine::plan::{Action, ResolvedRow};
@@ -180,7 +181,12 @@ pub(crate) fn fixes(
         return usual();
     };
     let causes = group.conflicts.iter().flat_map(|it| it.causes.iter());
-    let mut fixes = Vec::from_iter(causes.filter_map(|it| keep_fix(snapshot, it.row()?)));
+    let rows = causes
+        .filter_map(|it| it.row())
+        .filter(|row| !row.stack.is_elsewhere());
+    let fixes =
+        rows.filter_map(|row| keep_fix(snapshot, row).or_else(|| restore_fix(snapshot, row)));
+    let mut fixes = Vec::from_iter(fixes);
     fixes.dedup_by(|a, b| a.edits == b.edits);
     fixes
 }

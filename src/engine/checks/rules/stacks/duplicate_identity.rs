@@ -13,6 +13,8 @@
 //! - If you delete one of the resources, or its key of `for_each`, the next apply destroys the
 //!   object for both stacks. A `removed` block with `destroy = false` prevents this.
 //! - The same happens if you delete a resource that another stack takes over with an `import` block.
+//! - If you change a name, the apply replaces the object. A quick fix restores the recorded name.
+//!   [An opt-out does not hide this](../next-apply.md#no-fix-hides-a-harm).
 //! - If a new resource has the name of an existing object, the message says whether the apply fails
 //!   or takes over the object.
 //! - If your edit resolves the duplicate, the finding becomes information until you apply.
@@ -749,7 +751,8 @@ module "logs" {
 ]}
 #- a/.terraform/modules/logs/main.tf
 module "inner" {
-  source = "./inner"
+  source   = "./inner"
+  for_each = toset(["k"])
 }
 #- a/.terraform/modules/logs/inner/main.tf
 resource "aws_s3_bucket" "x" {}

@@ -50,7 +50,7 @@
 //! ```
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::allow::allow_fixes;
+use crate::engine::checks::fixes::conflict_fixes;
 
 use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
@@ -67,7 +67,7 @@ pub(crate) const CHECK: Check = Check {
     page: include_str!("../../../../../docs/checks/exclusive-list.md"),
     severity: Severity::Error,
     scope: CheckScope::Conflicts(check),
-    fixes: allow_fixes,
+    fixes: conflict_fixes,
 };
 
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {

@@ -43,7 +43,7 @@
 //! }
 //! ```
 
-use crate::engine::checks::allow::allow_fixes;
+use crate::engine::checks::fixes::conflict_fixes;
 use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::Harm;
@@ -60,7 +60,7 @@ pub(crate) const CHECK: Check = Check {
     scope: CheckScope::Conflicts(|snapshot, conflicts| {
         overlap::findings(snapshot, conflicts, OverlapRelation::Slot, finding)
     }),
-    fixes: allow_fixes,
+    fixes: conflict_fixes,
 };
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {

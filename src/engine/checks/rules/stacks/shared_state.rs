@@ -64,7 +64,7 @@ use std::collections::HashMap;
 
 use crate::base::text::{count_noun, join_first};
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::allow::allow_fixes;
+use crate::engine::checks::fixes::conflict_fixes;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject};
 use crate::engine::plan::Stack;
@@ -76,7 +76,7 @@ pub(crate) const CHECK: Check = Check {
     page: include_str!("../../../../../docs/checks/shared-state.md"),
     severity: Severity::Error,
     scope: CheckScope::Conflicts(check),
-    fixes: allow_fixes,
+    fixes: conflict_fixes,
 };
 
 /// One finding for each stack, about the worst conflict that it causes or suffers.

@@ -28,6 +28,7 @@
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::object_editor::{ObjectEditor, is_unescaped};
+use crate::engine::checks::fixes::opt_out::may_opt_out_at;
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings};
 use crate::engine::plan::{IgnoredTags, SectionTags};
 use crate::identity::TagScheme;
@@ -109,7 +110,7 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
         return Some(Fix::new(format!("Remove {name} = null"), edits).safe_if(true));
     }
     let key = found.entry().key.span();
-    is_unescaped(file, key).then(|| {
+    (is_unescaped(file, key) && may_opt_out_at(snapshot, &finding.location)).then(|| {
         let title = "Write \"null\" in quotes to opt out";
         // In default tags, it would opt out a whole stack.
         let is_safe = !tag_keys::reaches_default_tags(snapshot, &Location::new(path, key));

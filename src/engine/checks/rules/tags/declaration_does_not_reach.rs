@@ -221,7 +221,7 @@ fn ignore_all_fix(snapshot: &Snapshot, path: &Path) -> Option<Fix> {
         let mut rows = snapshot.rows_of(file, block.id).into_iter();
         if let Some(tag) = rows.find_map(|it| unreached_tag(snapshot, it)) {
             sections.insert(tag.scheme.defaults_name());
-            let ignore_fix = fixes::ignore_comment_fix(&BlockRef::new(file, block.id));
+            let ignore_fix = fixes::ignore_comment_fix(snapshot, &BlockRef::new(file, block.id));
             edits.extend(ignore_fix.into_iter().flat_map(|it| it.edits));
         }
     }

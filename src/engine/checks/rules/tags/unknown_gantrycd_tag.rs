@@ -33,6 +33,7 @@
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::object_editor::{ObjectEditor, is_unescaped};
+use crate::engine::checks::fixes::opt_out::may_opt_out_at;
 use crate::engine::checks::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings};
 use crate::engine::plan::UnrecognizedKey;
 use crate::identity::{LookalikeKey, TagScheme};
@@ -118,6 +119,7 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     };
     if found.entries().iter().filter(has_same_meaning).count() > 1
         || !is_unescaped(file, location.span)
+        || !may_opt_out_at(snapshot, location)
     {
         return None;
     }

@@ -115,7 +115,7 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         let block = snapshot.block_at(location)?;
         let rows = snapshot.rows_of(&block.file, block.id());
         let refusal = unused_ignore::refusal_of_all_rows(snapshot, rows);
-        fixes::ignore_comment_fix(&block).filter(|_| refusal.is_none())
+        fixes::ignore_comment_fix(snapshot, &block).filter(|_| refusal.is_none())
     };
     let related = finding.related.iter().map(|related| &related.location);
     [&finding.location]

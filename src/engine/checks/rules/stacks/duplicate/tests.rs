@@ -261,7 +261,7 @@ fn a_fix_keeps_the_object() {
         (
             String::new(),
             &in_module,
-            REMOVED.replace("= aws", "= module.m.aws"),
+            REMOVED.replace("aws_s3_bucket.b", "module.m"),
         ),
         (bucket("count = 0"), BUCKET, REMOVED.into()),
         (REMOVED.replace("false", "true"), BUCKET, REMOVED.into()),

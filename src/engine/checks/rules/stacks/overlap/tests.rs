@@ -484,8 +484,7 @@ fn keeping_an_object_keeps_its_shared_settings() {
         [&shared, BUCKET],
         [&format!("$0{}", provider.trim_end()), BUCKET],
     );
-    let title =
-        "Keep the object: remove aws_s3_bucket.x and its setting from b with destroy = false";
+    let title = "Keep the object: remove aws_s3_bucket.x from b with destroy = false, and keep 1 related resource";
     assert!(actions(&deleted).contains(&title.to_owned()));
     check_action(&deleted, title, &format!("{provider}\n{bucket}\n{setting}"));
 }

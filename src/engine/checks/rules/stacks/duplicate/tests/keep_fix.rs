@@ -62,7 +62,7 @@ fn a_deleted_module_call_has_the_findings_of_its_resources() {
     let (marked, fixed) = after_edits(&format!("module.m.{BUCKET}"), &texts).unwrap();
     assert_eq!(marked, "$0locals {}\n");
     assert!(
-        fixed.starts_with("removed {\n  from = module.m.aws_s3_bucket.b\n"),
+        fixed.starts_with("removed {\n  from = module.m\n"),
         "{fixed}"
     );
 }

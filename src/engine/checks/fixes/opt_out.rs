@@ -1,0 +1,43 @@
+//! Decides whether a fix may opt a block out. An opt-out changes no apply, so it would only hide harm.
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::uses_emulator;
+use crate::engine::claims::{Conflict, Harm, RowRef};
+use crate::identity::Mode;
+use crate::inputs::config::BlockRef;
+use crate::language::eval::Location;
+
+/// Whether an opt-out or a new identity of a block hides nothing worse than overwritten settings.
+pub(in crate::engine::checks) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
+    let rows = snapshot.rows_of(&block.file, block.id());
+    !rows.into_iter().any(|row| has_harm(snapshot, row))
+}
+
+/// The same for the block around a tag or a comment. True outside of a resource.
+pub(in crate::engine::checks) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
+    let block = snapshot.block_at(location);
+    block.is_none_or(|block| may_opt_out(snapshot, &block))
+}
+
+/// Whether the next apply removes the object of a row, or the row does or suffers one-sided harm.
+fn has_harm(snapshot: &Snapshot, row: RowRef) -> bool {
+    if snapshot.address(row).mode == Mode::Data {
+        let rows = [row];
+        let mut dependencies = snapshot.dependencies_of_rows(&rows);
+        return dependencies.any(|dependency| snapshot.claims.is_broken(dependency));
+    }
+    let is_harm = |conflict: &Conflict| {
+        !conflict.is_mutual()
+            && conflict.parties().any(|party| party == row.into())
+            // Two emulators can have one id. A realm or an opt-out is then the remedy.
+            && (conflict.harm.is_some_and(Harm::is_loss) || !uses_emulator(snapshot.stack(row)))
+    };
+    snapshot.row(row).change.action.removes_object()
+        || snapshot.claim_indexes().any(|claims| {
+            let duplicates = claims.duplicates_of_row(row);
+            let conflicts = duplicates.flat_map(|(duplicate, _)| &duplicate.conflicts);
+            conflicts
+                .chain(claims.overlaps_with_keys_of(row))
+                .any(is_harm)
+        })
+}

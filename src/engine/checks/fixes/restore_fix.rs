@@ -1,0 +1,174 @@
+//! The quick fix "Restore the recorded name". It undoes an edit that replaces or renames an object.
+//!
+//! A literal can reach many resources. So the fix plans each stack that uses it with the new text.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::base::text::Source;
+use crate::engine::analysis::Snapshot;
+use crate::engine::claims::RowRef;
+use crate::engine::plan::rows::literal_edits;
+use crate::engine::plan::{
+    Action, LiteralEdit, PlanReason, Stack, overlap_uses_of_row, plan_stack,
+};
+use crate::identity::ResourceType;
+use crate::inputs::project::{RowId, StackId, StackInput};
+use crate::language::eval::{Location, Value};
+use crate::language::syntax::string_literal;
+
+use super::{Edit, Fix};
+
+/// The fix edits no file that more stacks use, because it plans each of them.
+const MAX_STACKS: usize = 16;
+
+/// The fix is not offered in a stack that removes more objects, because each of them needs a plan.
+const MAX_REMOVALS: usize = 100;
+
+/// `None` unless one edit certainly keeps the object, and removes no other.
+pub(in crate::engine::checks) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
+    let stack = snapshot
+        .stacks
+        .get(at.stack)
+        .filter(|stack| stack.plan.is_none())?;
+    let recorded = &stack.record(at.row)?.row;
+    let edited = edited_arguments(stack, at.row);
+    if edited.is_empty() || removed_rows(stack).nth(MAX_REMOVALS).is_some() {
+        return None;
+    }
+    let arguments =
+        ResourceType::find(&recorded.address.resource_type).recorded_arguments(recorded);
+    let mut arguments = arguments
+        .into_iter()
+        .filter(|(name, _)| edited.contains(name));
+    arguments.find_map(|(argument, name)| {
+        let (name, address) = (name?, snapshot.planned_address(at));
+        let literals = literal_edits(stack, address, argument, name).into_iter();
+        let edits = literals.filter_map(|literal| edit_literal(snapshot, at.stack, literal));
+        let edits = edits.chain(replace_argument(snapshot, at, argument, name));
+        let counted =
+            edits.filter_map(|edit| Some((count_removals_after(snapshot, at, &edit)?, edit)));
+        let (_, edit) = counted.min_by_key(|(count, _)| *count)?;
+        let title = format!("Restore the recorded name {name:?} of {address}");
+        Some(Fix::new(title, vec![edit]))
+    })
+}
+
+/// The arguments whose new value may remove the object of a row that stays declared.
+fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
+    let change = &stack.rows[row].change;
+    match (change.action, change.reason()) {
+        (_, Some(PlanReason::Replaced(argument) | PlanReason::Renamed(argument))) => vec![argument],
+        (Action::Keep | Action::Update, _) => {
+            let uses = overlap_uses_of_row(&stack.overlap_uses, row).iter();
+            let ending = uses.filter(|used| used.action == Action::Destroy);
+            ending
+                .flat_map(|used| used.rule().naming_arguments())
+                .collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// The rows whose object, slot or list the next apply removes. A row can occur twice.
+fn removed_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
+    let rows = stack.rows.iter_enumerated();
+    let objects = rows.filter(|(_, row)| row.change.action.removes_object());
+    let uses = stack.overlap_uses.iter().filter(|used| {
+        used.action == Action::Destroy && !stack.rows[used.row].change.action.removes_object()
+    });
+    objects.map(|(id, _)| id).chain(uses.map(|used| used.row))
+}
+
+/// `None` if a text needs escapes, or is the default of a root variable, which may not count.
+fn edit_literal(snapshot: &Snapshot, stack: StackId, literal: LiteralEdit) -> Option<Edit> {
+    let LiteralEdit {
+        location,
+        old_text,
+        new_text,
+    } = literal;
+    let is_default = snapshot.block_at(&location).is_some_and(|block| {
+        block.block().keyword == "variable"
+            && block.file.path.parent() == Some(&*snapshot.stacks[stack].directory)
+    });
+    let source = snapshot.source(&location.path)?;
+    let is_plain = source.slice(location.span) == old_text
+        // A number has no quotes, so it cannot become any text.
+        && (old_text.parse::<f64>().is_err() || source.text()[location.span.range().end..].starts_with('"'))
+        && !new_text.contains(['"', '\\', '$', '%', '\n']);
+    (is_plain && !is_default).then(|| Edit::new(location, new_text))
+}
+
+/// Writes the name in place of the whole expression, if the block has no other instance.
+fn replace_argument(snapshot: &Snapshot, at: RowRef, argument: &str, name: &str) -> Option<Edit> {
+    let resource = snapshot.stack(at).resource(snapshot.row(at).resource_id?);
+    let argument = resource.attribute(argument)?;
+    let value = snapshot
+        .source(&argument.file.path)?
+        .slice(argument.value.span);
+    let is_single = argument.file.syntax().is_some()
+        && !value.starts_with("<<")
+        && snapshot.nodes_of_file(argument.file).len() == 1
+        && snapshot.instance_count(resource.base())? == 1;
+    is_single.then(|| Edit::in_file(argument.file, argument.value.span, string_literal(name)))
+}
+
+/// The number of objects that all stacks of the edited file still remove. `None` if the row is among
+/// them, or if the edit adds one.
+fn count_removals_after(snapshot: &Snapshot, at: RowRef, edit: &Edit) -> Option<usize> {
+    let path = &edit.location.path;
+    let stacks = snapshot.stacks_affected_by(path);
+    if !stacks.contains(&at.stack) || stacks.len() > MAX_STACKS || snapshot.has_other_names(path) {
+        return None;
+    }
+    let count = |id: StackId| {
+        let stack = &snapshot.stacks[id];
+        let edited = plan_stack(
+            edited_input(snapshot, stack, edit)?,
+            &snapshot.registry,
+            None,
+        );
+        let [mut before, after] =
+            [&**stack, &edited].map(|it| BTreeSet::from_iter(removed_rows(it)));
+        before.retain(|row| {
+            RowRef {
+                stack: id,
+                row: *row,
+            } != at
+        });
+        after.is_subset(&before).then_some(after.len())
+    };
+    stacks.into_iter().map(count).sum()
+}
+
+/// The input of a stack after an edit in one of its modules or `.tfvars` files.
+fn edited_input(snapshot: &Snapshot, stack: &Stack, edit: &Edit) -> Option<StackInput> {
+    let Location { path, span } = &edit.location;
+    let (mut input, tree) = (stack.input.clone(), stack.tree.as_ref()?);
+    if path
+        .extension()
+        .is_some_and(|extension| extension == "tfvars")
+    {
+        for value in Arc::make_mut(&mut input.input_variables)
+            .values
+            .values_mut()
+        {
+            if value
+                .origin
+                .as_ref()
+                .is_some_and(|origin| origin.location == edit.location)
+            {
+                value.data = Value::text(&edit.new_text).data;
+            }
+        }
+        return Some(input);
+    }
+    let file = snapshot.file(path)?;
+    let mut modules = tree.nodes().iter().map(|node| &node.module);
+    let module = modules.find(|module| module.files.iter().any(|it| it.path == *path))?;
+    let mut text = file.source().text().to_owned();
+    text.replace_range(span.range(), &edit.new_text);
+    let module = module.with_file(&Arc::new(file.edited(Source::new(&text))));
+    input.tree = Some(Arc::new(tree.with_module(&Arc::new(module))));
+    Some(input)
+}

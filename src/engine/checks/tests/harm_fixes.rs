@@ -1,0 +1,54 @@
+//! No quick fix and no opt-out makes `check` pass while the apply still harms another stack.
+
+mod keep;
+mod opt_outs;
+mod restore;
+
+use crate::engine::checks::{self, Finding, Fix};
+use crate::engine::claims::Harm;
+use crate::fixture::{Fixture, apply_edits};
+
+const ACCOUNT: &str = "eu-west-1:111122223333";
+const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop-files";
+
+/// The stack `b`, which also manages [`BUCKET`].
+const SHARES_BUCKET: &str = "#- b/main.tf\nresource 'aws_s3_bucket' 'b' {}\n\
+                             #- b/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::shop-files\n";
+
+/// The stack `a` with its rows, and further files. `'` stands for `"`.
+fn workspace(main: &str, rows: &str, others: &str) -> String {
+    let text = format!("#- a/terraform.tfstate\n{rows}\n#- a/main.tf\n{main}\n{others}\n");
+    text.replace('\'', "\"").replace("ACCOUNT", ACCOUNT)
+}
+
+/// The findings with more harm than overwritten settings, and the fixes of each.
+fn find_harm(fixture: &Fixture) -> Vec<(Finding, Vec<Fix>)> {
+    let snapshot = fixture.snapshot();
+    let findings = checks::run(&snapshot, &Default::default()).into_iter();
+    let harmful = findings.filter(|finding| finding.harm() > Some(Harm::Overwrites));
+    harmful
+        .map(|finding| {
+            let fixes = finding.fixes(&snapshot);
+            (finding, fixes)
+        })
+        .collect()
+}
+
+/// Applies the only fix of the first harm, after which no harm may remain. Returns the edited file
+/// on one line. `None` if the harm has no fix.
+#[track_caller]
+fn fix_harm(text: &str) -> Option<String> {
+    let fixture = Fixture::new(text);
+    let harm = find_harm(&fixture);
+    let (_, fixes) = harm.first().unwrap_or_else(|| panic!("no harm in {text}"));
+    assert!(fixes.len() <= 1, "{fixes:#?}");
+    let fix = fixes.first()?;
+    assert!(!fix.is_safe);
+    let path = &fix.edits[0].location.path;
+    let edited = apply_edits(path, &fix.edits);
+    std::fs::write(path, &edited).unwrap();
+    let remaining = find_harm(&fixture);
+    assert!(remaining.is_empty(), "{edited}\n{remaining:#?}");
+    let words = Vec::from_iter(edited.split_whitespace());
+    Some(words.join(" ").replace('"', "'"))
+}

@@ -1,0 +1,61 @@
+//! Finds the data sources that ask for an object by its alias, such as `alias/app` for a KMS key.
+//!
+//! Their identity is that of the object, but they fail without the alias.
+
+use crate::identity::ResourceType;
+use crate::inputs::project::StackId;
+
+use super::facts::{ObjectReader, ObjectUse, UseRole};
+use super::{ClaimIndex, ObjectKey, RowRef, Victim};
+
+impl ClaimIndex {
+    /// The data sources of some stacks that need an alias. Leaves out those whose object is removed
+    /// too, because that has its own conflict.
+    pub(crate) fn alias_readers(
+        &self,
+        alias: &ObjectKey,
+        stacks: impl Iterator<Item = StackId>,
+    ) -> Vec<Victim> {
+        let Some(object_type) = ResourceType::find(&alias.resource_type).alias_of else {
+            return Vec::new();
+        };
+        let uses = stacks.flat_map(|stack| {
+            self.facts(stack)
+                .objects
+                .iter()
+                .map(move |used| (stack, used))
+        });
+        let is_needed = |used: &ObjectUse| {
+            let UseRole::Reader(ObjectReader {
+                name: Some(name), ..
+            }) = &used.role
+            else {
+                return false;
+            };
+            used.address.resource_type == object_type
+                && used.realm == alias.realm
+                && name.doubt.is_none()
+                && is_alias(&alias.id, &name.text, &used.id)
+                && !self.removed_objects.contains(&used.key())
+        };
+        let readers = uses.filter(|(_, used)| is_needed(used));
+        readers
+            .map(|(stack, used)| {
+                Victim::new(
+                    RowRef {
+                        stack,
+                        row: used.row,
+                    },
+                    !used.timing.is_recorded(),
+                )
+            })
+            .collect()
+    }
+}
+
+/// Whether a name is the id of an alias, or means it in the account and region of the found object.
+fn is_alias(alias: &str, name: &str, found: &str) -> bool {
+    let placement = alias.strip_suffix(name);
+    placement
+        .is_some_and(|start| start.is_empty() || start.ends_with(':') && found.starts_with(start))
+}

@@ -1,0 +1,150 @@
+//! Groups the objects that one apply removes, if one is a setting or a part of the other.
+
+use std::collections::BTreeMap;
+use std::hash::Hash;
+use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
+
+use crate::identity::naming::id_segments;
+use crate::identity::overlap::OverlapRole;
+use crate::identity::{ParentObject, StateRow};
+use crate::inputs::project::RowId;
+
+use super::change::Action;
+use super::stack::Stack;
+
+/// An id that the cloud generates ends with at least this many hexadecimal digits.
+const GENERATED_DIGITS: usize = 8;
+
+/// The sorted group of each row that has a related row.
+#[derive(Debug)]
+pub(crate) struct RelatedRemovals(FxHashMap<RowId, Arc<[RowId]>>);
+
+impl RelatedRemovals {
+    pub(super) fn new(stack: &Stack) -> Self {
+        let mut links = RowLinks::default();
+        links.add_contents(stack);
+        links.add_settings(stack);
+        links.add_ids(stack);
+        Self(links.into_groups())
+    }
+
+    /// The group of a row, including that row. Empty if no other row is related.
+    pub(crate) fn group(&self, row: RowId) -> &[RowId] {
+        self.0.get(&row).map_or(&[], |group| group)
+    }
+}
+
+/// The neighbours of each row.
+#[derive(Default)]
+struct RowLinks(BTreeMap<RowId, Vec<RowId>>);
+
+impl RowLinks {
+    /// Links each part with the parent that has its key.
+    fn add<K: Eq + Hash>(
+        &mut self,
+        parents: impl Iterator<Item = (K, RowId)>,
+        parts: impl Iterator<Item = (K, RowId)>,
+    ) {
+        let mut by_key = FxHashMap::default();
+        for (key, parent) in parents {
+            let first = *by_key.entry(key).or_insert(parent);
+            self.link(first, parent);
+        }
+        for (key, part) in parts {
+            if let Some(&parent) = by_key.get(&key) {
+                self.link(parent, part);
+            }
+        }
+    }
+
+    fn link(&mut self, one: RowId, other: RowId) {
+        if one != other {
+            self.0.entry(one).or_default().push(other);
+            self.0.entry(other).or_default().push(one);
+        }
+    }
+
+    /// The contents of a parent, such as the subnets of a VPC.
+    fn add_contents(&mut self, stack: &Stack) {
+        let ending = |role| {
+            let uses = stack.overlap_uses.iter();
+            uses.filter(move |used| used.role() == role && used.is_removal())
+                .map(|used| (used.key, used.row))
+        };
+        self.add(ending(OverlapRole::Parent), ending(OverlapRole::Content));
+    }
+
+    /// The settings whose identity names their object.
+    fn add_settings(&mut self, stack: &Stack) {
+        let members = destroyed_rows(stack).filter_map(|(id, row)| {
+            let (resource_type, claim) = (
+                &*row.address.resource_type,
+                stack.rows[id].recorded_claim()?,
+            );
+            let parent = ParentObject::for_claim(resource_type, &claim.id)?;
+            Some((parent.resource_type == resource_type, (parent, id)))
+        });
+        let (parents, settings): (Vec<_>, Vec<_>) = members.partition(|(is_parent, _)| *is_parent);
+        let [parents, settings] =
+            [parents, settings].map(|members| members.into_iter().map(|(_, member)| member));
+        self.add(parents, settings);
+    }
+
+    /// The rows that record the id of another one, such as the alias of a key.
+    fn add_ids(&mut self, stack: &Stack) {
+        let owners =
+            destroyed_rows(stack).flat_map(|(id, row)| unique_ids(row).map(move |text| (text, id)));
+        let users = destroyed_rows(stack).flat_map(|(id, row)| {
+            let attributes = &row.attributes;
+            let texts = attributes
+                .terraform_identity
+                .iter()
+                .chain([&attributes.others]);
+            let texts = texts.flat_map(|texts| texts.iter());
+            texts
+                .flat_map(|(_, text)| text.lines())
+                .map(move |text| (text, id))
+        });
+        self.add(owners, users);
+    }
+
+    fn into_groups(mut self) -> FxHashMap<RowId, Arc<[RowId]>> {
+        let mut groups = FxHashMap::default();
+        while let Some((first, mut pending)) = self.0.pop_first() {
+            let mut group = vec![first];
+            while let Some(row) = pending.pop() {
+                if let Some(neighbours) = self.0.remove(&row) {
+                    group.push(row);
+                    pending.extend(neighbours);
+                }
+            }
+            group.sort_unstable();
+            let group = Arc::<[_]>::from(group);
+            groups.extend(group.iter().map(|row| (*row, group.clone())));
+        }
+        groups
+    }
+}
+
+fn destroyed_rows(stack: &Stack) -> impl Iterator<Item = (RowId, &StateRow)> {
+    let rows = stack.records_enumerated();
+    rows.map(|(id, record)| (id, &record.row))
+        .filter(|(id, row)| {
+            stack.rows[*id].change.action == Action::Destroy && row.deposed.is_none()
+        })
+}
+
+/// The texts that can only mean the object of a row: its ARN, and an id that the cloud generated.
+fn unique_ids(row: &StateRow) -> impl Iterator<Item = &str> {
+    let text = |name| row.attributes.text(name).map(|text| text.as_str());
+    let arn = text("arn").filter(|arn| arn.contains(':'));
+    let short = arn.and_then(|arn| id_segments(arn).next_back());
+    let is_generated = |id: &&str| {
+        let digits = id.bytes().rev().take_while(u8::is_ascii_hexdigit);
+        id.contains('-') && digits.count() >= GENERATED_DIGITS
+    };
+    let generated = short.into_iter().chain(text("id")).filter(is_generated);
+    arn.into_iter().chain(generated)
+}

@@ -1,0 +1,137 @@
+//! Compares recorded objects with new resources, and pairs those that fit best.
+
+use crate::engine::plan::planner::Planner;
+use crate::engine::plan::planner::ids::{NameProof, find_id_change};
+use crate::identity::naming::{id_has_name, is_name_argument};
+use crate::identity::{Address, ResourceType, StateRow};
+
+/// With more pairs of an old and a new item, all results are unknown.
+const MAX_PAIRS: usize = 20_000;
+
+/// The signs that a new resource or module instance is an old one. A greater value fits better.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Likeness {
+    /// Whether an argument has the recorded name of the object.
+    pub(super) is_named: bool,
+    equal_arguments: usize,
+    has_same_label: bool,
+    has_same_key: bool,
+    /// Whether a name is unknown, so that the apply may replace a moved object.
+    has_unknown_name: bool,
+}
+
+impl Likeness {
+    pub(super) fn from_addresses(has_same_label: bool, has_same_key: bool) -> Self {
+        Self {
+            has_same_label,
+            has_same_key,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn named() -> Self {
+        Self {
+            is_named: true,
+            ..Self::default()
+        }
+    }
+
+    /// Adds the signs that the arguments of a resource give.
+    pub(super) fn add(&mut self, other: Self) {
+        self.is_named |= other.is_named;
+        self.equal_arguments += other.equal_arguments;
+        self.has_unknown_name |= other.has_unknown_name;
+    }
+}
+
+impl Planner<'_> {
+    /// `None` if an argument of the new resource certainly differs from the recorded one.
+    pub(super) fn compare_arguments(&self, row: &StateRow, new: &Address) -> Option<Likeness> {
+        let (likely, certain) = (self.evaluation, self.without_defaults);
+        let Some((block, certain_block)) = likely.resource_at(new).zip(certain.resource_at(new))
+        else {
+            return Some(Likeness {
+                has_unknown_name: true,
+                ..Likeness::default()
+            });
+        };
+        if find_id_change(certain, row, NameProof::KnownParts, || {
+            Some(certain_block.clone())
+        })
+        .is_some()
+        {
+            return None;
+        }
+        let mut likeness = Likeness::default();
+        for (argument, recorded) in ResourceType::find(&new.resource_type).recorded_arguments(row) {
+            let is_name = is_name_argument(&new.resource_type, argument);
+            let prefix = format!("{argument}_prefix");
+            let has_prefix = is_name && likely.argument(&block, argument).is_null();
+            let source = if has_prefix { &prefix } else { argument };
+            let fits = |text: &str| match recorded {
+                Some(recorded) if has_prefix => Some(recorded.starts_with(text)),
+                Some(recorded) => Some(id_has_name(recorded, text) || id_has_name(text, recorded)),
+                None => None,
+            };
+            let value = likely.argument(&block, source);
+            let is_certain = certain.argument(&certain_block, source).is_known();
+            match value
+                .to_visible_text()
+                .filter(|text| !text.is_empty())
+                .and_then(|text| fits(&text))
+            {
+                Some(true) if is_name && !has_prefix => likeness.is_named = true,
+                Some(true) => likeness.equal_arguments += 1,
+                Some(false) if is_certain => return None,
+                Some(false) => likeness.has_unknown_name = true,
+                None => {
+                    likeness.has_unknown_name |= is_name && (!is_certain || value.is_sensitive())
+                }
+            }
+        }
+        Some(likeness)
+    }
+}
+
+/// The new item that an old one became.
+pub(super) enum Pairing<'n, New> {
+    None,
+    One(&'n New, Likeness),
+    Unknown,
+}
+
+/// Pairs each old item with a new one, if each of the two fits the other better than all others do.
+pub(super) fn pair<'n, Old, New>(
+    old: &[Old],
+    new: &'n [New],
+    compare: impl Fn(&Old, &New) -> Option<Likeness>,
+) -> Vec<Pairing<'n, New>> {
+    if old.len().saturating_mul(new.len()) > MAX_PAIRS {
+        return old.iter().map(|_| Pairing::Unknown).collect();
+    }
+    let compare_all = |old| Vec::from_iter(new.iter().map(|new| compare(old, new)));
+    let table = Vec::from_iter(old.iter().map(compare_all));
+    let choose = |row: &Vec<Option<Likeness>>| {
+        let best = row
+            .iter()
+            .enumerate()
+            .max_by_key(|(_, likeness)| **likeness);
+        let Some((column, &Some(best))) = best else {
+            return Pairing::None;
+        };
+        let others = table.iter().map(|other| other[column]);
+        let ties = others
+            .clone()
+            .chain(row.iter().copied())
+            .filter(|other| *other == Some(best));
+        // The pair itself is both in its row and in its column.
+        if others.max() > Some(Some(best)) {
+            Pairing::None
+        } else if best.has_unknown_name || ties.count() > 2 {
+            Pairing::Unknown
+        } else {
+            Pairing::One(&new[column], best)
+        }
+    };
+    table.iter().map(choose).collect()
+}
