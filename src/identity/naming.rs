@@ -2,6 +2,8 @@
 
 use sha2::{Digest, Sha256};
 
+use super::StateRow;
+
 /// Arguments that name the object of their own block.
 const NAME_ARGUMENTS: [&str; 5] = ["name", "identifier", "id", "arn", "self_link"];
 
@@ -101,6 +103,22 @@ pub(crate) fn is_same_id(written: &str, id: &str) -> bool {
 /// The parts of an id between its separators.
 pub(crate) fn id_segments(id: &str) -> impl DoubleEndedIterator<Item = &str> {
     id.split([':', '/'])
+}
+
+/// An id that the cloud generates ends with at least this many hexadecimal digits.
+const GENERATED_DIGITS: usize = 8;
+
+/// The texts that can only mean the object of a row: its ARN, and an id that the cloud generated.
+pub(crate) fn unique_ids(row: &StateRow) -> impl Iterator<Item = &str> {
+    let text = |name| row.attributes.text(name).map(|text| text.as_str());
+    let arn = text("arn").filter(|arn| arn.contains(':'));
+    let short = arn.and_then(|arn| id_segments(arn).next_back());
+    let is_generated = |id: &&str| {
+        let digits = id.bytes().rev().take_while(u8::is_ascii_hexdigit);
+        id.contains('-') && digits.count() >= GENERATED_DIGITS
+    };
+    let generated = short.into_iter().chain(text("id")).filter(is_generated);
+    arn.into_iter().chain(generated)
 }
 
 /// Whether an id in this argument or block needs no existing object.

@@ -37,9 +37,10 @@ pub(crate) use model::RowServers;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
-    LookupName, Move, NewAddress, NewAddresses, OutputRead, OverlapUse, PlannedOutcome, PossibleRead, ProviderConfig, ReadTarget,
-    ResolvedTagValue, ResourceConfig, SearchIndex, SectionTags, StackOutputs, Successor,
-    UnknownReference, UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row,
+    LookupName, Move, NewAddress, NewAddresses, OutputRead, OverlapUse, PlannedOutcome,
+    PossibleRead, ProviderConfig, ReadTarget, ResolvedTagValue, ResourceConfig, SearchIndex,
+    SectionTags, StackOutputs, Successor, UnknownReference, UnrecognizedKey,
+    may_ignore_tag_changes, overlap_uses_of_row,
 };
 pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputSource, find_output_reads_in_block};

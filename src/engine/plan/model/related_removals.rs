@@ -6,16 +6,13 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use crate::identity::naming::id_segments;
+use crate::identity::naming::unique_ids;
 use crate::identity::overlap::OverlapRole;
 use crate::identity::{ParentObject, StateRow};
 use crate::inputs::project::RowId;
 
 use super::change::Action;
 use super::stack::Stack;
-
-/// An id that the cloud generates ends with at least this many hexadecimal digits.
-const GENERATED_DIGITS: usize = 8;
 
 /// The sorted group of each row that has a related row.
 #[derive(Debug)]
@@ -134,17 +131,4 @@ fn destroyed_rows(stack: &Stack) -> impl Iterator<Item = (RowId, &StateRow)> {
         .filter(|(id, row)| {
             stack.rows[*id].change.action == Action::Destroy && row.deposed.is_none()
         })
-}
-
-/// The texts that can only mean the object of a row: its ARN, and an id that the cloud generated.
-fn unique_ids(row: &StateRow) -> impl Iterator<Item = &str> {
-    let text = |name| row.attributes.text(name).map(|text| text.as_str());
-    let arn = text("arn").filter(|arn| arn.contains(':'));
-    let short = arn.and_then(|arn| id_segments(arn).next_back());
-    let is_generated = |id: &&str| {
-        let digits = id.bytes().rev().take_while(u8::is_ascii_hexdigit);
-        id.contains('-') && digits.count() >= GENERATED_DIGITS
-    };
-    let generated = short.into_iter().chain(text("id")).filter(is_generated);
-    arn.into_iter().chain(generated)
 }
