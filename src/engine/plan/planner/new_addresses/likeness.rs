@@ -1,7 +1,7 @@
 //! Compares recorded objects with new resources, and pairs those that fit best.
 
 use crate::engine::plan::planner::Planner;
-use crate::engine::plan::planner::ids::{NameProof, find_id_change};
+use crate::engine::plan::planner::ids::{IdChange, NameProof, find_id_change};
 use crate::identity::naming::{id_has_name, is_name_argument};
 use crate::identity::{Address, ResourceType, StateRow};
 
@@ -55,11 +55,9 @@ impl Planner<'_> {
                 ..Likeness::default()
             });
         };
-        if find_id_change(certain, row, NameProof::KnownParts, || {
-            Some(certain_block.clone())
-        })
-        .is_some()
-        {
+        let resource = || Some(certain_block.clone());
+        let id_change = find_id_change(certain, row, NameProof::KnownParts, resource);
+        if id_change.is_some_and(|change| change != IdChange::Unknown) {
             return None;
         }
         let mut likeness = Likeness::default();
