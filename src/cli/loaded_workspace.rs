@@ -27,7 +27,7 @@ pub(super) struct LoadedWorkspace {
     pub(super) workspace: Workspace,
     pub(super) analyzer: Analyzer,
     pub(super) index: IndexSummary,
-    /// The states of which the organization index has newer versions.
+    /// The states that are older than their versions in the organization index.
     pub(super) outdated_states: Vec<OutdatedState>,
 }
 

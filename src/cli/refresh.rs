@@ -147,7 +147,8 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
     })
 }
 
-/// Deletes the cached states of the named stacks whose directories are gone. Returns the other names.
+/// Deletes the cached states of the named stacks whose directories are gone. Returns the other
+/// names.
 fn delete_orphaned_copies(snapshot: &Snapshot, names: Vec<String>) -> Result<Vec<String>, String> {
     let mut others = Vec::new();
     for name in names.into_iter().collect::<BTreeSet<_>>() {

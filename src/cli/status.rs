@@ -105,7 +105,8 @@ pub(super) fn next_step_json(snapshot: &Snapshot, advisor: &Advisor, stack: &Sta
     json!({ "next_step": step, "unknown_apply": unit_gap(stack), "coverage": coverage })
 }
 
-/// The commands that fetch the state and install the modules of a stack, each after its cause.
+/// The commands that fetch the state and install the modules of a stack, as pairs of cause and
+/// command.
 fn find_steps(
     snapshot: &Snapshot,
     advisor: &Advisor,
@@ -114,7 +115,7 @@ fn find_steps(
 ) -> impl Iterator<Item = (String, String)> + use<> {
     let fetch = advisor.next_step(snapshot.stacks.lazy(stack.id));
     let fetch = fetch.map(|step| (step.describe_cause(stack), step.command(stack)));
-    // The gap of a unit names its own command.
+    // The gap of a Terragrunt unit already names a command.
     let install = (coverage.gap(GapReason::ModuleNotInstalled))
         .filter(|_| unit_gap(stack).is_none())
         .and_then(|gap| Some(("a module is not installed".to_owned(), gap.command.clone()?)));

@@ -15,7 +15,7 @@ pub(super) enum Deletion {
     #[default]
     Deletes,
     Forgets,
-    /// An argument decides that is not read from a state.
+    /// The action depends on an argument that is not read from a state.
     Unknown,
     /// It forgets the objects for which the template gives one of these names.
     KeepsNames(ValueTemplate, Vec<&'static str>),

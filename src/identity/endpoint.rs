@@ -68,7 +68,8 @@ pub(crate) struct EndpointRules {
     pub is_endpoint_argument: fn(&str) -> bool,
     /// Whether a host name in lower case serves the cloud's own API.
     pub(super) is_own_host: fn(&str) -> bool,
-    /// The argument in `block` that serves a resource type, given the id of the object if it has one.
+    /// The argument in `block` that serves a resource type, given the id of the object if it has
+    /// one.
     pub service: for<'a> fn(&'a str, Option<&'a str>) -> Option<&'a str>,
     /// Whether the identity rules refuse the objects of other servers.
     pub refuses_other_ids: bool,

@@ -241,7 +241,7 @@ impl<'a> RecordedName<'a> {
         let (path, _) = self.template.attributes().next()?;
         let is_exact = match self.forms {
             [] | [NormalForm::Lower | NormalForm::CleanPath] => true,
-            // Only a name without a further `/` may lack the first one.
+            // A name may omit the leading `/` only if it contains no other `/`.
             [NormalForm::LeadingSlash] => self.text.trim_start_matches('/').contains('/'),
             _ => false,
         };

@@ -52,7 +52,8 @@ pub(crate) struct ResourceType {
     pub(super) deletion: Deletion,
     /// For a setting without a rule as a content: the type of its parent, and the key that names it.
     pub(super) setting_of: Option<(&'static str, &'static str)>,
-    /// The type whose data source can ask for its object by the name of an object of this type.
+    /// The type that this type is an alias for. A data source of that type can ask for its object
+    /// by the name of the alias.
     pub alias_of: Option<&'static str>,
 
     /// The argument with its own tags, if that is not the usual one of the provider.
@@ -208,8 +209,8 @@ impl ResourceType {
         names
     }
 
-    /// The attributes and the names in the id of a managed row. A text is `None` if the argument may
-    /// have had another spelling, or if the state reader hid it.
+    /// The attributes and the names in the id of a managed row. A text is `None` if the argument
+    /// may have had another spelling, or if the state reader hid it.
     pub(crate) fn recorded_arguments<'a>(
         &'static self,
         row: &'a StateRow,

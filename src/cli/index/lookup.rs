@@ -143,7 +143,8 @@ impl IndexLookup {
             if !self.is_required || has_any_state(&loaded.snapshot) {
                 return Ok(());
             }
-            // The selected stacks may be new. Others can show that the index knows the checkout.
+            // The selected stacks may be new. Other stacks can show that the index knows the
+            // checkout.
             let others = loaded.snapshot.stacks.iter_lazy().map(|stack| stack.id);
             let others = others.filter(|id| !selected.contains(id));
             let others: Vec<_> = others.take(selected.len() + 1).collect();

@@ -103,7 +103,7 @@ fn require_server() -> Result<IndexServer, String> {
     })
 }
 
-/// Returns whether the index has a current schema. If not, it prints what the user misses.
+/// Returns whether the index has a current schema. If not, it prints which features are missing.
 async fn note_old_schema(index: &IndexConnection) -> Result<bool, IndexError> {
     let is_current = index.knows_backends().await?;
     if !is_current {

@@ -131,7 +131,8 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::from(u8::from(report.has_failures)))
 }
 
-/// Adds the published readers that the checkout cannot evaluate. `doubts` has the order of `stacks`.
+/// Adds the published readers that the checkout cannot evaluate. `doubts` has the order of
+/// `stacks`.
 async fn keep_readers(
     index: &IndexConnection,
     publisher: &PublishSource,
@@ -176,8 +177,8 @@ fn find_publisher(
     })
 }
 
-/// An argument is the name of a stack, else a directory with stacks, else a glob of names. Each
-/// stack comes with whether an argument is its name.
+/// An argument is the name of a stack, else a directory with stacks, else a glob of names. The flag
+/// of each stack is true if an argument is its name.
 fn select_stacks(
     snapshot: &Snapshot,
     arguments: &PublishArgs,

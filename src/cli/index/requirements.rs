@@ -9,7 +9,7 @@ use crate::engine::analysis::Snapshot;
 use crate::network::elsewhere::{IndexedCheckout, OwnStackKeys};
 use crate::network::organization_index::{IndexConnection, IndexError};
 
-/// A state on this disk, of which the index has a newer version.
+/// A state on this disk that is older than its version in the index.
 pub(in crate::cli) struct OutdatedState {
     stack: String,
     serial: u64,
@@ -32,7 +32,8 @@ impl fmt::Display for OutdatedState {
     }
 }
 
-/// Compares the serials of all stored states with the index. A real plan has a current state.
+/// Compares the serials of all stored states with the index. The state in a real plan counts as
+/// current.
 pub(super) async fn find_outdated_states(
     index: &IndexConnection,
     snapshot: &Snapshot,

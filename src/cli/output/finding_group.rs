@@ -12,7 +12,8 @@ use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::ObjectKey;
 use crate::inputs::project::StackId;
 
-/// One problem: all findings about one duplicate object, cycle or missing output, or any other finding alone.
+/// One problem: all findings about one duplicate object, cycle or missing output, or any other
+/// finding alone.
 pub(super) struct FindingGroup<'a> {
     /// The first of its most severe findings. One in the stack that does the harm is preferred.
     pub(super) main: &'a Finding,

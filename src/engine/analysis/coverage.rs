@@ -1,4 +1,5 @@
-//! The one account of what was compared in a workspace, and why the rest was not. It plans no stack.
+//! Counts the compared resources of a workspace, and gives a reason for the others. This is the
+//! only source of these numbers. It plans no stack.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -95,7 +96,7 @@ impl CoverageSum {
             sum.modules += extent.modules;
             extent.causes.iter().for_each(|cause| sum.add_cause(cause));
         }
-        // An old state proves nothing. Without any state, the planned identities are compared.
+        // An outdated state proves nothing. Without any state, the planned identities are compared.
         match state_gap.map(|reason| (reason, self.gap(reason, Some(stack.id)))) {
             Some((GapReason::OldState, gap)) => gap.resources += coverage.compared,
             _ => self.compared += coverage.compared,

@@ -1,4 +1,5 @@
-//! Decides whether a stack has a current state. It plans no stack, because each `check` asks for all.
+//! Decides whether a stack has a current state. It plans no stack, because each `check` asks this
+//! for all stacks.
 
 use std::time::SystemTime;
 
@@ -53,8 +54,8 @@ impl StateGap {
 }
 
 impl Snapshot {
-    /// `None` if the stack has a current state, or needs none: it was never applied, or it stands for
-    /// a Terraform workspace that cannot exist.
+    /// `None` if the stack has a current state, or needs none: it was never applied, or it stands
+    /// for a Terraform workspace that cannot exist.
     pub(crate) fn state_gap(
         &self,
         stack: &LazyStack,

@@ -42,8 +42,8 @@ impl UnitIndex {
         }
     }
 
-    /// The files whose findings may differ from those of the `old` index. An edit of a unit can start
-    /// or end its use of a broken file.
+    /// The files whose findings may differ from those of the `old` index. An edit of a unit can
+    /// start or end its use of a broken file.
     pub(super) fn changed_broken_files(&self, old: &Self) -> Vec<Arc<Path>> {
         let paths = self.broken_files.keys().chain(old.broken_files.keys());
         let content = |index: &Self, path: &Path| {

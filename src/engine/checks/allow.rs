@@ -57,8 +57,8 @@ impl Finding {
     }
 }
 
-/// Adds the comment that hides a finding. A check lists it after its real fixes. `None` for harm
-/// beyond overwritten settings: `check` would pass, and the apply would still do it.
+/// Adds the comment that hides a finding. A check lists it after its real fixes. `None` if the harm
+/// is worse than overwritten settings: `check` would pass, but the apply would still do the harm.
 pub(super) fn allow_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     // At the backend, the comment would also hide the findings of every deleted block.
     let is_misplaced = finding.listed_victims().is_some() && finding.lacks_block(snapshot);

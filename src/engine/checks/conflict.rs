@@ -14,7 +14,7 @@ use crate::inputs::published::IndexRow;
 
 use super::{Finding, RelatedLocation, Severity, format_age, limit_related};
 
-/// More doubts, or more resources of other repositories, get no note of their own.
+/// The maximum number of doubts, or of resources in other repositories, that get their own note.
 const MAX_NOTES: usize = 3;
 
 impl Finding {
@@ -38,7 +38,7 @@ impl Finding {
             .with_parties_elsewhere(snapshot, conflict)
     }
 
-    /// A harm that is not proven for any victim is no error. Notes give the reasons.
+    /// The finding is an error only if the harm is proven for a victim. Notes give the reasons.
     fn with_doubts(mut self, conflict: &Conflict) -> Self {
         let is_at_cause = conflict.causes.contains(&self.parties[0]);
         let victims = conflict.victims.iter();

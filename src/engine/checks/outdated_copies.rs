@@ -1,4 +1,5 @@
-//! Says in a finding if a cached state that proves it may be outdated, and what to run.
+//! Extends a finding that depends on a cached state which may be outdated. The added text names the
+//! command to run.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +10,8 @@ use crate::inputs::project::StackId;
 
 use super::Finding;
 
-/// The number of parties that are searched. Each party of a large duplicate has a finding with all others.
+/// The maximum number of parties to search. In a large duplicate, each party has a finding that
+/// lists all others.
 const MAX_PARTIES: usize = 16;
 
 pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding) {
@@ -35,8 +37,8 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     }
 }
 
-/// The stack that destroys an object of another stack, if its state was cached first. The object may
-/// have moved between the two fetches.
+/// The stack that destroys an object of another stack, if its state was cached first. The object
+/// may have moved between the two fetches.
 fn find_former_owner<'a>(snapshot: &'a Snapshot, finding: &Finding) -> Option<&'a LazyStack> {
     let conflict = finding.conflict.as_ref()?;
     if conflict.harm != Some(Harm::Destroys) || !conflict.is_about_managed_object() {

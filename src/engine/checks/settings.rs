@@ -106,7 +106,7 @@ impl StateSettings {
     /// The maximum age in days, if the cached state of a stack is older.
     pub(crate) fn is_old(&self, stack: &StackDefinition, now: SystemTime) -> Option<u64> {
         let state = stack.state.as_ref().or(stack.absent_state.as_ref())?;
-        // A local state is no copy. It stays current however long no apply writes it.
+        // A local state is not a copy, so it is current at any age.
         if state.file.format == StateFormat::StateV4 && !stack.origin.is_external() {
             return None;
         }

@@ -53,7 +53,8 @@ impl ClaimIndex {
     }
 }
 
-/// Whether a name is the id of an alias, or means it in the account and region of the found object.
+/// Whether a name is the id of an alias, or refers to that alias in the account and region of the
+/// found object.
 fn is_alias(alias: &str, name: &str, found: &str) -> bool {
     let placement = alias.strip_suffix(name);
     placement

@@ -79,8 +79,8 @@ impl Victim {
 }
 
 impl Conflict {
-    /// A conflict between an owner and its readers. A reader whose state is empty is no victim beside
-    /// other readers, and alone it suffers no harm. `None` without readers.
+    /// A conflict between an owner and its readers. A reader with an empty state is left out if
+    /// there are other readers. If there are none, it suffers no harm. `None` without readers.
     pub(super) fn with_readers(
         subject: ConflictSubject,
         owner: RowOrStack,

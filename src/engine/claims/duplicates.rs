@@ -21,7 +21,7 @@ pub struct Duplicate {
     pub planned: Claimants,
     /// The claims on the object that exists now: the recorded ones, and those of `import` blocks.
     existing: Claimants,
-    /// If the claims are on several servers: those that are parties of the conflicts.
+    /// The claims that are parties of the conflicts. Set only if the claims are on several servers.
     named: Option<Claimants>,
     /// The servers, if each claim has its own. Then the objects only have the same id.
     pub(crate) separate_servers: Vec<Server>,

@@ -46,7 +46,7 @@ impl Harm {
 pub(crate) enum Usage {
     /// It manages or imports the object. `on_conflict` is the result of creating the object again.
     Manages { on_conflict: Option<OnConflict> },
-    /// It reads the object or the output, and finds no successor for certain.
+    /// It reads the object or the output, and is not certain to find a successor.
     Reads,
 }
 

@@ -64,7 +64,7 @@ impl ClaimIndex {
         &self.stacks[&stack]
     }
 
-    /// In no useful order.
+    /// The order is unspecified.
     pub(super) fn all_facts(&self) -> impl Iterator<Item = &StackFacts> {
         self.stacks.values().map(|facts| &**facts)
     }
@@ -287,7 +287,8 @@ fn differing_uses<'a>(
     facts: &'a StackFacts,
     other: Option<&'a StackFacts>,
 ) -> impl Iterator<Item = &'a ObjectUse> {
-    // If the stack now writes a different state or uses other servers, all its uses count as changed.
+    // If the stack now writes a different state or uses other servers, all its uses count as
+    // changed.
     let other = other.filter(|other| other.state == facts.state && other.servers == facts.servers);
     let rows = facts.objects.chunk_by(|a, b| a.row == b.row);
     rows.filter(move |uses| other.is_none_or(|other| other.uses_of_row(uses[0].row) != *uses))

@@ -111,7 +111,8 @@ impl ClaimIndex {
         }
         for (reader, used) in self.uses_of_outputs(state) {
             let is_mocked = used.is_mocked_without_outputs && outputs.planned().next().is_none();
-            // A doubtful read of an output that never existed may be half-typed, or never evaluated.
+            // A doubtful read of an output that never existed may be half-typed, or never
+            // evaluated.
             let may_fail =
                 used.is_required || used.doubt.is_some() && harm_of(&used.name).is_some();
             if may_fail

@@ -30,7 +30,7 @@ pub(crate) struct StackCoverage {
     pub gaps: BTreeMap<GapReason, GapExtent>,
 }
 
-/// Everything that one reason hides.
+/// The resources and modules that are not compared for one reason.
 #[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct GapExtent {
     /// A module without known resources counts as one.

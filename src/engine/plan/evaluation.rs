@@ -305,7 +305,8 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    /// The root variables that this or the `other` evaluation has read, and whose value is unknown here.
+    /// The root variables that this or the `other` evaluation has read, and whose value is unknown
+    /// here.
     fn find_unset_variables(&self, other: &Self) -> BTreeSet<Box<str>> {
         let variables = self.tree.root_module().variables.iter();
         let unset = variables.filter(|(name, variable)| {

@@ -181,7 +181,8 @@ impl<'a> Planner<'a> {
                 .extend(reusable.modules_with_used_outputs());
             let previous = &reusable.previous().footprint;
             footprint.limit_use.share += previous.limit_use.share;
-            // The edited module may no longer need one of them. The next full plan drops it.
+            // The edited module may no longer need one of these variables. The next full plan drops
+            // it.
             footprint
                 .unset_variables
                 .extend(previous.unset_variables.iter().cloned());

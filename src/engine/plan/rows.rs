@@ -71,7 +71,7 @@ pub(crate) fn literal_edits(
     edits.unwrap_or_default()
 }
 
-/// The addresses at which the next apply creates destroyed objects again.
+/// The addresses at which the next apply recreates destroyed objects.
 pub(crate) fn new_addresses<'a>(stack: &'a Stack, registry: &IdentityRegistry) -> &'a NewAddresses {
     stack.indexes.new_addresses.get_or_init(|| {
         with_planner(stack, registry, |planner| planner.find_new_addresses(stack))

@@ -1,4 +1,5 @@
-//! Finds the ids that reveal a sensitive name. A state marks the name, but not the ARN that contains it.
+//! Finds the ids that reveal a sensitive name. A state marks the name, but not the ARN that
+//! contains it.
 
 use std::cmp::Reverse;
 
@@ -27,7 +28,8 @@ impl LazyStack {
 }
 
 impl Stacks {
-    /// The sensitive ids of all stacks. One can be the start of another, so the longest is the first.
+    /// The sensitive ids of all stacks. One can be the start of another, so the longest is the
+    /// first.
     pub(crate) fn sensitive_ids(&self) -> &[ArcStr] {
         if let Some(known) = self.sensitive_ids.get() {
             return known;

@@ -1,8 +1,8 @@
 //! Finds the ids of objects that a text may evaluate to. Fast, with false positives.
 //!
 //! An id starts with the word of its provider, such as `arn`. Templates and most functions only add
-//! text behind that word. So the text from there on is a pattern for the id. If the word itself may be
-//! joined from pieces, the text may give any id.
+//! text behind that word. So the text from there on is a pattern for the id. If the word itself may
+//! be joined from pieces, the text may give any id.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -58,8 +58,8 @@ fn first_words() -> impl Iterator<Item = &'static str> {
     id_prefixes().map(|prefix| prefix.trim_matches([':', '/']))
 }
 
-/// The alternatives for one side of each cut through a first word. `side` gets the position of the cut
-/// and the length of the word.
+/// The alternatives for one side of each cut through a first word. `side` gets the position of the
+/// cut and the length of the word.
 fn word_pieces(side: fn(usize, usize) -> Range<usize>) -> String {
     let pieces =
         first_words().flat_map(|word| (1..word.len()).map(move |cut| &word[side(cut, word.len())]));

@@ -99,8 +99,9 @@ impl Module {
         })
     }
 
-    /// The references to a resource or a module call from other blocks. Addresses in `moved`, `removed` and `import`
-    /// blocks are no references. `None` if there may be more: in JSON, or in text that was not read.
+    /// The references to a resource or a module call from other blocks. Addresses in `moved`,
+    /// `removed` and `import` blocks are no references. `None` if there may be more: in JSON, or in
+    /// text that was not read.
     pub(crate) fn references_to(&self, resource: &BlockRef) -> Option<Vec<ResourceReference>> {
         let (resource_type, name) = match resource.resource() {
             Some((_, resource_type, name)) => (resource_type, name),

@@ -41,8 +41,8 @@ pub(crate) enum IndexUsage {
         is_required: bool,
     },
     Overlaps(PublishedOverlap),
-    /// A backend file in Git makes the stack, so the stack ends with that file. The row has the key
-    /// of the stack.
+    /// A backend file in Git defines the stack, so deleting that file removes the stack. The row
+    /// has the key of the stack.
     HasBackendFile,
 }
 

@@ -22,8 +22,8 @@ use crate::identity::{Address, IdOrigin, Identity, Mode, NoIdentity, Realm, Stat
 /// The version of the format. A new [`InventoryFact`] does not change it.
 pub(super) const VERSION: u64 = 1;
 
-/// The version of an inventory with `no_state`. Older releases refuse it. With version 1, they would
-/// read it as the empty state of a destroyed stack.
+/// The version of an inventory with `no_state`. Older releases refuse it. With version 1, they
+/// would read it as the empty state of a destroyed stack.
 pub(super) const NO_STATE_VERSION: u64 = 2;
 
 /// The identity that an inventory has for a row.

@@ -128,7 +128,7 @@ impl State {
 pub struct StoredAddress {
     /// For users, such as `s3:states/web`.
     pub text: Box<str>,
-    /// Equal for equal addresses. Unlike the text, it also stands for the server.
+    /// Equal for equal addresses. Unlike the text, it also identifies the server.
     pub digest: Box<str>,
 }
 

@@ -181,7 +181,7 @@ impl<'a> UnitContext<'a> {
         self.shared.settings.environment(&stack)
     }
 
-    /// The value of one of them, for an expression.
+    /// The value of one such environment variable, for use in an expression.
     pub(super) fn environment_variable(&self, name: &str) -> Option<&str> {
         self.mark_unit_specific();
         let value = self.environment().get(name).copied();

@@ -20,7 +20,8 @@ use super::gap::UnitGap;
 use super::generated::has_signature;
 use super::root_module::is_module_input;
 
-/// Marks a copy of a module. Has the hash of the query with which Terragrunt downloaded it.
+/// Marks a copy of a module. The file holds the hash of the query that Terragrunt used for the
+/// download.
 pub(crate) const VERSION_FILE: &str = ".terragrunt-source-version";
 /// Lists the files that Terragrunt copied from the unit's directory.
 const MANIFEST_FILE: &str = ".terragrunt-module-manifest";

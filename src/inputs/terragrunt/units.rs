@@ -36,7 +36,7 @@ struct EntryFile {
     units: Vec<Arc<Unit>>,
     copied_directories: Vec<Arc<Path>>,
     unread: Vec<Location>,
-    /// Those of the stack files. Each unit has its own.
+    /// The broken files that stack files need. Each unit has its own list.
     broken_files: Vec<TrackedFile>,
     reads: Vec<Arc<PathEntry>>,
 }

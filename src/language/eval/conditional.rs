@@ -25,8 +25,8 @@ struct Branch {
 }
 
 impl Branch {
-    /// A branch that may be an error in Terraform may have no type there, and then the result is not
-    /// converted. That makes no difference if the branch leaves the `taken` type as it is.
+    /// A branch that fails in Terraform may have no type. Terraform then does not convert the
+    /// result. That makes no difference if the branch leaves the `taken` type as it is.
     fn doubt_type(&mut self, taken: Option<&Type>) {
         if self.possible_errors == 0 {
             return;

@@ -369,8 +369,9 @@ impl YamlReader {
     }
 }
 
-/// Applies the merge keys of a mapping: <https://yaml.org/type/merge.html>. Its own entries win, and
-/// then those of the first mapping. A merge key with another value than mappings stays.
+/// Applies the merge keys of a mapping: <https://yaml.org/type/merge.html>. Its own entries win,
+/// and then those of the first mapping. A merge key stays if its value does not consist of
+/// mappings.
 fn merge_entries(entries: Vec<EntryExpression>, merge_keys: &HashSet<u32>) -> Vec<EntryExpression> {
     let is_mapping = |value: &Expression| matches!(value.kind, ExpressionKind::Object(_));
     let is_merge = |entry: &EntryExpression| {

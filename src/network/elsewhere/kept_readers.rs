@@ -1,5 +1,5 @@
-//! Keeps the published readers of a stack that this checkout cannot evaluate. A publication replaces
-//! all rows of its stack, so it would otherwise erase them.
+//! Keeps the published readers of a stack that this checkout cannot evaluate. A publication
+//! replaces all rows of its stack, so it would otherwise erase them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -24,8 +24,8 @@ pub(crate) struct ReaderDoubts {
     /// The doubt about a data source that may read any state besides `known_states`.
     unknown_state: Option<Doubt>,
     known_states: BTreeSet<StateAddress>,
-    /// The recorded data sources that were not evaluated, by address. Each has whether its block was
-    /// read.
+    /// The recorded data sources that were not evaluated, by address. The flag is true if the block
+    /// was read.
     data_sources: BTreeMap<String, (Doubt, bool)>,
     /// The outputs that the stack may need.
     outputs: BTreeMap<IndexKey, Doubt>,
@@ -94,7 +94,8 @@ impl ReaderDoubts {
         }
     }
 
-    /// Adds the rows of `published` that may still be true. They replace the guesses of this checkout.
+    /// Adds the rows of `published` that may still be true. They replace the guesses of this
+    /// checkout.
     pub(crate) fn keep(
         &self,
         stack: &mut StackToPublish,

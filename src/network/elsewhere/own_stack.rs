@@ -1,4 +1,5 @@
-//! Finds the stacks of this workspace in the index: by their names, else by their backend addresses.
+//! Finds the stacks of this workspace in the index: by their names, else by their backend
+//! addresses.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -65,7 +66,7 @@ pub(super) struct StatelessStack {
     pub keys: OwnStackKeys,
     /// Whether its backend address is certain, and no other stack of the workspace has it.
     pub has_unique_backend: bool,
-    /// The published stack whose rows it has already.
+    /// The published stack whose rows this stack already uses.
     pub source: Option<IndexKey>,
     pub is_selected: bool,
 }
@@ -94,7 +95,8 @@ impl StatelessStack {
     }
 }
 
-/// Hidden rows have no addresses, and nothing says which of several instances a checkout stands for.
+/// Hidden rows have no addresses, and it is unknown which of several instances a checkout
+/// represents.
 fn is_one_visible_state(rows: &[IndexRow]) -> bool {
     let mut stacks = rows.iter().map(|row| &row.stack);
     stacks.next().is_some_and(|first| {

@@ -1,4 +1,5 @@
-//! Decides which stacks are gone from a workspace, although the index or `.gantrycd` still has them.
+//! Decides which stacks are gone from a workspace, although the index or `.gantrycd` still has
+//! them.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -37,8 +38,8 @@ fn is_from_default_workspace(inventory: &Path) -> bool {
         .is_ok_and(|it| it.workspace == DEFAULT_WORKSPACE)
 }
 
-/// Decides whether a published stack is gone from the workspace. Its paths and names are relative to
-/// the root of the repository.
+/// Decides whether a published stack is gone from the workspace. Its paths and names are relative
+/// to the root of the repository.
 pub(crate) struct PruneRule<'a> {
     snapshot: &'a Snapshot,
     checkout: &'a IndexedCheckout,
@@ -50,7 +51,7 @@ pub(crate) struct PruneRule<'a> {
 
 impl<'a> PruneRule<'a> {
     /// # Errors
-    /// The checkout may lack stacks that exist. Has the reason.
+    /// The checkout may lack stacks that exist. The error gives the reason.
     pub(crate) fn new(
         snapshot: &'a Snapshot,
         checkout: &'a IndexedCheckout,

@@ -130,7 +130,8 @@ fn rows_to_publish(
     rows.filter(|row| !has_nul(row)).collect()
 }
 
-/// `None` if a pipeline may generate the file. Another checkout then lacks it, although the stack exists.
+/// `None` if a pipeline may generate the file. Another checkout then lacks it, although the stack
+/// exists.
 fn backend_file_row(
     checkout: &IndexedCheckout,
     stack: &Stack,

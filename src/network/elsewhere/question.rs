@@ -136,7 +136,8 @@ impl IndexQuestion {
     }
 
     /// The stacks without a state that are selected, that share something with a selected one, or
-    /// whose published rows are known already. Each has the published stacks that it may be.
+    /// whose published rows are known already. Each comes with the published stacks that may match
+    /// it.
     fn wanted_stacks<'a>(
         &'a self,
         answers: &'a IndexAnswers,
@@ -221,7 +222,7 @@ impl IndexQuestion {
         }
     }
 
-    /// Restores each hidden id that another stack of this workspace has, so that the two meet.
+    /// Restores each hidden id that another stack of this workspace has, so that the two ids match.
     fn with_known_ids(&self, rows: &Arc<[IndexRow]>) -> Arc<[IndexRow]> {
         let is_hidden = |row: &IndexRow| row.object.as_ref().is_some_and(|it| it.is_hidden());
         if !rows.iter().any(is_hidden) {

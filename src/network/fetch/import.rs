@@ -58,7 +58,8 @@ pub(crate) fn import_state(
     Ok((target.name, outcome))
 }
 
-/// Says what the cached state would lose, if that is most of it. With two lineages, these decide.
+/// Describes the loss if an import would drop most of the cached state. If both states have a
+/// lineage, the lineages decide instead.
 fn describe_loss(target: &FetchTarget, state: &State) -> Option<String> {
     let cached = target.stack.local_state()?;
     let has_lineage = state.lineage.as_ref().is_some_and(|it| !it.is_empty());

@@ -98,8 +98,8 @@ pub(super) fn record_absent_state(
     }
 }
 
-/// Deletes the inventory of a Terraform workspace that does not exist. A state stays without `force`,
-/// and `result` gets a note.
+/// Deletes the inventory of a Terraform workspace that does not exist. Without `force`, a cached
+/// state stays, and `result` gets a note.
 pub(super) fn discard_inventory(
     context: &FetchContext,
     name: &str,

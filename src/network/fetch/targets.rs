@@ -101,7 +101,8 @@ impl FetchTarget {
         }
     }
 
-    /// The address for its inventory. A backend file says nothing about other stacks of its directory.
+    /// The address for its inventory. A backend file says nothing about other stacks of its
+    /// directory.
     pub(super) fn stored_address(&self) -> Option<StoredAddress> {
         let is_own = self.name == self.stack.name || !self.stack.origin.is_backend_file();
         self.stack

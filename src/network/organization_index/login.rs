@@ -60,7 +60,8 @@ async fn connect(
     config.ssl_mode(SslMode::Require);
     let mut result = config.connect(new_connector(mode, &roots)?).await;
     // With `require` and a file of roots, `psql` accepts any name. Other servers can have the same
-    // root, so this one must prove that it knows the password, and never gets it.
+    // root, so this server must prove that it knows the password. The client never sends the
+    // password.
     if result.as_ref().is_err_and(is_wrong_name)
         && (mode == TlsMode::Require && !roots.is_empty())
         && (config.get_password().is_some() && server.channel_binding != ChannelBinding::Disable)

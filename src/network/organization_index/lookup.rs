@@ -30,7 +30,8 @@ pub(crate) struct PublishedVersion {
 }
 
 impl IndexQuery {
-    /// The SQL for `keys` and `own_stacks`. It names no columns, so it fits each version of the view.
+    /// The SQL for `keys` and `own_stacks`. It names no columns, so it fits each version of the
+    /// view.
     pub fn statement() -> String {
         format!(
             "select * from gantrycd_index.visible_resource \
@@ -145,7 +146,8 @@ fn order(row: &IndexRow) -> impl Ord {
     (stack.is_hidden(), name, &row.address, row.key, row.line)
 }
 
-/// Decodes rows with the columns of `visible_resource`. Leaves out the uses that only a later version knows.
+/// Decodes rows with the columns of `visible_resource`. Leaves out the uses that only a later
+/// version knows.
 pub(super) fn decode_rows(rows: &[Row]) -> Result<Vec<IndexRow>, IndexError> {
     let mut decoder = RowDecoder::default();
     let rows = rows

@@ -25,7 +25,7 @@ pub(crate) struct PrunableStack {
     pub name: String,
     pub state_key: IndexKey,
     pub serial: i64,
-    /// Whether a backend file in Git made the stack.
+    /// Whether a backend file in Git defined the stack.
     pub has_backend_file: bool,
 }
 
@@ -69,8 +69,8 @@ impl IndexConnection {
         decode_names(&self.transaction(delete).await?)
     }
 
-    /// Removes the stacks that a renamed repository has left. Returns `STACK in REPOSITORY` for each.
-    /// It needs [`Self::knows_backends`].
+    /// Removes the stacks that a renamed repository has left behind. Returns `STACK in REPOSITORY`
+    /// for each. It needs [`Self::knows_backends`].
     pub(crate) async fn prune_old_names(
         &self,
         publisher: &PublishSource,

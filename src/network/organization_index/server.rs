@@ -25,7 +25,7 @@ pub(crate) const SECRET_VARIABLES: [&str; 2] = [SERVER_VARIABLE, PASSWORD_VARIAB
 /// The time for TCP, TLS and the login together, if the work can go on without the index.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The same if it cannot. A serverless database may have to resume first.
+/// The same timeout if the work needs the index. A serverless database may have to resume first.
 const REQUIRED_CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A database and a login.

@@ -111,7 +111,7 @@ pub(crate) fn describe_state(stack: &StackDefinition, settings: Option<&StateSet
         return String::new();
     };
     let now = SystemTime::now();
-    // The time of any other file may be that of a clone.
+    // Only a cached state has an age. The time of any other file may be the time of the clone.
     let cached_at = state.file.cached_at;
     let age = cached_at.and_then(|time| now.duration_since(time).ok());
     let serial = state.file.serial.map(|it| format!(", serial {it}"));

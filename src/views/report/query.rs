@@ -186,7 +186,7 @@ impl<'a> ResourceQuery<'a> {
         self.stacks().find_map(|stack| {
             let rest = self.text.strip_prefix(&format!("{}/", stack.name));
             let text = rest.unwrap_or(self.text);
-            // A module call is no address, but one of its resources is.
+            // A module call does not parse as an address, so append a placeholder resource.
             let address = Address::parse(text).filter(|it| !it.module.steps().is_empty());
             let address = address.or_else(|| Address::parse(&format!("{text}.any.name")))?;
             let cause = describe_gap_reason(stack.explain_unread_module(&address)?);

@@ -19,7 +19,7 @@ pub(super) struct RemovalEdits {
     /// The forgotten module calls.
     calls: Vec<ModulePath>,
     pub(super) edits: Vec<Edit>,
-    /// The `removed` blocks that the root module needs besides.
+    /// The `removed` blocks to add to the root module.
     pub(super) new_blocks: Vec<String>,
 }
 
@@ -108,7 +108,7 @@ struct GoneCall<'a> {
 }
 
 impl<'a> GoneCall<'a> {
-    /// The outermost one around an address.
+    /// Finds the outermost such call that contains an address.
     fn find(stack: &'a Stack, address: &Address) -> Option<Self> {
         let (tree, steps) = (stack.tree.as_ref()?, address.module.steps());
         let mut node = NodeId::ROOT;

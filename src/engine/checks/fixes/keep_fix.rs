@@ -14,10 +14,10 @@ use crate::inputs::project::RowId;
 use super::Fix;
 use super::forget_fix::{RemovalEdits, add_to_stack};
 
-/// Each finding of a group repeats the fix, so larger groups have none.
+/// Each finding of a group repeats the fix, so larger groups get no fix.
 const MAX_RELATED_ROWS: usize = 1000;
 
-/// The most `moved` and `removed` blocks of one fix.
+/// The maximum number of `moved` and `removed` blocks in one fix.
 const MAX_BLOCKS: usize = 100;
 
 /// `None` if the apply would still destroy the object, or something that belongs to it.

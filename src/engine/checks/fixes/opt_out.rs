@@ -1,4 +1,5 @@
-//! Decides whether a fix may opt a block out. An opt-out changes no apply, so it would only hide harm.
+//! Decides whether a fix may opt a block out. An opt-out changes no apply, so it would only hide
+//! harm.
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::uses_emulator;

@@ -19,10 +19,10 @@ use crate::language::syntax::string_literal;
 
 use super::{Edit, Fix};
 
-/// The fix edits no file that more stacks use, because it plans each of them.
+/// The maximum number of stacks that may use the edited file. The fix plans each of them.
 const MAX_STACKS: usize = 16;
 
-/// The fix is not offered in a stack that removes more objects, because each of them needs a plan.
+/// The fix is not offered if the stack removes more objects than this. Each object needs a plan.
 const MAX_REMOVALS: usize = 100;
 
 /// `None` unless one edit certainly keeps the object, and removes no other.
@@ -113,8 +113,8 @@ fn replace_argument(snapshot: &Snapshot, at: RowRef, argument: &str, name: &str)
     is_single.then(|| Edit::in_file(argument.file, argument.value.span, string_literal(name)))
 }
 
-/// The number of objects that all stacks of the edited file still remove. `None` if the row is among
-/// them, or if the edit adds one.
+/// The number of objects that all stacks of the edited file still remove. `None` if the row is
+/// among them, or if the edit causes another removal.
 fn count_removals_after(snapshot: &Snapshot, at: RowRef, edit: &Edit) -> Option<usize> {
     let path = &edit.location.path;
     let stacks = snapshot.stacks_affected_by(path);

@@ -61,8 +61,8 @@ impl Evaluation<'_> {
         endpoints.is_some_and(|it| it.refuses_other_ids) && self.may_leave_cloud(rules, &provider)
     }
 
-    /// The addresses in the order of the block. A `dynamic` block that creates a block stands for an
-    /// unknown one.
+    /// The addresses in the order of the block. A `dynamic` block that creates a block stands for
+    /// an unknown one.
     fn endpoint_addresses(&self, rules: &EndpointRules, provider: &BlockInstance) -> Vec<Value> {
         let mut names = provider.block.attribute_names();
         names.retain(|name| (rules.is_endpoint_argument)(name));

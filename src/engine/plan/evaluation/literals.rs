@@ -1,4 +1,4 @@
-//! Finds the literals whose edit gives an argument a wanted text.
+//! Finds the literals to edit so that an argument evaluates to a given text.
 
 use crate::language::eval::Location;
 use crate::language::syntax::{Expression, ExpressionKind, Template, TemplatePart};
@@ -71,7 +71,8 @@ impl EvaluationScope<'_> {
         }
     }
 
-    /// Edits each part for which the other parts are the start and the end of the wanted text.
+    /// Edits a part if the parts before and after it match the start and the end of the wanted
+    /// text.
     fn find_edits_in_template(
         &self,
         template: &Template,

@@ -1,4 +1,4 @@
-//! The reasons why the configuration of a stack proves neither a use nor its end.
+//! The reasons why a configuration does not show whether its stack still uses an object.
 
 use std::path::Path;
 
@@ -20,7 +20,7 @@ pub(crate) enum Doubt {
     /// A local module is missing or excluded, or the source of the call is unknown.
     #[error("{0} was not read")]
     UnreadModule(ArcStr),
-    /// Has the words of a [`UnitGap`](crate::inputs::terragrunt::UnitGap).
+    /// Holds the message of a [`UnitGap`](crate::inputs::terragrunt::UnitGap).
     #[error("{0}")]
     UnreadUnit(ArcStr),
     #[error("{0} has a syntax error")]
@@ -32,7 +32,7 @@ pub(crate) enum Doubt {
     /// A root variable has no value, or only a default that may be overridden.
     #[error("the value of var.{0} is unknown")]
     UnknownVariable(ArcStr),
-    /// Has the address of the resource, followed by the name of the argument.
+    /// Holds the address of the resource, followed by the name of the argument.
     #[error("the value of {0} is unknown")]
     UnknownArgument(ArcStr),
     #[error("the instances of {0} are unknown")]
@@ -76,7 +76,8 @@ impl Doubt {
         }
     }
 
-    /// The step that ends the doubt about a stack. `None` if the reason shows it, or there is none.
+    /// The step that resolves the doubt about a stack. `None` if the reason already implies the
+    /// step, or if no step helps.
     pub(crate) fn remedy(&self, stack: StackId) -> Option<String> {
         match self {
             Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => {

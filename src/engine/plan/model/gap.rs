@@ -75,7 +75,7 @@ impl From<UnitGap> for GapReason {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct UnidentifiedInstances {
     pub block: ResourceId,
-    /// Unknown instances count as one.
+    /// The number of instances, or 1 if they are unknown.
     pub count: usize,
     pub reason: GapReason,
 }

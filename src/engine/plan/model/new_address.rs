@@ -1,4 +1,4 @@
-//! The addresses at which an apply creates the objects again that it destroys.
+//! The addresses at which an apply recreates the objects that it destroys.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;

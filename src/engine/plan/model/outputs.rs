@@ -69,7 +69,8 @@ pub(crate) struct OutputRead {
     pub is_literal: bool,
     /// Whether the reader's plan certainly fails without the output.
     pub is_required: bool,
-    /// The reason why it is unknown whether the plan fails. `None` if that is known, either way.
+    /// The reason why it is unknown whether the plan fails. `None` if the plan certainly fails or
+    /// certainly does not.
     pub doubt: Option<Doubt>,
     /// Whether a mock of Terragrunt replaces it if the state has no outputs at all.
     pub is_mocked_without_outputs: bool,

@@ -32,7 +32,7 @@ pub(crate) struct Successor {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum SuccessorName {
     Known(Arc<str>),
-    /// An unknown name that is equal to that of a reader with the same [`LookupName::template`].
+    /// An unknown name. A reader with the same [`LookupName::template`] asks for the same name.
     Template(ArcStr),
     /// The known parts of an unknown name.
     Pattern(TextPattern),
@@ -86,13 +86,13 @@ fn last_segment(name: &str) -> String {
 }
 
 impl SuccessorName {
-    /// A name of which nothing is known.
+    /// A completely unknown name.
     pub(crate) fn any() -> Self {
         Self::Pattern(TextPattern::unknown())
     }
 
-    /// Whether a reader may find the successor. Of a reader in another repository, only the hash of
-    /// the name may be known.
+    /// Whether a reader may find the successor. For a reader in another repository, the hash of the
+    /// name may be all that is known.
     pub(crate) fn may_match(&self, wanted: &LookupName) -> bool {
         match self {
             Self::Known(name) => id_has_name(&wanted.text, name) || wanted.text == hash_name(name),
@@ -102,7 +102,7 @@ impl SuccessorName {
     }
 }
 
-/// [`id_has_name`] for a name of which only some parts are known.
+/// [`id_has_name`] for a partly known name.
 pub(crate) fn may_be_named(id: &str, name: &TextPattern) -> bool {
     let (id, mut name) = (id.trim_end_matches('.').to_ascii_lowercase(), name.clone());
     name.make_lowercase();

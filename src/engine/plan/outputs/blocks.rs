@@ -60,7 +60,7 @@ pub(in crate::engine::plan) fn find_output_reads<'a>(
     (reads, Vec::from_iter(possible_reads))
 }
 
-/// Among the instances of one read, a required one is the first, and a doubtful one the next.
+/// Sorts the instances of one read: the required ones first, then the doubtful ones.
 fn sort_key(read: &OutputRead) -> (impl Ord, [bool; 2]) {
     (
         (&read.location, &read.name, &read.state, read.module_node),
@@ -307,7 +307,7 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// A module that was not read may need each output of a state whose outputs it gets as a whole.
+    /// If an unread module gets all outputs of a state as one value, it may need any of them.
     fn visit_unread_call(&self, name: &str, scope: &TraceScope) {
         let node = self.evaluation.module_node(scope.instance);
         let call = self.module(scope.instance).calls.get(name);

@@ -89,7 +89,8 @@ impl<'a> Planner<'a> {
         root.missing_files.unwrap_or(MissingFiles::Unreadable)
     }
 
-    /// The reason why the block of a row cannot be read. `None` if it was read, or certainly is gone.
+    /// The reason why the block of a row cannot be read. `None` if it was read, or certainly is
+    /// gone.
     pub(super) fn find_unread_block(&self, row: &ResolvedRow) -> Option<Doubt> {
         let (stack, address) = (self.stack, row.planned_address());
         if let Some(id) = row.resource_id {

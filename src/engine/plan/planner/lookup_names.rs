@@ -1,7 +1,7 @@
 //! Decides whether a data source still asks for its object after the next apply.
 //!
-//! A recorded data source counts until its configuration proves that it is gone, that it searches, or
-//! that it asks for another object.
+//! A recorded data source counts until its configuration proves that it is gone, that it searches,
+//! or that it asks for another object.
 
 use std::sync::Arc;
 
@@ -70,7 +70,8 @@ impl Planner<'_> {
         })
     }
 
-    /// The name of the object with a doubt, unless the block excludes it for all values of variables.
+    /// The name of the object with a doubt, unless the block excludes it for all values of
+    /// variables.
     fn possible_name(&self, object: &ReadObject) -> Option<LookupName> {
         let evaluation = self.without_defaults;
         let instance = evaluation.resource_at(object.address)?;
@@ -93,7 +94,8 @@ impl Planner<'_> {
             });
         };
         let doubt = if object.has_name(&argument, &name) {
-            // Only a default gives the block another scope, or no search.
+            // Only the default of a variable gives the block another scope, or turns off its
+            // search.
             let mut others = SCOPE_ARGUMENTS.iter().chain(&SEARCH_ARGUMENTS);
             let other = others.find(|other| !evaluation.argument(&instance, other).is_known())?;
             Doubt::UnknownArgument(format!("{resource}.{other}").into())

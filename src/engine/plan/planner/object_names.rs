@@ -12,10 +12,10 @@ use crate::language::syntax::{Expression, ExpressionKind, TemplatePart};
 
 use super::Planner;
 
-/// A name with more expressions gets no template. This also ends a cycle of locals.
+/// A name with more expressions than this gets no template. This also ends a cycle of locals.
 const MAX_TEMPLATE_EXPRESSIONS: usize = 64;
 
-/// The argument that names the object of a block, and its value. Of several, `name` counts.
+/// The argument that names the object of a block, and its value. If there are several, `name` wins.
 pub(super) fn name_argument(
     evaluation: &Evaluation,
     instance: &BlockInstance,

@@ -113,8 +113,8 @@ impl Planner<'_> {
         }
     }
 
-    /// The names that an instance of a block may get; without an address, any instance. Empty if the
-    /// provider generates the name, because no reader asks for such a name yet.
+    /// The names that an instance of a block may get; without an address, any instance. Empty if
+    /// the provider generates the name, because no reader asks for such a name yet.
     fn possible_names(
         &self,
         id: ResourceId,
@@ -164,7 +164,7 @@ impl Planner<'_> {
             row.change.reason(),
             Some(PlanReason::Replaced(changed) | PlanReason::Renamed(changed)) if *changed == *argument
         ) {
-            // An unknown name that causes the change is certainly not the old one.
+            // If the unknown name causes the change, it certainly differs from the old name.
             names.retain(|(_, doubt)| doubt.is_none());
         } else {
             // As for a resource that stays, the state is the best evidence for an unknown name.

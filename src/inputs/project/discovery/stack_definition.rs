@@ -38,7 +38,7 @@ pub struct StackDefinition {
     pub state: Option<StackState>,
     /// The inventory which records that the backend had no state.
     pub(crate) absent_state: Option<StackState>,
-    /// An inventory that was made when the backend had another address. It counts for nothing.
+    /// An inventory that was made when the backend had another address. It is not used.
     pub(crate) foreign_state: Option<StackState>,
     /// States that exist but could not be read.
     pub unreadable: Vec<UnreadableState>,
@@ -66,8 +66,8 @@ impl StackDefinition {
         self.state.is_none() && self.absent_state.is_some()
     }
 
-    /// The cached state, if the directory of the stack is gone or has no configuration. `refresh` can
-    /// never update it.
+    /// The cached state, if the directory of the stack is gone or has no configuration. `refresh`
+    /// can never update it.
     pub(crate) fn orphaned_copy(&self) -> Option<&StackState> {
         let is_gone = self.root_module.is_none() && self.origin.directory().is_some();
         let state = self.local_state().filter(|_| is_gone)?;

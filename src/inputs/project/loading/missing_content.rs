@@ -1,5 +1,5 @@
-//! The content of a repository that its checkout lacks or hides. It reads the files of git, and starts
-//! no program.
+//! The content of a repository that its checkout lacks or hides. It reads the files of git, and
+//! starts no program.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use crate::base::files::read_text;
 use crate::inputs::github::paths::find_repository_root;
 use crate::inputs::project::Workspace;
 
-/// Each part can hide whole stacks.
+/// The content that a checkout lacks or hides. Each kind can hide whole stacks.
 #[derive(Default, Debug)]
 pub(crate) struct MissingContent {
     /// The configuration files that git-crypt has locked.

@@ -1,7 +1,7 @@
 //! Decides whether a real plan was made for a stack as it is now.
 //!
-//! The JSON of a plan has no serial, lineage or backend. So its objects are compared with the stored
-//! state, and its blocks with the directory.
+//! The JSON of a plan has no serial, lineage or backend. So its objects are compared with the
+//! stored state, and its blocks with the directory.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -109,8 +109,8 @@ fn compare_blocks(
     deleted.or_else(|| added().map(PlanMisfit::AddedBlock))
 }
 
-/// Finds a recorded resource or output whose deletion the plan would hide. Other blocks that only the
-/// plan has may come from generated files.
+/// Finds a recorded resource or output whose deletion the plan would hide. Other blocks that only
+/// the plan has may come from generated files.
 fn find_deleted_block(tree: &ModuleTree, known: &State, plan: &SavedPlan) -> Option<String> {
     let mut addresses = known.managed_rows().map(|row| &row.address);
     let resource = addresses

@@ -23,7 +23,7 @@ pub(crate) type PublishedRows = BTreeMap<Box<str>, Arc<[IndexRow]>>;
 #[derive(Debug)]
 pub(crate) struct PublishedState {
     rows: Arc<[IndexRow]>,
-    /// The stack that has published them. It can have another name.
+    /// The stack that published the rows. It can have another name.
     pub(crate) source: Arc<IndexStack>,
     state: StackState,
     /// The slots, lists and parents of each row of `state`.

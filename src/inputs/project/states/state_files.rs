@@ -186,8 +186,8 @@ pub(crate) fn default_state(
 }
 
 impl StackState {
-    /// Whether Terraform wrote the file for another purpose, so that it says nothing about the present
-    /// state in a remote backend. Only the user saves `show -json` of a state, as a copy.
+    /// Whether Terraform wrote the file for another purpose, so that it says nothing about the
+    /// present state in a remote backend. Only the user saves `show -json` of a state, as a copy.
     pub(crate) fn is_left_over(&self, backend: Option<&BackendConfig>) -> bool {
         backend.is_some_and(|it| !it.is_local())
             && match self.file.format {

@@ -1,5 +1,5 @@
-//! Compares the address in an inventory with the stack's backend. A state from another address proves
-//! nothing about the stack.
+//! Compares the address in an inventory with the stack's backend. A state from another address
+//! proves nothing about the stack.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -11,7 +11,8 @@ use crate::inputs::published::IndexKey;
 use crate::inputs::state::{State, StoredAddress};
 
 impl StateAddress {
-    /// The form for an inventory, which is the same in each checkout. `None` for a local state.
+    /// The address as an inventory stores it. This form is the same in each checkout. `None` for a
+    /// local state.
     ///
     /// A release that changes the digest of an address outdates all its inventories.
     fn to_stored(&self, root: &Path) -> Option<StoredAddress> {
@@ -37,7 +38,7 @@ impl StateAddress {
     fn differs_from(&self, inventory: &State, root: &Path) -> bool {
         match (&inventory.address, self.to_stored(root)) {
             (Some(stored), own) => own.is_none_or(|own| own.digest != stored.digest),
-            // The stack has got its backend since then.
+            // The backend was added to the stack later.
             (None, own) => inventory.is_absent && own.is_some(),
         }
     }
@@ -65,7 +66,8 @@ impl StackDefinition {
 
     /// Sets an inventory from another address aside, or takes it back after an edit of the backend.
     ///
-    /// An unknown address differs from none. Without a `backend` block, a generated file may be missing.
+    /// An unknown address never counts as another address. Without a `backend` block, a generated
+    /// file may be missing.
     pub(crate) fn with_backend(
         mut self: Arc<Self>,
         backend: Option<&BackendConfig>,

@@ -66,8 +66,8 @@ impl WorkspaceScheme {
 }
 
 impl StackInput {
-    /// Whether the stack stands for `default` in a service without that workspace. Such a stack never
-    /// gets a state.
+    /// Whether the stack stands for `default` in a service without that workspace. Such a stack
+    /// never gets a state.
     pub(crate) fn is_missing_default(&self) -> bool {
         use WorkspaceScheme::{FromVariable, Matched};
         *self.workspace == *DEFAULT_WORKSPACE

@@ -10,8 +10,8 @@ use crate::language::eval::{Value, ValueData, constant};
 pub(crate) enum VariableLayer {
     /// Sets these variables.
     Values(Vec<(Box<str>, Value)>),
-    /// The current values of these variables need the default of a Terragrunt feature. Gives their
-    /// values without it.
+    /// The current values of these variables need the default of a Terragrunt feature. Holds their
+    /// values without that default.
     WithoutDefaults(Vec<(Box<str>, Value)>),
     /// Sets these variables to unknown values.
     Unknown(Vec<Box<str>>),

@@ -1,4 +1,5 @@
-//! Reads the blocks in `configuration`, and which provider configuration serves each resource block.
+//! Reads the blocks in `configuration`, and which provider configuration serves each resource
+//! block.
 
 use arcstr::ArcStr;
 use rustc_hash::{FxHashMap, FxHashSet};

@@ -1,4 +1,4 @@
-//! Terragrunt's copies in a `download_dir` are no units, and supply remote modules.
+//! Terragrunt's copies in a `download_dir` are not units, and supply remote modules.
 
 use std::fs;
 

@@ -8,7 +8,7 @@ use crate::network::organization_index::{IndexConnection, IndexError};
 
 use super::{PublishSource, RowToPublish, StackToPublish};
 
-/// A stack with a new name takes the rows of its old one. That has the same lineage, and the same
+/// A stack with a new name takes the rows of its old name. Both have the same lineage, and the same
 /// repository or backend address.
 const READERS: &str = "
 with source as (

@@ -18,7 +18,7 @@ use x509_cert::ext::pkix::{
 use x509_cert::spki::AlgorithmIdentifierOwned;
 use x509_cert::{TbsCertificate, Version};
 
-/// The most certificates between that of the server and a root.
+/// The maximum number of certificates between the server's certificate and a root.
 const MAX_INTERMEDIATES: u8 = 6;
 
 type Algorithms<'a> = &'a [&'a dyn SignatureVerificationAlgorithm];
@@ -171,7 +171,7 @@ fn is_algorithm(identifier: &AlgorithmIdentifierOwned, contents: &[u8]) -> bool 
     AnyRef::from_der(&bytes).is_ok_and(|sequence| sequence.value() == contents)
 }
 
-/// Empty if the bytes are no address.
+/// Empty if the bytes are not an address.
 fn format_address(bytes: &[u8]) -> String {
     let address = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
     let address = address.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));

@@ -5,7 +5,7 @@ use crate::engine::plan::planner::ids::{IdChange, NameProof, find_id_change};
 use crate::identity::naming::{id_has_name, is_name_argument};
 use crate::identity::{Address, ResourceType, StateRow};
 
-/// With more pairs of an old and a new item, all results are unknown.
+/// The maximum number of pairs of an old and a new item. Above it, all results are unknown.
 const MAX_PAIRS: usize = 20_000;
 
 /// The signs that a new resource or module instance is an old one. A greater value fits better.
@@ -122,7 +122,7 @@ pub(super) fn pair<'n, Old, New>(
             .clone()
             .chain(row.iter().copied())
             .filter(|other| *other == Some(best));
-        // The pair itself is both in its row and in its column.
+        // The pair itself counts twice: once in its row and once in its column.
         if others.max() > Some(Some(best)) {
             Pairing::None
         } else if best.has_unknown_name || ties.count() > 2 {

@@ -22,7 +22,7 @@ pub(super) fn finding(
             None => format!("{name} reads it"),
         }
     };
-    // The worst harm decides the words.
+    // The message describes the victim with the worst harm.
     let victims = conflict.victims.iter();
     let first = victims.min_by_key(|victim| (victim.part.is_some(), victim.doubt.is_some()))?;
     let owner = conflict.causing_row()?;

@@ -39,7 +39,7 @@ pub(crate) fn owner_finding(
     location: Location,
 ) -> Finding {
     let (owner, name, is_doubtful) = (output.owner, &output.name, conflict.is_doubtful());
-    // The others have notes of their own.
+    // The victims that are left out here get their own notes.
     let victims = conflict.victims.iter();
     let victims = victims.filter(|victim| is_doubtful || victim.doubt.is_none());
     let readers = Vec::from_iter(victims.map(|victim| victim.party.stack));
