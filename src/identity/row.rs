@@ -130,6 +130,11 @@ impl RowAttributes {
         attributes
     }
 
+    /// The id that a row can have beside that of its identity, such as an ARN beside a declared id.
+    pub(crate) fn full_id(&self) -> Option<&ArcStr> {
+        self.arn.as_ref()
+    }
+
     /// An attribute that is text.
     pub fn text(&self, name: &str) -> Option<&ArcStr> {
         match name {

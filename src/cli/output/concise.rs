@@ -2,7 +2,7 @@
 
 use crate::base::text::{Encoding, escape_control_characters};
 
-use super::finding_group::group_findings_and_cycles;
+use super::finding_group::group_for_reading;
 use super::report::CheckReport;
 use super::summary;
 
@@ -24,5 +24,5 @@ pub(super) fn render(report: &CheckReport) -> String {
         );
         escape_control_characters(&line) + "\n"
     });
-    String::from_iter(lines) + &summary::render(report, &group_findings_and_cycles(report.findings))
+    String::from_iter(lines) + &summary::render(report, &group_for_reading(report.findings))
 }

@@ -57,7 +57,7 @@ pub(super) fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
 }
 
 /// Groups findings by object, by cycle and by missing output.
-pub(super) fn group_findings_and_cycles(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
+pub(super) fn group_for_reading(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     group_by(findings, |finding| {
         if let Some(cycle) = &finding.cycle {
             return Some(ProblemKey::Cycle(cycle[0], finding.severity.as_str()));
@@ -119,7 +119,7 @@ impl ProblemCounts {
         }
         let objects: HashSet<_> = reported.iter().filter_map(object_key).collect();
         findings.retain(|it| object_key(it).is_none_or(|key| !objects.contains(&key)));
-        Self::from_groups(&group_findings_and_cycles(&findings))
+        Self::from_groups(&group_for_reading(&findings))
     }
 
     pub(super) fn from_groups(problems: &[FindingGroup]) -> Self {

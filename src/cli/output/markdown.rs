@@ -13,7 +13,7 @@ use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::views::report::{OutputSyntax, escape_output, markdown};
 
-use super::finding_group::{FindingGroup, group_findings_and_cycles};
+use super::finding_group::{FindingGroup, group_for_reading};
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 use super::summary::{describe_outside_paths, summary_line};
@@ -33,7 +33,7 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
         redaction,
         paths: RepositoryPaths::new(report.snapshot),
     };
-    let mut problems = group_findings_and_cycles(report.findings);
+    let mut problems = group_for_reading(report.findings);
     problems.sort_by_key(|problem| Reverse((problem.main.harm(), problem.main.severity)));
     let harms = find_harms(report.findings);
     let start = format!(

@@ -11,7 +11,7 @@ use crate::engine::checks::Severity;
 use crate::language::eval::Location;
 
 use super::excerpt::Excerpt;
-use super::finding_group::{FindingGroup, group_findings_and_cycles};
+use super::finding_group::{FindingGroup, group_for_reading};
 use super::report::CheckReport;
 use super::summary;
 
@@ -27,7 +27,7 @@ pub(super) fn render(checked: &CheckReport, coloured: bool) -> String {
     } else {
         Renderer::plain()
     };
-    let problems = group_findings_and_cycles(checked.findings);
+    let problems = group_for_reading(checked.findings);
     let rendered = problems
         .par_iter()
         .map(|problem| renderer.render(&snippet_groups(checked.snapshot, problem)) + "\n\n");
@@ -39,7 +39,7 @@ pub(super) fn render_summary(checked: &CheckReport) -> String {
     if checked.findings.is_empty() {
         return String::new();
     }
-    summary::summary_line(checked, &group_findings_and_cycles(checked.findings))
+    summary::summary_line(checked, &group_for_reading(checked.findings))
 }
 
 fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec<Group<'a>> {

@@ -21,7 +21,7 @@ impl LazyStack {
             let discovered = identities.filter(|it| it.origin != IdOrigin::Declared);
             discovered
                 .map(|it| &it.id)
-                .chain(&record.row.attributes.arn)
+                .chain(record.row.attributes.full_id())
         });
         ids.filter(|id| !id.is_empty() && *id != SENSITIVE)
     }

@@ -38,8 +38,11 @@ pub(in crate::engine::checks) fn find_new_name<'a>(
     snapshot: &'a Snapshot,
     output: &MissingOutput,
 ) -> Option<&'a str> {
-    let unrecorded = &snapshot.stacks.get(output.owner)?.outputs.unrecorded;
-    let names: Vec<_> = unrecorded.iter().map(|name| name.as_str()).collect();
+    let owner = snapshot.stacks.get(output.owner)?;
+    // An output may be deleted with its object. Its readers must not get another value instead.
+    let destroys = (owner.rows.iter()).any(|row| row.change.action == Action::Destroy);
+    let unrecorded = owner.outputs.unrecorded.iter().map(|name| name.as_str());
+    let names = Vec::from_iter(unrecorded.filter(|it| !destroys || are_related(&output.name, it)));
     let in_place = deletion_location(snapshot, output).and_then(|line| snapshot.block_at(&line));
     let in_place = in_place.and_then(|block| {
         let header = Some(block.block()).filter(|header| header.keyword == "output")?;
@@ -61,6 +64,13 @@ pub(in crate::engine::checks) fn find_new_name<'a>(
         [only] => Some(only),
         _ => in_place.or_else(|| Some(nearest(&output.name, names)?.word)),
     }
+}
+
+/// Whether two names have a common word, besides a short ending such as `id`.
+fn are_related(old: &str, new: &str) -> bool {
+    let words = |name| str::split(name, ['_', '-']);
+    let is_ending = |word: &str| word.len() <= 3 && old.ends_with(word) && new.ends_with(word);
+    words(old).any(|word| !is_ending(word) && words(new).any(|other| other == word))
 }
 
 /// The output that the readers probably mean.

@@ -52,3 +52,21 @@ fn fix_harm(text: &str) -> Option<String> {
     let words = Vec::from_iter(edited.split_whitespace());
     Some(words.join(" ").replace('"', "'"))
 }
+
+#[test]
+fn the_readers_of_an_output_that_is_deleted_with_an_object_get_no_unrelated_output() {
+    let reader = "#- b/main.tf\nterraform {\nbackend 'local' {}\n}\n\
+                  data 'terraform_remote_state' 'a' {\nbackend = 'local'\n\
+                  config = { path = '../a/terraform.tfstate' }\n}\n\
+                  output 'x' { value = data.terraform_remote_state.a.outputs.files_id }\n";
+    for (name, row, has_fix) in [
+        ("shop", "", true),
+        ("shop", BUCKET, false),
+        ("shop_id", BUCKET, false),
+        ("shared_files_id", BUCKET, true),
+    ] {
+        let main = format!("output '{name}' {{ value = 1 }}");
+        let text = workspace(&main, &format!("output.files_id\n{row}"), reader);
+        assert_eq!(fix_harm(&text).is_some(), has_fix, "{text}");
+    }
+}
