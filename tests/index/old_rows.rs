@@ -84,7 +84,8 @@ fn a_copied_state_with_another_address_stays_a_stack() {
     copy.write_state("live/later", "live/web", 10, &reading_rows());
     assert!(!index.publish(&copy, &[]).contains("pruned"));
 
-    let check = web.run(&index.url("reader"), &["check", "--require-states"]);
+    // The higher serial of a copy gives no warning about an outdated state.
+    let check = web.run(&index.url("reader"), &["check"]);
     assert_eq!((check.code, &*check.stderr), (0, ""));
     let status = web.run(&index.url("auditor"), &["index", "status"]).stdout;
     assert!(

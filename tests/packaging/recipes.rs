@@ -73,14 +73,8 @@ impl Repository {
         }
         let (files, states) = (Example::empty(), Example::empty());
         let url = serve(states.root());
-        let outputs = [
-            (
-                "web",
-                json!({ "queue": { "value": "orders", "type": "string" } }),
-            ),
-            ("reader", json!({})),
-        ];
-        for (name, outputs) in outputs {
+        let outputs = json!({ "queue": { "value": "orders", "type": "string" } });
+        for name in ["web", "reader"] {
             let state = json!({
                 "version": 4, "terraform_version": "1.5.0", "serial": 1, "lineage": name,
                 "outputs": outputs, "resources": [],

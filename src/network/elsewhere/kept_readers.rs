@@ -74,11 +74,13 @@ impl ReaderDoubts {
             if address.mode != Mode::Data || located.contains(&id) {
                 continue;
             }
-            let doubt = if row
-                .resource_id
-                .is_some_and(|it| state_readers.contains(&it))
-            {
-                let doubt = Doubt::UnknownArgument(format!("an argument of {address}").into());
+            let doubt = if let Some(id) = row.resource_id.filter(|it| state_readers.contains(it)) {
+                let block = stack.resource(id);
+                let doubt = if block.is_complete() {
+                    Doubt::UnknownArgument(format!("an argument of {address}").into())
+                } else {
+                    Doubt::for_syntax_error(stack, &block.base().file.path)
+                };
                 Some(&*self.unknown_state.insert(doubt))
             } else if let Some(name) = &row.lookup_name {
                 name.doubt.as_ref()
