@@ -82,7 +82,7 @@ fn refreshed_states_are_used_immediately() {
     let (before, _) = client.hover("a/main.tf", 3, 12).unwrap();
     assert_eq!(
         before,
-        "No identity yet: stack `a` has no cached state: run `gantrycd-ls refresh a`."
+        "No identity yet: stack `a` has no cached state: run `gantrycd-ls import-state a FILE`."
     );
 
     let id = client.send_request(REFRESH, refresh_command(&json!({ "stacks": "all" })));
