@@ -291,6 +291,17 @@ fn an_import_that_loses_most_objects_needs_force() {
 }
 
 #[test]
+fn an_import_that_loses_the_readers_of_a_stack_without_objects_needs_force() {
+    let stacks = TwoStacks::new();
+    let reads = |name| shown(&[resource("data.aws_sns_topic.t", name)]);
+    assert_eq!(stacks.import("b --force", &reads("pages")).code, Some(0));
+    for state in [json!({ "format_version": "1.0" }), reads("pages-dev")] {
+        assert_eq!(stacks.import("b", &state).code, Some(2), "{state}");
+    }
+    assert_eq!(stacks.import("b", &reads("pages")).code, Some(0));
+}
+
+#[test]
 fn a_left_over_file_is_no_current_state() {
     let local = json!({ "version": 4, "lineage": "old", "serial": 1, "resources": [] });
     for (file, content) in [

@@ -47,6 +47,13 @@ impl State {
         rows.filter(|row| row.address.mode == Mode::Managed && row.deposed.is_none())
     }
 
+    /// The ids of the objects that its data sources have read.
+    pub(crate) fn read_ids(&self) -> FxHashSet<&str> {
+        let rows = self.rows.iter().map(|record| &record.row);
+        let readers = rows.filter(|row| row.address.mode == Mode::Data);
+        readers.filter_map(find_id).collect()
+    }
+
     /// Whether it has a managed resource or an output.
     pub(crate) fn has_content(&self) -> bool {
         self.managed_rows().next().is_some() || self.outputs.iter().flatten().next().is_some()

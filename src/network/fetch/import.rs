@@ -70,11 +70,19 @@ fn describe_loss(target: &FetchTarget, state: &State) -> Option<String> {
         return None;
     }
     let (objects, known) = (ObjectSet::new(state), cached.file.managed_rows());
-    let total = known.clone().count();
-    let lost = known.filter(|row| !objects.contains(row)).count();
+    let (total, lost) = match known.clone().count() {
+        // The stack only reads objects of other stacks.
+        0 => {
+            let read = cached.file.read_ids();
+            (read.len(), read.difference(&state.read_ids()).count())
+        }
+        total => (total, known.filter(|row| !objects.contains(row)).count()),
+    };
     if 2 * lost > total {
         let known = count_noun(total, "known resource");
         return Some(format!("lacks {lost} of {known}"));
     }
-    (cached.file.has_content() && !state.has_content()).then(|| "has an empty state".to_owned())
+    let is_emptied = cached.file.has_content() && !state.has_content()
+        || !cached.file.rows.is_empty() && state.rows.is_empty();
+    is_emptied.then(|| "has an empty state".to_owned())
 }
