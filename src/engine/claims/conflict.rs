@@ -80,7 +80,7 @@ impl Victim {
 
 impl Conflict {
     /// A conflict between an owner and its readers. A reader with an empty state is left out if
-    /// there are other readers. If there are none, it suffers no harm. `None` without readers.
+    /// further readers exist. If there are none, it suffers no harm. `None` without readers.
     pub(super) fn with_readers(
         subject: ConflictSubject,
         owner: RowOrStack,
