@@ -48,6 +48,12 @@ impl StateUsers {
         self.owners.keys()
     }
 
+    /// The states that have a reader and no owner.
+    pub(crate) fn addresses_without_owner(&self) -> impl Iterator<Item = &StateAddress> {
+        let states = self.readers.keys();
+        states.filter(|address| !self.owners.contains_key(*address))
+    }
+
     /// The states that have several owners.
     pub(crate) fn shared_addresses(&self) -> impl Iterator<Item = &StateAddress> {
         let states = self.owners.iter();

@@ -20,6 +20,10 @@ pub(crate) struct DeclaredDependency {
     pub(crate) name: Option<Arc<str>>,
     /// The header of the block, or the entry.
     pub(crate) location: Location,
+    /// The text that gives the path.
+    pub(crate) path_location: Location,
+    /// Whether Terragrunt asks the other unit for its outputs before each plan.
+    pub(crate) fetches_outputs: bool,
     pub(crate) reads: Vec<(OutputReference, OutputFallback)>,
 }
 
@@ -59,8 +63,12 @@ pub(super) fn find_dependencies(directory: &Path, sections: &Sections) -> Vec<De
         is_enabled(block)?.then_some(())?;
         let references = sections.output_references.iter();
         let own = references.filter(|it| it.dependency == block.label);
+        let path = field(&block.value, "config_path")?;
         Some(DeclaredDependency {
-            directory: resolve(&field(&block.value, "config_path")?)?,
+            directory: resolve(&path)?,
+            path_location: locate(&path, &block.location),
+            fetches_outputs: !field(&block.value, "skip_outputs")
+                .is_some_and(|it| may_be_true(&it)),
             name: Some(block.label.clone()),
             location: block.location.clone(),
             reads: own
@@ -72,19 +80,25 @@ pub(super) fn find_dependencies(directory: &Path, sections: &Sections) -> Vec<De
     for list in &sections.dependency_paths {
         for path in list.value.elements() {
             let is_new = |directory: &Arc<Path>| found.iter().all(|it| it.directory != *directory);
-            let origin = path.origin.as_ref().map(|it| &it.location);
             let entry = resolve(path)
                 .filter(is_new)
                 .map(|directory| DeclaredDependency {
                     directory,
                     name: None,
-                    location: origin.unwrap_or(&list.location).clone(),
+                    location: locate(path, &list.location),
+                    path_location: locate(path, &list.location),
+                    fetches_outputs: false,
                     reads: Vec::new(),
                 });
             found.extend(entry);
         }
     }
     found
+}
+
+fn locate(path: &Value, fallback: &Location) -> Location {
+    let origin = path.origin.as_ref();
+    origin.map_or(fallback, |origin| &origin.location).clone()
 }
 
 /// The blocks and lists with a dependency that [`find_dependencies`] lacks.

@@ -15,7 +15,7 @@ use crate::inputs::settings::Settings;
 use crate::language::eval::Location;
 
 use super::context::SharedContext;
-use super::file::{STACK_FILE, is_entry_file};
+use super::file::{STACK_FILE, UNIT_FILES, is_entry_file};
 use super::file_cache::{FileCache, PathEntry, TrackedFile};
 use super::stack_file::StackContents;
 use super::unit::{Unit, UnitCode, UnitPlacement};
@@ -217,6 +217,14 @@ pub(crate) struct UnitFiles {
 }
 
 impl UnitFiles {
+    /// Whether Terragrunt finds a configuration at a path: a file, or a directory with the file of a
+    /// unit or a stack. This includes files that the workspace excludes.
+    pub(crate) fn has_configuration(&self, path: &Path) -> bool {
+        let names = UNIT_FILES.into_iter().chain([STACK_FILE]);
+        let mut paths = names.map(|name| path.join(name)).chain([path.to_owned()]);
+        paths.any(|path| self.files.entry(&path).is_file())
+    }
+
     /// A unit as it would be after an edit of one file.
     pub(crate) fn evaluate_with(
         &self,

@@ -23,6 +23,7 @@ pub const ALL: &[Check] = &[
     stacks::destroys_parent::CHECK,
     stacks::breaks_reader::CHECK,
     stacks::missing_output::CHECK,
+    stacks::missing_stack::CHECK,
     stacks::shared_state::CHECK,
     tags::untaggable_type::CHECK,
     tags::declaration_does_not_reach::CHECK,

@@ -15,7 +15,7 @@ impl StateAddress {
     /// local state.
     ///
     /// A release that changes the digest of an address outdates all its inventories.
-    fn to_stored(&self, root: &Path) -> Option<StoredAddress> {
+    pub(crate) fn to_stored(&self, root: &Path) -> Option<StoredAddress> {
         let Self::Remote(values) = self else {
             return None;
         };
@@ -60,8 +60,15 @@ impl StackInput {
 impl StackDefinition {
     /// The address of a stored state that no longer belongs to the stack.
     pub(crate) fn former_address(&self) -> Option<&str> {
-        let state = &self.foreign_state.as_ref()?.file;
-        Some(&state.address.as_ref().filter(|_| !state.is_absent)?.text)
+        let address = self.foreign_state.as_ref().and(self.abandoned_address())?;
+        Some(&address.text)
+    }
+
+    /// The address of a stored state that no apply writes any more, because the backend of the stack
+    /// has changed or its configuration is gone.
+    pub(crate) fn abandoned_address(&self) -> Option<&StoredAddress> {
+        let state = &self.foreign_state.as_ref().or(self.orphaned_copy())?.file;
+        state.address.as_ref().filter(|_| !state.is_absent)
     }
 
     /// Sets an inventory from another address aside, or takes it back after an edit of the backend.

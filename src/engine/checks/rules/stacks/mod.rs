@@ -10,6 +10,7 @@ pub(crate) mod duplicate_in_stack;
 pub(crate) mod exclusive_list;
 mod harm_wording;
 pub(crate) mod missing_output;
+pub(crate) mod missing_stack;
 mod overlap;
 pub(crate) mod same_slot;
 pub(crate) mod shared_state;

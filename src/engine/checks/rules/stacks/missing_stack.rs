@@ -1,0 +1,187 @@
+//! A stack depends on a unit or a state that no stack has.
+//!
+//! This happens when you delete or rename a directory, or change the key of a backend, and forget a
+//! reader. It is reported in two cases:
+//!
+//! - A `dependency` block or an entry of `dependencies` names a directory without a `terragrunt.hcl`.
+//!   Terragrunt then fails, or applies the units in the wrong order. There is no finding for a
+//!   dependency with `enabled = false`, in a unit that `exclude` or `skip` turns off, for a path outside
+//!   of the workspace, or for a path that a stack file may generate.
+//! - A `terraform_remote_state` or `tfe_outputs` block reads an address that no stack has any more. The
+//!   reader gets outdated outputs, or fails once the old state is deleted.
+//!
+//! The second case needs proof that a stack had the address: a state that `refresh` has stored. So a
+//! state of another repository is never reported. The finding ends when `refresh` replaces or deletes
+//! that copy.
+//!
+//! It is only information if the reader's state exists and is empty, as after `destroy`.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- live/registry/main.tf
+//! resource "aws_ecr_repository" "web" {}
+//! #- live/registry/terragrunt.hcl
+//! inputs = {}
+//! #- live/web/main.tf
+//! resource "aws_ecs_service" "web" {}
+//! #- live/web/terragrunt.hcl
+//! dependency "ecr" {
+//!   config_path = "../ecr"
+//!                  ^^^^^^ missing-stack: live/web depends on live/ecr, which is no unit
+//! }
+//! ```
+//!
+//! # Fixed
+//!
+//! ```hcl
+//! #- live/web/terragrunt.hcl
+//! dependency "ecr" {
+//!   config_path = "../registry"
+//! }
+//! ```
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use rustc_hash::FxHashMap;
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::engine::claims::{RowOrStack, RowRef};
+use crate::engine::plan::{IdentityAfter, LazyStack};
+use crate::inputs::project::StateAddress;
+use crate::inputs::terragrunt::DeclaredDependency;
+use crate::language::eval::Location;
+
+pub(crate) const CHECK: Check = Check {
+    code: "missing-stack",
+    page: include_str!("../../../../../docs/checks/missing-stack.md"),
+    severity: Severity::Warning,
+    scope: CheckScope::Workspace(check),
+    fixes: no_fixes,
+};
+
+fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let mut addresses = Vec::from_iter(snapshot.claims.states.addresses_without_owner());
+    if addresses.is_empty() {
+        return Vec::new();
+    }
+    addresses.sort_unstable();
+    let stacks = snapshot.stacks.iter_lazy();
+    let former_owners: FxHashMap<&str, &LazyStack> = stacks
+        .filter_map(|stack| Some((&*stack.abandoned_address()?.digest, &**stack)))
+        .collect();
+    let mut findings = Vec::new();
+    for address in addresses {
+        if let StateAddress::Unit(directory) = address {
+            findings.extend(unit_findings(snapshot, address, directory));
+        } else if let Some(stored) = address.to_stored(&snapshot.root)
+            && let Some(former) = former_owners.get(&*stored.digest)
+            && !has_other_owner(snapshot, address)
+        {
+            findings.extend(state_findings(snapshot, address, former));
+        }
+    }
+    merge_by_location(snapshot, findings)
+}
+
+fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) -> Vec<Finding> {
+    if snapshot.may_be_unit(directory) {
+        return Vec::new();
+    }
+    let (name, mut findings) = (snapshot.relative(directory), Vec::new());
+    for &reader in snapshot.claims.states.readers(address) {
+        let unit = snapshot.stacks.lazy(reader).unit.iter();
+        let dependencies = unit
+            .filter(|unit| !unit.is_excluded)
+            .flat_map(|unit| &unit.dependencies);
+        for dependency in dependencies.filter(|it| *it.directory == *directory) {
+            let title = format!("{reader} depends on {name}, which is no unit");
+            let mut finding = CHECK
+                .finding(dependency.path_location.clone(), title)
+                .with_label(describe_failure(dependency))
+                .with_help("correct the path, or remove the dependency");
+            finding.parties.push(reader.into());
+            findings.push(finding);
+        }
+    }
+    findings
+}
+
+fn describe_failure(dependency: &DeclaredDependency) -> &'static str {
+    if dependency.fetches_outputs {
+        "Terragrunt finds no terragrunt.hcl there, so each plan fails"
+    } else {
+        "Terragrunt finds no terragrunt.hcl there, so it fails or ignores the dependency"
+    }
+}
+
+/// Whether another Terraform workspace, or a stack of another repository, writes the state.
+fn has_other_owner(snapshot: &Snapshot, address: &StateAddress) -> bool {
+    snapshot.claim_indexes().any(|claims| {
+        let states = &claims.states;
+        !states.owners(address).is_empty() || states.workspace_owner(address).is_some()
+    })
+}
+
+fn state_findings(snapshot: &Snapshot, address: &StateAddress, former: &LazyStack) -> Vec<Finding> {
+    let (owner, name) = (former.id, address.describe(&snapshot.root));
+    let (label, help) = match former.former_address() {
+        Some(_) => (
+            format!("{owner} had the state {name}, but its backend has changed"),
+            format!("read the new address of {owner}, or restore its backend"),
+        ),
+        None => (
+            format!("{owner} had the state {name}, but its configuration is gone"),
+            format!("read another state, or restore {owner}"),
+        ),
+    };
+    let readers = snapshot.claims.states.readers(address).iter();
+    let rows = readers.flat_map(|&stack| {
+        let reads = snapshot.stacks[stack].remote_states.iter();
+        let rows = reads.filter_map(|read| read.row.filter(|_| read.address == *address));
+        rows.map(move |row| RowRef { stack, row })
+    });
+    let rows = rows.filter(|row| snapshot.row(*row).change.identity_after != IdentityAfter::Gone);
+    let findings = rows.filter_map(|row| {
+        let title = format!("{} reads a state that {owner} no longer writes", row.stack);
+        let mut finding = CHECK
+            .finding(snapshot.location(row)?, title)
+            .with_row(snapshot, row)
+            .with_label(&label)
+            .with_note("its outputs become outdated, and the plan fails once that state is deleted")
+            .with_help(&help);
+        finding.further_sources.push(owner);
+        Some(finding)
+    });
+    findings.collect()
+}
+
+/// Stacks that share a module or an included file get one finding. It speaks about the first stack
+/// that has resources.
+fn merge_by_location(snapshot: &Snapshot, findings: Vec<Finding>) -> Vec<Finding> {
+    let is_destroyed = |party: RowOrStack| snapshot.claims.facts(party.stack).has_empty_state;
+    let mut groups: BTreeMap<Location, Vec<Finding>> = BTreeMap::new();
+    for finding in findings {
+        let group = groups.entry(finding.location.clone()).or_default();
+        group.push(finding);
+    }
+    let merged = groups.into_values().map(|mut group| {
+        group.sort_by_key(|finding| (is_destroyed(finding.parties[0]), finding.parties[0]));
+        group.dedup_by_key(|finding| finding.stack());
+        let mut first = group.remove(0);
+        if is_destroyed(first.parties[0]) {
+            first.severity = Severity::Information;
+        }
+        first.parties.extend(group.iter().map(|it| it.parties[0]));
+        let others = first.parties[1..].iter().map(|party| party.stack);
+        let others = (!group.is_empty()).then(|| join_briefly(group.len(), others));
+        first.with_notes(others.map(|names| format!("this also affects {names}")))
+    });
+    merged.collect()
+}
+
+#[cfg(test)]
+mod tests;
