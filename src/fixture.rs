@@ -7,7 +7,8 @@
 //! A state file can have one line for each row: the address, then `arn=…`, `id=…` and `realm=…`
 //! (own tags), `all-id=…` and `all-realm=…` (only in `tags_all`), `catalog=…`, `provider=…`,
 //! `deposed=…`, `tainted`, `skip_destroy`, or `untaggable` for a row without tags. `.NAME=…` is any
-//! other attribute, `@KEY=…` a key of the Terraform identity, and `␣` a space in a value.
+//! other attribute, `.NAME[]=A,B` a list, `@KEY=…` a key of the Terraform identity, and `␣` a space
+//! in a value.
 //! A line `output.NAME` is an output.
 //!
 //! Files below `github.com/acme/payments/` are not in the workspace. They are a repository that has
@@ -294,7 +295,14 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
                     "skip_destroy" => _ = instance.insert("skip_destroy".into(), json!(true)),
                     "untaggable" => taggable = false,
                     _ if key.starts_with('.') => {
-                        _ = attributes.insert(key[1..].into(), json!(value))
+                        let name = key[1..].trim_end_matches("[]");
+                        let is_list = key.ends_with("[]");
+                        let value = if is_list {
+                            json!(Vec::from_iter(value.split_terminator(',')))
+                        } else {
+                            json!(value)
+                        };
+                        attributes.insert(name.into(), value);
                     }
                     _ if key.starts_with('@') => {
                         instance.entry("identity").or_insert(json!({}))[&key[1..]] = json!(value)

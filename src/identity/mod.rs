@@ -8,6 +8,7 @@
 //! - `resource_type` describes a row of `types.json`, and `tables` loads these files.
 //! - `template` is the language of the rows. `id_form` builds ids with it, and `overlap` keys.
 //! - `shared_rules` has the rules for tags, and `tag_scheme` their spelling in each provider.
+//! - `mention` finds the ids by which a resource uses other objects.
 //! - `endpoint` tells a cloud from an emulator.
 //! - `behavior` is the interface through which the planner asks what a provider does in an apply.
 //! - `declaration` reads gantrycd's tags, `comment` its ignore comments.
@@ -24,6 +25,7 @@ mod endpoint;
 mod google;
 mod id_form;
 mod id_source;
+pub(crate) mod mention;
 pub(crate) mod naming;
 pub(crate) mod overlap;
 mod provider;
@@ -49,6 +51,8 @@ pub use declaration::{IDENTITY_TAG, REALM_TAG};
 pub(crate) use endpoint::{EndpointKind, EndpointRules, Server};
 pub(crate) use id_form::{RecordedName, RecordedNames};
 pub(crate) use id_source::{IdSource, IdentityKeys};
+pub use mention::{IdHash, Mention, MentionKind};
+pub use mention::{can_mention, find_ids, is_echo};
 use provider::TagRules;
 pub(crate) use provider::{CLOUDS, PROVIDERS, ProviderRules, Support};
 pub use realm::Realm;

@@ -1,6 +1,7 @@
 //! The list of providers, and the description of one.
 
 use super::behavior::DefaultBehavior;
+use super::mention::IdRules;
 use super::tables::TABLES;
 use super::{IdSource, IdentityRule, Mode, ProviderBehavior, TagScheme, aws, azurerm, google};
 
@@ -54,6 +55,14 @@ pub(super) fn has_no_objects(source: &str) -> bool {
     name.is_some_and(|name| WITHOUT_OBJECTS.contains(&name))
 }
 
+pub(super) fn is_type_without_objects(resource_type: &str) -> bool {
+    let (name, _) = resource_type.split_once('_').unwrap_or_default();
+    let mut namespaces = WITHOUT_OBJECTS
+        .iter()
+        .filter_map(|it| it.strip_suffix(name));
+    namespaces.any(|namespace| namespace.ends_with('/'))
+}
+
 /// Everything that gantrycd-ls knows about one Terraform provider.
 pub struct ProviderRules {
     /// The first word of its resource types, and its key in `gantrycd.hcl`.
@@ -66,6 +75,8 @@ pub struct ProviderRules {
     pub(super) rules: &'static [IdentityRule],
     /// The start of a full id in an argument.
     pub(super) id_prefix: Option<&'static str>,
+    /// `None` if no resource can mention its objects.
+    pub(super) ids: Option<IdRules>,
     /// `None` if its resources cannot declare an identity or a realm.
     pub(crate) tags: Option<TagRules>,
     /// Pairs of argument and value that make the provider keep the object of a destroyed resource.
@@ -94,6 +105,7 @@ impl ProviderRules {
             types,
             rules: &[],
             id_prefix: None,
+            ids: None,
             tags: None,
             keeping_arguments: &[],
             behavior: &DefaultBehavior,
@@ -140,6 +152,13 @@ impl ProviderRules {
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
         });
         named.unwrap_or(&UNKNOWN)
+    }
+
+    /// The attributes with further ids of any type.
+    pub(crate) fn further_id_attributes() -> impl Iterator<Item = &'static str> {
+        TABLES
+            .rows()
+            .flat_map(|(_, row)| row.further_ids.keys().copied())
     }
 
     /// Everything that the rules read for any type. A state can name the type of a resource after

@@ -8,6 +8,7 @@ use serde::Deserialize;
 use super::behavior::{PlacementLookup, PlacementSource};
 use super::deletion::Deletion;
 use super::id_form::{FormMiss, IdForm};
+use super::mention::FurtherId;
 use super::overlap::{OverlapRule, OverlapType};
 use super::tables::TABLES;
 use super::template::{KeyInput, KeySource, KeyValues, as_flag, at_path, known, split_path};
@@ -56,6 +57,16 @@ pub(crate) struct ResourceType {
     /// by the name of the alias.
     pub alias_of: Option<&'static str>,
 
+    /// The prefix of its short id, such as `subnet`.
+    pub(super) short_id: Option<&'static str>,
+    /// The attributes by which other resources can mention its object, beside the usual id.
+    pub(super) further_ids: BTreeMap<&'static str, FurtherId>,
+    /// Whether it has the id of the object that it is a setting of. Unlike [`Self::foreign_id`], this
+    /// leaves its identity as it is.
+    pub(super) carries_id: bool,
+    /// The arguments, beside its lists, that the provider fills from separate resources.
+    pub(super) echoes: Vec<&'static str>,
+
     /// The argument with its own tags, if that is not the usual one of the provider.
     own_tags: Option<&'static str>,
     /// Whether its tags select other objects, so that they are never read.
@@ -100,6 +111,8 @@ impl ResourceType {
         self.noun = self.noun.or(general.noun);
         self.foreign_id = self.foreign_id.or(general.foreign_id);
         self.id_from = self.id_from.take().or_else(|| general.id_from.clone());
+        self.carries_id |= general.carries_id;
+        self.further_ids.extend(general.further_ids.clone());
         self.keys = general.keys.clone();
         self.keys.references = take(&mut self.references);
         self.tag_scheme = provider.tags.as_ref().map(|tags| tags.scheme);

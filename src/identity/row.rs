@@ -6,7 +6,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use super::{Address, IdSource};
+use super::{Address, IdHash, IdSource, Mention};
 
 /// Replaces every sensitive value of a state while it is read.
 pub const SENSITIVE: &str = "(sensitive value)";
@@ -84,6 +84,11 @@ pub struct RowAttributes {
     pub(crate) survives_destroy: bool,
     /// Whether the state marks an attribute as sensitive that the id may contain.
     pub(crate) has_sensitive_name: bool,
+    /// The ids of other objects in its attributes. For a data source, those of the objects that it
+    /// found. Sorted, each once.
+    pub mentions: Box<[Mention]>,
+    /// The [own ids](StateRow::own_ids) that the attributes above do not show. Sorted.
+    pub(crate) further_ids: Box<[IdHash]>,
     /// The values that an inventory lacks.
     pub missing: MissingValues,
 }
@@ -97,6 +102,8 @@ pub struct MissingValues {
     pub lifecycle: bool,
     /// The attributes in the keys of slots, lists and parents.
     pub(crate) overlaps: bool,
+    /// `mentions` and `further_ids`.
+    pub mentions: bool,
 }
 
 impl RowAttributes {

@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
+use super::mention::IdSuffix;
 use super::overlap::{OverlapRule, RuleId, Scopes};
 use super::template::ValueTemplate;
 use super::{PROVIDERS, ProviderRules, ResourceType};
@@ -22,6 +23,8 @@ pub(super) static TABLES: LazyLock<TypeTables> = LazyLock::new(|| {
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 struct TypesFile {
     scopes: Scopes,
+    /// Of several that fit an id, the first counts.
+    id_suffixes: Vec<IdSuffix>,
     /// `*ENDING` stands for all types of the provider with that ending. They inherit from its row.
     types: BTreeMap<Box<str>, Box<ResourceType>>,
     /// The noun and the overlaps of the types that each family has, by their ending.
@@ -38,6 +41,7 @@ pub(super) struct TypeTables {
     endings: Vec<(&'static str, Box<str>, Box<ResourceType>)>,
     unknown: ResourceType,
     pub rules: Vec<&'static OverlapRule>,
+    pub id_suffixes: Vec<IdSuffix>,
 }
 
 impl TypesFile {
@@ -85,6 +89,10 @@ impl TypeTables {
         let mut file: TypesFile =
             serde_json::from_str((provider.types)()).expect("the table ships with the build");
         file.add_family_types();
+        for mut suffix in file.id_suffixes {
+            suffix.provider = provider.name;
+            self.id_suffixes.push(suffix);
+        }
         // `*` sorts before each type, so the rows to inherit from are complete.
         for (name, mut row) in file.types {
             row.complete(provider, self.find_ending(provider, &name));

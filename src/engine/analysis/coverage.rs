@@ -96,6 +96,15 @@ impl CoverageSum {
             sum.modules += extent.modules;
             extent.causes.iter().for_each(|cause| sum.add_cause(cause));
         }
+        // The resources still count as compared, because only one kind of harm is hidden.
+        if state_gap.is_none()
+            && stack
+                .state
+                .as_ref()
+                .is_some_and(|it| it.file.lacks_mentions())
+        {
+            self.gap(GapReason::UnknownUses, Some(stack.id));
+        }
         // An outdated state proves nothing. Without any state, the planned identities are compared.
         match state_gap.map(|reason| (reason, self.gap(reason, Some(stack.id)))) {
             Some((GapReason::OldState, gap)) => gap.resources += coverage.compared,

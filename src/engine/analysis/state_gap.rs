@@ -78,7 +78,7 @@ impl Snapshot {
             Some(state) if state.file.malformed_rows > 0 => {
                 return Some(StateGap::PartlyUnreadable);
             }
-            Some(state) if state.file.is_from_older_release() => {
+            Some(state) if state.file.lacks_required_facts() => {
                 return Some(StateGap::OlderRelease);
             }
             _ => {}

@@ -2,6 +2,7 @@
 
 mod arn;
 mod behavior;
+mod ids;
 mod parents;
 mod placement;
 mod terraform_identity;
@@ -22,6 +23,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     types: || include_str!("types.json"),
     rules: RULES,
     id_prefix: Some("arn:"),
+    ids: Some(ids::ID_RULES),
     tags: Some(TagRules {
         scheme: &TagScheme {
             is_merge_known: true,

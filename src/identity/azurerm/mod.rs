@@ -1,6 +1,7 @@
 //! The identity rules for hashicorp/azurerm.
 
 mod behavior;
+mod ids;
 
 use arcstr::ArcStr;
 
@@ -14,6 +15,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     types: || include_str!("types.json"),
     rules: RULES,
     id_prefix: Some(PREFIX),
+    ids: Some(ids::ID_RULES),
     tags: Some(TagRules {
         scheme: &TAGS,
         table: || include_str!("tags.json"),

@@ -1,6 +1,7 @@
 //! The identity rules for hashicorp/google and hashicorp/google-beta.
 
 mod behavior;
+mod ids;
 
 use self::behavior::GoogleBehavior;
 use super::endpoint::{host, is_in_domain};
@@ -13,6 +14,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     types: || include_str!("types.json"),
     rules: RULES,
     id_prefix: Some("projects/"),
+    ids: Some(ids::ID_RULES),
     tags: Some(TagRules {
         scheme: &LABELS,
         table: || include_str!("tags.json"),

@@ -21,6 +21,12 @@ pub(crate) fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
         let references =
             references.flat_map(|(attribute, argument)| argument.into_iter().chain([attribute]));
         own.extend(in_id.chain(changed).chain(references).map(String::from));
+        let further = row.further_ids.iter().filter(|(it, _)| **it != "name");
+        let further = further.flat_map(|(it, rule)| rule.changes_with.iter().chain([it]));
+        own.extend(further.chain(&row.echoes).map(|it| (*it).to_owned()));
+        if (row.short_id.is_some() || row.carries_id) && own.is_empty() {
+            own.push("id".to_owned());
+        }
         if let Some(data) = &row.data_source {
             let shared = data.attributes.split(' ').map(String::from);
             own.extend(shared.clone().chain(data.lookup.values().cloned()));

@@ -1,5 +1,5 @@
 //! Reads the few attributes that identities and keys need. States contain secrets, so no other attribute and no
-//! other tag is kept.
+//! other tag is kept, except for the hashes of the ids in them.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
@@ -12,6 +12,8 @@ use smallvec::SmallVec;
 
 use super::json::{Field, FromJson, Key};
 use super::key_attributes::KeyAttribute;
+use super::mentions::CandidateMentions;
+use crate::identity::mention::find_further_ids;
 use crate::identity::overlap::OverlapType;
 use crate::identity::{
     Address, IdSource, Mode, PROVIDERS, ProviderRules, RowAttributes, RowTags, TagScheme,
@@ -44,6 +46,7 @@ static KNOWN_NAMES: LazyLock<FxHashMap<&str, NameKind>> = LazyLock::new(|| {
         names.extend(maps.map(|name| (name, NameKind::TagMap)));
         names.extend(scheme.keys().map(|key| (key, NameKind::TagKey)));
     }
+    names.extend(ProviderRules::further_id_attributes().map(|name| (name, NameKind::Text)));
     let keeping = PROVIDERS.iter().flat_map(|it| it.keeping_arguments);
     names.extend(keeping.map(|&(name, value)| (name, NameKind::Keeps(value))));
     for path in OverlapType::all_stored_attributes() {
@@ -77,6 +80,8 @@ pub(super) struct CandidateAttributes {
     texts: Candidates<ArcStr, 8>,
     tag_maps: Candidates<TagMap>,
     keys: Candidates<KeyAttribute, 4>,
+    /// The ids in all attributes but `texts`.
+    mentions: CandidateMentions,
     /// Whether another attribute is null.
     has_null: bool,
     survives_destroy: bool,
@@ -92,7 +97,7 @@ impl FromJson for CandidateAttributes {
                 Some((name, kind @ (NameKind::Key | NameKind::Keeps(_)))) => {
                     found.add_key(name, *kind, object.next_value()?);
                 }
-                _ => found.has_null |= object.next_value::<Option<IgnoredAny>>()?.is_none(),
+                _ => found.has_null |= found.mentions.read_value(&key, &mut object)?,
             }
         }
         Ok(Some(found))
@@ -100,9 +105,10 @@ impl FromJson for CandidateAttributes {
 }
 
 impl CandidateAttributes {
-    fn add_key(&mut self, name: &'static str, kind: NameKind, value: Field<KeyAttribute>) {
-        match &value {
+    fn add_key(&mut self, name: &'static str, kind: NameKind, mut value: Field<KeyAttribute>) {
+        match &mut value {
             Field::Value(attribute) => {
+                self.mentions.add(name, &mut attribute.ids);
                 if let NameKind::Keeps(keeping) = kind {
                     self.survives_destroy |= attribute.texts("").eq([keeping]);
                 }
@@ -134,6 +140,14 @@ impl CandidateAttributes {
         }
     }
 
+    fn add_ids(&self, address: &Address, attributes: &mut RowAttributes) {
+        let text = |name: &str| Some(find(&self.texts, name)?.value()?.as_str());
+        attributes.further_ids = find_further_ids(address, attributes, text);
+        let texts = self.texts.iter();
+        let texts = texts.filter_map(|(name, text)| Some((*name, text.value()?.as_str())));
+        attributes.mentions = self.mentions.select(address, texts, attributes);
+    }
+
     /// Keeps only the values that the rules read for the resource at `address`.
     pub fn select(&self, address: &Address, identity: Field<TerraformIdentity>) -> RowAttributes {
         let source = IdSource::for_type(&address.resource_type, address.mode);
@@ -149,6 +163,7 @@ impl CandidateAttributes {
             attributes.others.insert(NAME, &name);
         }
         self.add_key_attributes(address, &mut attributes);
+        self.add_ids(address, &mut attributes);
 
         let scheme = TagScheme::for_type(&address.resource_type);
         let all = find(&self.tag_maps, scheme.all.unwrap_or(scheme.own));
@@ -249,7 +264,7 @@ impl FromJson for FlatAttributes {
                 (Some((key, NameKind::TagKey)), Some(_)) => {
                     tags.0.push((key, object.next_value()?))
                 }
-                _ => _ = object.next_value::<IgnoredAny>()?,
+                _ => found.mentions.read_flat_value(&key, &mut object)?,
             }
         }
         found

@@ -14,7 +14,8 @@ use super::interner::Interner;
 use super::rows::{RecordedRows, RowLoader};
 use super::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat, StoredAddress};
 use crate::identity::{
-    Address, InstanceKey, MissingValues, Mode, ModulePath, RowAttributes, RowTags, StateRow,
+    Address, IdHash, InstanceKey, Mention, MentionKind, MissingValues, Mode, ModulePath,
+    RowAttributes, RowTags, StateRow,
 };
 
 /// The rows follow it.
@@ -58,6 +59,9 @@ struct BinaryRow<'a> {
     is_complete: bool,
     survives_destroy: bool,
     has_sensitive_name: bool,
+    #[serde(borrow)]
+    mentions: SmallVec<[(IdHash, &'a str, MentionKind); 4]>,
+    further_ids: Box<[IdHash]>,
     missing: MissingValues,
     is_ignored_by_comment: bool,
 }
@@ -121,6 +125,10 @@ fn encode_row<'a>(record: &'a RecordedRow, previous: Option<&StateRow>) -> Binar
         is_complete: attributes.is_complete,
         survives_destroy: attributes.survives_destroy,
         has_sensitive_name: attributes.has_sensitive_name,
+        mentions: (attributes.mentions.iter())
+            .map(|it| (it.id, &*it.attribute, it.kind))
+            .collect(),
+        further_ids: attributes.further_ids.clone(),
         missing: attributes.missing,
         is_ignored_by_comment: record.is_ignored_by_comment(),
     }
@@ -192,9 +200,20 @@ fn decode_row(
         is_complete: row.is_complete,
         survives_destroy: row.survives_destroy,
         has_sensitive_name: row.has_sensitive_name,
+        mentions: Box::default(),
+        further_ids: row.further_ids,
         missing: row.missing,
     };
     interner.intern_attributes(&mut attributes);
+    let mentions = row
+        .mentions
+        .into_iter()
+        .map(|(id, attribute, kind)| Mention {
+            id,
+            attribute: interner.intern_text(attribute),
+            kind,
+        });
+    attributes.mentions = mentions.collect();
     let verdict = row.is_ignored_by_comment.then(RowVerdict::by_comment);
     let row = StateRow {
         address: Address {

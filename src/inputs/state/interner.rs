@@ -50,6 +50,9 @@ impl Interner {
             self.share(name);
             self.share(text);
         }
+        for mention in &mut attributes.mentions {
+            self.share(&mut mention.attribute);
+        }
         let maps = [&mut attributes.tags, &mut attributes.tags_all];
         for tags in maps.into_iter().flatten() {
             if let Some(shared) = self.tags.get(&**tags) {

@@ -5,6 +5,7 @@
 //! computed again, as for a state. Without attributes, the inventory's own verdict counts. Entries that
 //! contradict themselves, or that have values unknown to this version, count as malformed.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, UNIX_EPOCH};
 
 use arcstr::ArcStr;
@@ -12,12 +13,15 @@ use arcstr::ArcStr;
 use super::attributes::{CandidateAttributes, TerraformIdentity};
 use super::interner::Interner;
 use super::inventory_facts::{InventoryFact, find_missing_values};
-use super::json::{Field, json_object};
+use super::json::{Field, FromJson, json_object};
 use super::output_names::OutputNames;
 use super::rows::ReadRows;
 use super::v4::deposed_key;
 use super::{Problem, RecordedRow, State, StateFormat, StoredAddress};
-use crate::identity::{Address, IdOrigin, Identity, Mode, NoIdentity, Realm, StateRow, TagScheme};
+use crate::identity::{
+    Address, IdHash, IdOrigin, Identity, Mention, MentionKind, Mode, NoIdentity, Realm, StateRow,
+    TagScheme,
+};
 
 /// The version of the format. A new [`InventoryFact`] does not change it.
 pub(super) const VERSION: u64 = 1;
@@ -96,7 +100,44 @@ json_object! {
         is_complete: Field<bool> = "complete",
         survives_destroy: Field<bool> = "survives_destroy",
         has_sensitive_name: Field<bool> = "sensitive_name",
+        mentions: Field<Vec<Field<InventoryMention>>> = "mentions",
+        further_ids: Field<Vec<Field<IdHash>>> = "further_ids",
     }
+}
+
+json_object! {
+    struct InventoryMention {
+        id: Field<IdHash> = "hash",
+        attribute: Field<ArcStr> = "attribute",
+        is_permission: Field<bool> = "permission",
+    }
+}
+
+impl InventoryMention {
+    fn into_mention(self) -> Option<Mention> {
+        let is_permission = self.is_permission.or_default()?;
+        Some(Mention {
+            id: self.id.get()?,
+            attribute: self.attribute.get()?,
+            kind: if is_permission {
+                MentionKind::Permission
+            } else {
+                MentionKind::Use
+            },
+        })
+    }
+}
+
+impl FromJson for IdHash {
+    fn from_text(text: &str) -> Option<Self> {
+        Self::parse(text)
+    }
+}
+
+/// Sorts the entries of a list. `None` if one of them is malformed.
+fn sort_entries<T: Ord>(entries: impl Iterator<Item = Option<T>>) -> Option<Box<[T]>> {
+    let sorted: BTreeSet<T> = entries.collect::<Option<_>>()?;
+    Some(sorted.into_iter().collect())
 }
 
 json_object! {
@@ -163,9 +204,7 @@ impl Inventory {
             InventoryFact::Ids | InventoryFact::Lifecycle => !resources
                 .any(|row| row.is_complete.value().is_some() && row.is_tainted.value().is_none()),
             InventoryFact::Outputs => self.outputs.value().is_some(),
-            InventoryFact::DataSources | InventoryFact::FallbackIds | InventoryFact::Overlaps => {
-                false
-            }
+            _ => false,
         }
     }
 }
@@ -192,8 +231,13 @@ impl InventoryRow {
             attributes.is_complete = self.is_complete.or_default()?;
             attributes.survives_destroy = self.survives_destroy.or_default()?;
             attributes.has_sensitive_name = self.has_sensitive_name.or_default()?;
-            interner.intern_attributes(&mut attributes);
         }
+        let mentions = self.mentions.or_default()?.into_iter();
+        attributes.mentions = sort_entries(mentions.map(|it| it.get()?.into_mention()))?;
+        let stored = self.further_ids.or_default()?.into_iter().map(Field::get);
+        let shown = attributes.further_ids.iter().copied().map(Some);
+        attributes.further_ids = sort_entries(stored.chain(shown))?;
+        interner.intern_attributes(&mut attributes);
         let row = StateRow {
             address,
             provider: interner.intern_text(&self.provider.or_default()?),

@@ -20,17 +20,34 @@ pub enum InventoryFact {
     FallbackIds,
     /// The attributes in the keys of slots, lists and parents.
     Overlaps,
+    /// The ids that a row mentions, and its further own ids.
+    Mentions,
 }
 
 impl InventoryFact {
-    pub(super) const ALL: [Self; 6] = [
+    pub(super) const ALL: [Self; 7] = [
         Self::Ids,
         Self::Lifecycle,
         Self::Outputs,
         Self::DataSources,
         Self::FallbackIds,
         Self::Overlaps,
+        Self::Mentions,
     ];
+
+    /// Whether `--require-states` and `index publish` refuse an inventory without it. A new fact is
+    /// not required, because an upgrade must not fail a pipeline.
+    pub(super) fn is_required(self) -> bool {
+        matches!(
+            self,
+            Self::Ids
+                | Self::Lifecycle
+                | Self::Outputs
+                | Self::DataSources
+                | Self::FallbackIds
+                | Self::Overlaps
+        )
+    }
 
     /// The stable name in inventories and JSON output.
     pub fn as_str(self) -> &'static str {
@@ -41,6 +58,7 @@ impl InventoryFact {
             Self::DataSources => "data-sources",
             Self::FallbackIds => "fallback-ids",
             Self::Overlaps => "overlaps",
+            Self::Mentions => "mentions",
         }
     }
 }
@@ -60,5 +78,6 @@ pub(super) fn find_missing_values(row: &StateRow, missing: &[InventoryFact]) -> 
         id,
         lifecycle: lacks(InventoryFact::Lifecycle),
         overlaps: lacks(InventoryFact::Overlaps),
+        mentions: lacks(InventoryFact::Mentions),
     }
 }

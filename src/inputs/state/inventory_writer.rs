@@ -8,7 +8,7 @@ use arcstr::ArcStr;
 use serde_json::{Value, json};
 
 use super::{InventoryFact, RowVerdict, State, StoredAddress, inventory};
-use crate::identity::{Identity, NoIdentity, RowTags, StateRow, TagScheme};
+use crate::identity::{Identity, Mention, MentionKind, NoIdentity, RowTags, StateRow, TagScheme};
 
 /// Joins JSON objects. Other values are left out.
 pub(crate) fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
@@ -156,7 +156,26 @@ fn cached_row(row: &StateRow, verdict: &RowVerdict) -> Value {
                 "sensitive_name",
                 attributes.has_sensitive_name.then_some(true.into()),
             ),
+            ("mentions", list_json(&attributes.mentions, mention_json)),
+            (
+                "further_ids",
+                list_json(&attributes.further_ids, |id| id.to_string().into()),
+            ),
         ]),
+    ])
+}
+
+/// `None` for an empty list.
+fn list_json<T>(items: &[T], to_json: impl Fn(&T) -> Value) -> Option<Value> {
+    (!items.is_empty()).then(|| items.iter().map(to_json).collect())
+}
+
+fn mention_json(mention: &Mention) -> Value {
+    let is_permission = mention.kind == MentionKind::Permission;
+    known_members([
+        ("hash", Some(mention.id.to_string().into())),
+        ("attribute", Some(mention.attribute.as_str().into())),
+        ("permission", is_permission.then_some(true.into())),
     ])
 }
 

@@ -15,6 +15,7 @@ mod inventory_writer;
 mod json;
 mod json_stream;
 mod key_attributes;
+mod mentions;
 mod objects;
 mod output_names;
 mod recognise;
@@ -120,6 +121,18 @@ impl State {
     /// Whether an older release stored this inventory, so that fetching it again adds facts.
     pub(crate) fn is_from_older_release(&self) -> bool {
         self.cached_at.is_some() && !self.missing_facts.is_empty()
+    }
+
+    /// Whether that release stored rows without their mentions.
+    pub(crate) fn lacks_mentions(&self) -> bool {
+        self.cached_at.is_some()
+            && !self.rows.is_empty()
+            && self.missing_facts.contains(&InventoryFact::Mentions)
+    }
+
+    /// Whether that release left out facts without which the state does not count as current.
+    pub(crate) fn lacks_required_facts(&self) -> bool {
+        self.cached_at.is_some() && self.missing_facts.iter().any(|fact| fact.is_required())
     }
 }
 

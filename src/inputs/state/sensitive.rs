@@ -8,6 +8,7 @@ use arcstr::ArcStr;
 use serde::de::{MapAccess, SeqAccess};
 
 use super::json::{Field, FromJson, Key, json_object};
+use crate::identity::mention::{ID_ATTRIBUTES, find_own_ids};
 use crate::identity::naming::is_name_argument;
 use crate::identity::{Address, ProviderRules, ResourceType, RowAttributes, SENSITIVE, TagScheme};
 
@@ -19,6 +20,10 @@ fn hide(address: &Address, attributes: &mut RowAttributes, is_sensitive: impl Fn
             *value = Some(SENSITIVE.into());
         }
     };
+    // The hashes of a sensitive id stay, so that the users of its object are found.
+    if ID_ATTRIBUTES.iter().any(|name| is_sensitive(&[name])) {
+        attributes.further_ids = find_own_ids(address, attributes).into_boxed_slice();
+    }
     hide_value(&mut attributes.arn, &["arn"]);
     let known = ResourceType::find(&address.resource_type);
     // A key of the Terraform identity is as sensitive as the attribute that it repeats.

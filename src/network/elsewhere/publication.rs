@@ -46,7 +46,7 @@ pub(crate) fn stack_to_publish(
         return Err(UnpublishedReason::Excluded);
     }
     let state = stack.local_state();
-    if !stack.unreadable.is_empty() || state.is_some_and(|it| it.file.is_from_older_release()) {
+    if !stack.unreadable.is_empty() || state.is_some_and(|it| it.file.lacks_required_facts()) {
         return Err(UnpublishedReason::IncompleteState);
     }
     let state = state.ok_or(UnpublishedReason::NoState)?;

@@ -7,6 +7,7 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
     let text = match reason {
         GapReason::NoState => "its stack has no state",
         GapReason::OldState => "its stack has no current state",
+        GapReason::UnknownUses => "an older gantrycd-ls stored its state",
         GapReason::NoConfiguration => "its stack has no configuration",
         GapReason::ModuleNotInstalled => "its module is not installed",
         GapReason::ModuleNotFound => "its module is missing, excluded or unknown",

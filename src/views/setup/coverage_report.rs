@@ -187,6 +187,9 @@ fn describe_size(gap: &Gap) -> String {
     let ([one, several, infinitive], object) = match gap.reason {
         GapReason::NoState => (IN, format!("{stacks} without a state")),
         GapReason::OldState => (IN, format!("{stacks} without a current state")),
+        GapReason::UnknownUses => {
+            return format!("Uses are unknown in {stacks} that an older gantrycd-ls stored");
+        }
         GapReason::NoConfiguration => (IN, format!("{stacks} without a configuration")),
         GapReason::ModuleNotInstalled => (IN, modules("not installed")),
         GapReason::ModuleNotFound => (IN, modules("missing, excluded or unknown")),
@@ -219,6 +222,7 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
     };
     Some(match gap.reason {
         GapReason::NoState | GapReason::OldState => advisor.state_remedy(&gap.stacks),
+        GapReason::UnknownUses => Remedy::run("gantrycd-ls refresh --changed"),
         GapReason::NoConfiguration => Remedy::run("gantrycd-ls status"),
         GapReason::ModuleNotInstalled => install_remedy(advisor.snapshot, &gap.stacks),
         GapReason::ModuleNotFound => or_plan("check the `source` of the call"),

@@ -11,6 +11,8 @@ pub(crate) enum GapReason {
     NoState,
     /// The state is outdated, or a part of it is missing.
     OldState,
+    /// An older release stored the state, without the ids that its resources mention.
+    UnknownUses,
     /// The stack has a state, but its directory has no configuration.
     NoConfiguration,
     /// A remote module is not downloaded, or the download is another version.
@@ -43,6 +45,7 @@ impl GapReason {
         match self {
             Self::NoState => "no-state",
             Self::OldState => "old-state",
+            Self::UnknownUses => "unknown-uses",
             Self::NoConfiguration => "no-configuration",
             Self::ModuleNotInstalled => "module-not-installed",
             Self::ModuleNotFound => "module-not-found",

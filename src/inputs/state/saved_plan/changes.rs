@@ -8,7 +8,8 @@ use serde_json::Value as Json;
 
 use super::batches::EntryBatch;
 use super::{ArgumentFilter, PlanFileError, secrets};
-use crate::identity::{Address, StateRow, TagScheme};
+use crate::identity::mention::find_lost_ids;
+use crate::identity::{Address, IdHash, StateRow, TagScheme};
 use crate::inputs::state::attributes::CandidateAttributes;
 use crate::inputs::state::json::{Field, FromJson};
 use crate::inputs::state::json_stream::{JsonStream, StreamError};
@@ -58,6 +59,9 @@ pub(crate) struct ResourceChange {
     pub replacing_arguments: Vec<ArcStr>,
     pub before: Option<ChangedObject>,
     pub after: Option<ChangedObject>,
+    /// The own ids of the object that the apply ends, sorted. A replacement with an unknown id ends
+    /// them, although the new object may get them again.
+    pub lost_ids: Vec<IdHash>,
     pub(super) sensitive_names: Vec<String>,
 }
 
@@ -77,6 +81,8 @@ pub(crate) struct ChangedObject {
     pub row: StateRow,
     /// Whether a gantrycd tag may be among the unknown values.
     pub has_unknown_tags: bool,
+    /// The top-level attributes that are unknown, or have an unknown part. Sorted.
+    pub unknown_attributes: Vec<Box<str>>,
     /// The arguments that the [`ArgumentFilter`] accepts. `None` for an unknown value.
     pub arguments: BTreeMap<Box<str>, Option<Json>>,
     /// Those of the arguments that have a sensitive part.
@@ -233,10 +239,33 @@ impl ResourceEntry {
             deposed: self.deposed,
             reason: self.action_reason,
             replacing_arguments,
+            lost_ids: change.find_lost_ids(action, before.as_ref(), after.as_ref()),
             before,
             after,
             sensitive_names: names.concat(),
         })
+    }
+}
+
+impl ChangeEntry {
+    fn find_lost_ids(
+        &self,
+        action: ResourceAction,
+        before: Option<&ChangedObject>,
+        after: Option<&ChangedObject>,
+    ) -> Vec<IdHash> {
+        match (action, before, after) {
+            (ResourceAction::Delete, Some(before), _) => before.row.own_ids().collect(),
+            (ResourceAction::Update | ResourceAction::Replace, Some(before), Some(after)) => {
+                find_lost_ids(
+                    [&before.row, &after.row],
+                    action == ResourceAction::Replace,
+                    |name| self.before[name].as_str(),
+                    |name| self.before[name] != self.after[name],
+                )
+            }
+            _ => Vec::new(),
+        }
     }
 }
 
@@ -272,6 +301,10 @@ impl ObjectJson<'_> {
         Some(ChangedObject {
             row,
             has_unknown_tags: self.has_unknown_tags(TagScheme::for_type(&address.resource_type)),
+            unknown_attributes: (self.unknown.as_object().into_iter().flatten())
+                .filter(|(_, marks)| has_mark(marks))
+                .map(|(name, _)| name.as_str().into())
+                .collect(),
             sensitive_arguments: (names.clone())
                 .filter(|name| *self.marks == true || has_mark(&self.marks[name]))
                 .map(|name| name.as_str().into())

@@ -25,10 +25,10 @@ use std::time::SystemTime;
 use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
 
+pub(crate) use crate::identity::mention::ID_ATTRIBUTES;
 pub(crate) use changes::{ChangedObject, ResourceAction, ResourceChange};
 pub(crate) use configuration::ProviderKeys;
 pub(crate) use error::PlanFileError;
-pub(crate) use secrets::ID_ATTRIBUTES;
 
 use super::State;
 use super::json_stream::{JsonStream, StreamError};

@@ -3,8 +3,7 @@
 
 use serde_json::Value as Json;
 
-/// The attributes in which providers write the id of an object.
-pub(crate) const ID_ATTRIBUTES: [&str; 3] = ["arn", "id", "self_link"];
+use crate::identity::mention::ID_ATTRIBUTES;
 
 /// Whether an attribute can be part of an id. Providers mark these others in every resource, and a
 /// parameter `/prod/stage` with the value `prod` has no secret name.

@@ -1,7 +1,9 @@
 //! Checks the tables in `src/identity` against the schemas of the real providers.
 //!
-//! `.ci/update-provider-tables` sets `GANTRYCD_SCHEMAS`. The test then writes each `tags.json`, and
+//! `.ci/update-provider-tables` sets `GANTRYCD_SCHEMAS`. The test then writes the generated tables, and
 //! records which of the named attributes exist. Otherwise it compares the tables with that record.
+
+mod computed;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -227,6 +229,7 @@ fn the_tables_name_only_attributes_of_the_real_schemas() {
         if let Some(schema) = schemas.get(provider) {
             if rules.tags.is_some() {
                 schema.update_tags(provider);
+                computed::write_table(provider, schema);
             }
             let header = format!("# Recorded from {provider} {}.\n", schema.version);
             let path = in_repository(&format!("{RECORDS}/{provider}.txt"));

@@ -1,0 +1,61 @@
+//! The forms in which a resource mentions an object of AWS: an ARN or a short id.
+
+use std::sync::LazyLock;
+
+use rustc_hash::FxHashSet;
+
+use super::Arn;
+use crate::identity::mention::{IdRules, NormalId};
+use crate::identity::tables::TABLES;
+
+pub(super) const ID_RULES: IdRules = IdRules {
+    normalize: |text| normalize_arn(text).or_else(|| normalize_short_id(text)),
+    own_attributes: &["arn"],
+    computed: || include_str!("computed.json"),
+};
+
+const REGIONAL_DIGITS: usize = 8;
+const GLOBAL_DIGITS: usize = 17;
+
+static SHORT_ID_PREFIXES: LazyLock<FxHashSet<&str>> =
+    LazyLock::new(|| TABLES.rows().filter_map(|(_, row)| row.short_id).collect());
+
+fn normalize_arn(text: &str) -> Option<NormalId<'_>> {
+    let mut arn = Arn::split(text)?;
+    let mut text = text;
+    // API Gateway wraps the ARN of the function that it invokes.
+    if arn.service == "apigateway"
+        && let Some((_, function)) = arn.resource.split_once("/functions/")
+    {
+        text = function.strip_suffix("/invocations")?;
+        arn = Arn::split(text)?;
+    }
+    // No stack manages a session, an account, or an object of AWS itself.
+    let has_no_owner = arn.service == "sts" || arn.resource == "root" || arn.account == "aws";
+    if has_no_owner || arn.resource.is_empty() || !arn.partition.starts_with("aws") {
+        return None;
+    }
+    let is_log_group = arn.resource.starts_with("log-group:");
+    let text = text
+        .strip_suffix(":*")
+        .filter(|_| is_log_group)
+        .unwrap_or(text);
+    Some(NormalId {
+        service: arn.service,
+        ..NormalId::new(text)
+    })
+}
+
+/// Accepts `subnet-0123abcd`.
+fn normalize_short_id(text: &str) -> Option<NormalId<'_>> {
+    let is_digit = |byte: &u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
+    let digits = text.bytes().rev().take_while(is_digit).count();
+    if digits != REGIONAL_DIGITS && digits != GLOBAL_DIGITS {
+        return None;
+    }
+    let prefix = text[..text.len() - digits].strip_suffix('-')?;
+    SHORT_ID_PREFIXES.contains(prefix).then(|| NormalId {
+        is_regional: digits == REGIONAL_DIGITS,
+        ..NormalId::new(text)
+    })
+}

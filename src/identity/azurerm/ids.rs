@@ -1,0 +1,34 @@
+//! The forms in which a resource mentions an object of Azure. The normal form is in lower case.
+
+use super::PREFIX;
+use crate::identity::mention::{IdRules, NormalId};
+
+pub(super) const ID_RULES: IdRules = IdRules {
+    normalize: |text| {
+        let id = find_resource_id(text).or_else(|| find_vault_item(text))?;
+        Some(NormalId::new(id.trim_end_matches('/').to_lowercase()))
+    },
+    own_attributes: &["id"],
+    computed: || include_str!("computed.json"),
+};
+
+const GUID_LENGTH: usize = 36;
+
+/// Accepts `/subscriptions/GUID/…`.
+fn find_resource_id(text: &str) -> Option<&str> {
+    let (prefix, path) = text.as_bytes().split_at_checked(PREFIX.len())?;
+    let is_id = prefix.eq_ignore_ascii_case(PREFIX.as_bytes())
+        && path.get(GUID_LENGTH) == Some(&b'/')
+        && (path[..GUID_LENGTH].iter()).all(|byte| byte.is_ascii_hexdigit() || *byte == b'-');
+    is_id.then_some(text)
+}
+
+/// The id of a key, a secret or a certificate is `https://VAULT/KIND/NAME`. Its version is cut: an
+/// update adds a version, and keeps the old ones.
+fn find_vault_item(text: &str) -> Option<&str> {
+    let (host, path) = text.strip_prefix("https://")?.split_once('/')?;
+    let (kind, item) = path.split_once('/')?;
+    let version = item.find('/').map_or(0, |start| item.len() - start);
+    let is_item = matches!(kind, "keys" | "secrets" | "certificates");
+    (is_item && host.ends_with(".vault.azure.net")).then(|| &text[..text.len() - version])
+}

@@ -1,0 +1,161 @@
+//! Finds the ids that a resource mentions, and those that it owns. A stack uses an object if one of
+//! its resources mentions an id of this object.
+//!
+//! Only a text with the form of an id is hashed, so a password never is.
+
+mod attributes;
+mod document;
+mod own_ids;
+#[cfg(test)]
+mod tests;
+
+use std::borrow::Cow;
+use std::fmt;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+use siphasher::sip::SipHasher13;
+
+use super::CLOUDS;
+use super::tables::TABLES;
+
+pub use attributes::{can_mention, is_echo};
+pub(crate) use attributes::{can_mention_nested, is_ignored_key};
+pub(crate) use document::{FoundId, IdFinder, may_contain_id};
+pub(super) use own_ids::FurtherId;
+pub(crate) use own_ids::{ID_ATTRIBUTES, find_further_ids, find_lost_ids, find_own_ids};
+
+/// Stands for an id in its normal form. Inventories and the organization index store it, so it must
+/// never change.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct IdHash(u64);
+
+impl IdHash {
+    /// SipHash-1-3 with a zero key. The lowest bit is replaced.
+    fn new(id: &str, is_regional: bool) -> Self {
+        Self(SipHasher13::new().hash(id.as_bytes()) & !1 | u64::from(is_regional))
+    }
+
+    /// Whether the id is so short that it is unique only within one account and region.
+    pub fn is_regional(self) -> bool {
+        self.0 & 1 == 1
+    }
+
+    /// Reads the text that [`fmt::Display`] writes.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let hash = u64::from_str_radix(text, 16).ok()?;
+        (text.len() == 16).then_some(Self(hash))
+    }
+}
+
+impl fmt::Display for IdHash {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.0)
+    }
+}
+
+/// How much a resource needs the object that it mentions.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub enum MentionKind {
+    Use,
+    /// The id is the `Resource` of a statement that allows. The policy stays valid without it.
+    Permission,
+}
+
+/// An id in an attribute of a resource.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Mention {
+    pub id: IdHash,
+    /// The name of the top-level attribute.
+    pub attribute: ArcStr,
+    pub kind: MentionKind,
+}
+
+/// The ids of one provider.
+pub(super) struct IdRules {
+    /// `None` if the text is no id of the provider. It is called for each text of each state.
+    pub normalize: fn(&str) -> Option<NormalId<'_>>,
+    /// The attributes in which each type has its own id.
+    pub own_attributes: &'static [&'static str],
+    /// The text of its `computed.json`, which has the attributes that no configuration can set.
+    pub computed: fn() -> &'static str,
+}
+
+/// An id in the spelling by which it is compared.
+pub(super) struct NormalId<'a> {
+    pub text: Cow<'a, str>,
+    /// Chooses the [suffixes](IdSuffix) within a provider. Empty if its ids name no service.
+    pub service: &'a str,
+    pub is_regional: bool,
+}
+
+impl<'a> NormalId<'a> {
+    pub(super) fn new(text: impl Into<Cow<'a, str>>) -> Self {
+        Self {
+            text: text.into(),
+            service: "",
+            is_regional: false,
+        }
+    }
+
+    /// Hashes a start of the id, unless it stands for several objects or is a sentence.
+    fn hash_until(&self, end: usize) -> Option<IdHash> {
+        let text = &self.text[..end];
+        let is_exact = !text
+            .bytes()
+            .any(|it| matches!(it, 0..=b' ' | b'*' | b'?' | b'{'));
+        is_exact.then(|| IdHash::new(text, self.is_regional))
+    }
+
+    fn hash(&self) -> Option<IdHash> {
+        self.hash_until(self.text.len())
+    }
+}
+
+/// One element of `id_suffixes` in `types.json`: the end of an id that names a part of an object.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct IdSuffix {
+    #[serde(skip)]
+    pub provider: &'static str,
+    #[serde(default)]
+    service: &'static str,
+    /// The text before the name of the object, in the normal form.
+    name_after: &'static str,
+    /// The start of the suffix.
+    cut_at: &'static str,
+    /// Whether the part can be removed alone, such as a stream. The whole id then counts too.
+    #[serde(default)]
+    is_object: bool,
+}
+
+impl IdSuffix {
+    fn find_start(&self, id: &str) -> Option<usize> {
+        let name = id.find(self.name_after)? + self.name_after.len();
+        Some(name + id[name..].find(self.cut_at)?)
+    }
+}
+
+/// Reports the ids that a text mentions. The text is one id, or a JSON document with ids.
+pub fn find_ids(text: &str, found: &mut impl FnMut(IdHash, MentionKind)) {
+    for FoundId { id, kind, .. } in IdFinder::search_text(text) {
+        found(id, kind);
+    }
+}
+
+/// The ids that a text stands for as a whole: that of an object, and perhaps that of its part.
+fn hash_mentioned_id(text: &str) -> [Option<IdHash>; 2] {
+    let mut forms = CLOUDS
+        .iter()
+        .filter_map(|provider| Some((provider.name, (provider.ids.as_ref()?.normalize)(text)?)));
+    let Some((provider, id)) = forms.next() else {
+        return [None; 2];
+    };
+    let mut suffixes = (TABLES.id_suffixes.iter())
+        .filter(|suffix| suffix.service == id.service && suffix.provider == provider);
+    match suffixes.find_map(|suffix| Some((suffix, suffix.find_start(&id.text)?))) {
+        Some((suffix, start)) if suffix.is_object => [id.hash_until(start), id.hash()],
+        Some((_, start)) => [id.hash_until(start), None],
+        None => [id.hash(), None],
+    }
+}

@@ -1,0 +1,109 @@
+//! Decides in which attributes an id counts as a mention.
+
+use std::sync::OnceLock;
+
+use compact_str::format_compact;
+use rustc_hash::FxHashMap;
+use serde::Deserialize;
+
+use crate::identity::provider::is_type_without_objects;
+use crate::identity::{CLOUDS, ProviderRules, ResourceType};
+
+/// A key that ends with one of these words only describes its resource.
+const DESCRIBING_WORDS: [&str; 6] = [
+    "comment",
+    "description",
+    "labels",
+    "tag",
+    "tags",
+    "triggers",
+];
+
+/// A key with one of these words excludes its objects: `NotResource`, `ArnNotLike`, `anything-but`.
+const EXCLUDING_WORDS: [&str; 10] = [
+    "but",
+    "denied",
+    "deny",
+    "exception",
+    "exclude",
+    "excluded",
+    "excludes",
+    "exclusion",
+    "exclusions",
+    "not",
+];
+
+/// The content of a `computed.json`. A name is `ATTRIBUTE`, or `BLOCK.ATTRIBUTE` for any depth below
+/// a top-level block.
+#[derive(Deserialize)]
+#[serde(bound(deserialize = "'de: 'static"))]
+struct ComputedAttributes {
+    /// The names that are only computed, except in these types.
+    except: FxHashMap<&'static str, Vec<&'static str>>,
+    /// The names that are only computed in these types.
+    only: FxHashMap<&'static str, Vec<&'static str>>,
+}
+
+/// Whether the schema of a type says that no configuration can set an attribute.
+fn is_computed(resource_type: &str, name: &str) -> bool {
+    static TABLES: [OnceLock<ComputedAttributes>; CLOUDS.len()] =
+        [const { OnceLock::new() }; CLOUDS.len()];
+    let provider = ProviderRules::for_type(resource_type);
+    let position = CLOUDS.iter().position(|it| it.name == provider.name);
+    let Some((position, ids)) = position.zip(provider.ids.as_ref()) else {
+        return false;
+    };
+    let table = TABLES[position].get_or_init(|| {
+        serde_json::from_str((ids.computed)()).expect("the table ships with the build")
+    });
+    let has_type = |types: &Vec<&str>| types.contains(&resource_type);
+    table.except.get(name).is_some_and(|types| !has_type(types))
+        || table.only.get(name).is_some_and(has_type)
+}
+
+/// Whether a top-level attribute of a managed resource can mention an object.
+pub fn can_mention(resource_type: &str, attribute: &str) -> bool {
+    attribute != "id"
+        && !is_computed(resource_type, attribute)
+        && !is_ignored_key(attribute)
+        && !is_type_without_objects(resource_type)
+}
+
+/// Whether an attribute at any depth below a top-level block can mention an object.
+pub(crate) fn can_mention_nested(resource_type: &str, block: &str, attribute: &str) -> bool {
+    !is_computed(resource_type, &format_compact!("{block}.{attribute}"))
+}
+
+/// Whether the ids below a key need no object, at any depth and in any spelling of its words.
+pub(crate) fn is_ignored_key(key: &str) -> bool {
+    let is_in = |words: &[&str], word: &[u8]| {
+        words
+            .iter()
+            .any(|it| word.eq_ignore_ascii_case(it.as_bytes()))
+    };
+    let key = key.strip_suffix("_all").unwrap_or(key);
+    let mut words = split_words(key).peekable();
+    while let Some(word) = words.next() {
+        let is_last = words.peek().is_none();
+        if is_in(&EXCLUDING_WORDS, word) || is_last && is_in(&DESCRIBING_WORDS, word) {
+            return true;
+        }
+    }
+    false
+}
+
+/// Splits `snake_case`, `kebab-case` and `CamelCase`.
+fn split_words(key: &str) -> impl Iterator<Item = &[u8]> {
+    let parts = key
+        .as_bytes()
+        .split(|byte| matches!(byte, b'_' | b'-' | b':'));
+    parts.flat_map(|part| part.chunk_by(|a, b| !(a.is_ascii_lowercase() && b.is_ascii_uppercase())))
+}
+
+/// Whether the provider fills an attribute from other resources. It stays stale after they are
+/// deleted, so it counts only if the configuration sets it.
+pub fn is_echo(resource_type: &str, attribute: &str) -> bool {
+    let known = ResourceType::find(resource_type);
+    let mut lists = known.keys.rules.iter().filter_map(|id| id.rule().list);
+    known.echoes.contains(&attribute) || lists.any(|list| list == attribute)
+}

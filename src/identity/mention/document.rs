@@ -1,0 +1,184 @@
+//! Finds the ids in a JSON value: an attribute of a state, or a text such as a policy.
+
+use std::borrow::Cow;
+use std::fmt;
+use std::sync::LazyLock;
+
+use compact_str::CompactString;
+use memchr::memmem::Finder;
+use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
+
+use super::{IdHash, MentionKind, hash_mentioned_id, is_ignored_key};
+
+/// Deeper values are skipped, because `serde_json` refuses to read deep ones.
+const MAX_DEPTH: usize = 48;
+
+/// No id is shorter than `i-0123abcd`.
+const MIN_LENGTH: usize = 10;
+
+const MIN_DIGITS: usize = 8;
+
+/// An id in a value.
+pub(crate) struct FoundId {
+    pub id: IdHash,
+    pub kind: MentionKind,
+    /// The innermost key above it, outside of texts. Empty if it is in no object.
+    pub key: CompactString,
+}
+
+/// A fast test for JSON text. If it fails, the text has no id at any depth.
+pub(crate) fn may_contain_id(json: &[u8]) -> bool {
+    static ARN: LazyLock<Finder> = LazyLock::new(|| Finder::new("arn:"));
+    let has_digits = |dash: usize| {
+        let digits = json[dash + 1..].first_chunk::<MIN_DIGITS>();
+        digits.is_some_and(|it| it.iter().all(u8::is_ascii_hexdigit))
+    };
+    json.len() >= MIN_LENGTH
+        && (memchr::memchr2_iter(b'/', b'-', json).any(|at| json[at] == b'/' || has_digits(at))
+            || ARN.find(json).is_some())
+}
+
+/// Reads any value, and keeps only its ids. The result says whether the value was null.
+pub(crate) struct IdFinder<'a> {
+    found: &'a mut Vec<FoundId>,
+    depth: usize,
+}
+
+impl<'a> IdFinder<'a> {
+    pub(crate) fn new(found: &'a mut Vec<FoundId>) -> Self {
+        Self { found, depth: 0 }
+    }
+
+    pub(crate) fn search_text(text: &str) -> Vec<FoundId> {
+        let mut found = Vec::new();
+        IdFinder::new(&mut found).add_text(text);
+        found
+    }
+
+    fn nested(&mut self) -> IdFinder<'_> {
+        IdFinder {
+            found: self.found,
+            depth: self.depth + 1,
+        }
+    }
+
+    fn add_text(&mut self, text: &str) {
+        if text.len() < MIN_LENGTH {
+            return;
+        }
+        if matches!(text.as_bytes().trim_ascii_start(), [b'{' | b'[', ..]) {
+            return self.add_document(text);
+        }
+        for id in hash_mentioned_id(text).into_iter().flatten() {
+            let (kind, key) = (MentionKind::Use, CompactString::default());
+            self.found.push(FoundId { id, kind, key });
+        }
+    }
+
+    fn add_document(&mut self, text: &str) {
+        if !may_contain_id(text.as_bytes()) {
+            return;
+        }
+        let (start, mut json) = (self.found.len(), serde_json::Deserializer::from_str(text));
+        let result = self.nested().deserialize(&mut json);
+        if result.and_then(|_| json.end()).is_err() {
+            self.found.truncate(start);
+        }
+        for found in &mut self.found[start..] {
+            found.key = CompactString::default();
+        }
+    }
+
+    /// Applies the key of a member to the ids of its value, which begin at `start`.
+    pub(crate) fn finish_member(&mut self, key: &str, start: usize) {
+        if self.found.len() > start && is_ignored_key(key) {
+            self.found.truncate(start);
+        }
+        for found in self.found[start..]
+            .iter_mut()
+            .filter(|it| it.key.is_empty())
+        {
+            found.key = key.into();
+        }
+    }
+}
+
+impl<'de> DeserializeSeed<'de> for IdFinder<'_> {
+    type Value = bool;
+
+    fn deserialize<D: Deserializer<'de>>(self, json: D) -> Result<bool, D::Error> {
+        if self.depth > MAX_DEPTH {
+            return json.deserialize_ignored_any(IgnoredAny).map(|_| false);
+        }
+        json.deserialize_any(self)
+    }
+}
+
+/// A key, copied only if it has escapes.
+#[derive(serde::Deserialize)]
+struct MemberKey<'a>(#[serde(borrow)] Cow<'a, str>);
+
+impl<'de> Visitor<'de> for IdFinder<'_> {
+    type Value = bool;
+
+    fn expecting(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        f.write_str("any value")
+    }
+
+    fn visit_unit<E>(self) -> Result<bool, E> {
+        Ok(true)
+    }
+
+    fn visit_bool<E>(self, _: bool) -> Result<bool, E> {
+        Ok(false)
+    }
+
+    fn visit_u64<E>(self, _: u64) -> Result<bool, E> {
+        Ok(false)
+    }
+
+    fn visit_i64<E>(self, _: i64) -> Result<bool, E> {
+        Ok(false)
+    }
+
+    fn visit_f64<E>(self, _: f64) -> Result<bool, E> {
+        Ok(false)
+    }
+
+    fn visit_str<E>(mut self, text: &str) -> Result<bool, E> {
+        self.add_text(text);
+        Ok(false)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut list: A) -> Result<bool, A::Error> {
+        while list.next_element_seed(self.nested())?.is_some() {}
+        Ok(false)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut object: A) -> Result<bool, A::Error> {
+        let first = self.found.len();
+        let (mut effect, mut resources) = (serde_json::Value::Null, first..first);
+        while let Some(MemberKey(key)) = object.next_key()? {
+            if key == "Effect" {
+                effect = object.next_value()?;
+                continue;
+            }
+            let start = self.found.len();
+            object.next_value_seed(self.nested())?;
+            self.finish_member(&key, start);
+            if key == "Resource" {
+                resources = start..self.found.len();
+            }
+        }
+        match effect.as_str() {
+            Some("Deny") => self.found.truncate(first),
+            Some("Allow") => {
+                for found in &mut self.found[resources] {
+                    found.kind = MentionKind::Permission;
+                }
+            }
+            _ => {}
+        }
+        Ok(false)
+    }
+}

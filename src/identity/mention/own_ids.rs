@@ -1,0 +1,132 @@
+//! Finds the ids by which other resources can mention the object of a row.
+
+use serde::Deserialize;
+use smallvec::SmallVec;
+
+use super::IdHash;
+use crate::identity::{Address, Mode, ProviderRules, ResourceType, RowAttributes, StateRow};
+
+/// The attributes in which providers write the id of an object.
+pub(crate) const ID_ATTRIBUTES: [&str; 3] = ["arn", "id", "self_link"];
+
+/// Sorted, each once.
+type OwnIds = SmallVec<[IdHash; 4]>;
+
+/// An attribute with another id of the object, or with the id of one of its parts.
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
+pub(crate) struct FurtherId {
+    /// The arguments whose change ends the id, also in an update.
+    pub changes_with: Vec<&'static str>,
+    /// Whether the new object of a replacement has the id again.
+    outlives_replacement: bool,
+}
+
+impl StateRow {
+    /// The ids that the object of a managed row owns. A type that carries the id of another object
+    /// owns none.
+    pub fn own_ids(&self) -> impl Iterator<Item = IdHash> + use<> {
+        let mut ids = find_own_ids(&self.address, &self.attributes);
+        // The table may lack a type that carries an id. Its row then mentions this id.
+        ids.retain(|id| self.attributes.mentions.iter().all(|it| it.id != *id));
+        ids.into_iter()
+    }
+}
+
+/// The ids of a row, also if it mentions them.
+pub(crate) fn find_own_ids(address: &Address, attributes: &RowAttributes) -> OwnIds {
+    let mut ids = OwnIds::from_slice(&attributes.further_ids);
+    let text = |name: &str| attributes.text(name).map(|it| it.as_str());
+    if let Some(owner) = OwnerType::find(address) {
+        ids.extend(owner.usual_ids().filter_map(|name| owner.hash(text(name)?)));
+        ids.extend(text("arn").and_then(|arn| owner.hash_short_id(arn)));
+    }
+    ids.sort_unstable();
+    ids.dedup();
+    ids
+}
+
+/// The own ids that the kept `attributes` do not show. `text` finds any attribute of the state.
+pub(crate) fn find_further_ids<'a>(
+    address: &Address,
+    attributes: &RowAttributes,
+    text: impl Fn(&str) -> Option<&'a str>,
+) -> Box<[IdHash]> {
+    let Some(owner) = OwnerType::find(address) else {
+        return Box::default();
+    };
+    let names = owner.known.further_ids.keys();
+    let mut ids = OwnIds::from_iter(names.filter_map(|name| owner.hash(text(name)?)));
+    ids.extend(text("id").and_then(|id| owner.hash_short_id(id)));
+    if !ids.is_empty() {
+        let shown = find_own_ids(address, attributes);
+        ids.retain(|id| !shown.contains(id));
+        ids.sort_unstable();
+        ids.dedup();
+    }
+    ids.into_boxed_slice()
+}
+
+/// The own ids of `before` that an update or a replacement ends. An id that is unknown afterwards is
+/// lost only in a replacement.
+///
+/// `old_text` finds an attribute before the apply. `is_changed` says whether an argument changes.
+pub(crate) fn find_lost_ids<'a>(
+    [before, after]: [&StateRow; 2],
+    is_replacement: bool,
+    old_text: impl Fn(&str) -> Option<&'a str>,
+    is_changed: impl Fn(&str) -> bool,
+) -> Vec<IdHash> {
+    let Some(owner) = OwnerType::find(&before.address) else {
+        return Vec::new();
+    };
+    let kept = find_own_ids(&after.address, &after.attributes);
+    let is_lost = |id: &IdHash| {
+        let mut further = owner.known.further_ids.iter();
+        match further.find(|(name, _)| old_text(name).and_then(|it| owner.hash(it)) == Some(*id)) {
+            Some((_, rule)) => {
+                is_replacement && !rule.outlives_replacement
+                    || rule.changes_with.iter().any(|name| is_changed(name))
+            }
+            None => {
+                let has_other_id = |name| after.attributes.text(name).is_some() && is_changed(name);
+                is_replacement || owner.usual_ids().any(has_other_id)
+            }
+        }
+    };
+    let ids = before.own_ids().filter(|id| !kept.contains(id));
+    ids.filter(is_lost).collect()
+}
+
+/// A type whose managed rows own their ids.
+struct OwnerType {
+    known: &'static ResourceType,
+    rules: &'static super::IdRules,
+}
+
+impl OwnerType {
+    fn find(address: &Address) -> Option<Self> {
+        let rules = ProviderRules::for_type(&address.resource_type)
+            .ids
+            .as_ref()?;
+        let known = ResourceType::find(&address.resource_type);
+        let is_owner = address.mode == Mode::Managed && !known.carries_id;
+        (is_owner && known.foreign_id.is_none()).then_some(Self { known, rules })
+    }
+
+    fn usual_ids(&self) -> impl Iterator<Item = &'static str> + use<> {
+        self.rules.own_attributes.iter().copied()
+    }
+
+    /// No suffix is cut: an object in a bucket does not own the id of the bucket.
+    fn hash(&self, text: &str) -> Option<IdHash> {
+        (self.rules.normalize)(text)?.hash()
+    }
+
+    /// Hashes the last segment of an id, if it is a short id of this type.
+    fn hash_short_id(&self, id: &str) -> Option<IdHash> {
+        let prefix = self.known.short_id?;
+        let short = id.rsplit('/').next()?;
+        self.hash(short).filter(|_| short.starts_with(prefix))
+    }
+}

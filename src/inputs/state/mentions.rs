@@ -1,0 +1,111 @@
+//! Collects the ids in the attributes of a resource, and keeps those that count as mentions.
+
+use compact_str::CompactString;
+use serde::de::MapAccess;
+
+use crate::identity::mention::{
+    FoundId, IdFinder, can_mention, can_mention_nested, find_own_ids, may_contain_id,
+};
+use crate::identity::naming::is_name_argument;
+use crate::identity::{Address, Mention, Mode, RowAttributes};
+
+/// The attributes in which a data source has the objects that it found.
+const FOUND_OBJECTS: [&str; 4] = ["id", "arn", "ids", "arns"];
+
+/// The ids in the attributes of a resource, while its type is not known yet.
+#[derive(Default)]
+pub(super) struct CandidateMentions {
+    ids: Vec<FoundId>,
+    /// For each id, its top-level attribute.
+    attributes: Vec<CompactString>,
+}
+
+impl CandidateMentions {
+    /// Reads the value of an attribute, and returns whether it is null.
+    pub(super) fn read_value<'de, A: MapAccess<'de>>(
+        &mut self,
+        attribute: &str,
+        object: &mut A,
+    ) -> Result<bool, A::Error> {
+        let is_null = object.next_value_seed(IdFinder::new(&mut self.ids))?;
+        self.name_new_ids(attribute);
+        Ok(is_null)
+    }
+
+    /// Reads a value of `attributes_flat`, whose key is a path such as `rule.0.target`.
+    pub(super) fn read_flat_value<'de, A: MapAccess<'de>>(
+        &mut self,
+        path: &str,
+        object: &mut A,
+    ) -> Result<(), A::Error> {
+        let start = self.ids.len();
+        object.next_value_seed(IdFinder::new(&mut self.ids))?;
+        let mut steps = path.split('.');
+        let attribute = steps.next().unwrap_or_default();
+        for key in steps.rev().filter(|step| step.parse::<u64>().is_err()) {
+            IdFinder::new(&mut self.ids).finish_member(key, start);
+        }
+        self.name_new_ids(attribute);
+        Ok(())
+    }
+
+    pub(super) fn add(&mut self, attribute: &str, ids: &mut Vec<FoundId>) {
+        self.ids.append(ids);
+        self.name_new_ids(attribute);
+    }
+
+    #[inline]
+    fn name_new_ids(&mut self, attribute: &str) {
+        while self.attributes.len() < self.ids.len() {
+            self.attributes.push(attribute.into());
+        }
+    }
+
+    /// The mentions of the resource at `address`. `texts` are further attributes, by name. They are
+    /// searched only now, because most of them are the resource's own id.
+    pub(super) fn select<'a>(
+        &self,
+        address: &Address,
+        texts: impl Iterator<Item = (&'a str, &'a str)>,
+        attributes: &RowAttributes,
+    ) -> Box<[Mention]> {
+        let resource_type = &*address.resource_type;
+        let counts = |attribute: &str| match address.mode {
+            Mode::Managed => can_mention(resource_type, attribute),
+            Mode::Data => FOUND_OBJECTS.contains(&attribute),
+        };
+        let mention = |attribute: &str, found: &FoundId| Mention {
+            id: found.id,
+            attribute: attribute.into(),
+            kind: found.kind,
+        };
+        let mut mentions = Vec::new();
+        for (attribute, found) in self.attributes.iter().zip(&self.ids) {
+            let key = &found.key;
+            if counts(attribute)
+                && (key.is_empty() || can_mention_nested(resource_type, attribute, key))
+            {
+                mentions.push(mention(attribute, found));
+            }
+        }
+        for (attribute, text) in texts {
+            if may_contain_id(text.as_bytes()) && counts(attribute) {
+                let ids = IdFinder::search_text(text);
+                mentions.extend(ids.iter().map(|found| mention(attribute, found)));
+            }
+        }
+        if !mentions.is_empty() {
+            let own = find_own_ids(address, attributes);
+            // A row that names its id in `subnet_id` carries the id of that subnet.
+            mentions.retain(|it| !own.contains(&it.id) || names_parent(address, &it.attribute));
+            mentions.sort_unstable();
+            mentions.dedup();
+        }
+        mentions.into()
+    }
+}
+
+/// Whether an attribute names another kind of object than that of its resource.
+fn names_parent(address: &Address, attribute: &str) -> bool {
+    attribute.ends_with("_id") && !is_name_argument(&address.resource_type, attribute)
+}

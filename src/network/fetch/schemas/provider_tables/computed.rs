@@ -1,0 +1,66 @@
+//! Writes `computed.json` of a provider: the attributes that no configuration can set.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+
+use serde_json::{Value as Json, json};
+
+use super::{RealSchema, entries, in_repository};
+
+/// An attribute that ends with one of these words has no id, so the table leaves it out.
+const WORDS_WITHOUT_IDS: &str = "address addresses all at code count date description dns email \
+    endpoint endpoints etag fingerprint fqdn hash hostname ip ips labels message mode password \
+    reason region state status string time timestamp token type uid version";
+
+/// Nested attributes are many, so the table has only those that end with one of these words.
+const NESTED_WORDS: &str = "arn arns id ids link";
+
+/// For each type that has an attribute, whether it is only computed there.
+type TypesOfAttribute<'a> = BTreeMap<&'a str, bool>;
+
+pub(super) fn write_table(provider: &str, real: &RealSchema) {
+    let mut attributes = BTreeMap::<String, TypesOfAttribute>::new();
+    for (resource_type, schema) in entries(&real.schema["resource_schemas"]) {
+        visit_attributes(&schema["block"], None, &mut |name, is_computed| {
+            let types = attributes.entry(name).or_default();
+            *types.entry(resource_type).or_insert(true) &= is_computed;
+        });
+    }
+    let (mut except, mut only) = (Vec::new(), Vec::new());
+    for (name, types) in attributes {
+        let (computed, configured): (BTreeSet<&str>, _) = types.keys().partition(|it| types[*it]);
+        if computed.len() > configured.len() {
+            except.push(format!("\"{name}\":{}", json!(configured)));
+        } else if !computed.is_empty() {
+            only.push(format!("\"{name}\":{}", json!(computed)));
+        }
+    }
+    let (version, except, only) = (&real.version, except.join(",\n"), only.join(",\n"));
+    let table = format!(
+        "{{\"version\":\"{version}\",\n\"except\":{{\n{except}\n}},\n\"only\":{{\n{only}\n}}}}\n"
+    );
+    let path = in_repository(&format!("src/identity/{provider}/computed.json"));
+    fs::write(path, table).unwrap();
+}
+
+/// Visits each attribute that may have an id. `top` is the top-level block above `block`.
+fn visit_attributes(block: &Json, top: Option<&str>, visit: &mut impl FnMut(String, bool)) {
+    for (name, attribute) in entries(&block["attributes"]) {
+        let word = name.rsplit('_').next().unwrap_or_default();
+        let is_in = |words: &str| words.split_whitespace().any(|it| it == word);
+        let is_computed = attribute["optional"] != true && attribute["required"] != true;
+        match top {
+            _ if attribute["type"] == "number" || attribute["type"] == "bool" => {}
+            None if name != "id" && !is_in(WORDS_WITHOUT_IDS) => visit(name.into(), is_computed),
+            Some(top) if is_in(NESTED_WORDS) => visit(format!("{top}.{name}"), is_computed),
+            _ => {}
+        }
+        visit_attributes(&attribute["nested_type"], top.or(Some(name)), visit);
+    }
+    for (name, nested) in entries(&block["block_types"]) {
+        if top.is_none() {
+            visit(name.into(), false);
+        }
+        visit_attributes(&nested["block"], top.or(Some(name)), visit);
+    }
+}
