@@ -20,7 +20,7 @@ use super::CLOUDS;
 use super::tables::TABLES;
 
 pub use attributes::{can_mention, is_echo};
-pub(crate) use attributes::{can_mention_nested, is_ignored_key};
+pub(crate) use attributes::{can_mention_nested, is_ignored_key, is_kept_if_unset};
 pub(crate) use document::{FoundId, IdFinder, may_contain_id};
 pub(super) use own_ids::FurtherId;
 pub(crate) use own_ids::{ID_ATTRIBUTES, find_further_ids, find_lost_ids, find_own_ids};
@@ -45,6 +45,12 @@ impl IdHash {
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let hash = u64::from_str_radix(text, 16).ok()?;
         (text.len() == 16).then_some(Self(hash))
+    }
+}
+
+impl From<IdHash> for u64 {
+    fn from(id: IdHash) -> Self {
+        id.0
     }
 }
 

@@ -51,6 +51,7 @@ pub use declaration::{IDENTITY_TAG, REALM_TAG};
 pub(crate) use endpoint::{EndpointKind, EndpointRules, Server};
 pub(crate) use id_form::{RecordedName, RecordedNames};
 pub(crate) use id_source::{IdSource, IdentityKeys};
+pub(crate) use mention::is_kept_if_unset;
 pub use mention::{IdHash, Mention, MentionKind};
 pub use mention::{can_mention, find_ids, is_echo};
 use provider::TagRules;

@@ -36,24 +36,6 @@ pub(crate) fn id_prefixes() -> impl Iterator<Item = &'static str> {
         .filter_map(|provider| provider.id_prefix)
 }
 
-/// Arguments and blocks that end with one of these words can have the id of an object that does not
-/// exist.
-const FREE_TEXT_WORDS: [&str; 13] = [
-    "tags",
-    "tag",
-    "labels",
-    "annotations",
-    "description",
-    "comment",
-    "policy",
-    "document",
-    "statement",
-    "condition",
-    "lifecycle",
-    "provisioner",
-    "triggers",
-];
-
 /// Whether an argument names the object of a block of this type, and not another object.
 pub(crate) fn is_name_argument(resource_type: &str, argument: &str) -> bool {
     let mut nouns = NAME_SUFFIXES
@@ -95,11 +77,6 @@ pub(crate) fn hash_name(name: &str) -> String {
         .collect()
 }
 
-/// Whether an id in an argument is the id of an identity.
-pub(crate) fn is_same_id(written: &str, id: &str) -> bool {
-    written == id || super::normalize_azure_id(written).is_ok_and(|normal| normal == id)
-}
-
 /// The parts of an id between its separators.
 pub(crate) fn id_segments(id: &str) -> impl DoubleEndedIterator<Item = &str> {
     id.split([':', '/'])
@@ -119,14 +96,6 @@ pub(crate) fn unique_ids(row: &StateRow) -> impl Iterator<Item = &str> {
     };
     let generated = short.into_iter().chain(text("id")).filter(is_generated);
     arn.into_iter().chain(generated)
-}
-
-/// Whether an id in this argument or block needs no existing object.
-pub(crate) fn is_free_text(argument: &str) -> bool {
-    argument
-        .rsplit('_')
-        .next()
-        .is_some_and(|word| FREE_TEXT_WORDS.contains(&word))
 }
 
 #[cfg(test)]

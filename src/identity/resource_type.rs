@@ -64,6 +64,8 @@ pub(crate) struct ResourceType {
     /// Whether it has the id of the object that it is a setting of. Unlike [`Self::foreign_id`], this
     /// leaves its identity as it is.
     pub(super) carries_id: bool,
+    /// Whether its users need the object only while they are created or started, such as an image.
+    pub users_survive: bool,
     /// The arguments, beside its lists, that the provider fills from separate resources.
     pub(super) echoes: Vec<&'static str>,
 

@@ -59,7 +59,7 @@ impl UnsentChanges {
                     SharedKey::Overlap(key) => {
                         before.claims.overlaps_of_key(*key) != after.claims.overlaps_of_key(*key)
                     }
-                    SharedKey::Object(_) | SharedKey::State(_) => false,
+                    SharedKey::Object(_) | SharedKey::State(_) | SharedKey::LostIds(_) => false,
                 })
                 || stacks.clone().any(|(a, b)| !a.has_same_state(b)),
             hints: stacks.any(|(a, b)| {

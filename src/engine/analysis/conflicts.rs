@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use crate::engine::claims::{
-    Conflict, ConflictSubject, IndexSubject, MissingOutput, ObjectKey, RowRef, SharedKey, Victim,
+    Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim,
 };
-use crate::engine::plan::IdMention;
 
 use super::Snapshot;
 
@@ -20,9 +19,17 @@ impl Snapshot {
                 let duplicates = indexes().filter_map(|claims| claims.duplicates.get(key));
                 conflicts.extend(duplicates.flat_map(|it| &it.conflicts).cloned());
                 if self.claims.removed_objects.contains(key) {
-                    let mut arguments = self.claims.alias_readers(key, self.stacks.ids());
-                    arguments.extend(self.arguments_with_id(key));
-                    conflicts.extend(indexes().flat_map(|it| it.broken_readers(key, &arguments)));
+                    let aliases = self.claims.alias_readers(key, self.stacks.ids());
+                    conflicts.extend(indexes().flat_map(|it| it.broken_readers(key, &aliases)));
+                    for owner in self.claims.removing_rows(key) {
+                        self.add_used_object(owner, &mut conflicts);
+                    }
+                }
+            }
+            SharedKey::LostIds(owner) => {
+                // After an edit, the row may be gone or have another key.
+                if self.claims.has_stack(owner.stack) && self.claims.loss_key(*owner) == *key {
+                    self.add_used_object(*owner, &mut conflicts);
                 }
             }
             SharedKey::Overlap(key) => {
@@ -37,43 +44,13 @@ impl Snapshot {
         conflicts
     }
 
-    /// The arguments whose value is the id of an object.
-    fn arguments_with_id(&self, object: &ObjectKey) -> Vec<Victim> {
-        let mention = IdMention::new(&object.id);
-        let stacks = self.stacks.iter_lazy().filter(|stack| {
-            let realms = &stack.outline.realms;
-            // An id in an argument has no realm of its own.
-            let realm = object.realm.as_ref();
-            realm.map_or(realms.is_empty(), |realm| realms.contains(realm))
-                && stack.id_mentions().contains(&mention)
-        });
-        let mut victims = Vec::new();
-        for stack in stacks.map(|stack| stack.force()) {
-            for argument in stack.arguments_with_id(&object.id) {
-                let (record, row) = (stack.record(argument.row), argument.row);
-                if record.is_none_or(|record| self.supports(Some(&record.row.provider))) {
-                    victims.push(Victim {
-                        party: RowRef {
-                            stack: stack.id,
-                            row,
-                        }
-                        .into(),
-                        part: Some(argument.name.to_string().into()),
-                        is_new: record.is_none(),
-                        doubt: None,
-                        location: Some(self.written_location(argument.location.clone())),
-                    });
-                }
-            }
-        }
-        victims
-    }
-
     fn locate_victims(&self, conflict: &mut Conflict) {
         match &conflict.subject {
             // Each of these victims has a finding of its own.
             ConflictSubject::Duplicate(_) | ConflictSubject::State => {}
-            ConflictSubject::Overlap(_) | ConflictSubject::ReadObject(_) => {
+            ConflictSubject::Overlap(_)
+            | ConflictSubject::ReadObject(_)
+            | ConflictSubject::UsedObject => {
                 let victims = Arc::make_mut(&mut conflict.victims).iter_mut();
                 for victim in victims.filter(|victim| victim.location.is_none()) {
                     victim.location = self.target_location(victim.party);

@@ -3,11 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rayon::prelude::*;
-
-use crate::engine::claims::{SharedKey, StackFacts};
-use crate::engine::plan::{IdMention, Stacks};
-use crate::inputs::project::StackId;
+use crate::engine::claims::StackFacts;
+use crate::engine::plan::Stacks;
 
 use super::module_nodes::{index_module_nodes, update_module_nodes};
 use super::{Snapshot, SnapshotDiff};
@@ -39,7 +36,7 @@ impl Snapshot {
         let mut claims = self.claims.update(facts);
         claims
             .shared
-            .extend(self.mentioned_removals(previous, &changed));
+            .extend(self.find_configured_losses(previous, &changed));
         SnapshotDiff {
             stack_list_changed,
             stacks: changed,
@@ -47,24 +44,5 @@ impl Snapshot {
             dependencies_changed: claims.dependencies_changed,
             files: BTreeSet::new(),
         }
-    }
-
-    /// The removed objects whose id a changed stack may have, or may have had, in an argument.
-    fn mentioned_removals(&self, previous: &Stacks, changed: &BTreeSet<StackId>) -> Vec<SharedKey> {
-        let removed = &self.claims.removed_objects;
-        if removed.is_empty() {
-            return Vec::new();
-        }
-        let mentions: Vec<_> = changed
-            .par_iter()
-            .flat_map_iter(|&id| [previous.get_lazy(id), self.stacks.get_lazy(id)])
-            .flatten()
-            .map(|stack| stack.id_mentions())
-            .collect();
-        let mentioned = removed.iter().filter(|object| {
-            let id = IdMention::new(&object.id);
-            mentions.iter().any(|stack| stack.contains(&id))
-        });
-        mentioned.cloned().map(SharedKey::Object).collect()
     }
 }

@@ -19,6 +19,7 @@ mod tag_destination;
 mod units;
 mod unread_paths;
 mod update;
+mod used_objects;
 
 pub(crate) use coverage::{Coverage, Gap};
 pub use diff::SnapshotDiff;

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{
     ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Victim,
+    WeakUse,
 };
 use crate::identity::overlap::OverlapRelation;
 use crate::inputs::project::StackId;
@@ -46,7 +47,7 @@ impl Finding {
         let limits = victims.clone().map(|victim| match victim.doubt {
             None => Severity::Error,
             Some(HarmDoubt::Use(_) | HarmDoubt::Successor(_)) => Severity::Warning,
-            Some(HarmDoubt::EmptyState) => Severity::Information,
+            Some(HarmDoubt::EmptyState | HarmDoubt::Weak(_)) => Severity::Information,
         });
         self.severity = self.severity.min(limits.max().unwrap_or(Severity::Error));
         let cause = conflict.causes[0].stack;
@@ -206,10 +207,25 @@ fn describe_doubt(victim: &Victim, cause: StackId) -> Option<String> {
             format!("the state of {stack} is empty, so this matters only if it is applied again"),
             None,
         ),
+        HarmDoubt::Weak(weak) => (describe_weak_use(*weak, stack)?, None),
     };
     Some(match remedy {
         Some(remedy) => format!("{note}; {remedy} to be sure"),
         None => note,
+    })
+}
+
+/// `None` for a stack without a directory, which has its own note.
+fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
+    Some(match weak {
+        WeakUse::Permission => {
+            format!("{stack} only grants access to it, and that policy stays valid")
+        }
+        WeakUse::Survives => format!("{stack} needs it only to create or start something"),
+        WeakUse::IgnoredChanges => {
+            format!("`ignore_changes` covers the argument in {stack}, so its state may be outdated")
+        }
+        WeakUse::NoDirectory => return None,
     })
 }
 

@@ -18,8 +18,8 @@ pub(crate) struct Conflict {
     pub(crate) subject: ConflictSubject,
     /// The rows or stacks whose apply does the harm. Never empty.
     pub(crate) causes: Arc<[RowOrStack]>,
-    /// `None` if no apply does harm: the applies end a duplicate, an output never existed, or the
-    /// states of all readers are empty.
+    /// `None` if no apply does harm: the applies end a duplicate, an output never existed, or no
+    /// victim [is harmed](Victim::is_harmed).
     pub(crate) harm: Option<Harm>,
     /// All victims, never empty. Stacks that harm each other are both causes and victims.
     pub(crate) victims: Arc<[Victim]>,
@@ -33,8 +33,10 @@ pub(crate) enum ConflictSubject {
     Duplicate(ObjectKey),
     /// A slot, a list or a parent, as the cause uses it.
     Overlap(OverlapUse),
-    /// An object that the victims read or name in an argument.
+    /// An object that some victims read. Further victims can mention it.
     ReadObject(ObjectKey),
+    /// The object of the cause, whose id the victims mention. [`Victim::part`] is the attribute.
+    UsedObject,
     /// An output that the victims read.
     Output(MissingOutput),
     /// A state that the causes and the victims write.
@@ -64,9 +66,29 @@ pub(crate) enum HarmDoubt {
     Successor(Doubt),
     /// The state of the victim is empty, so it is harmed only if it is applied again.
     EmptyState,
+    /// The victim mentions the subject, and needs it little or not at all.
+    Weak(WeakUse),
+}
+
+/// The reason why a mention is only worth a note.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum WeakUse {
+    /// The id is only the resource of a permission.
+    Permission,
+    /// The users of this type need the object only when they are created.
+    Survives,
+    /// `ignore_changes` covers the argument.
+    IgnoredChanges,
+    /// Only a cached state is left of the stack.
+    NoDirectory,
 }
 
 impl Victim {
+    /// Whether its harm is worth a warning.
+    pub(crate) fn is_harmed(&self) -> bool {
+        !matches!(self.doubt, Some(HarmDoubt::EmptyState | HarmDoubt::Weak(_)))
+    }
+
     pub(crate) fn new(party: impl Into<RowOrStack>, is_new: bool) -> Self {
         Self {
             party: party.into(),
@@ -88,17 +110,31 @@ impl Conflict {
         mut readers: Vec<Victim>,
     ) -> Option<Self> {
         let is_applied = |reader: &Victim| reader.doubt != Some(HarmDoubt::EmptyState);
-        let has_applied_reader = readers.iter().any(is_applied);
-        if has_applied_reader {
+        if readers.iter().any(is_applied) {
             readers.retain(is_applied);
         }
         (!readers.is_empty()).then(|| Self {
             subject,
             causes: [owner].into(),
-            harm: harm.filter(|_| has_applied_reader),
+            harm: harm.filter(|_| readers.iter().any(Victim::is_harmed)),
             victims: readers.into(),
             timing: Timing::AfterApply,
         })
+    }
+
+    /// A conflict between an owner and the users of its ids. `None` without users.
+    pub(crate) fn with_users(owner: RowRef, users: Vec<Victim>) -> Option<Self> {
+        let subject = ConflictSubject::UsedObject;
+        Self::with_readers(subject, owner.into(), Some(Harm::Breaks), users)
+    }
+
+    /// Adds the users of an object to its readers.
+    pub(crate) fn add_users(&mut self, users: Vec<Victim>) {
+        let (subject, victims) = (self.subject.clone(), [&self.victims, &users[..]].concat());
+        if let Some(all) = Self::with_readers(subject, self.causes[0], Some(Harm::Breaks), victims)
+        {
+            *self = all;
+        }
     }
 
     /// Whether no victim is certainly harmed.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::{
     Action, Doubt, IdentityAfter, LookupName, OnConflict, OverlapUse, PossibleRead, RowServers,
-    Stack, StackOutputs, Successor,
+    Stack, StackIds, StackOutputs, Successor,
 };
 use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
 use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
@@ -28,6 +28,7 @@ pub(crate) struct StackFacts {
     pub(super) objects: Box<[ObjectUse]>,
     /// Sorted by row.
     pub(super) overlap_uses: Arc<[OverlapUse]>,
+    pub(crate) ids: StackIds,
     pub(super) successors: Box<[Successor]>,
     pub(super) servers: RowServers,
     pub(super) state_reads: Box<[StateRead]>,
@@ -108,6 +109,7 @@ impl StackFacts {
             has_empty_state: has_empty_state(stack),
             objects: objects.into(),
             overlap_uses: stack.overlap_uses.clone(),
+            ids: StackIds::new(stack),
             successors: stack.successors.clone(),
             servers: stack.servers.clone(),
             state_reads: state_reads(stack).collect(),
@@ -151,6 +153,11 @@ impl StackFacts {
 }
 
 impl ObjectUse {
+    /// Whether the next apply can take the object away from a reader.
+    pub(super) fn removes_object(&self) -> bool {
+        matches!(self.role, UseRole::Manager(manager) if manager.action.removes_object())
+    }
+
     pub(super) fn key(&self) -> ObjectKey {
         ObjectKey {
             id: self.id.clone(),

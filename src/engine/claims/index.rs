@@ -30,6 +30,10 @@ pub(crate) struct ClaimIndex {
     pub(super) entries: ClaimTable,
     /// Like `entries`, for the keys of slots, lists and parents.
     pub(super) key_entries: ClaimTable,
+    /// Like `entries`, for the ids that rows mention or lose.
+    pub(super) id_entries: ClaimTable,
+    /// The stacks with a row that loses ids.
+    pub(super) losing_stacks: OrdSet<StackId>,
     pub(crate) overlaps: OrdMap<OverlapKey, Arc<[Conflict]>>,
     pub(crate) states: StateUsers,
     pub(crate) duplicates: OrdMap<ObjectKey, Arc<Duplicate>>,
@@ -101,6 +105,7 @@ impl ClaimIndex {
             .map(SharedKey::Object)
             .chain(overlaps)
             .chain(states)
+            .chain(self.losses().map(|(owner, _)| self.loss_key(owner)))
     }
 
     /// Sets the facts of some stacks. `None` removes a stack.
@@ -115,6 +120,7 @@ impl ClaimIndex {
             // The blocks of the stack may have moved, also if its facts are equal.
             let watched = self.watched_objects.get(&stack).into_iter().flatten();
             diff.shared.extend(watched.cloned().map(SharedKey::Object));
+            diff.shared.extend(self.loss_keys_of(stack));
             for facts in old.iter().chain(&new) {
                 has_possible_reads |= !facts.possible_reads.is_empty();
                 let states = facts.state.addresses().chain(facts.read_states());
@@ -168,6 +174,9 @@ impl ClaimIndex {
         let keys = self.update_overlaps(changes);
         diff.shared.extend(keys.into_iter().map(SharedKey::Overlap));
         diff.dependencies_changed = self.update_dependencies(&readers);
+        diff.dependencies_changed |= self.update_mentions(changes);
+        let losses = changes.iter().map(|change| self.loss_keys_of(change.stack));
+        diff.shared.extend(losses.flatten());
     }
 
     /// Leaves out the objects that have only one use and stay. These are nearly all.
@@ -189,7 +198,7 @@ impl ClaimIndex {
         let ObjectUses { managers, readers } = self.object_uses(key);
         ObjectUpdate {
             duplicate: Duplicate::new(key, &managers).map(Arc::new),
-            is_removed: managers.iter().any(|it| removes_object(it.object)),
+            is_removed: managers.iter().any(|it| it.object.removes_object()),
             readers: readers.iter().map(|reader| reader.stack.id).collect(),
         }
     }
@@ -233,11 +242,6 @@ impl ClaimIndex {
     }
 }
 
-/// Whether the next apply can take the object away from a reader.
-fn removes_object(object: &ObjectUse) -> bool {
-    matches!(object.role, UseRole::Manager(manager) if manager.action.removes_object())
-}
-
 /// The new results for one object.
 struct ObjectUpdate {
     duplicate: Option<Arc<Duplicate>>,
@@ -271,7 +275,7 @@ impl DifferingUses {
                     stack: facts.id,
                     row: object.row,
                 });
-                removed.extend(removes_object(object).then(|| object.key()));
+                removed.extend(object.removes_object().then(|| object.key()));
             }
             Some((entries, removed))
         });

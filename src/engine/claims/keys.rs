@@ -58,13 +58,15 @@ pub enum SharedKey {
     /// A slot, a list or a parent.
     Overlap(OverlapKey),
     State(StateAddress),
+    /// The ids that a row loses, unless it removes an object with an identity.
+    LostIds(RowRef),
 }
 
 impl SharedKey {
     pub(crate) fn object(&self) -> Option<&ObjectKey> {
         match self {
             SharedKey::Object(key) => Some(key),
-            SharedKey::Overlap(_) | SharedKey::State(_) => None,
+            SharedKey::Overlap(_) | SharedKey::State(_) | SharedKey::LostIds(_) => None,
         }
     }
 }

@@ -14,6 +14,7 @@ mod families;
 mod harm;
 mod index;
 mod keys;
+mod mentions;
 mod object_uses;
 mod outputs;
 mod overlap_queries;
@@ -25,7 +26,7 @@ mod stored_uses;
 mod table;
 mod timing;
 
-pub(crate) use conflict::{Conflict, ConflictSubject, HarmDoubt, Victim};
+pub(crate) use conflict::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
 pub(crate) use dependencies::StackDependency;
 pub(crate) use duplicates::Duplicate;
 pub(crate) use facts::StackFacts;
@@ -33,6 +34,7 @@ pub(crate) use harm::{Harm, Usage, harm};
 pub(crate) use index::ClaimIndex;
 pub use keys::{ObjectKey, RowRef};
 pub(crate) use keys::{RowOrStack, SharedKey};
+pub(crate) use mentions::IdUse;
 pub(crate) use object_uses::IdentityMatches;
 pub(crate) use outputs::MissingOutput;
 

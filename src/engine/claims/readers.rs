@@ -2,27 +2,19 @@
 
 use super::object_uses::Claimant;
 use super::{
-    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, StackDependency, Timing, Usage,
-    Victim, harm,
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, StackDependency, StackFacts,
+    Timing, Usage, Victim, harm,
 };
 use crate::engine::plan::{Action, LookupName};
 
 impl ClaimIndex {
     /// One conflict for each row whose next apply takes the object away from other stacks.
-    /// `arguments` are the arguments that have its id.
+    /// `arguments` are the data sources that ask for it as an alias.
     pub(crate) fn broken_readers(&self, key: &ObjectKey, arguments: &[Victim]) -> Vec<Conflict> {
         let uses = self.object_uses(key);
-        let is_created_again = |owner: &Claimant| {
-            uses.managers.iter().any(|manager| {
-                manager.object.timing.is_planned()
-                    && manager.role.has_provider_id
-                    && !manager.server().is_apart_from(owner.server())
-                    && matches!(manager.role.action, Action::Create | Action::Replace)
-            })
-        };
-        let owners = uses.managers.iter();
-        let owners =
-            owners.filter(|owner| owner.role.action.removes_object() && !is_created_again(owner));
+        let owners = uses.managers.iter().filter(|owner| {
+            owner.role.action.removes_object() && !owner.is_created_again(&uses.managers)
+        });
         let id = LookupName::certain(key.id.clone());
         let conflicts = owners.filter_map(|owner| {
             let readers = uses.readers.iter().filter_map(|reader| {
@@ -61,18 +53,41 @@ impl ClaimIndex {
         {
             return None;
         }
-        let mut successor_doubt = None;
-        for successor in &owner.stack.successors {
-            if successor.resource_type == owner.object.address.resource_type
-                && successor.name.may_match(wanted)
-            {
-                successor_doubt.get_or_insert(successor.doubt.as_ref()?);
-            }
-        }
+        let resource_type = &owner.object.address.resource_type;
+        let successor_doubt = owner.stack.successor_doubt(resource_type, wanted)?;
         let doubt = stack.reader_doubt(wanted.doubt.as_ref());
         Some(Victim {
-            doubt: doubt.or_else(|| successor_doubt.cloned().map(HarmDoubt::Successor)),
+            doubt: doubt.or(successor_doubt),
             ..reader
         })
+    }
+}
+
+impl Claimant<'_> {
+    /// Whether one of the managers of its object creates a new object with the same id.
+    pub(super) fn is_created_again(&self, managers: &[Claimant]) -> bool {
+        managers.iter().any(|manager| {
+            manager.object.timing.is_planned()
+                && manager.role.has_provider_id
+                && !manager.server().is_apart_from(self.server())
+                && matches!(manager.role.action, Action::Create | Action::Replace)
+        })
+    }
+}
+
+impl StackFacts {
+    /// The reason why a new object may get a name. `None` if one certainly gets it.
+    pub(super) fn successor_doubt(
+        &self,
+        resource_type: &str,
+        wanted: &LookupName,
+    ) -> Option<Option<HarmDoubt>> {
+        let mut doubt = None;
+        for successor in &self.successors {
+            if successor.resource_type == resource_type && successor.name.may_match(wanted) {
+                doubt.get_or_insert(successor.doubt.as_ref()?);
+            }
+        }
+        Some(doubt.cloned().map(HarmDoubt::Successor))
     }
 }

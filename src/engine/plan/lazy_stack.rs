@@ -3,13 +3,15 @@
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
+use rustc_hash::FxHashSet;
+
 use crate::base::cache::Digest;
 use crate::identity::IdentityRegistry;
-use crate::inputs::config::IdMentions;
+use crate::inputs::config::PossibleIds;
 use crate::inputs::project::{StackInput, StackTool};
+use crate::language::eval::Value;
 
-use super::id_arguments::find_mentions;
-use super::model::{DataFiles, Stack, StackContext};
+use super::model::{DataFiles, LostIds, Stack, StackContext};
 use super::outline::StackOutline;
 use super::planner::plan_in_context;
 
@@ -21,7 +23,7 @@ pub(crate) struct LazyStack {
     /// Stands for everything that planning reads. `None` if its results cannot be cached.
     pub(crate) digest: Option<Digest>,
     planning: Planning,
-    id_mentions: OnceLock<IdMentions>,
+    possible_ids: OnceLock<PossibleIds>,
 }
 
 enum Planning {
@@ -54,7 +56,7 @@ impl LazyStack {
             outline: StackOutline::new(&stack, registry),
             digest,
             planning: Planning::Done(stack.into()),
-            id_mentions: OnceLock::new(),
+            possible_ids: OnceLock::new(),
         }
     }
 
@@ -73,7 +75,7 @@ impl LazyStack {
                 tool,
                 stack: OnceLock::new(),
             },
-            id_mentions: OnceLock::new(),
+            possible_ids: OnceLock::new(),
         }
     }
 
@@ -125,8 +127,28 @@ impl LazyStack {
         (!files.is_empty()).then_some(files)
     }
 
-    /// The ids that the files and variables of the stack may evaluate to.
-    pub(crate) fn id_mentions(&self) -> &IdMentions {
-        self.id_mentions.get_or_init(|| find_mentions(self))
+    /// Whether an argument may evaluate to one of the ids. It needs no plan, and only skips work.
+    pub(crate) fn may_configure(&self, lost: &LostIds) -> bool {
+        let possible = self.possible_ids.get_or_init(|| find_possible_ids(self));
+        possible.contains(lost.full_id.as_deref(), &lost.ids)
     }
+}
+
+/// Searches the files and the variables of a stack.
+fn find_possible_ids(stack: &StackInput) -> PossibleIds {
+    let mut ids = PossibleIds::default();
+    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+    let mut seen = FxHashSet::default();
+    let nodes = nodes.filter(|node| seen.insert(Arc::as_ptr(&node.module)));
+    for file in nodes.flat_map(|node| &node.module.files) {
+        ids.add(file.possible_ids());
+    }
+    let mut values: Vec<&Value> = stack.input_variables.values.values().collect();
+    while let Some(value) = values.pop() {
+        let keys = value.entries().iter().map(|entry| &*entry.key);
+        keys.chain(value.as_text())
+            .for_each(|text| ids.add_text(text));
+        values.extend(value.children());
+    }
+    ids
 }

@@ -8,9 +8,9 @@ mod config_reader;
 mod coverage;
 mod data_sources;
 mod evaluation;
-mod id_arguments;
 mod ignored_removals;
 mod lazy_stack;
+mod mentioned_ids;
 mod model;
 mod moves;
 mod outline;
@@ -26,14 +26,12 @@ mod stacks;
 pub(crate) mod tag_support;
 
 pub(crate) use crate::identity::{OnConflict, object_noun};
-pub(crate) use crate::inputs::config::IdMention;
 pub(crate) use coverage::{GapExtent, ResourceCoverage};
 pub(crate) use evaluation::{
     BlockInstances, Evaluation, InstanceId, LiteralEdit, Repetition, find_read_files,
 };
 
 pub(crate) use lazy_stack::LazyStack;
-pub(crate) use model::RowServers;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
@@ -42,6 +40,7 @@ pub(crate) use model::{
     SectionTags, StackOutputs, Successor, UnknownReference, UnrecognizedKey,
     may_ignore_tag_changes, overlap_uses_of_row,
 };
+pub(crate) use model::{FutureUse, LostIds, RowMention, RowServers, StackIds};
 pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputSource, find_output_reads_in_block};
 pub(crate) use planner::plan_stack;

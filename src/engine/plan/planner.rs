@@ -2,8 +2,10 @@
 
 mod declarations;
 mod existing_resources;
+mod future_uses;
 mod gaps;
 mod given_plan;
+mod id_arguments;
 mod ids;
 mod imports;
 mod lookup_names;
@@ -28,7 +30,8 @@ use crate::language::eval::Value;
 use super::config_reader::StackConfigReader;
 use super::evaluation::{Evaluation, Evaluations};
 use super::model::{
-    LookupName, OutputRead, ResolvedRow, Stack, StackContext, StackOutputs, StackPlan, TagMention,
+    FileStamps, LookupName, OutputRead, ResolvedRow, Stack, StackContext, StackOutputs, StackPlan,
+    TagMention,
 };
 use super::overlaps::{OverlapFinder, OverlapRow};
 use super::real_plan::{resolve_outputs, resolve_rows};
@@ -152,6 +155,11 @@ pub(super) struct Planner<'a> {
 impl<'a> Planner<'a> {
     fn resource(&self, resource_id: ResourceId) -> &'a MergedBlock {
         self.stack.resource(resource_id)
+    }
+
+    /// The files that the evaluations have read.
+    pub(super) fn take_read_files(&self) -> FileStamps {
+        self.evaluations.take_footprint(self.tag_mention).files
     }
 
     /// Whether the checks need the tags of all resources.

@@ -1,11 +1,14 @@
 //! Answers queries that evaluate the configuration of a planned stack again.
 
-use crate::identity::{Address, IdentityRegistry};
+use crate::identity::{Address, IdHash, IdentityRegistry};
 use crate::inputs::project::{ResourceId, RowId};
-use crate::language::eval::Value;
+use crate::language::eval::{Location, Value};
 
 use super::evaluation::{Evaluation, LiteralEdit};
-use super::model::{NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig, Stack};
+use super::model::{
+    FutureUse, IdArgument, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig, RowMention,
+    Stack,
+};
 use super::planner::with_planner;
 
 pub(crate) use super::model::rule_input;
@@ -77,6 +80,37 @@ pub(crate) fn new_addresses<'a>(stack: &'a Stack, registry: &IdentityRegistry) -
         with_planner(stack, registry, |planner| planner.find_new_addresses(stack))
             .unwrap_or_default()
     })
+}
+
+/// The arguments of a stack that evaluate to a value with an id.
+pub(crate) fn id_arguments<'a>(
+    stack: &'a Stack,
+    registry: &IdentityRegistry,
+    id: IdHash,
+) -> &'a [IdArgument] {
+    let (arguments, _) = stack.indexes.id_arguments.get_or_init(|| {
+        with_planner(stack, registry, |it| {
+            (it.find_id_arguments(stack), it.take_read_files())
+        })
+        .unwrap_or_default()
+    });
+    let rest = &arguments[arguments.partition_point(|it| it.mention.id < id)..];
+    &rest[..rest.partition_point(|it| it.mention.id == id)]
+}
+
+/// Whether a recorded mention lasts, and the location of its argument. `None` without configuration.
+pub(crate) fn future_use<'a>(
+    stack: &'a Stack,
+    registry: &IdentityRegistry,
+    used: &RowMention,
+) -> Option<&'a (FutureUse, Option<Location>)> {
+    let (uses, _) = stack.indexes.future_uses.get_or_init(|| {
+        with_planner(stack, registry, |it| {
+            (it.find_future_uses(stack), it.take_read_files())
+        })
+        .unwrap_or_default()
+    });
+    uses.get(&(used.row, used.mention.clone()))
 }
 
 /// The number of instances that a resource block declares. `None` if it is unknown.

@@ -42,23 +42,34 @@ struct ComputedAttributes {
     except: FxHashMap<&'static str, Vec<&'static str>>,
     /// The names that are only computed in these types.
     only: FxHashMap<&'static str, Vec<&'static str>>,
+    /// The top-level names that are optional and computed in these types.
+    kept: FxHashMap<&'static str, Vec<&'static str>>,
+}
+
+fn find_table(resource_type: &str) -> Option<&'static ComputedAttributes> {
+    static TABLES: [OnceLock<ComputedAttributes>; CLOUDS.len()] =
+        [const { OnceLock::new() }; CLOUDS.len()];
+    let provider = ProviderRules::for_type(resource_type);
+    let position = CLOUDS.iter().position(|it| it.name == provider.name)?;
+    let ids = provider.ids.as_ref()?;
+    Some(TABLES[position].get_or_init(|| {
+        serde_json::from_str((ids.computed)()).expect("the table ships with the build")
+    }))
 }
 
 /// Whether the schema of a type says that no configuration can set an attribute.
 fn is_computed(resource_type: &str, name: &str) -> bool {
-    static TABLES: [OnceLock<ComputedAttributes>; CLOUDS.len()] =
-        [const { OnceLock::new() }; CLOUDS.len()];
-    let provider = ProviderRules::for_type(resource_type);
-    let position = CLOUDS.iter().position(|it| it.name == provider.name);
-    let Some((position, ids)) = position.zip(provider.ids.as_ref()) else {
-        return false;
-    };
-    let table = TABLES[position].get_or_init(|| {
-        serde_json::from_str((ids.computed)()).expect("the table ships with the build")
-    });
     let has_type = |types: &Vec<&str>| types.contains(&resource_type);
-    table.except.get(name).is_some_and(|types| !has_type(types))
-        || table.only.get(name).is_some_and(has_type)
+    find_table(resource_type).is_some_and(|table| {
+        table.except.get(name).is_some_and(|types| !has_type(types))
+            || table.only.get(name).is_some_and(has_type)
+    })
+}
+
+/// Whether the provider keeps or chooses the value of an argument that the configuration leaves out.
+pub(crate) fn is_kept_if_unset(resource_type: &str, argument: &str) -> bool {
+    let types = find_table(resource_type).and_then(|table| table.kept.get(argument));
+    types.is_some_and(|types| types.contains(&resource_type))
 }
 
 /// Whether a top-level attribute of a managed resource can mention an object.

@@ -9,8 +9,8 @@ use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher13;
 use smallvec::{SmallVec, smallvec};
 
-use crate::identity::Realm;
 use crate::identity::template::{NormalForm, ValueTemplate, normalize};
+use crate::identity::{IdHash, Realm};
 
 use super::{KeyInput, KeySource, KeyValues, OverlapRelation, OverlapRule};
 
@@ -134,6 +134,16 @@ impl OverlapRule {
         keys.sort_unstable();
         keys.dedup();
         keys
+    }
+
+    /// Whether the rule applies whichever values the other attributes have.
+    pub(crate) fn is_unconditional(&self) -> bool {
+        self.when.is_empty()
+    }
+
+    /// The key of a parent for the contents whose state hides its id as sensitive.
+    pub(crate) fn key_of_hidden_id(&self, id: IdHash) -> OverlapKey {
+        self.group_key.with_part(&id.to_string())
     }
 
     /// The entries that a child, or one element of a list, stands for.

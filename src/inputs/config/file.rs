@@ -20,8 +20,8 @@ use super::allow_comment::{AllowComment, find_allow_comments};
 use super::block::{BlockHeader, HeaderLabel};
 use super::block_outline::{BlockOutline, BlockOutlines};
 use super::body_cache::BodyCache;
-use super::id_mentions::IdMentions;
 use super::mentions::{Mentions, Topic};
+use super::possible_ids::PossibleIds;
 
 /// One configuration file.
 #[derive(Debug)]
@@ -39,7 +39,7 @@ pub struct ConfigFile {
     outlines: BlockOutlines,
     syntax_errors: OnceLock<Box<[SyntaxError]>>,
     pub(super) mentions: Mentions,
-    id_mentions: OnceLock<IdMentions>,
+    possible_ids: OnceLock<PossibleIds>,
     digest: OnceLock<Digest>,
 }
 
@@ -97,7 +97,7 @@ impl ConfigFile {
             allow_comments: OnceLock::new(),
             outlines: BlockOutlines::default(),
             mentions,
-            id_mentions: OnceLock::new(),
+            possible_ids: OnceLock::new(),
             digest: OnceLock::new(),
             syntax_errors,
         }
@@ -391,9 +391,9 @@ impl ConfigFile {
     }
 
     /// The ids of objects that the expressions of the file may evaluate to.
-    pub(crate) fn id_mentions(&self) -> &IdMentions {
-        self.id_mentions
-            .get_or_init(|| IdMentions::find(self.source().text()))
+    pub(crate) fn possible_ids(&self) -> &PossibleIds {
+        self.possible_ids
+            .get_or_init(|| PossibleIds::find(self.source().text()))
     }
 
     /// Whether the file may have a `backend` block. In JSON, escapes can hide the word.

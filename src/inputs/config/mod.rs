@@ -13,11 +13,11 @@ mod computed_source;
 mod facts;
 mod file;
 mod generator;
-mod id_mentions;
 mod mentions;
 mod merged_block;
 mod module;
 mod named_blocks;
+mod possible_ids;
 mod provider;
 mod refactoring;
 mod references;
@@ -32,12 +32,12 @@ pub(crate) use computed_source::{ComputedSource, SourceEnds};
 pub use file::ConfigFile;
 pub(crate) use file::IgnoreComment;
 pub use generator::Generator;
-pub(crate) use id_mentions::{IdMention, IdMentions};
 pub(crate) use mentions::mentions_gantrycd_tag;
 pub(crate) use merged_block::{Argument, IgnoredPart, MergedBlock};
 pub(crate) use module::{MissingFiles, is_override, is_variables_file, provider_name};
 pub use module::{Module, is_configuration};
 pub(crate) use named_blocks::NamedBlocks;
+pub(crate) use possible_ids::PossibleIds;
 pub(crate) use provider::{
     Alias, PassedProviders, ProviderInstance, ProviderRef, normalize_provider_source,
     passed_providers,

@@ -13,7 +13,7 @@ use crate::engine::claims::facts::{
 };
 use crate::engine::claims::outputs::OutputUse;
 use crate::engine::claims::{ObjectKey, StackFacts, Timing};
-use crate::engine::plan::{Action, LookupName, OverlapUse, RowServers, StackOutputs};
+use crate::engine::plan::{Action, LookupName, OverlapUse, RowServers, StackIds, StackOutputs};
 use crate::identity::{Address, Mode, ModulePath};
 use crate::inputs::project::{RowId, StackId, StateAddress, StateIdentity};
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
@@ -209,6 +209,7 @@ impl FactsBuilder {
             has_empty_state: false,
             objects: self.objects.into(),
             overlap_uses: self.overlap_uses.into(),
+            ids: StackIds::default(),
             successors: Box::default(),
             servers: RowServers::default(),
             state_reads: self.state_reads.into(),

@@ -12,6 +12,8 @@ use crate::inputs::config::BlockRef;
 use crate::inputs::project::{ResourceId, RowId, StackInput, StackTool};
 use crate::inputs::state::RecordedRow;
 
+use super::mentioned_ids::RecordedIds;
+
 /// The inputs of a stack, and the facts that follow from its state and its tool alone.
 #[derive(Debug)]
 pub struct StackContext {
@@ -19,6 +21,8 @@ pub struct StackContext {
     /// The tag support of the types in the state.
     pub(crate) observed_types: Arc<FxHashMap<ArcStr, TagObservation>>,
     pub(crate) state_placement: Arc<StatePlacement>,
+    /// Set by the first facts of a stack with this state.
+    pub(crate) recorded_ids: Arc<OnceLock<RecordedIds>>,
     /// Read when a result first depends on it.
     tool: OnceLock<Option<StackTool>>,
 }
@@ -45,17 +49,15 @@ impl Deref for StackContext {
 impl StackContext {
     /// Shares the facts from `before` an edit if the state is the same.
     pub(crate) fn new(input: StackInput, before: Option<&Self>) -> Self {
-        let (observed_types, state_placement) = match before.filter(|it| input.has_same_state(it)) {
-            Some(before) => (
-                before.observed_types.clone(),
-                before.state_placement.clone(),
-            ),
-            None => (observe_types(&input).into(), Arc::default()),
-        };
+        let before = before.filter(|it| input.has_same_state(it));
+        let observed_types = before.map(|it| it.observed_types.clone());
         Self {
+            observed_types: observed_types.unwrap_or_else(|| observe_types(&input).into()),
+            state_placement: before
+                .map(|it| it.state_placement.clone())
+                .unwrap_or_default(),
+            recorded_ids: before.map(|it| it.recorded_ids.clone()).unwrap_or_default(),
             input,
-            observed_types,
-            state_placement,
             tool: OnceLock::new(),
         }
     }

@@ -14,6 +14,7 @@ use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
 use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
 use super::gap::UnidentifiedInstances;
+use super::mentioned_ids::{FutureUses, IdArgument};
 use super::new_address::NewAddresses;
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
@@ -82,23 +83,15 @@ pub(crate) struct StackPlan {
 /// Each is built by the first search that needs it.
 #[derive(Default, Debug)]
 pub(in crate::engine::plan) struct LazyIndexes {
-    /// With the files that their evaluation read.
+    /// These two have the files that their evaluation read.
     pub id_arguments: OnceLock<(Vec<IdArgument>, FileStamps)>,
+    pub future_uses: OnceLock<(FutureUses, FileStamps)>,
     unplanned_successors: OnceLock<SuccessorIndex>,
     pub new_addresses: OnceLock<NewAddresses>,
     related_removals: OnceLock<RelatedRemovals>,
     /// The positions in `output_reads`, sorted by name.
     reads_by_name: OnceLock<Box<[usize]>>,
     names: OnceLock<SearchIndex>,
-}
-
-/// An argument of a recorded resource is a full id, or a list with it.
-#[derive(Debug)]
-pub(crate) struct IdArgument {
-    pub(crate) id: Arc<str>,
-    pub(crate) row: RowId,
-    pub(crate) name: Box<str>,
-    pub(crate) location: Location,
 }
 
 /// The fields of the context and of the input can be used like those of the stack.
@@ -152,9 +145,12 @@ impl Stack {
     }
 
     pub(crate) fn file_dependencies_unchanged(&self) -> bool {
-        let id_arguments = self.indexes.id_arguments.get();
+        let later = [
+            self.indexes.id_arguments.get().map(|(_, files)| files),
+            self.indexes.future_uses.get().map(|(_, files)| files),
+        ];
         are_unchanged(&self.footprint.files)
-            && id_arguments.is_none_or(|(_, files)| are_unchanged(files))
+            && later.into_iter().flatten().all(are_unchanged)
             && self.suits_tool(|| self.read_tool())
     }
 

@@ -14,7 +14,9 @@ use crate::identity::overlap::{
     OverlapType, RuleId,
 };
 use crate::identity::template::as_flag;
-use crate::identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType};
+use crate::identity::{
+    Address, IdHash, IdentityRegistry, Mode, PlacementPart, ResourceType, SENSITIVE,
+};
 use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 use crate::inputs::state::RecordedRow;
@@ -157,10 +159,12 @@ impl<'a> RowReader<'a, '_> {
             return;
         }
         let (recorded, planned) = (|it| self.recorded(it), |it| self.planned(it));
-        let old = match self.row.record {
+        let mut old = match self.row.record {
             Some(_) => rule.keys(&recorded),
             None => Keys::new(),
         };
+        let hidden = self.find_hidden_ids(rule, old.is_empty());
+        old.extend(hidden.into_iter().map(|id| rule.key_of_hidden_id(id)));
         if old.is_empty() && !self.is_new_object() {
             return;
         }
@@ -201,6 +205,29 @@ impl<'a> RowReader<'a, '_> {
                 details: details.map(Arc::new),
                 doubt: None,
             });
+        }
+    }
+
+    /// The ids by which a parent meets the contents that have its id as a sensitive value. A parent
+    /// needs them only if it is removed.
+    fn find_hidden_ids(&self, rule: &OverlapRule, lacks_keys: bool) -> Vec<IdHash> {
+        let Some(RecordedRow { row, .. }) = self.row.record else {
+            return Vec::new();
+        };
+        let is_hidden = |name: &str| {
+            row.attributes.text(name).is_some_and(|it| it == SENSITIVE)
+                && rule.naming_attributes().any(|it| it == name)
+        };
+        match rule.role {
+            OverlapRole::Parent if self.row.resolved.change.action.removes_object() => {
+                row.own_ids().collect()
+            }
+            OverlapRole::Content if lacks_keys && rule.is_unconditional() => {
+                let mentions = row.attributes.mentions.iter();
+                let hidden = mentions.filter(|mention| is_hidden(&mention.attribute));
+                hidden.map(|mention| mention.id).collect()
+            }
+            _ => Vec::new(),
         }
     }
 

@@ -162,7 +162,7 @@ impl ReadObject<'_> {
 }
 
 /// Whether a data source selects among several objects.
-fn searches(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
+pub(super) fn searches(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
     let mut names = SEARCH_ARGUMENTS.iter();
     names.any(|name| !evaluation.argument_or_blocks(instance, name).is_null())
 }

@@ -168,7 +168,7 @@ impl<'a> Planner<'a> {
         )
     }
 
-    fn instances_in(
+    pub(super) fn instances_in(
         &self,
         block: &'a MergedBlock,
         modules: &Option<InstancePaths>,

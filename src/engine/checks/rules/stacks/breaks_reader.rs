@@ -1,4 +1,4 @@
-//! The next apply removes an object or an output that another stack reads.
+//! The next apply removes an object or an output that another stack reads or uses.
 //!
 //! The apply succeeds, and then each plan of the other stack fails. Change the reader first, or
 //! [keep the object](../next-apply.md#the-fix-keep-the-object).
@@ -9,8 +9,8 @@
 //!   searches with a filter, if its block is deleted or asks for another object, or if a new object
 //!   certainly gets the same name. A data source that asks for a KMS key by an alias
 //!   also needs that alias.
-//! - A whole argument of a resource, or an element of its list, is the ARN or the full id. This is a
-//!   warning, because no plan fails. Tags, descriptions and policy documents do not count.
+//! - A resource [uses the object](../uses.md): its state or its configuration has the id. This is a
+//!   warning, because no plan fails.
 //!
 //! An output is reported if the state has it, and the configuration no longer declares it. The same
 //! references count as for `missing-output`. After you rename an output, a quick fix updates its
@@ -88,7 +88,9 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let findings = conflicts.iter().filter_map(|it| match &it.subject {
-        ConflictSubject::ReadObject(object) => objects::finding(snapshot, it, object),
+        ConflictSubject::ReadObject(_) | ConflictSubject::UsedObject if !it.is_resolved() => {
+            objects::finding(snapshot, it)
+        }
         ConflictSubject::Output(output) if output.is_recorded => {
             outputs::finding(snapshot, it, output)
         }

@@ -15,6 +15,10 @@ const WORDS_WITHOUT_IDS: &str = "address addresses all at code count date descri
 /// Nested attributes are many, so the table has only those that end with one of these words.
 const NESTED_WORDS: &str = "arn arns id ids link";
 
+/// The same for the arguments that the provider computes if they are not set.
+const KEPT_WORDS: &str = "ami arn arns group groups id ids instance interface key link \
+    network policy role subnets subnetwork";
+
 /// For each type that has an attribute, whether it is only computed there.
 type TypesOfAttribute<'a> = BTreeMap<&'a str, bool>;
 
@@ -36,11 +40,32 @@ pub(super) fn write_table(provider: &str, real: &RealSchema) {
         }
     }
     let (version, except, only) = (&real.version, except.join(",\n"), only.join(",\n"));
+    let kept = list_kept_arguments(real).join(",\n");
     let table = format!(
-        "{{\"version\":\"{version}\",\n\"except\":{{\n{except}\n}},\n\"only\":{{\n{only}\n}}}}\n"
+        "{{\"version\":\"{version}\",\n\"except\":{{\n{except}\n}},\n\"only\":{{\n{only}\n}},\n\
+         \"kept\":{{\n{kept}\n}}}}\n"
     );
     let path = in_repository(&format!("src/identity/{provider}/computed.json"));
     fs::write(path, table).unwrap();
+}
+
+/// One line for each argument that is optional and computed, with its types.
+fn list_kept_arguments(real: &RealSchema) -> Vec<String> {
+    let mut kept = BTreeMap::<&str, BTreeSet<&str>>::new();
+    for (resource_type, schema) in entries(&real.schema["resource_schemas"]) {
+        for (name, attribute) in entries(&schema["block"]["attributes"]) {
+            let word = name.rsplit('_').next().unwrap_or_default();
+            if attribute["optional"] == true
+                && attribute["computed"] == true
+                && name != "id"
+                && KEPT_WORDS.split_whitespace().any(|it| it == word)
+            {
+                kept.entry(name).or_default().insert(resource_type);
+            }
+        }
+    }
+    let lines = kept.iter();
+    (lines.map(|(name, types)| format!("\"{name}\":{}", json!(types)))).collect()
 }
 
 /// Visits each attribute that may have an id. `top` is the top-level block above `block`.

@@ -137,7 +137,7 @@ fn a_new_name_breaks_the_reader() {
 }
 
 #[test]
-fn only_a_whole_argument_uses_the_object() {
+fn an_argument_with_the_id_uses_the_object() {
     for (body, expected) in [
         ("target = 'ARN'", DANGLES),
         ("actions = ['other', local.topic]", DANGLES),
@@ -152,7 +152,11 @@ fn only_a_whole_argument_uses_the_object() {
         ("description = 'ARN'", ""),
         ("tags = { Topic = 'ARN' }", ""),
         ("tag {\nvalue = 'ARN'\n}", ""),
-        ("policy = jsonencode({ Resource = 'ARN' })", ""),
+        ("policy = jsonencode({ Target = 'ARN' })", DANGLES),
+        (
+            "policy = jsonencode({ Effect = 'Deny', Resource = 'ARN' })",
+            "",
+        ),
         (
             "dynamic 'notify' {\nfor_each = []\ncontent { topic = 'ARN' }\n}",
             "",

@@ -1,0 +1,204 @@
+//! Finds the stacks that still use an id which another stack's apply takes away.
+//!
+//! The index has the mentions in states and plans. The configuration of each user then shows whether
+//! its use lasts, and adds the ids that no state has yet.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use arcstr::ArcStr;
+use rayon::prelude::*;
+
+use crate::engine::claims::{
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, RowOrStack, RowRef, SharedKey, Timing,
+    Victim, WeakUse,
+};
+use crate::engine::plan::{Action, Doubt, FutureUse, LostIds, RowMention, Stacks, rows};
+use crate::identity::{MentionKind, ResourceType};
+use crate::inputs::project::StackId;
+
+use super::Snapshot;
+
+/// The users of the ids that one row loses.
+#[derive(Default)]
+struct Users {
+    /// By party and attribute.
+    staying: BTreeMap<(RowOrStack, Option<ArcStr>), Victim>,
+    /// Their own next apply ends the use.
+    leaving: Vec<Victim>,
+}
+
+impl Users {
+    /// Keeps the worse harm, if an attribute has the id twice.
+    fn add_staying(&mut self, user: Victim) {
+        let key = (user.party, user.part.clone());
+        let known = self.staying.get(&key);
+        if known.is_none_or(|known| known.doubt.is_some() && user.doubt.is_none()) {
+            self.staying.insert(key, user);
+        }
+    }
+}
+
+impl Snapshot {
+    /// Adds the conflicts about the ids that a row loses. If `conflicts` has the readers of its object
+    /// already, the users join them, so that one finding names all stacks.
+    pub(super) fn add_used_object(&self, owner: RowRef, conflicts: &mut Vec<Conflict>) {
+        for claims in self.claim_indexes() {
+            let Some(lost) = claims.lost_ids(owner) else {
+                continue;
+            };
+            let mut users = Users::default();
+            self.add_recorded_users(claims, (owner, lost), &mut users);
+            self.add_configured_users(claims, (owner, lost), &mut users);
+            let staying = Vec::from_iter(users.staying.into_values());
+            let mut staying = claims.harmed_users(owner, staying);
+            let mut leaving = claims.harmed_users(owner, users.leaving);
+            if !staying.is_empty() || !leaving.is_empty() {
+                let resource_type = &self.address(owner).resource_type;
+                if ResourceType::find(resource_type).users_survive {
+                    let survives = HarmDoubt::Weak(WeakUse::Survives);
+                    (staying.iter_mut()).for_each(|user| user.doubt = Some(survives.clone()));
+                    leaving.clear();
+                }
+            }
+            // No order of applies helps while the same stack keeps a use.
+            let harmed = staying.iter().filter(|user| user.is_harmed());
+            let harmed = BTreeSet::from_iter(harmed.map(|user| user.party.stack));
+            leaving.retain(|user| !harmed.contains(&user.party.stack));
+            let has_readers = |conflict: &Conflict| {
+                matches!(conflict.subject, ConflictSubject::ReadObject(_))
+                    && conflict.causing_row() == Some(owner)
+                    && std::ptr::eq(self.claims_of(conflict), claims)
+            };
+            match conflicts.iter().position(has_readers) {
+                Some(position) => conflicts[position].add_users(staying),
+                None => conflicts.extend(Conflict::with_users(owner, staying)),
+            }
+            conflicts.extend((!leaving.is_empty()).then(|| Conflict {
+                subject: ConflictSubject::UsedObject,
+                causes: [owner.into()].into(),
+                harm: None,
+                victims: leaving.into(),
+                timing: Timing::UntilApply,
+            }));
+        }
+    }
+
+    fn add_recorded_users(
+        &self,
+        claims: &ClaimIndex,
+        (owner, lost): (RowRef, &LostIds),
+        users: &mut Users,
+    ) {
+        let ids = lost.ids.iter();
+        for (row, used) in ids.flat_map(|id| claims.mentions_of(owner, *id)) {
+            let mut user = Victim {
+                part: Some(used.mention.attribute.clone()),
+                ..Victim::new(row, used.action == Action::Create)
+            };
+            let is_gone = (self.stacks.get_lazy(row.stack))
+                .is_some_and(|stack| stack.orphaned_copy().is_some());
+            user.doubt = match self.find_future_use(row, used, &mut user) {
+                FutureUse::Echo => continue,
+                FutureUse::Ends => {
+                    if used.mention.kind == MentionKind::Use {
+                        users.leaving.push(user);
+                    }
+                    continue;
+                }
+                _ if is_gone => Some(HarmDoubt::Weak(WeakUse::NoDirectory)),
+                _ if used.mention.kind == MentionKind::Permission => {
+                    Some(HarmDoubt::Weak(WeakUse::Permission))
+                }
+                FutureUse::Ignored => Some(HarmDoubt::Weak(WeakUse::IgnoredChanges)),
+                FutureUse::MayStay(doubt) => Some(HarmDoubt::Use(doubt)),
+                FutureUse::Stays => None,
+            };
+            users.add_staying(user);
+        }
+        users
+            .leaving
+            .sort_by_key(|user| (user.party, user.part.clone()));
+        users.leaving.dedup();
+    }
+
+    /// Also locates the argument of the user.
+    fn find_future_use(&self, row: RowRef, used: &RowMention, user: &mut Victim) -> FutureUse {
+        let Some(stack) = self.stacks.get(row.stack) else {
+            return FutureUse::Stays;
+        };
+        let (future, location) = rows::future_use(stack, &self.registry, used)
+            .cloned()
+            .unzip();
+        user.location = location.flatten().map(|it| self.written_location(it));
+        match (used.action, future) {
+            (Action::Create, _) => FutureUse::Stays,
+            (Action::Destroy, Some(FutureUse::Echo)) => FutureUse::Echo,
+            (Action::Destroy, _) => FutureUse::Ends,
+            (_, Some(future)) => future,
+            (_, None) if stack.plan.is_some() => FutureUse::Stays,
+            (_, None) => FutureUse::MayStay(Doubt::NoConfiguration),
+        }
+    }
+
+    /// A real plan shows the ids of its stack, so that needs no evaluation.
+    fn add_configured_users(
+        &self,
+        claims: &ClaimIndex,
+        (owner, lost): (RowRef, &LostIds),
+        users: &mut Users,
+    ) {
+        let stacks = self.stacks.iter_lazy().filter(|stack| {
+            claims.compares(owner.stack, stack.id)
+                && stack.id != owner.stack
+                && stack.plan.is_none()
+                && stack.may_configure(lost)
+        });
+        for stack in stacks.map(|stack| stack.force()) {
+            let ids = lost.ids.iter();
+            for argument in ids.flat_map(|id| rows::id_arguments(stack, &self.registry, *id)) {
+                let (mention, stack_id) = (&argument.mention, stack.id);
+                let record = argument.row.and_then(|row| stack.record(row));
+                let (party, part): (RowOrStack, _) = match argument.row {
+                    Some(row) => {
+                        let stack = stack_id;
+                        (RowRef { stack, row }.into(), mention.attribute.clone())
+                    }
+                    None => {
+                        let part = format!("{}.{}", argument.address, mention.attribute);
+                        (stack_id.into(), part.into())
+                    }
+                };
+                let is_recorded =
+                    record.is_some_and(|it| it.row.attributes.mentions.contains(mention));
+                if !is_recorded && claims.can_use(party, owner, mention.id) {
+                    let location = argument.location.clone();
+                    users.add_staying(Victim {
+                        part: Some(part),
+                        doubt: (mention.kind == MentionKind::Permission)
+                            .then_some(HarmDoubt::Weak(WeakUse::Permission)),
+                        location: location.map(|location| self.written_location(location)),
+                        ..Victim::new(party, record.is_none())
+                    });
+                }
+            }
+        }
+    }
+
+    /// The losses whose ids a changed stack may have, or may have had, in an argument.
+    pub(super) fn find_configured_losses(
+        &self,
+        previous: &Stacks,
+        changed: &BTreeSet<StackId>,
+    ) -> Vec<SharedKey> {
+        let versions = changed.iter();
+        let versions = versions.flat_map(|&id| [previous.get_lazy(id), self.stacks.get_lazy(id)]);
+        let versions = Vec::from_iter(versions.flatten());
+        let losses = Vec::from_iter(self.claims.losses()).into_par_iter();
+        // Starting a thread costs more than the search in one edited stack.
+        let losses = losses.with_min_len(if changed.len() > 1 { 1 } else { usize::MAX });
+        losses
+            .filter(|(_, lost)| versions.iter().any(|stack| stack.may_configure(lost)))
+            .map(|(owner, _)| self.claims.loss_key(owner))
+            .collect()
+    }
+}

@@ -1,0 +1,271 @@
+//! Joins the ids that rows mention with the rows that own them.
+
+use std::collections::BTreeSet;
+
+use arcstr::ArcStr;
+use rustc_hash::FxHashMap;
+
+use crate::engine::plan::{Action, LookupName, LostIds, RowMention, StackIds};
+use crate::identity::{IdHash, MentionKind, Realm, ResourceType};
+use crate::inputs::project::{RowId, StackId};
+
+use super::facts::UseRole;
+use super::index::FactsChange;
+use super::table::{ClaimEntry, SortedEntries};
+use super::{ClaimIndex, ObjectKey, RowOrStack, RowRef, SharedKey, StackFacts, Timing, Victim};
+
+/// A row mentions the id of an object of another stack.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct IdUse {
+    pub(crate) user: RowRef,
+    /// The top-level attribute of the user.
+    pub(crate) attribute: ArcStr,
+    pub(crate) owner: RowRef,
+    pub(crate) kind: MentionKind,
+    pub(crate) timing: Timing,
+}
+
+impl ClaimIndex {
+    /// Updates the table of mentioned and lost ids. Returns whether any use may have changed.
+    pub(super) fn update_mentions(&mut self, changes: &[FactsChange]) -> bool {
+        let none = StackIds::default();
+        let changes = Vec::from_iter(changes.iter().filter(|change| {
+            let [old, new] =
+                [&change.old, &change.new].map(|facts| facts.as_ref().map_or(&none, |it| &it.ids));
+            old != new
+        }));
+        let old = changes.iter().filter_map(|change| change.old.as_deref());
+        let new = changes.iter().filter_map(|change| change.new.as_deref());
+        self.id_entries.replace(
+            &SortedEntries::new(old.flat_map(id_entries).collect()),
+            &SortedEntries::new(new.flat_map(id_entries).collect()),
+        );
+        for change in &changes {
+            match &change.new {
+                Some(facts) if !facts.ids.lost.is_empty() => self.losing_stacks.insert(facts.id),
+                _ => self.losing_stacks.remove(&change.stack),
+            };
+        }
+        !changes.is_empty()
+    }
+
+    /// The uses of the object of a row, sorted by user.
+    pub(crate) fn users_of(&self, owner: RowRef) -> Vec<IdUse> {
+        let ids = self.facts(owner.stack).ids.owned.ids_of_row(owner.row);
+        let mentions = ids.flat_map(|id| self.mentions_of(owner, id));
+        merge_uses(mentions.map(|(user, used)| IdUse::new(owner, user, used)))
+    }
+
+    /// The uses of other stacks' objects by one stack, sorted by user. It visits all owned ids.
+    pub(crate) fn used_objects(&self, stack: StackId) -> Vec<IdUse> {
+        let mut wanted: FxHashMap<IdHash, Vec<&RowMention>> = FxHashMap::default();
+        for used in &self.facts(stack).ids.mentions {
+            wanted.entry(used.mention.id).or_default().push(used);
+        }
+        let mut uses = Vec::new();
+        for facts in self.all_facts().take_while(|_| !wanted.is_empty()) {
+            for &(row, id) in &facts.ids.owned.ids {
+                let owner = facts.row(row);
+                for used in wanted.get(&id).into_iter().flatten() {
+                    let user = self.facts(stack).row(used.row);
+                    if self.can_use(user.into(), owner, id) {
+                        uses.push(IdUse::new(owner, user, used));
+                    }
+                }
+            }
+        }
+        merge_uses(uses.into_iter())
+    }
+
+    /// All uses between stacks, sorted by user.
+    pub(crate) fn all_uses(&self) -> Vec<IdUse> {
+        let owned = self.all_facts().flat_map(|facts| {
+            let ids = facts.ids.owned.ids.iter();
+            ids.map(|&(row, id)| (facts.row(row), id))
+        });
+        merge_uses(owned.flat_map(|(owner, id)| {
+            let mentions = self.mentions_of(owner, id);
+            mentions.map(move |(user, used)| IdUse::new(owner, user, used))
+        }))
+    }
+
+    /// The rows of other stacks that mention one id of an owner.
+    pub(crate) fn mentions_of(
+        &self,
+        owner: RowRef,
+        id: IdHash,
+    ) -> impl Iterator<Item = (RowRef, &RowMention)> {
+        let entries = self.id_entries.with_hash(id.into()).iter();
+        let users = entries.filter(|entry| entry.is_reader);
+        let users = users.map(|entry| self.facts(entry.stack).row(entry.row));
+        let users = users.filter(move |user| self.can_use((*user).into(), owner, id));
+        users.flat_map(move |user| {
+            let mentions = self.facts(user.stack).ids.mentions_of_row(user.row).iter();
+            let mentions = mentions.filter(move |used| used.mention.id == id);
+            mentions.map(move |used| (user, used))
+        })
+    }
+
+    /// Whether an id in a stack means the object of `owner`, and that stack does not manage it.
+    pub(crate) fn can_use(&self, user: RowOrStack, owner: RowRef, id: IdHash) -> bool {
+        let (facts, owning) = (self.facts(user.stack), self.facts(owner.stack));
+        self.compares(owner.stack, user.stack)
+            && owner.stack != user.stack
+            && !facts.state.is_same(&owning.state)
+            && !(id.is_regional() && facts.ids.owned.is_apart_from(&owning.ids.owned))
+            && !(user.row).is_some_and(|row| facts.is_apart(row, owning, owner.row))
+            && owning.may_be_in_realm_of(owner.row, facts)
+    }
+
+    /// All rows that lose ids.
+    pub(crate) fn losses(&self) -> impl Iterator<Item = (RowRef, &LostIds)> {
+        let stacks = self.losing_stacks.iter().map(|stack| self.facts(*stack));
+        stacks.flat_map(|facts| facts.ids.lost.iter().map(|it| (facts.row(it.row), it)))
+    }
+
+    /// The key under which the harm of a row's lost ids is found. A removed object with an identity
+    /// has one key for its readers and its users.
+    pub(crate) fn loss_key(&self, owner: RowRef) -> SharedKey {
+        let key = self.removed_object(owner);
+        key.map_or(SharedKey::LostIds(owner), SharedKey::Object)
+    }
+
+    /// The rows whose [`Self::loss_key`] is that of an object.
+    pub(crate) fn removing_rows(&self, key: &ObjectKey) -> impl Iterator<Item = RowRef> {
+        let managers = self.managers_of(key).into_iter();
+        let removing = managers.filter(|manager| manager.role.action.removes_object());
+        removing.map(|manager| manager.row())
+    }
+
+    /// The keys of the losses that a stack causes, or whose ids it mentions.
+    pub(super) fn loss_keys_of(&self, stack: StackId) -> BTreeSet<SharedKey> {
+        if self.losing_stacks.is_empty() || !self.has_stack(stack) {
+            return BTreeSet::new();
+        }
+        let facts = self.facts(stack);
+        let mentioned = facts.ids.mentions.iter().flat_map(|used| {
+            let entries = self.id_entries.with_hash(used.mention.id.into()).iter();
+            let owners = entries.take_while(|entry| !entry.is_reader);
+            owners.map(|entry| self.facts(entry.stack).row(entry.row))
+        });
+        let own = facts.ids.lost.iter().map(|lost| facts.row(lost.row));
+        own.chain(mentioned).map(|it| self.loss_key(it)).collect()
+    }
+
+    /// The ids that a row loses. `None` if a new object gets them.
+    pub(crate) fn lost_ids(&self, owner: RowRef) -> Option<&LostIds> {
+        let lost = self.facts(owner.stack).ids.lost_by_row(owner.row)?;
+        let Some(key) = self.removed_object(owner) else {
+            return Some(lost);
+        };
+        let managers = self.managers_of(&key);
+        let claimant = managers.iter().find(|manager| manager.row() == owner)?;
+        (!claimant.is_created_again(&managers)).then_some(lost)
+    }
+
+    /// Removes the users that suffer no harm from a loss, or that another finding names. Adds the
+    /// doubts that the facts show.
+    pub(crate) fn harmed_users(&self, owner: RowRef, mut users: Vec<Victim>) -> Vec<Victim> {
+        let overlaps = self.overlaps_with_keys_of(owner);
+        let overlaps = overlaps.filter(|overlap| overlap.causing_row() == Some(owner));
+        let mut named = BTreeSet::from_iter(overlaps.flat_map(|it| it.victim_stacks()));
+        let key = self.removed_object(owner);
+        let managers = key.iter().flat_map(|key| self.managers_of(key));
+        named.extend(managers.map(|manager| manager.stack.id));
+        users.retain(|user| !named.contains(&user.party.stack));
+
+        let facts = self.facts(owner.stack);
+        let full_id = facts
+            .ids
+            .lost_by_row(owner.row)
+            .and_then(|it| it.full_id.clone());
+        // Only an object whose name decides its id can get the id of another.
+        let key = key.filter(|key| ResourceType::find(&key.resource_type).has_predictable_id());
+        let wanted = key.zip(full_id.map(LookupName::certain));
+        let successor = match wanted {
+            Some((key, id)) => facts.successor_doubt(&key.resource_type, &id),
+            None => Some(None),
+        };
+        let Some(successor) = successor else {
+            return Vec::new();
+        };
+        for user in &mut users {
+            let empty = self.facts(user.party.stack).reader_doubt(None);
+            user.doubt = empty.or(user.doubt.take()).or(successor.clone());
+        }
+        users
+    }
+
+    fn removed_object(&self, owner: RowRef) -> Option<ObjectKey> {
+        let mut uses = self.facts(owner.stack).uses_of_row(owner.row).iter();
+        uses.find(|used| used.removes_object()).map(|it| it.key())
+    }
+}
+
+impl IdUse {
+    fn new(owner: RowRef, user: RowRef, used: &RowMention) -> Self {
+        Self {
+            user,
+            attribute: used.mention.attribute.clone(),
+            owner,
+            kind: used.mention.kind,
+            timing: Timing::new(
+                used.action != Action::Create,
+                used.action != Action::Destroy,
+            ),
+        }
+    }
+}
+
+/// Sorts the uses, and keeps the strongest one for each attribute and object.
+fn merge_uses(uses: impl Iterator<Item = IdUse>) -> Vec<IdUse> {
+    let mut uses = Vec::from_iter(uses);
+    uses.sort_unstable();
+    uses.dedup_by(|a, b| (a.user, &a.attribute, a.owner) == (b.user, &b.attribute, b.owner));
+    uses
+}
+
+/// A lost id sorts before its mentions.
+fn id_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
+    let entry = |row, id: IdHash, is_reader| ClaimEntry {
+        hash: id.into(),
+        is_reader,
+        stack: facts.id,
+        row,
+    };
+    let lost = facts.ids.lost.iter();
+    let lost =
+        lost.flat_map(move |lost| lost.ids.iter().map(move |id| entry(lost.row, *id, false)));
+    let mentions = facts.ids.mentions.iter();
+    lost.chain(mentions.map(move |used| entry(used.row, used.mention.id, true)))
+}
+
+impl StackFacts {
+    fn row(&self, row: RowId) -> RowRef {
+        RowRef {
+            stack: self.id,
+            row,
+        }
+    }
+
+    /// An id in an attribute has no realm of its own, so it can be in each realm of its stack. The
+    /// same holds for an object without an identity.
+    fn may_be_in_realm_of(&self, row: RowId, user: &Self) -> bool {
+        match self.uses_of_row(row).first() {
+            Some(object) => user.has_realm(object.realm.as_ref()),
+            None => self.realms().any(|realm| user.has_realm(realm)),
+        }
+    }
+
+    fn has_realm(&self, wanted: Option<&Realm>) -> bool {
+        self.realms().any(|realm| realm == wanted)
+    }
+
+    /// The realm of each managed object. A stack without objects has no realm.
+    fn realms(&self) -> impl Iterator<Item = Option<&Realm>> {
+        let managed = self.objects.iter();
+        let managed = managed.filter(|object| matches!(object.role, UseRole::Manager(_)));
+        let mut realms = managed.map(|object| object.realm.as_ref());
+        std::iter::once(realms.next().flatten()).chain(realms)
+    }
+}

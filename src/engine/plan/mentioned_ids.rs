@@ -1,0 +1,190 @@
+//! Collects the ids that the rows of a planned stack own, mention and lose.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::identity::{
+    IdOrigin, Mention, Mode, NoIdentity, PlacementPart, ProviderRules, StateRow, is_echo,
+};
+use crate::inputs::project::RowId;
+use crate::inputs::state::saved_plan::ResourceChange;
+
+use super::model::{
+    Action, LostIds, OwnedIds, RecordedIds, ResolvedRow, RowMention, Stack, StackIds,
+};
+
+impl StackIds {
+    pub(crate) fn new(stack: &Stack) -> Self {
+        let recorded = stack.recorded_ids.get_or_init(|| read_state(stack));
+        let changes = changes_by_row(stack);
+        let mut mentions = Vec::new();
+        for &(row, position) in &recorded.foreign_mentions {
+            let Some(record) = stack.record(row) else {
+                continue;
+            };
+            let mention = &record.row.attributes.mentions[position as usize];
+            let is_ended = stack.rows[row].change.action == Action::Destroy
+                || changes.get(&row).is_some_and(|it| ends(it, mention));
+            mentions.push(RowMention {
+                row,
+                mention: mention.clone(),
+                action: if is_ended {
+                    Action::Destroy
+                } else {
+                    Action::Keep
+                },
+            });
+        }
+        if !changes.is_empty() {
+            mentions.extend(find_planned_mentions(stack, &changes, &recorded.owned));
+            mentions.sort_by(|a, b| (a.row, &a.mention).cmp(&(b.row, &b.mention)));
+        }
+        mentions.retain(|it| counts(stack, it));
+        let rows = stack.rows.indices();
+        let lost = rows.filter_map(|row| find_lost_ids(stack, row, &changes, &recorded.owned));
+        Self {
+            owned: recorded.owned.clone(),
+            mentions: mentions.into(),
+            lost: lost.collect(),
+        }
+    }
+}
+
+fn read_state(stack: &Stack) -> RecordedIds {
+    let rows = || {
+        let rows = stack.records_enumerated().map(|(id, it)| (id, &it.row));
+        rows.filter(|(_, row)| row.address.mode == Mode::Managed)
+    };
+    let all = Vec::from_iter(rows().flat_map(|(id, row)| row.own_ids().map(move |it| (id, it))));
+    let own: FxHashSet<_> = all.iter().map(|(_, id)| *id).collect();
+    let compared: Vec<bool> = (stack.records().zip(&stack.rows))
+        .map(|(record, row)| is_compared(&record.row, row))
+        .collect();
+    let foreign = rows().filter(|(id, _)| compared[id.index()]);
+    let foreign = foreign.flat_map(|(id, row)| {
+        let mentions = (0..).zip(&row.attributes.mentions);
+        let foreign = mentions.filter(|(_, mention)| !own.contains(&mention.id));
+        foreign.map(move |(position, _)| (id, position))
+    });
+    let placements = [PlacementPart::Account, PlacementPart::Region].map(|part| {
+        let values = rows().filter_map(|(_, row)| {
+            ProviderRules::behavior_for(&row.provider).recorded_placement(row, part)
+        });
+        let values = BTreeSet::from_iter(values);
+        values.into_iter().map(Into::into).collect()
+    });
+    let ids = all.into_iter().filter(|(id, _)| compared[id.index()]);
+    RecordedIds {
+        foreign_mentions: foreign.collect(),
+        owned: Arc::new(OwnedIds {
+            ids: ids.collect(),
+            placements,
+        }),
+    }
+}
+
+/// A row needs no identity to own or use an id. But the user can opt it out, and emulators repeat ids.
+fn is_compared(recorded: &StateRow, row: &ResolvedRow) -> bool {
+    match &row.claim {
+        Some(Err(
+            NoIdentity::ProviderOff(_)
+            | NoIdentity::OptedOutByTag(_)
+            | NoIdentity::IdentityInDefaultTags(_)
+            | NoIdentity::MalformedRealm(_)
+            | NoIdentity::OtherUniverse,
+        )) => false,
+        Some(Err(_)) => !ProviderRules::behavior_for(&recorded.provider).is_in_emulator(recorded),
+        Some(Ok(_)) | None => true,
+    }
+}
+
+/// The entries of a real plan.
+type Changes<'a> = FxHashMap<RowId, &'a ResourceChange>;
+
+fn changes_by_row(stack: &Stack) -> Changes<'_> {
+    let Some(plan) = stack.saved_plan() else {
+        return Changes::default();
+    };
+    let new = stack.rows.iter_enumerated().skip(stack.records().len());
+    let new: FxHashMap<_, _> = new.map(|(id, row)| (&row.address, id)).collect();
+    let entries = plan.changes.iter().filter_map(|entry| {
+        let recorded = entry.row.map(RowId::new);
+        Some((recorded.or(new.get(&entry.address).copied())?, entry))
+    });
+    entries.collect()
+}
+
+/// Whether an attribute certainly lacks the id after a change.
+fn ends(change: &ResourceChange, mention: &Mention) -> bool {
+    change.after.as_ref().is_some_and(|after| {
+        let mut unknown = after.unknown_attributes.iter();
+        !after.row.attributes.mentions.contains(mention)
+            && unknown.all(|name| **name != *mention.attribute)
+    })
+}
+
+/// The mentions that a real plan adds.
+fn find_planned_mentions(stack: &Stack, changes: &Changes, owned: &OwnedIds) -> Vec<RowMention> {
+    let own: FxHashSet<_> = owned.ids.iter().map(|(_, id)| *id).collect();
+    let mut mentions = Vec::new();
+    for (&row, change) in changes {
+        let Some(after) = &change.after else {
+            continue;
+        };
+        let recorded = stack.record(row).map(|it| &*it.row.attributes.mentions);
+        let is_new = |mention: &&Mention| {
+            !own.contains(&mention.id) && recorded.is_none_or(|it| !it.contains(mention))
+        };
+        let new = after.row.attributes.mentions.iter().filter(is_new);
+        mentions.extend(new.map(|mention| RowMention {
+            row,
+            mention: mention.clone(),
+            action: Action::Create,
+        }));
+    }
+    mentions
+}
+
+/// Refuses the mentions of a row with an ignore comment, and echoes that no block sets.
+fn counts(stack: &Stack, used: &RowMention) -> bool {
+    let (row, attribute) = (&stack.rows[used.row], &*used.mention.attribute);
+    let is_set = || {
+        let block = row.resource_id.map(|id| stack.resource(id));
+        block.is_some_and(|it| it.attribute(attribute).is_some() || it.has_blocks(&[attribute]))
+    };
+    !is_ignored(stack, row)
+        && (used.action == Action::Create
+            || !is_echo(&row.address.resource_type, attribute)
+            || is_set())
+}
+
+fn is_ignored(stack: &Stack, row: &ResolvedRow) -> bool {
+    stack.is_ignored(row.resource_id)
+        || matches!(row.claim, Some(Err(NoIdentity::OptedOutByComment)))
+}
+
+fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) -> Option<LostIds> {
+    let row = &stack.rows[at];
+    let listed = match (row.change.action, changes.get(&at)) {
+        (Action::Update | Action::Replace, Some(change)) => Some(&change.lost_ids),
+        (action, _) if action.removes_object() => None,
+        _ => return None,
+    };
+    if is_ignored(stack, row) && row.ignored_removal.is_none() {
+        return None;
+    }
+    let ids = owned.ids_of_row(at);
+    let ids: Box<[_]> = ids
+        .filter(|id| listed.is_none_or(|lost| lost.contains(id)))
+        .collect();
+    let claim = row.recorded_claim();
+    let claim = claim.filter(|claim| claim.origin == IdOrigin::Discovered);
+    let full_id = stack.record(at)?.row.attributes.full_id();
+    (!ids.is_empty()).then(|| LostIds {
+        row: at,
+        ids,
+        full_id: full_id.or(claim.map(|claim| &claim.id)).cloned(),
+    })
+}

@@ -1,0 +1,124 @@
+//! Finds the ids that the arguments of a stack evaluate to. They count also without a state.
+
+use rustc_hash::{FxHashMap, FxHashSet};
+use serde_json::Value as Json;
+
+use crate::engine::plan::evaluation::BlockInstance;
+use crate::engine::plan::model::{IdArgument, Stack};
+use crate::identity::{Address, IdHash, Mention, MentionKind, Mode, can_mention, find_ids};
+use crate::inputs::config::MergedBlock;
+use crate::language::eval::{Location, Value};
+
+use super::Planner;
+
+/// Terraform reads these itself, so the provider never gets them.
+const META_ARGUMENTS: [&str; 7] = [
+    "connection",
+    "count",
+    "depends_on",
+    "for_each",
+    "lifecycle",
+    "provider",
+    "provisioner",
+];
+
+impl Planner<'_> {
+    /// Evaluates all arguments, which is slow. Sorted by id, and without the stack's own objects.
+    pub(crate) fn find_id_arguments(&self, stack: &Stack) -> Vec<IdArgument> {
+        let rows = stack.rows.iter_enumerated();
+        let rows: FxHashMap<_, _> = rows.map(|(id, row)| (row.planned_address(), id)).collect();
+        let own: FxHashSet<_> = stack.records().flat_map(|it| it.row.own_ids()).collect();
+        let mut found = Vec::new();
+        for (node, module_node) in self.tree.current_nodes() {
+            let modules = self.evaluation.module_instances(node);
+            for block in module_node.module.resources() {
+                if block.base().is_opted_out() {
+                    continue;
+                }
+                for (address, _) in self.instances_in(block, &modules).0 {
+                    let row = rows.get(&address).copied();
+                    let is_recorded = row.is_some_and(|row| stack.record(row).is_some());
+                    let mut mentions = self.find_mentions(&address);
+                    mentions.retain(|mention| !own.contains(&mention.id));
+                    if mentions.is_empty() || !is_recorded && !self.is_certainly_created(&address) {
+                        continue;
+                    }
+                    found.extend(mentions.into_iter().map(|mention| {
+                        IdArgument {
+                            location: find_argument(block, &mention.attribute)
+                                .and_then(|location| self.tree.editable_location(node, location)),
+                            mention,
+                            address: address.clone(),
+                            row,
+                        }
+                    }));
+                }
+            }
+        }
+        found.sort_by_key(|argument| argument.mention.id);
+        found
+    }
+
+    fn find_mentions(&self, address: &Address) -> Vec<Mention> {
+        // The pipeline may pass another id than the default of a variable.
+        let evaluation = self.without_defaults;
+        let managed = Some(address).filter(|address| address.mode == Mode::Managed);
+        let Some(instance) = managed.and_then(|address| evaluation.resource_at(address)) else {
+            return Vec::new();
+        };
+        let mut mentions = Vec::new();
+        for name in argument_names(&instance) {
+            if META_ARGUMENTS.contains(&&*name) || !can_mention(&address.resource_type, &name) {
+                continue;
+            }
+            let ids = find_ids_in(&evaluation.argument_or_blocks(&instance, &name));
+            mentions.extend(ids.into_iter().map(|(id, kind)| Mention {
+                id,
+                attribute: (*name).into(),
+                kind,
+            }));
+        }
+        mentions
+    }
+}
+
+/// The names of the arguments and of the nested blocks.
+fn argument_names(instance: &BlockInstance) -> impl Iterator<Item = Box<str>> + use<> {
+    let mut names = instance.block.attribute_names();
+    let body = instance.block.base().body();
+    names.extend(body.blocks.iter().map(|it| it.effective_keyword().into()));
+    names.into_iter()
+}
+
+/// The value of an argument, or the keyword of the first nested block with this name.
+pub(super) fn find_argument(block: &MergedBlock, name: &str) -> Option<Location> {
+    if let Some(argument) = block.attribute(name) {
+        return Some(Location::new(&argument.file.path, argument.value.span));
+    }
+    let nested = block.blocks(name).into_iter();
+    let (file, nested) = nested.chain(block.dynamic_blocks(name)).next()?;
+    Some(Location::new(&file.path, nested.keyword.span))
+}
+
+/// The ids in the known parts of a value, by the rules for states. Sorted, each once.
+pub(super) fn find_ids_in(value: &Value) -> Vec<(IdHash, MentionKind)> {
+    let mut ids = Vec::new();
+    let document = Json::Array(vec![known_texts(value)]).to_string();
+    find_ids(&document, &mut |id, kind| ids.push((id, kind)));
+    ids.sort_unstable();
+    ids.dedup();
+    ids
+}
+
+fn known_texts(value: &Value) -> Json {
+    match (value.as_text(), value.entries()) {
+        (Some(text), _) => text.into(),
+        (None, []) => value.elements().iter().map(known_texts).collect(),
+        (None, entries) => {
+            let entries = entries.iter();
+            entries
+                .map(|it| (&*it.key, known_texts(&it.value)))
+                .collect()
+        }
+    }
+}
