@@ -19,6 +19,9 @@ inputs:
     default: "false"
   plans:
     description: Real plans, one STACK=FILE on each line. FILE is the output of `show -json PLAN`
+  before-apply:
+    description: Whether the job fails if a stack in `plans` must wait for the apply of another stack
+    default: "false"
   baseline:
     description: A file of `check --write-baseline`. Only new findings and new harm are reported
   paths:
@@ -69,6 +72,7 @@ runs:
         INPUT_ALL_WORKSPACES: ${{ inputs.all-workspaces }}
         INPUT_REQUIRE_STATES: ${{ inputs.require-states }}
         INPUT_PLANS: ${{ inputs.plans }}
+        INPUT_BEFORE_APPLY: ${{ inputs.before-apply }}
         INPUT_BASELINE: ${{ inputs.baseline }}
         INPUT_PATHS: ${{ inputs.paths }}
         INPUT_FAIL_ON: ${{ inputs.fail-on }}

@@ -14,8 +14,11 @@ use crate::base::text::escape_control_characters;
 use crate::engine::analysis::Snapshot;
 use crate::engine::plan::{Stack, find_read_files};
 use crate::inputs::project::{
-    WORKSPACE_FILE, is_module_file, list_all_files, local_directories, may_set_variables, normalize,
+    StackId, WORKSPACE_FILE, is_module_file, list_all_files, local_directories, may_set_variables,
+    normalize,
 };
+use crate::inputs::state::merge_objects;
+use crate::views::report::ApplyOrder;
 use crate::views::report::json::FORMAT_VERSION;
 use crate::views::setup::{OutsideFile, Proposal};
 
@@ -28,6 +31,10 @@ pub(super) struct AffectedArgs {
     /// Files that were changed, added or deleted. A directory stands for all files in it
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
+    /// Print the stacks in the order of their applies, one wave on each line. Exit with 1 if no
+    /// order is safe
+    #[arg(long)]
+    order: bool,
     /// The output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     format: OutputFormat,
@@ -63,16 +70,31 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .map(|(path, kind)| (snapshot.relative(path), kind))
         .collect();
     let stacks = uses.iter().map(|(stack, _)| stack);
+    let order = LazyCell::new(|| {
+        ApplyOrder::new(&snapshot, &stacks.clone().map(|stack| stack.id).collect())
+    });
     match arguments.format {
+        OutputFormat::Text if arguments.order => super::print(&render_waves(&order))?,
         OutputFormat::Text => {
-            let lines = stacks.map(|stack| escape_control_characters(&stack.name) + "\n");
+            let lines = stacks
+                .clone()
+                .map(|stack| escape_control_characters(&stack.name) + "\n");
             super::print(&String::from_iter(lines))?;
         }
-        OutputFormat::Json => super::print_json(&json!({
-            "version": FORMAT_VERSION,
-            "stacks": Vec::from_iter(stacks.map(|stack| invocation_json(&snapshot, stack))),
-            "unused_files": Vec::from_iter(unused.iter().map(|(path, _)| path)),
-        }))?,
+        OutputFormat::Json => {
+            let waves = order.wave_numbers();
+            let stacks = stacks.clone().map(|stack| {
+                let wave = json!({ "wave": waves[&stack.id] });
+                merge_objects([invocation_json(&snapshot, stack), wave])
+            });
+            let names = |cycle: &Vec<StackId>| Vec::from_iter(cycle.iter().map(|it| it.name()));
+            super::print_json(&json!({
+                "version": FORMAT_VERSION,
+                "stacks": Vec::from_iter(stacks),
+                "unused_files": Vec::from_iter(unused.iter().map(|(path, _)| path)),
+                "order_cycles": Vec::from_iter(order.cycles.iter().map(names)),
+            }))?;
+        }
     }
     // These files may change a stack that is not listed.
     for (path, kind) in unused {
@@ -86,7 +108,32 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     {
         super::print_message(format!("note: {}", proposal.recommendation()));
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(if arguments.order {
+        report_order_problems(&order)
+    } else {
+        ExitCode::SUCCESS
+    })
+}
+
+fn render_waves(order: &ApplyOrder) -> String {
+    let lines = order.waves.iter().map(|wave| {
+        let names = wave.iter().map(|it| escape_control_characters(it.name()));
+        Vec::from_iter(names).join(" ") + "\n"
+    });
+    lines.collect()
+}
+
+fn report_order_problems(order: &ApplyOrder) -> ExitCode {
+    for (later, earlier) in &order.outside {
+        super::print_message(format!(
+            "warning: {later} must wait for {earlier}, which these files do not affect. Apply \
+             {earlier} first"
+        ));
+    }
+    order
+        .describe_cycles()
+        .for_each(|it| super::print_error(&it));
+    ExitCode::from(u8::from(!order.cycles.is_empty()))
 }
 
 /// The directory and the options with which the user plans a stack.

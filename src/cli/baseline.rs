@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::files;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, MAX_RELATED};
+use crate::engine::checks::{Finding, MAX_RELATED, Severity};
 use crate::engine::claims::{ConflictSubject, Harm};
 
 use fingerprint::FingerprintForm;
@@ -90,7 +90,8 @@ impl Baseline {
                 .unwrap_or_else(|| fingerprints.any(|it| self.accepts(it, finding.harm())));
             is_uncertain |= is_known && conflicts.is_none() && has_unhashed_victims(finding);
             position += 1;
-            !is_known
+            // An accepted note must not let an apply pass in the wrong order.
+            !is_known || finding.is_about_order() && finding.severity == Severity::Error
         });
         is_uncertain
     }

@@ -43,6 +43,9 @@ pub(super) struct CheckArgs {
     report_files: Vec<ReportFile>,
     #[command(flatten)]
     plans: PlanOptions,
+    /// Fail if a stack with a --plan must wait for the apply of another stack
+    #[arg(long, requires = "plan")]
+    before_apply: bool,
     /// Apply all safe fixes, then report the remaining problems
     #[arg(long, conflicts_with = "plan")]
     fix: bool,
@@ -223,6 +226,12 @@ impl CheckArgs {
     ) -> (Vec<Finding>, SelectionResult) {
         let (start, snapshot) = (Instant::now(), &read.snapshot);
         let mut findings = read.find_all();
+        if self.before_apply {
+            let has_plan = |stack| snapshot.stacks.lazy(stack).given_plan().is_some();
+            findings
+                .iter_mut()
+                .for_each(|it| it.require_order(has_plan));
+        }
         let may_hide_victims = baseline.is_some_and(|it| it.remove_known(snapshot, &mut findings));
         findings.retain(|finding| {
             let matches = |code: &String| code == finding.code;

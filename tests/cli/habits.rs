@@ -148,15 +148,15 @@ fn affected_prints_a_matrix_and_the_files_that_it_cannot_assign() {
     let affected = |file| json(&run(workspace.root(), &["affected", "--format=json", file]));
     let stack = json!({
         "name": "a@prod", "directory": "a", "workspace": "default",
-        "backend_files": ["a/prod.tfbackend"], "var_files": [],
+        "backend_files": ["a/prod.tfbackend"], "var_files": [], "wave": 1,
     });
     assert_eq!(
         affected("a/main.tf"),
-        json!({ "version": 1, "stacks": [stack], "unused_files": [] })
+        json!({ "version": 1, "stacks": [stack], "unused_files": [], "order_cycles": [] })
     );
     assert_eq!(
         affected("other/prod.tfvars"),
-        json!({ "version": 1, "stacks": [], "unused_files": ["other/prod.tfvars"] })
+        json!({ "version": 1, "stacks": [], "unused_files": ["other/prod.tfvars"], "order_cycles": [] })
     );
 }
 

@@ -23,6 +23,7 @@ mod limits;
 mod many_findings;
 mod names;
 mod next_steps;
+mod order;
 mod overlaps;
 mod plans;
 mod providers;

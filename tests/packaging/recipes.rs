@@ -243,6 +243,61 @@ fn the_workflow_for_atlantis_applies_only_a_harmless_plan() {
     }
 }
 
+/// `reader` has a local state, and starts to read a new output of `web`.
+fn unapplied_output() -> Option<Example> {
+    let Repository { files, .. } = Repository::new()?;
+    let state =
+        json!({ "version": 4, "serial": 1, "lineage": "a", "outputs": {}, "resources": [] });
+    for name in ["web", "reader"] {
+        files.remove(&format!("live/{name}/backend.tf"));
+        let state = state.to_string().replace("\"a\"", &format!("{name:?}"));
+        files.write(&format!("live/{name}/terraform.tfstate"), state);
+    }
+    files.write(
+        "live/web/main.tf",
+        "output \"queue\" { value = \"orders\" }\n",
+    );
+    files.write(
+        "live/reader/main.tf",
+        "data \"terraform_remote_state\" \"web\" {\n  backend = \"local\"\n  \
+         config = { path = \"../web/terraform.tfstate\" }\n}\n\
+         output \"queue\" { value = data.terraform_remote_state.web.outputs.queue }\n",
+    );
+    Some(files)
+}
+
+#[test]
+fn the_workflow_for_applies_follows_the_waves() {
+    let Some(files) = unapplied_output() else {
+        return;
+    };
+    let mut job = Job::new(&files);
+    let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
+    job.run_script(&json!({ "run": format!("git init -q && {commit} && git add -A && {commit}") }));
+    let code = job.run_steps(&recipe("Apply in waves")["jobs"]["apply"]["steps"]);
+    assert_eq!(code, 0, "{}", job.log);
+    assert!(
+        files
+            .read("live/reader/terraform.tfstate")
+            .contains("orders")
+    );
+}
+
+#[test]
+fn the_action_stops_an_apply_that_must_wait() {
+    let Some(files) = unapplied_output() else {
+        return;
+    };
+    let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [] });
+    files.write("reader.plan", plan.to_string());
+    for (before_apply, code) in [("false", 0), ("true", 1)] {
+        let mut job = Job::new(&files);
+        let inputs = json!({ "plans": "live/reader=reader.plan", "before-apply": before_apply });
+        assert_eq!(job.run_action(&inputs), code, "{}", job.log);
+        assert!(job.summary().contains("1. `live/web`\n2. `live/reader`\n"));
+    }
+}
+
 /// Runs a recipe in a repository with a new stack, and one that has only a named workspace.
 fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
     let Some(repository) = Repository::new().map(Repository::with_unapplied_defaults) else {

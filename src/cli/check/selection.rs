@@ -16,7 +16,7 @@ pub(super) struct PathSelection<'a> {
     paths: &'a [PathBuf],
     /// The stacks in the paths.
     stacks: BTreeSet<StackId>,
-    /// The stacks that have a plan or use one of the files. Only the harm that they do counts.
+    /// The stacks that have a plan or use one of the files. Only their harm and their order count.
     changed_stacks: BTreeSet<StackId>,
 }
 
@@ -48,9 +48,10 @@ impl<'a> PathSelection<'a> {
             return entry_files.any(|file| is_in_paths(self.paths, file))
                 || !stacks_using(self.snapshot, path).is_disjoint(&self.stacks);
         }
-        let does_harm = finding.caused_harm() > Some(Harm::Overwrites);
+        let is_about_apply =
+            finding.caused_harm() > Some(Harm::Overwrites) || finding.is_about_order();
         finding.responsible_stacks().any(|stack| {
-            self.stacks.contains(&stack) || does_harm && self.changed_stacks.contains(&stack)
+            self.stacks.contains(&stack) || is_about_apply && self.changed_stacks.contains(&stack)
         })
     }
 }

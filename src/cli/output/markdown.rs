@@ -1,5 +1,5 @@
-//! A summary for a pull request: the harmed stacks, the problems with the worst first, and what was
-//! not compared.
+//! A summary for a pull request: the harmed stacks, the order of applies, the problems with the
+//! worst first, and what was not compared.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +11,7 @@ use crate::engine::checks::Finding;
 use crate::engine::claims::Harm;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
-use crate::views::report::{OutputSyntax, escape_output, markdown};
+use crate::views::report::{ApplyOrder, OutputSyntax, escape_output, markdown};
 
 use super::finding_group::{FindingGroup, group_for_reading};
 use super::report::CheckReport;
@@ -21,7 +21,7 @@ use super::summary::{describe_outside_paths, summary_line};
 /// GitHub refuses a comment of more than 65,536 characters. The rest is for the text of a bot.
 const MAX_BYTES: usize = 60_000;
 
-/// The limit for the table, and for what was not compared. The problems get the remaining space.
+/// The limit for each section but the problems, which get the remaining space.
 const MAX_SECTION_BYTES: usize = 12_000;
 
 /// A longer name or sentence is cut, so that it cannot displace the other problems.
@@ -37,10 +37,11 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
     problems.sort_by_key(|problem| Reverse((problem.main.harm(), problem.main.severity)));
     let harms = find_harms(report.findings);
     let start = format!(
-        "## gantrycd-ls: {}\n\n{}{}",
+        "## gantrycd-ls: {}\n\n{}{}{}",
         headline(report, &harms, &problems),
         summary_line(report, &problems),
-        page.harm_table(&harms)
+        page.harm_table(&harms),
+        page.order()
     );
     let end = page.not_compared();
     let items = problems.iter().map(|problem| page.problem(problem));
@@ -133,6 +134,24 @@ impl SummaryPage<'_> {
         });
         let heading = "| harmed stack | harm | by the apply of |\n|---|---|---|\n";
         section(heading, rows, MAX_SECTION_BYTES)
+    }
+
+    /// Empty unless a stack must wait.
+    fn order(&self) -> String {
+        if !self.report.findings.iter().any(Finding::is_about_order) {
+            return String::new();
+        }
+        let order = ApplyOrder::for_waiting_stacks(self.report.snapshot);
+        let cycles = order.describe_cycles();
+        let mut lines = Vec::from_iter(cycles.map(|text| format!("- {}\n", self.prose(&text))));
+        if lines.is_empty() {
+            lines.extend(order.waves.iter().zip(1..).map(|(wave, number)| {
+                let names = wave.iter().map(|stack| self.code(stack.name()));
+                format!("{number}. {}\n", join_names(names, ", "))
+            }));
+        }
+        let heading = "### Order of applies\n\n";
+        section(heading, lines.into_iter(), MAX_SECTION_BYTES)
     }
 
     fn problem(&self, problem: &FindingGroup) -> String {

@@ -47,7 +47,7 @@ impl Snapshot {
     fn locate_victims(&self, conflict: &mut Conflict) {
         match &conflict.subject {
             // Each of these victims has a finding of its own.
-            ConflictSubject::Duplicate(_) | ConflictSubject::State => {}
+            ConflictSubject::Duplicate(_) | ConflictSubject::State | ConflictSubject::Order(_) => {}
             ConflictSubject::Overlap(_)
             | ConflictSubject::ReadObject(_)
             | ConflictSubject::UsedObject => {

@@ -9,6 +9,7 @@ mod diff;
 mod elsewhere;
 mod indexes;
 mod module_nodes;
+mod order;
 mod preview;
 mod skipped_files;
 mod snapshot;

@@ -35,6 +35,7 @@ pub use fixes::Fix;
 pub(crate) use fixes::{Edit, FixLister, ignore_comment_fix, list_fixes};
 pub(crate) use preview::preview_findings;
 pub use rules::ALL;
+pub(crate) use rules::stacks::apply_order::SPLIT_THE_CHANGE;
 pub(crate) use rules::tags::emulator_without_realm::uses_emulator;
 pub(crate) use rules::{UnreachedTag, find_cycles, unreached_tag};
 pub use settings::CHECK_CODES;

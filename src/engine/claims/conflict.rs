@@ -10,7 +10,7 @@ use crate::identity::overlap::OverlapRelation;
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 
-use super::{Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing};
+use super::{Harm, MissingOutput, ObjectKey, RowOrStack, RowRef, Timing, WaitReason};
 
 /// The next apply of some stacks harms others. A cause or a victim can be in another repository.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -41,6 +41,8 @@ pub(crate) enum ConflictSubject {
     Output(MissingOutput),
     /// A state that the causes and the victims write.
     State,
+    /// The causes must be applied after the victims.
+    Order(WaitReason),
 }
 
 /// A row or a stack that suffers the harm of a conflict.

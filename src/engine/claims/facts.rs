@@ -6,8 +6,8 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::{
-    Action, Doubt, IdentityAfter, LookupName, OnConflict, OverlapUse, PossibleRead, RowServers,
-    Stack, StackIds, StackOutputs, Successor,
+    Action, Doubt, IdentityAfter, LookupName, NewRead, OnConflict, OverlapUse, PossibleRead,
+    RowServers, Stack, StackIds, StackOutputs, Successor,
 };
 use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
 use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
@@ -31,6 +31,7 @@ pub(crate) struct StackFacts {
     pub(crate) ids: StackIds,
     pub(super) successors: Box<[Successor]>,
     pub(super) servers: RowServers,
+    pub(super) new_reads: Box<[NewRead]>,
     pub(super) state_reads: Box<[StateRead]>,
     /// The units that a Terragrunt unit declares as dependencies.
     pub(super) declared_dependencies: Box<[StateAddress]>,
@@ -112,6 +113,7 @@ impl StackFacts {
             ids: StackIds::new(stack),
             successors: stack.successors.clone(),
             servers: stack.servers.clone(),
+            new_reads: stack.new_reads.clone(),
             state_reads: state_reads(stack).collect(),
             declared_dependencies: declared_dependencies(stack).collect(),
             outputs: stack.outputs.clone(),

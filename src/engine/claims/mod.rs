@@ -16,6 +16,7 @@ mod index;
 mod keys;
 mod mentions;
 mod object_uses;
+mod order;
 mod outputs;
 mod overlap_queries;
 mod overlaps;
@@ -36,6 +37,7 @@ pub use keys::{ObjectKey, RowRef};
 pub(crate) use keys::{RowOrStack, SharedKey};
 pub(crate) use mentions::IdUse;
 pub(crate) use object_uses::IdentityMatches;
+pub(crate) use order::WaitReason;
 pub(crate) use outputs::MissingOutput;
 
 pub(crate) use published::{IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedUse};

@@ -216,20 +216,24 @@ impl<'a> KeyUser<'a> {
     /// The uses that other stacks may have after their next apply, without duplicates of this
     /// resource.
     fn others(&self, users: &[Self]) -> impl Iterator<Item = Self> + Clone {
-        users.iter().copied().filter(move |other| {
-            other.used.stays()
-                && !other.stack.state.is_same(&self.stack.state)
-                && !self
-                    .stack
-                    .is_apart(self.used.row, other.stack, other.used.row)
-                && !self.may_repeat(other)
-                && !other.may_repeat(self)
-                && !self.has_identity_of(other)
-        })
+        let users = users.iter().copied();
+        users.filter(move |other| other.used.stays() && self.can_meet(other))
+    }
+
+    /// Whether a use belongs to another stack on the same server, and to no duplicate of this
+    /// resource.
+    pub(super) fn can_meet(&self, other: &Self) -> bool {
+        !other.stack.state.is_same(&self.stack.state)
+            && !self
+                .stack
+                .is_apart(self.used.row, other.stack, other.used.row)
+            && !self.may_repeat(other)
+            && !other.may_repeat(self)
+            && !self.has_identity_of(other)
     }
 
     /// Whether another resource of this stack starts the same use.
-    fn starts_again(&self, users: &[Self]) -> bool {
+    pub(super) fn starts_again(&self, users: &[Self]) -> bool {
         users.iter().any(|user| {
             user.stack.id == self.stack.id
                 && user.used.is_new()

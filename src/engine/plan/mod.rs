@@ -35,7 +35,7 @@ pub(crate) use lazy_stack::LazyStack;
 pub use model::{Action, IdentityAfter, PlanReason, ResolvedRow, Stack, Tag};
 pub(crate) use model::{
     Change, ChangeEvidence, DataFiles, Doubt, GapReason, IgnoredTags, IndexedName, IndexedNameKind,
-    LookupName, Move, NewAddress, NewAddresses, OutputRead, OverlapUse, PlannedOutcome,
+    LookupName, Move, NewAddress, NewAddresses, NewRead, OutputRead, OverlapUse, PlannedOutcome,
     PossibleRead, ProviderConfig, ReadTarget, ResolvedTagValue, ResourceConfig, SearchIndex,
     SectionTags, StackOutputs, Successor, UnknownReference, UnrecognizedKey,
     may_ignore_tag_changes, overlap_uses_of_row,

@@ -10,6 +10,7 @@ mod ids;
 mod imports;
 mod lookup_names;
 mod new_addresses;
+mod new_reads;
 mod new_resources;
 mod object_names;
 mod overlap_uses;
@@ -173,6 +174,7 @@ impl<'a> Planner<'a> {
             Some(saved) => self.follow_plan(saved),
             None => self.predict_rows(reusable),
         };
+        plan.new_reads = self.find_new_reads(reusable, &plan);
         self.plan_remote_states(reusable, &mut plan);
         for node in self.tree.nodes().indices() {
             plan.provider_configs

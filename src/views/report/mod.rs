@@ -4,6 +4,7 @@
 //! once. A [`ResourceReport`] only looks things up and is cheap enough for long lists; an
 //! [`Explanation`] evaluates the configuration again, for one resource that a user asks about.
 
+mod apply_order;
 mod elsewhere;
 mod explanation;
 mod explanation_json;
@@ -20,6 +21,7 @@ mod stack_report;
 mod suggestions;
 mod text;
 
+pub(crate) use apply_order::ApplyOrder;
 pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
 pub(crate) use explanation::{ConfiguredTag, ConfiguredTags, Explanation};
 pub(crate) use explanation_json::explanation_json;

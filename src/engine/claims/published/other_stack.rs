@@ -212,6 +212,7 @@ impl FactsBuilder {
             ids: StackIds::default(),
             successors: Box::default(),
             servers: RowServers::default(),
+            new_reads: Box::default(),
             state_reads: self.state_reads.into(),
             declared_dependencies: Box::default(),
             outputs: self.outputs,

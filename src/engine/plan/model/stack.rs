@@ -16,6 +16,7 @@ use super::footprint::{ExceededLimits, FileStamps, Footprint, are_unchanged};
 use super::gap::UnidentifiedInstances;
 use super::mentioned_ids::{FutureUses, IdArgument};
 use super::new_address::NewAddresses;
+use super::new_read::NewRead;
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
 use super::overlap_use::OverlapUse;
 use super::possible_read::PossibleRead;
@@ -38,6 +39,8 @@ pub struct Stack {
     /// New objects that have the same type as a removed object.
     pub(crate) successors: Box<[Successor]>,
     pub(crate) servers: RowServers,
+    /// The data sources that ask for an object which they have not read before.
+    pub(crate) new_reads: Box<[NewRead]>,
     /// The evaluated tags of the resources, if the configuration has gantrycd tags.
     pub resource_configs: Vec<ResourceConfig>,
     /// The evaluated tags of the provider blocks.
@@ -72,6 +75,7 @@ pub(crate) struct StackPlan {
     pub unidentified: Vec<UnidentifiedInstances>,
     pub successors: Vec<Successor>,
     pub servers: RowServers,
+    pub new_reads: Vec<NewRead>,
     pub resource_configs: Vec<ResourceConfig>,
     pub provider_configs: Vec<ProviderConfig>,
     pub remote_states: Vec<RemoteState>,
@@ -131,6 +135,7 @@ impl Stack {
             unidentified: plan.unidentified.into(),
             successors: plan.successors.into(),
             servers: plan.servers,
+            new_reads: plan.new_reads.into(),
             resource_configs: plan.resource_configs,
             provider_configs: plan.provider_configs,
             remote_states: plan.remote_states,

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use compact_str::CompactString;
 use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
 
 use index_vec::{IndexSlice, IndexVec};
 
@@ -35,7 +36,7 @@ impl NodeId {
 }
 
 /// A resource block, by its module in the stack's tree.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ResourceId {
     pub(crate) module_node: NodeId,
     /// Position in the module's resources.

@@ -421,9 +421,14 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
             )
         };
         assert_harm(&text(REMOTE_CALL), expected);
+        let is_parent = a_row.starts_with("aws_iam_policy");
         assert_harm(
             &text("module 'm' {\nsource = 'org/m/aws'\ncount = 0\n}"),
-            Quiet,
+            if is_parent {
+                Information("Apply b first")
+            } else {
+                Quiet
+            },
         );
     }
 }

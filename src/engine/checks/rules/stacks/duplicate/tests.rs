@@ -111,7 +111,9 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
     );
     check(&handed_over_bucket(REMOVED, import));
     // Without the import, b creates a new object after a has destroyed its own.
-    check(&handed_over_bucket("", ""));
+    let found = findings(&Fixture::new(&handed_over_bucket("", "")));
+    let titles = Vec::from_iter(found.iter().map(|finding| &finding.title));
+    assert_eq!(titles, ["Apply a first: it still manages this bucket"]);
 }
 
 #[test]

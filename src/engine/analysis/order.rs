@@ -1,0 +1,75 @@
+//! Runs all searches for applies that must wait for other applies.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::engine::claims::{Conflict, ConflictSubject, WaitReason};
+use crate::inputs::project::StackId;
+
+use super::Snapshot;
+
+impl Snapshot {
+    /// The conflicts whose only cause must be applied after the victims. All parties are in the
+    /// workspace, because nothing is known about the next applies of other repositories.
+    pub(crate) fn order_conflicts(&self) -> Vec<Conflict> {
+        let mut conflicts = self.claims.waiting_resources();
+        conflicts.extend(self.waiting_for_users());
+        for stack in self.stacks.iter_lazy() {
+            let is_never_applied = stack.is_never_applied() && stack.plan.is_none();
+            conflicts.extend(self.claims.waiting_for_outputs(stack.id, is_never_applied));
+            conflicts.extend(self.claims.waiting_for_objects(stack.id));
+        }
+        conflicts.retain(|conflict| self.is_wait_proven(conflict));
+        remove_repeated_rows(&mut conflicts);
+        conflicts
+    }
+
+    /// The rows that lose an id which other stacks mention only until their own next apply.
+    fn waiting_for_users(&self) -> Vec<Conflict> {
+        let mut conflicts = Vec::new();
+        for (owner, lost) in self.claims.losses() {
+            let mut users = (lost.ids.iter()).flat_map(|id| self.claims.mentions_of(owner, *id));
+            if users.next().is_some() {
+                self.add_used_object(owner, &mut conflicts);
+            }
+        }
+        conflicts.retain(|it| it.is_resolved() && it.parties().all(|it| !it.stack.is_elsewhere()));
+        conflicts
+    }
+
+    /// Without a whole state, each resource looks new. And equal ids in two realms are two objects.
+    fn is_wait_proven(&self, conflict: &Conflict) -> bool {
+        let (cause, victim) = (conflict.causes[0].stack, conflict.victims[0].party.stack);
+        let realms = |stack| &self.stacks.lazy(stack).outline.realms;
+        match &conflict.subject {
+            ConflictSubject::Order(WaitReason::Overlap(used)) if !used.is_new() => true,
+            ConflictSubject::Order(WaitReason::Overlap(_) | WaitReason::SameObject(_)) => {
+                self.knows_all_rows(cause)
+            }
+            ConflictSubject::Order(WaitReason::NewObject(read)) => {
+                let (own, other) = (realms(cause), realms(victim));
+                self.knows_all_rows(victim)
+                    && (read.previous.is_some() || own == other || !own.is_disjoint(other))
+            }
+            _ => true,
+        }
+    }
+
+    fn knows_all_rows(&self, stack: StackId) -> bool {
+        let stack = self.stacks.lazy(stack);
+        stack.plan.is_some() || stack.local_state().is_some() || stack.is_never_applied()
+    }
+}
+
+/// Keeps the first reason for which one row waits for another.
+fn remove_repeated_rows(conflicts: &mut Vec<Conflict>) {
+    let mut pairs = BTreeSet::new();
+    conflicts.retain_mut(|conflict| {
+        if let Some(cause) = conflict.causing_row() {
+            let victims = conflict.victims.iter();
+            let new = victims.filter(|victim| pairs.insert((cause, victim.party)));
+            conflict.victims = Arc::from_iter(new.cloned());
+        }
+        !conflict.victims.is_empty()
+    });
+}

@@ -1,0 +1,149 @@
+//! The next apply is safe only after the apply of another stack.
+//!
+//! One change often edits two stacks. The finding is in the stack that must wait, until the state
+//! of the other stack shows its part of the change. A stack must wait if its next apply:
+//!
+//! - deletes a parent or an object that the state of another stack still uses, and that stack's next
+//!   apply ends the use
+//! - writes a list, while another stack is about to delete its own entry there
+//! - creates an object or fills a slot that another stack is about to destroy
+//! - reads an output that the other stack declares, but its state lacks. A state also lacks each
+//!   output whose value is null.
+//! - asks by name or id for an object that only the next apply of another stack creates
+//!
+//! A data source or an output that a stack no longer reads needs no order, because no plan fails.
+//!
+//! If two stacks must wait for each other, split the change. First add the new objects and outputs,
+//! and move their users. Remove the old ones in a second change.
+//!
+//! [`affected --order`](../command-line.md#the-order-of-applies) prints the order.
+//! [`check --before-apply`](../ci.md#before-each-apply) makes this finding an error for the stack that
+//! is about to be applied.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- live/network/main.tf
+//! resource "aws_route53_zone" "old" {
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply live/web first: it still uses this zone
+//!   count = 0
+//!   name  = "old.example"
+//! }
+//! #- live/network/terraform.tfstate
+//! aws_route53_zone.old[0] arn=arn:aws:route53:::hostedzone/Z0123456789
+//! #- live/web/main.tf
+//! resource "aws_route53_record" "www" {
+//!   zone_id = "Z9876543210"
+//! }
+//! #- live/web/terraform.tfstate
+//! aws_route53_record.www .zone_id=Z0123456789
+//! ```
+//!
+//! # Fixed
+//!
+//! The stack `live/web` is applied.
+//!
+//! ```hcl
+//! #- live/web/terraform.tfstate
+//! aws_route53_record.www .zone_id=Z9876543210
+//! ```
+
+mod readers;
+mod resources;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Check, CheckScope, Finding, Severity, find_cycles, no_fixes};
+use crate::engine::claims::Conflict;
+use crate::inputs::project::StackId;
+
+pub(crate) const CHECK: Check = Check {
+    code: "apply-order",
+    page: include_str!("../../../../../docs/checks/apply-order.md"),
+    severity: Severity::Information,
+    scope: CheckScope::Workspace(check),
+    fixes: no_fixes,
+};
+
+/// The advice if stacks must wait for each other.
+pub(crate) const SPLIT_THE_CHANGE: &str = "make two changes: first add the new objects and outputs \
+     and move their users, then remove the old ones";
+
+fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let conflicts = snapshot.order_conflicts();
+    let order = StackCycles::new(&conflicts);
+    let (of_rows, of_stacks): (Vec<_>, Vec<_>) =
+        conflicts.iter().partition(|it| it.causing_row().is_some());
+    let findings = of_rows.into_iter();
+    let findings = findings.filter_map(|conflict| resources::finding(snapshot, conflict, &order));
+    let mut findings = Vec::from_iter(findings);
+    findings.extend(readers::findings(snapshot, &of_stacks, &order));
+    findings
+}
+
+/// The stacks that must wait for each other.
+struct StackCycles {
+    cycles: Vec<Vec<StackId>>,
+    /// The position in `cycles`.
+    by_stack: BTreeMap<StackId, usize>,
+}
+
+impl StackCycles {
+    fn new(conflicts: &[Conflict]) -> Self {
+        let pairs = BTreeSet::from_iter(conflicts.iter().flat_map(Conflict::stack_pairs));
+        let cycles = find_cycles(&Vec::from_iter(pairs));
+        let members = cycles.iter().enumerate();
+        let members = members.flat_map(|(at, cycle)| cycle.iter().map(move |stack| (*stack, at)));
+        Self {
+            by_stack: members.collect(),
+            cycles,
+        }
+    }
+
+    fn find(&self, conflict: &Conflict) -> Option<&[StackId]> {
+        let cycle = self.by_stack.get(&conflict.causes[0].stack)?;
+        let mut victims = conflict.victims.iter();
+        let is_on_cycle = victims.any(|it| self.by_stack.get(&it.party.stack) == Some(cycle));
+        is_on_cycle.then(|| &*self.cycles[*cycle])
+    }
+
+    /// Adds the help for the cause of a conflict.
+    fn advise(&self, finding: Finding, conflict: &Conflict) -> Finding {
+        let Some(cycle) = self.find(conflict) else {
+            let first = conflict.victim_stacks();
+            let states = if first.len() == 1 {
+                "its state"
+            } else {
+                "their states"
+            };
+            let first = join_briefly(first.len(), first);
+            return finding.with_help(format!(
+                "apply {first}, and fetch {states} with `gantrycd-ls refresh`"
+            ));
+        };
+        let stacks = join_briefly(cycle.len(), cycle);
+        finding
+            .with_note(format!(
+                "{stacks} must wait for each other, so no order is safe"
+            ))
+            .with_help(SPLIT_THE_CHANGE)
+    }
+}
+
+impl Finding {
+    /// Whether its stacks must wait for the apply of another stack.
+    pub(crate) fn is_about_order(&self) -> bool {
+        self.code == CHECK.code
+    }
+
+    /// Makes a finding about the order an error if one of its stacks is about to be applied.
+    pub(crate) fn require_order(&mut self, is_applied: impl Fn(StackId) -> bool) {
+        if self.is_about_order() && self.parties.iter().any(|party| is_applied(party.stack)) {
+            self.severity = Severity::Error;
+        }
+    }
+}

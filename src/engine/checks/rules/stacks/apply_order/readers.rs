@@ -1,0 +1,92 @@
+//! A stack must wait until another stack has created an output or an object that it reads.
+
+use std::collections::BTreeMap;
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, RelatedLocation, limit_related};
+use crate::engine::claims::{Conflict, ConflictSubject, WaitReason};
+use crate::engine::plan::object_noun;
+use crate::language::eval::Location;
+
+use super::{CHECK, StackCycles};
+
+/// The text of a reader that needs the apply of an owner.
+struct EarlyRead<'a> {
+    conflict: &'a Conflict,
+    location: Location,
+    /// `the output vpc_id`
+    subject: String,
+}
+
+/// One finding for each reader and owner, at the first read. Readers that share it get one together.
+pub(super) fn findings(
+    snapshot: &Snapshot,
+    conflicts: &[&Conflict],
+    cycles: &StackCycles,
+) -> Vec<Finding> {
+    let mut by_pair: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for read in conflicts
+        .iter()
+        .filter_map(|it| EarlyRead::new(snapshot, it))
+    {
+        let pair = read.conflict.stack_pairs().next();
+        by_pair.entry(pair).or_default().push(read);
+    }
+    let mut by_location: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for mut reads in by_pair.into_values() {
+        reads.sort_by(|a, b| a.location.cmp(&b.location));
+        let EarlyRead { conflict, .. } = reads[0];
+        let owner = conflict.victims[0].party.stack;
+        let key = (reads[0].location.clone(), owner, cycles.find(conflict));
+        by_location.entry(key).or_default().push(reads);
+    }
+    let groups = by_location.into_values();
+    Vec::from_iter(groups.map(|by_reader| finding(snapshot, &by_reader, cycles)))
+}
+
+fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycles) -> Finding {
+    let (first, further) = (&by_reader[0][0], &by_reader[0][1..]);
+    let owner = first.conflict.victims[0].party.stack;
+    let readers = Vec::from_iter(by_reader.iter().map(|reads| reads[0].conflict.causes[0]));
+    let names = join_briefly(readers.len(), readers.iter().map(|reader| reader.stack));
+    let title = format!("Apply {owner} first: it adds {}", first.subject);
+    let mut finding = CHECK
+        .finding(first.location.clone(), title)
+        .with_label(format!("until then, {names} cannot read it"));
+    finding.related = limit_related(further.iter(), |read| {
+        let message = format!("{owner} also adds {}", read.subject);
+        RelatedLocation::new(message, read.location.clone())
+    });
+    let conflict = Conflict {
+        causes: readers[..].into(),
+        ..first.conflict.clone()
+    };
+    let finding = cycles.advise(finding, &conflict);
+    finding.with_conflict(snapshot, &conflict, readers)
+}
+
+impl<'a> EarlyRead<'a> {
+    fn new(snapshot: &Snapshot, conflict: &'a Conflict) -> Option<Self> {
+        let reader = &snapshot.stacks[conflict.causes[0].stack];
+        let (location, subject) = match &conflict.subject {
+            ConflictSubject::Order(WaitReason::NewOutput(state, name)) => {
+                let mut reads = reader.reads_of_output(state, name);
+                let location = reads.find(|read| read.is_required)?.location.clone();
+                let location = snapshot.written_location(location);
+                (location, format!("the output `{name}`"))
+            }
+            ConflictSubject::Order(WaitReason::NewObject(read)) => {
+                let noun = object_noun(&read.address.resource_type);
+                let location = snapshot.resource_location(reader, read.block)?;
+                (location, format!("the {noun} `{}`", read.name))
+            }
+            _ => return None,
+        };
+        Some(Self {
+            conflict,
+            location,
+            subject,
+        })
+    }
+}

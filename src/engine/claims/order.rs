@@ -1,0 +1,231 @@
+//! Finds the stacks whose apply is safe only after the apply of another stack.
+//!
+//! The causes of these conflicts must wait for the victims. No harm is done in that order.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::{Action, LookupName, NewRead, OverlapUse, overlap_uses_of_row};
+use crate::identity::overlap::{OverlapKey, OverlapRole};
+use crate::inputs::project::{StackId, StateAddress};
+
+use super::facts::UseRole;
+use super::object_uses::Claimant;
+use super::overlaps::KeyUser;
+use super::{
+    ClaimIndex, Conflict, ConflictSubject, ObjectKey, RowOrStack, RowRef, StackDependency,
+    StackFacts, Timing, Victim,
+};
+
+/// The reason why the cause of a conflict must wait.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum WaitReason {
+    /// It deletes a parent, writes a list or fills a slot that the victims are about to leave.
+    Overlap(OverlapUse),
+    /// It creates an object that the victim is about to destroy.
+    SameObject(ObjectKey),
+    /// It reads an output that the victim declares, but has not applied.
+    NewOutput(Arc<StateAddress>, ArcStr),
+    /// It asks for an object that the victim is about to create.
+    NewObject(NewRead),
+}
+
+impl Conflict {
+    /// The stack of the first cause, with the stack of each victim.
+    pub(crate) fn stack_pairs(&self) -> impl Iterator<Item = (StackId, StackId)> {
+        let victims = self.victims.iter();
+        victims.map(|victim| (self.causes[0].stack, victim.party.stack))
+    }
+
+    /// `None` without victims.
+    fn waiting(reason: WaitReason, cause: RowOrStack, victims: Vec<RowOrStack>) -> Option<Self> {
+        (!victims.is_empty()).then(|| Self {
+            subject: ConflictSubject::Order(reason),
+            causes: [cause].into(),
+            harm: None,
+            victims: victims.iter().map(|it| Victim::new(*it, false)).collect(),
+            timing: Timing::UntilApply,
+        })
+    }
+}
+
+impl ClaimIndex {
+    /// The resources that must wait until other stacks have left a parent, a list, a slot or a name.
+    pub(crate) fn waiting_resources(&self) -> Vec<Conflict> {
+        let uses = self.all_facts().flat_map(|facts| &*facts.overlap_uses);
+        let keys = BTreeSet::from_iter(uses.filter(|used| !used.stays()).map(|used| used.key));
+        let by_key = keys.into_iter().flat_map(|key| self.waiting_for_key(key));
+        let objects = self.removed_objects.iter();
+        let by_object = objects.flat_map(|object| self.waiting_for_object(object));
+        by_key.chain(by_object).collect()
+    }
+
+    fn waiting_for_key(&self, key: OverlapKey) -> Vec<Conflict> {
+        let users = Vec::from_iter(self.key_users(key));
+        let leaving = Vec::from_iter(users.iter().filter(|user| user.is_leaving()));
+        let conflicts = users.iter().filter_map(|cause| {
+            let role = cause.awaited_role(&users)?;
+            let others = leaving.iter();
+            let others = others.filter(|it| it.used.role() == role && cause.can_meet(it));
+            let mut rows = Vec::from_iter(others.map(|other| other.row().into()));
+            rows.dedup();
+            let reason = WaitReason::Overlap(cause.used.clone());
+            Conflict::waiting(reason, cause.row().into(), rows)
+        });
+        conflicts.collect()
+    }
+
+    fn waiting_for_object(&self, object: &ObjectKey) -> Vec<Conflict> {
+        let mut managers = self.managers_of(object);
+        managers.retain(|manager| manager.role.has_provider_id);
+        // A duplicate has its own finding.
+        let [first, second] = managers[..] else {
+            return Vec::new();
+        };
+        let pairs = [(first, second), (second, first)].into_iter();
+        let conflicts = pairs.filter_map(|(new, old)| {
+            let is_handed_over = new.role.action == Action::Create
+                && old.role.action.removes_object()
+                && !new.stack.state.is_same(&old.stack.state)
+                && !new.server().is_apart_from(old.server());
+            let victims = Vec::from_iter(is_handed_over.then(|| old.row().into()));
+            let reason = WaitReason::SameObject(object.clone());
+            Conflict::waiting(reason, new.row().into(), victims)
+        });
+        conflicts.collect()
+    }
+
+    /// The stacks that need an output which the state of `owner` lacks until its next apply.
+    /// `is_never_applied` proves that for a stack without a state.
+    pub(crate) fn waiting_for_outputs(
+        &self,
+        owner: StackId,
+        is_never_applied: bool,
+    ) -> Vec<Conflict> {
+        let StackFacts { outputs, state, .. } = self.facts(owner);
+        let is_new = |name: &ArcStr| match outputs.actions.get(name) {
+            Some(action) => is_never_applied || outputs.are_recorded && *action == Action::Create,
+            None => false,
+        };
+        if !outputs.unrecorded.iter().any(is_new) {
+            return Vec::new();
+        }
+        let has_no_output = outputs.actions.keys().all(is_new);
+        let mut conflicts = Vec::new();
+        for address in state.addresses() {
+            for &reader in self.states.readers(address) {
+                let uses = self.facts(reader).output_uses.iter();
+                let needed = uses.filter(|used| {
+                    used.is_required
+                        && !(used.is_mocked_without_outputs && has_no_output)
+                        && is_new(&used.name)
+                        && *used.state == *address
+                });
+                conflicts.extend(needed.filter_map(|used| {
+                    let reason = WaitReason::NewOutput(used.state.clone(), used.name.clone());
+                    Conflict::waiting(reason, reader.into(), vec![owner.into()])
+                }));
+            }
+        }
+        conflicts.dedup();
+        conflicts
+    }
+
+    /// The data sources of a stack that ask for an object which only another stack's apply creates.
+    pub(crate) fn waiting_for_objects(&self, reader: StackId) -> impl Iterator<Item = Conflict> {
+        let reader = self.facts(reader);
+        reader.new_reads.iter().filter_map(move |read| {
+            let creator = self.find_creator(reader, read);
+            let creator = creator.or_else(|| self.find_renaming_owner(reader, read))?;
+            let reason = WaitReason::NewObject(read.clone());
+            Conflict::waiting(reason, reader.id.into(), vec![creator.into()])
+        })
+    }
+
+    /// The row that creates the object with the id that a data source asks for.
+    fn find_creator(&self, reader: &StackFacts, read: &NewRead) -> Option<RowRef> {
+        // A data source can also ask with the whole id.
+        let id = read.id.as_ref().unwrap_or(&read.name);
+        let matches = self.identity_matches(id);
+        let ([], [creator]) = (&matches.recorded[..], &matches.planned[..]) else {
+            return None;
+        };
+        let stack = self.facts(creator.stack);
+        let is_created = stack.uses_of_row(creator.row).iter().any(|object| {
+            object.id == *id
+                && object.address.resource_type == read.address.resource_type
+                && matches!(object.role, UseRole::Manager(manager)
+                    if manager.action == Action::Create && manager.has_provider_id)
+        });
+        (is_created && !stack.state.is_same(&reader.state)).then_some(*creator)
+    }
+
+    /// The row that gives up the object that a data source has read, if its stack creates one with
+    /// the new name. This needs no predictable id.
+    fn find_renaming_owner(&self, reader: &StackFacts, read: &NewRead) -> Option<RowRef> {
+        let old = reader.uses_of_row(read.previous?).first()?;
+        let wanted = LookupName::certain(read.name.clone());
+        let is_renaming = |owner: &Claimant| {
+            let mut successors = owner.stack.successors.iter();
+            owner.role.action.removes_object()
+                && !owner.stack.state.is_same(&reader.state)
+                && !reader.is_apart(old.row, owner.stack, owner.object.row)
+                && successors.any(|successor| {
+                    successor.doubt.is_none()
+                        && successor.resource_type == read.address.resource_type
+                        && successor.name.may_match(&wanted)
+                })
+        };
+        let owner = self.managers_of(&old.key()).into_iter().find(is_renaming)?;
+        Some(owner.row())
+    }
+
+    /// Whether the owner removes the object of a dependency, and the reader certainly stops to ask for
+    /// it. No plan fails then, in either order.
+    pub(crate) fn is_given_up(&self, dependency: &StackDependency) -> bool {
+        let Some((reader, owner)) = dependency.reader.row().zip(dependency.owner.row()) else {
+            return false;
+        };
+        let facts = self.facts(reader.stack);
+        let (mut uses, mut reads) = (facts.uses_of_row(reader.row).iter(), facts.new_reads.iter());
+        dependency.timing == Timing::UntilApply
+            && (self.object_keys(owner)).any(|key| self.removed_objects.contains(&key))
+            && (uses.any(|object| object.timing == Timing::UntilApply)
+                || reads.any(|read| read.previous == Some(reader.row)))
+    }
+}
+
+impl KeyUser<'_> {
+    /// Whether the next apply takes the object out of its parent, list or slot. An object that the
+    /// stack only forgets stays there.
+    fn is_leaving(&self) -> bool {
+        let moves = || {
+            let mut uses = overlap_uses_of_row(&self.stack.overlap_uses, self.used.row).iter();
+            uses.any(|other| other.is_new() && other.rule == self.used.rule)
+        };
+        match self.used.action {
+            Action::Destroy => true,
+            // With a doubt, the call of an unread module is gone.
+            Action::Forget => {
+                self.used.role() == OverlapRole::Content && (self.used.doubt.is_some() || moves())
+            }
+            _ => false,
+        }
+    }
+
+    /// The role of the uses that must end before the next apply of this one.
+    fn awaited_role(&self, users: &[Self]) -> Option<OverlapRole> {
+        match self.used.role() {
+            OverlapRole::Parent => self.used.is_removal().then_some(OverlapRole::Content),
+            OverlapRole::List if self.used.action == Action::Destroy => {
+                (!self.starts_again(users)).then_some(OverlapRole::Child)
+            }
+            OverlapRole::List => self.used.stays().then_some(OverlapRole::Child),
+            OverlapRole::Slot => (self.used.action == Action::Create).then_some(OverlapRole::Slot),
+            OverlapRole::Child | OverlapRole::Content => None,
+        }
+    }
+}

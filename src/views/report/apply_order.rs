@@ -1,0 +1,124 @@
+//! Sorts stacks into waves, so that each apply finds what it needs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use petgraph::algo::{has_path_connecting, tarjan_scc};
+use petgraph::graphmap::DiGraphMap;
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{SPLIT_THE_CHANGE, find_cycles};
+use crate::engine::claims::{Conflict, StackDependency};
+use crate::inputs::project::StackId;
+
+/// A stack, and one that is applied before it.
+type LaterAndEarlier = (StackId, StackId);
+
+/// The order in which some stacks can be applied.
+pub(crate) struct ApplyOrder {
+    /// The stacks of one wave are sorted, and can be applied at the same time.
+    pub waves: Vec<Vec<StackId>>,
+    /// Stacks that must wait for each other. They share a wave, although no order is safe.
+    pub cycles: Vec<Vec<StackId>>,
+    /// A stack, and one that it must wait for although that is in no wave.
+    pub outside: Vec<LaterAndEarlier>,
+}
+
+impl ApplyOrder {
+    pub(crate) fn new(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Self {
+        Self::with_waits(snapshot, stacks, find_waits(snapshot))
+    }
+
+    /// The order of all stacks that must wait, and of those that they wait for.
+    pub(crate) fn for_waiting_stacks(snapshot: &Snapshot) -> Self {
+        let waits = find_waits(snapshot);
+        let stacks = waits.iter().flat_map(|(later, earlier)| [*later, *earlier]);
+        Self::with_waits(snapshot, &stacks.collect(), waits)
+    }
+
+    fn with_waits(
+        snapshot: &Snapshot,
+        stacks: &BTreeSet<StackId>,
+        waits: Vec<LaterAndEarlier>,
+    ) -> Self {
+        let own = waits.iter().filter(|(later, _)| stacks.contains(later));
+        let (inside, outside): (Vec<_>, Vec<_>) = own.partition(|it| stacks.contains(&it.1));
+        let mut graph = DiGraphMap::from_edges(&inside);
+        for stack in stacks {
+            graph.add_node(*stack);
+        }
+        let dependencies = stacks.iter().flat_map(|it| snapshot.dependencies_of(*it));
+        let (given_up, lasting): (Vec<&StackDependency>, Vec<_>) = dependencies
+            .filter(|dependency| stacks.contains(&dependency.owner.stack))
+            .partition(|dependency| snapshot.claims.is_given_up(dependency));
+        // The resources of such a reader may still use the object by its name.
+        let readers_first = given_up.iter().map(|it| (it.owner.stack, it.reader.stack));
+        add_preferences(&mut graph, readers_first.collect());
+        let owners_first = lasting.iter().map(|it| (it.reader.stack, it.owner.stack));
+        add_preferences(&mut graph, owners_first.collect());
+        let mut cycles = find_cycles(&waits);
+        cycles.retain(|cycle| cycle.iter().any(|stack| stacks.contains(stack)));
+        Self {
+            waves: sort_into_waves(&graph),
+            cycles,
+            outside,
+        }
+    }
+
+    /// The number of the wave of each stack, from 1.
+    pub(crate) fn wave_numbers(&self) -> BTreeMap<StackId, usize> {
+        let waves = self.waves.iter().zip(1..);
+        let stacks = waves.flat_map(|(wave, number)| wave.iter().map(move |it| (*it, number)));
+        stacks.collect()
+    }
+
+    /// One sentence for each cycle, with the advice.
+    pub(crate) fn describe_cycles(&self) -> impl Iterator<Item = String> {
+        self.cycles.iter().map(|cycle| {
+            let stacks = join_briefly(cycle.len(), cycle);
+            format!("{stacks} must wait for each other, so no order is safe; {SPLIT_THE_CHANGE}")
+        })
+    }
+}
+
+/// Sorted, each pair once.
+fn find_waits(snapshot: &Snapshot) -> Vec<LaterAndEarlier> {
+    let conflicts = snapshot.order_conflicts();
+    let pairs = BTreeSet::from_iter(conflicts.iter().flat_map(Conflict::stack_pairs));
+    Vec::from_iter(pairs)
+}
+
+/// Adds each pair that contradicts none of the pairs so far.
+fn add_preferences(graph: &mut DiGraphMap<StackId, ()>, pairs: BTreeSet<LaterAndEarlier>) {
+    let mut with_all = graph.clone();
+    with_all.extend(&pairs);
+    let components = tarjan_scc(&with_all).into_iter().enumerate();
+    let components: BTreeMap<_, _> = components
+        .flat_map(|(number, stacks)| stacks.into_iter().map(move |stack| (stack, number)))
+        .collect();
+    // Only the few pairs on a cycle need a search.
+    let (on_cycle, others): (Vec<_>, Vec<_>) =
+        (pairs.into_iter()).partition(|(later, earlier)| components[later] == components[earlier]);
+    graph.extend(others);
+    for (later, earlier) in on_cycle {
+        if !has_path_connecting(&*graph, earlier, later, None) {
+            graph.add_edge(later, earlier, ());
+        }
+    }
+}
+
+/// Puts each stack into the first wave after all stacks that it waits for.
+fn sort_into_waves(graph: &DiGraphMap<StackId, ()>) -> Vec<Vec<StackId>> {
+    let (mut waves, mut positions) = (Vec::<Vec<StackId>>::new(), BTreeMap::new());
+    // Each component follows those to which it points.
+    for component in tarjan_scc(graph) {
+        let earlier = component.iter().flat_map(|stack| graph.neighbors(*stack));
+        let last = earlier.filter_map(|stack| positions.get(&stack)).max();
+        let position = last.map_or(0, |last| last + 1);
+        positions.extend(component.iter().map(|stack| (*stack, position)));
+        waves.resize_with(waves.len().max(position + 1), Vec::new);
+        waves[position].extend(component);
+    }
+    waves.iter_mut().for_each(|wave| wave.sort_unstable());
+    waves
+}
