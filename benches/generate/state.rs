@@ -4,14 +4,14 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::Shape;
-use super::kinds::{KINDS, Kind, attributes};
+use super::kinds::{KINDS, Kind, ROLE, attributes};
 use super::random::Random;
-use super::stack::{Declares, Stack};
+use super::stack::{Declares, Stack, is_emulator};
 
 const AWS: &str = r#"provider["registry.terraform.io/hashicorp/aws"]"#;
 
 /// The average size of a row in bytes, without its long attribute.
-const PLAIN_ROW: usize = 2_320;
+const PLAIN_ROW: usize = 2_400;
 
 #[derive(Serialize)]
 struct State {
@@ -103,6 +103,7 @@ pub fn instance(
     }
     row.insert("id".into(), json!(name));
     row.insert("name".into(), json!(name));
+    row.insert("role_arn".into(), json!(used_role(random, stack)));
     if let Some(long) = kind.long {
         let wanted = shape.state_bytes / shape.rows_per_stack;
         let long_kinds = KINDS.iter().filter(|it| it.long.is_some()).count();
@@ -137,14 +138,26 @@ pub fn instance(
     (instance, arn)
 }
 
-/// A policy of about `length` bytes, escaped for a state.
+/// The role that a row mentions. One row in five uses that of an earlier stack.
+fn used_role(random: &mut Random, stack: &Stack) -> Option<String> {
+    let earlier = stack.index.saturating_sub(1 + random.below(5));
+    let is_foreign = random.below(5) == 0 && !is_emulator(stack.index) && !is_emulator(earlier);
+    let owner = Stack::new(if is_foreign { earlier } else { stack.index });
+    ROLE.arn(&owner.account, &owner.exported_role(), "")
+}
+
+/// A policy of about `length` bytes, escaped for a state. Only its first statement mentions a
+/// bucket, so that a row has about 1.5 mentions at any size.
 pub fn policy(random: &mut Random, length: usize) -> String {
     let mut text = r#"{"Version":"2012-10-17","Statement":["#.to_owned();
-    while text.len() < length * 9 / 10 {
-        let resource = random.hex(24);
+    for ending in ["/*"].into_iter().chain(std::iter::repeat("-*")) {
         text += r#"{"Action":["s3:GetObject","s3:ListBucket"],"Effect":"Allow","Resource":"arn:aws:s3:::"#;
-        text += &resource;
-        text += r#"/*"},"#;
+        text += &random.hex(24);
+        text += ending;
+        text += r#""},"#;
+        if text.len() >= length * 9 / 10 {
+            break;
+        }
     }
     text.trim_end_matches(',').to_owned() + "]}"
 }

@@ -247,6 +247,17 @@ pub const SHAPES: &[GrowingShape] = &[
         },
     ),
     shape(
+        "users of a deleted bucket",
+        &[Usage::Text, Usage::Json],
+        ("breaks-reader", |_| 1),
+        |n| {
+            let mut files = stacks(n, bucket_user);
+            let backend = "terraform {\n  backend \"local\" {}\n}\n".into();
+            files.extend(stack("a", (backend, state(buckets("b", 1)))));
+            files
+        },
+    ),
+    shape(
         "deleted buckets of one reader",
         JSON,
         ("breaks-reader", |n| n),
@@ -330,6 +341,22 @@ fn output_reads(count: usize) -> String {
             "output \"read{it}\" {{\n  value = data.terraform_remote_state.a.outputs.o{it}\n}}\n"
         )
     })
+}
+
+/// A stack whose function has the ARN of the first bucket.
+fn bucket_user(number: usize) -> (String, String) {
+    let bucket = "arn:aws:s3:::files-0";
+    let block = format!(
+        "resource \"aws_lambda_function\" \"f\" {{\n  environment {{\n    \
+         variables = {{ BUCKET = \"{bucket}\" }}\n  }}\n}}\n"
+    );
+    let attributes = json!({
+        "arn": format!("arn:aws:lambda:eu-west-1:111122223333:function:f{number}"),
+        "environment": [{ "variables": { "BUCKET": bucket } }],
+    });
+    let mut function = resource("f", vec![json!({ "attributes": attributes })]);
+    function["type"] = json!("aws_lambda_function");
+    (block, state(vec![function]))
 }
 
 fn instance(number: usize) -> Value {
