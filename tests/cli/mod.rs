@@ -21,6 +21,7 @@ mod inputs;
 mod interrupted_writes;
 mod limits;
 mod many_findings;
+mod mentions;
 mod names;
 mod next_steps;
 mod order;

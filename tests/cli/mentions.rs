@@ -1,0 +1,134 @@
+//! The stored form of the ids that resources mention.
+
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::cli::{binary, json, run};
+use crate::support::example::Example;
+
+const KEY: &str = "arn:aws:kms:eu-west-1:111122223333:key/mentioned-key";
+
+/// A state with a password, output values and a person's name, in and beside its mentions.
+fn state() -> String {
+    let user = "arn:aws:iam::111122223333:user/name-of-a-person";
+    let policy = json!({"Statement": [
+        {"Effect": "Allow", "Principal": {"AWS": user}, "Resource": KEY, "Sid": "not-a-real-secret"},
+    ]});
+    let variables = json!({"name-of-a-person": KEY, "PASSWORD": "not-a-real-secret"});
+    let attributes = json!({
+        "arn": "arn:aws:lambda:eu-west-1:111122223333:function:web", "kms_key_arn": KEY,
+        "environment": [{"variables": variables}], "policy": policy.to_string(),
+        "password": "not-a-real-secret-0123abcd", "tags": {"owner": user},
+    });
+    let marks = json!([[{"type": "get_attr", "value": "kms_key_arn"}]]);
+    let function = json!({
+        "mode": "managed", "type": "aws_lambda_function", "name": "web",
+        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "instances": [{"attributes": attributes, "sensitive_attributes": marks}],
+    });
+    let outputs = json!({"key": {"value": KEY}, "url": {"value": "https://not-a-real-secret"}});
+    json!({"version": 4, "serial": 1, "lineage": "l", "outputs": outputs, "resources": [function]})
+        .to_string()
+}
+
+fn workspace_with_inventory() -> Example {
+    let workspace = Example::empty();
+    workspace.write(
+        "web/main.tf",
+        "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_lambda_function\" \"web\" {}\n",
+    );
+    workspace.write("saved", state());
+    let done = run(workspace.root(), &["import-state", "web", "saved"]);
+    assert_eq!(done.code, Some(0), "{done:?}");
+    workspace.remove("saved");
+    workspace
+}
+
+fn read_all_files(path: &Path) -> String {
+    match fs::read_dir(path) {
+        Ok(entries) => (entries.map(|it| read_all_files(&it.unwrap().path()))).collect(),
+        Err(_) => String::from_utf8_lossy(&fs::read(path).unwrap()).into_owned(),
+    }
+}
+
+#[test]
+fn inventories_and_the_cache_have_only_hashes_of_mentions() {
+    let (workspace, cache) = (workspace_with_inventory(), Example::empty());
+    workspace.write("local/terraform.tfstate", state().replace(":web", ":local"));
+    // The cache omits files that changed within two seconds.
+    std::thread::sleep(Duration::from_millis(2100));
+    let mut check = binary(workspace.root(), &["check"]);
+    check.env_remove("GANTRYCD_LS_NO_CACHE");
+    assert!(
+        check
+            .env("XDG_CACHE_HOME", cache.root())
+            .output()
+            .unwrap()
+            .status
+            .success()
+    );
+
+    let exported = run(workspace.root(), &["export", "--format", "json"]).out;
+    assert!(!exported.contains("kms_key_arn"), "{exported}");
+    let stored = [&workspace.path(".gantrycd"), cache.root()].map(read_all_files);
+    assert!(stored[1].contains("function:local"));
+    for text in stored {
+        assert!(text.contains("kms_key_arn"));
+        for value in ["not-a-real-secret", "name-of-a-person", "mentioned-key"] {
+            assert!(!text.contains(value), "{value} in {text}");
+        }
+    }
+    let inventory: Value = workspace.read(".gantrycd/state/web.json").parse().unwrap();
+    let mentions = inventory["resources"][0]["mentions"].as_array().unwrap();
+    let mut attributes =
+        Vec::from_iter(mentions.iter().map(|it| it["attribute"].as_str().unwrap()));
+    attributes.sort_unstable();
+    assert_eq!(
+        attributes,
+        ["environment", "kms_key_arn", "policy", "policy"]
+    );
+}
+
+#[test]
+fn an_inventory_without_mentions_is_a_gap_but_a_current_state() {
+    let workspace = workspace_with_inventory();
+    let check = || {
+        let done = run(
+            workspace.root(),
+            &["check", "--require-states", "--format", "json"],
+        );
+        assert_eq!(done.code, Some(0), "{done:?}");
+        json(&done)["summary"]["coverage"].take()
+    };
+    // Without a tool, each selected stack fails before it uses the network.
+    let is_refreshed = || {
+        let mut refresh = binary(workspace.root(), &["refresh", "--changed"]);
+        let errors = refresh.env("PATH", "").output().unwrap().stderr;
+        errors.starts_with(b"[1/1] web: ")
+    };
+    assert_eq!((check()["gaps"].take(), is_refreshed()), (json!([]), false));
+
+    let path = ".gantrycd/state/web.json";
+    let mut inventory: Value = workspace.read(path).parse().unwrap();
+    inventory["facts"] = json!([
+        "ids",
+        "lifecycle",
+        "outputs",
+        "data-sources",
+        "fallback-ids",
+        "overlaps"
+    ]);
+    workspace.write(path, inventory.to_string());
+    let coverage = check();
+    assert_eq!(coverage["compared"], 1);
+    assert_eq!(coverage["gaps"][0]["reason"], "unknown-uses");
+    assert_eq!(
+        coverage["gaps"][0]["message"],
+        "Uses are unknown in 1 stack that an older gantrycd-ls stored (web): \
+         run `gantrycd-ls refresh --changed`"
+    );
+    assert!(is_refreshed());
+}
