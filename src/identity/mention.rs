@@ -54,6 +54,12 @@ impl From<IdHash> for u64 {
     }
 }
 
+impl From<u64> for IdHash {
+    fn from(bits: u64) -> Self {
+        Self(bits)
+    }
+}
+
 impl fmt::Display for IdHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}", self.0)
@@ -66,6 +72,16 @@ pub enum MentionKind {
     Use,
     /// The id is the `Resource` of a statement that allows. The policy stays valid without it.
     Permission,
+}
+
+impl MentionKind {
+    pub(crate) fn new(is_permission: bool) -> Self {
+        if is_permission {
+            Self::Permission
+        } else {
+            Self::Use
+        }
+    }
 }
 
 /// An id in an attribute of a resource.

@@ -18,6 +18,8 @@ mod publishing;
 mod released;
 mod same_state;
 mod sensitive_names;
+mod shared_state;
+mod uses;
 
 use serde_json::Value;
 

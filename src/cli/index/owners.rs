@@ -6,8 +6,9 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use crate::engine::checks::{format_age, published_age};
+use crate::engine::claims::{IdRole, IndexSubject, ScopedId};
 use crate::engine::plan::known_resource_types;
-use crate::identity::normalize_azure_id;
+use crate::identity::{find_ids, normalize_azure_id};
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage};
 use crate::inputs::state::merge_objects;
 use crate::network::organization_index::IndexQuery;
@@ -15,7 +16,7 @@ use crate::views::report::{RelationElsewhere, RowRelation};
 
 use super::lookup::IndexLookup;
 
-/// The stacks that manage or read an id without a realm, whatever its type is.
+/// The stacks that manage, read or use an id without a realm, whatever its type is.
 pub(in crate::cli) fn find_users(
     lookup: Option<IndexLookup>,
     id: &str,
@@ -25,8 +26,13 @@ pub(in crate::cli) fn find_users(
     };
     let id = normalize_azure_id(id).unwrap_or_else(|_| id.into());
     let keys = known_resource_types().map(|name| IndexKey::for_object(name, None, &id));
+    let mut keys = BTreeSet::from_iter(keys);
+    find_ids(&id, &mut |hash, _| {
+        let scoped = ScopedId::unscoped(hash);
+        keys.extend(scoped.map(|id| IndexSubject::Id(id, IdRole::User).key()));
+    });
     let query = IndexQuery {
-        keys: Vec::from_iter(BTreeSet::from_iter(keys)),
+        keys: Vec::from_iter(keys),
         ..IndexQuery::default()
     };
     let answers = lookup.ask_once(query)?.unwrap_or_default();

@@ -94,6 +94,16 @@ pub(in crate::cli) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     for (stack, prepared) in prepared.collect::<Vec<_>>() {
         match prepared {
             Ok(prepared) => {
+                if stack
+                    .local_state()
+                    .is_some_and(|it| it.file.lacks_mentions())
+                {
+                    print_message(format!(
+                        "warning: an older gantrycd-ls stored the state of {}, so its uses are not \
+                         published. Run `gantrycd-ls refresh --changed`",
+                        escape_control_characters(&stack.name)
+                    ));
+                }
                 stacks.push(prepared);
                 doubts.push(ReaderDoubts::find(snapshot, stack));
             }

@@ -6,9 +6,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::engine::claims::{ClaimIndex, Conflict, IndexSubject, OtherStacks, RowOrStack, RowRef};
-use crate::inputs::project::{RowId, StackId};
-use crate::inputs::published::IndexRow;
+use crate::engine::claims::{
+    ClaimIndex, Conflict, IndexSubject, OtherStacks, OtherUse, RowOrStack, RowRef, SharedKey,
+};
+use crate::engine::plan::FutureUse;
+use crate::identity::Mention;
+use crate::inputs::project::{RowId, StackId, StateAddress};
+use crate::inputs::published::{IndexRow, IndexUsage};
 
 use super::{Snapshot, SnapshotDiff};
 
@@ -42,6 +46,11 @@ impl Snapshot {
             facts.extend(removed.map(|id| (*id, None)));
             let added = others.stacks.iter();
             facts.extend(added.map(|(id, stack)| (*id, Some(stack.facts.clone()))));
+            let written = old
+                .into_iter()
+                .chain([others])
+                .flat_map(|it| it.writers.keys());
+            diff.shared.extend(written.cloned().map(SharedKey::State));
             diff.dependencies_changed = true;
         }
         let mut changes = claims.update(facts.into_iter().collect());
@@ -105,6 +114,44 @@ impl Snapshot {
             .position(|used| used.subject == *subject)
             .map(RowId::new)?;
         Some(RowRef { stack, row })
+    }
+
+    /// The stacks of other repositories that write a state, each with its published rows.
+    pub(super) fn writers_elsewhere(
+        &self,
+        address: &StateAddress,
+    ) -> impl Iterator<Item = (StackId, &[OtherUse])> {
+        self.elsewhere
+            .as_deref()
+            .into_iter()
+            .flat_map(move |Elsewhere { others, .. }| {
+                let writers = others.writers.get(address).into_iter().flatten();
+                writers.map(|id| (*id, &*others.stacks[id].uses))
+            })
+    }
+
+    /// The future of a mention in another repository. Nothing is known about its next apply.
+    pub(super) fn published_use(&self, row: RowRef, mention: &Mention) -> FutureUse {
+        let stack = self
+            .elsewhere
+            .as_ref()
+            .and_then(|it| it.others.stacks.get(&row.stack));
+        let address = self.row_elsewhere(row).and_then(|it| it.resource_address());
+        // A hidden mention is a resource of its own, so it is the first of these rows.
+        let mut rows = stack.into_iter().flat_map(|it| &it.uses[row.row.index()..]);
+        let is_ignored = rows.find_map(|OtherUse { row, .. }| match row.details.usage {
+            IndexUsage::MentionsId { id, is_ignored, .. } => {
+                let has_attribute = row.attribute().is_none_or(|it| it == mention.attribute);
+                (id == mention.id && row.resource_address() == address && has_attribute)
+                    .then_some(is_ignored)
+            }
+            _ => None,
+        });
+        if is_ignored == Some(true) {
+            FutureUse::Ignored
+        } else {
+            FutureUse::Stays
+        }
     }
 
     /// The row itself, or for a whole stack of another repository the row of its backend.

@@ -7,13 +7,16 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
 
-use crate::engine::claims::{Conflict, ConflictSubject, Harm, Timing, Usage, Victim, harm};
-use crate::engine::plan::{Stack, plan_stack};
+use crate::engine::claims::{
+    Conflict, ConflictSubject, Harm, IndexSubject, OtherUse, RowRef, Timing, Usage, Victim, harm,
+};
+use crate::engine::plan::{Action, Stack, plan_stack};
 use crate::identity::{Address, Mode};
 use crate::inputs::project::{
-    CheckoutPosition, RootEvidence, SameState, SameStateReason, StackId, StateAddress,
+    CheckoutPosition, RootEvidence, RowId, SameState, SameStateReason, StackId, StateAddress,
     WrittenStates,
 };
+use crate::inputs::published::IndexUsage;
 use crate::inputs::terragrunt::UnitGap;
 
 use super::Snapshot;
@@ -35,8 +38,24 @@ struct StateWriter<'a> {
 }
 
 impl Snapshot {
-    /// The conflicts between the owners of a state, sorted by cause and then the worst first.
+    /// The conflicts between the writers of a state: within the workspace, then with other
+    /// repositories.
     pub(super) fn state_conflicts(&self, address: &StateAddress) -> Vec<Conflict> {
+        let mut conflicts = self.compare_owners(address);
+        for (other, published) in self.writers_elsewhere(address) {
+            let owners = self.claims.states.owners(address).iter();
+            let owners = owners.map(|id| &self.stacks[*id]).filter(|stack| {
+                self.is_applied_as_written(stack)
+                    && !stack.may_have_partial_backend()
+                    && StateWriter::new(stack).writes(address)
+            });
+            conflicts.extend(owners.filter_map(|it| conflict_elsewhere(it, other, published)));
+        }
+        conflicts
+    }
+
+    /// Sorted by cause, and then the worst first.
+    fn compare_owners(&self, address: &StateAddress) -> Vec<Conflict> {
         let owners = self.claims.states.owners(address);
         if owners.len() < 2 || matches!(address, StateAddress::Unit(_)) {
             return Vec::new();
@@ -164,6 +183,10 @@ impl<'a> StateWriter<'a> {
         }
     }
 
+    fn writes(&self, address: &StateAddress) -> bool {
+        self.addresses(self).contains(address)
+    }
+
     /// Whether it seems to be made for Terraform workspaces, but was applied in `default`.
     fn disproves_workspaces(&self) -> bool {
         matches!(self.written, WrittenStates::AnyWorkspace)
@@ -190,6 +213,57 @@ fn conflicts_of(stack: StackId, losses: &Losses) -> impl Iterator<Item = Conflic
         causes: [stack.into()].into(),
         harm: Some(harm),
         victims,
+        timing: Timing::Always,
+    })
+}
+
+/// The index has no configuration, so only a planned change shows that the two stacks differ.
+fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> Option<Conflict> {
+    let managed =
+        published
+            .iter()
+            .filter_map(|used| match (&used.subject, &used.row.details.usage) {
+                (IndexSubject::Object(object), IndexUsage::Manages { .. }) => Some(&object.id),
+                _ => None,
+            });
+    let managed: FxHashSet<_> = managed.collect();
+    let is_loss = |action| matches!(action, Action::Destroy | Action::Replace);
+    let lost = stack.records().zip(&stack.rows).filter(|(record, row)| {
+        record.row.address.mode == Mode::Managed
+            && record.row.deposed.is_none()
+            && !record.row.is_tainted
+            && is_loss(row.change.action)
+    });
+    let lost = Vec::from_iter(lost);
+    // The first published row is the backend.
+    let victim = Victim::new(
+        RowRef {
+            stack: other,
+            row: RowId::new(0),
+        },
+        false,
+    );
+    let destroyed = lost.iter().filter(|(_, row)| {
+        row.recorded_claim()
+            .is_some_and(|it| managed.contains(&it.id))
+    });
+    let destroyed = Vec::from_iter(destroyed.map(|(record, _)| Victim {
+        part: Some(record.row.address.to_string().into()),
+        ..victim.clone()
+    }));
+    let mut new = stack.rows.iter().skip(stack.record_count());
+    let (harm, victims) = if !destroyed.is_empty() {
+        (Harm::Destroys, destroyed)
+    } else if !lost.is_empty() || new.any(|row| row.planned_claim().is_some()) {
+        (Harm::Overwrites, vec![victim])
+    } else {
+        return None;
+    };
+    Some(Conflict {
+        subject: ConflictSubject::State,
+        causes: [stack.id.into()].into(),
+        harm: Some(harm),
+        victims: victims.into(),
         timing: Timing::Always,
     })
 }

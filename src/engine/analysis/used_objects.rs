@@ -124,7 +124,7 @@ impl Snapshot {
     /// Also locates the argument of the user.
     fn find_future_use(&self, row: RowRef, used: &RowMention, user: &mut Victim) -> FutureUse {
         let Some(stack) = self.stacks.get(row.stack) else {
-            return FutureUse::Stays;
+            return self.published_use(row, &used.mention);
         };
         let (future, location) = rows::future_use(stack, &self.registry, used)
             .cloned()

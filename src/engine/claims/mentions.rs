@@ -265,7 +265,8 @@ impl StackFacts {
     fn realms(&self) -> impl Iterator<Item = Option<&Realm>> {
         let managed = self.objects.iter();
         let managed = managed.filter(|object| matches!(object.role, UseRole::Manager(_)));
-        let mut realms = managed.map(|object| object.realm.as_ref());
+        let published = self.ids.published_realms.iter().map(Option::as_ref);
+        let mut realms = managed.map(|object| object.realm.as_ref()).chain(published);
         std::iter::once(realms.next().flatten()).chain(realms)
     }
 }

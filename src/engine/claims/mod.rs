@@ -40,6 +40,8 @@ pub(crate) use object_uses::IdentityMatches;
 pub(crate) use order::WaitReason;
 pub(crate) use outputs::MissingOutput;
 
-pub(crate) use published::{IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedUse};
+pub(crate) use published::{
+    IdRole, IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedId, RecordedUse, ScopedId,
+};
 
 pub(crate) use timing::Timing;

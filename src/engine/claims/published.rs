@@ -1,5 +1,6 @@
 //! Translates between [`StackFacts`] and the rows of the organization index.
 
+mod ids;
 mod other_stack;
 
 use std::collections::BTreeSet;
@@ -17,6 +18,7 @@ use crate::inputs::published::{
 use super::facts::{ObjectUse, UseRole};
 use super::{ObjectKey, StackFacts};
 
+pub(crate) use ids::{IdRole, RecordedId, ScopedId};
 pub(crate) use other_stack::{OtherStack, OtherStacks, OtherUse};
 
 /// The thing behind a key of the index.
@@ -25,6 +27,7 @@ pub(crate) enum IndexSubject {
     Object(ObjectKey),
     /// Each role has its own key. So one content does not fetch the thousands of others in its parent.
     Overlap(OverlapKey, OverlapRole),
+    Id(ScopedId, IdRole),
     /// The values of a [`StateAddress::Remote`]. Local paths are equal in many repositories.
     State(Box<[Box<str>]>),
     Output(Box<[Box<str>]>, ArcStr),
@@ -54,6 +57,7 @@ impl IndexSubject {
                 let key = format!("{:016x}", u64::from(*key));
                 IndexKey::new(["overlap", role.as_str(), &key])
             }
+            Self::Id(id, role) => id.key(*role),
             Self::State(values) => IndexKey::for_object(STATE_TYPE, None, &state_id(values)),
             Self::Output(values, name) => IndexKey::new(["output", &state_id(values), name]),
         }
@@ -72,7 +76,7 @@ impl IndexSubject {
                 realm: None,
                 resource_type: STATE_TYPE.into(),
             }),
-            Self::Overlap(..) | Self::Output(..) => None,
+            Self::Overlap(..) | Self::Id(..) | Self::Output(..) => None,
         }
     }
 }
@@ -117,11 +121,12 @@ impl StackFacts {
         let outputs = self.declared_outputs().chain(self.read_outputs());
         objects
             .chain(overlaps)
+            .chain(self.recorded_ids().into_iter().map(RecordedId::counterpart))
             .chain(states.filter_map(IndexSubject::state))
             .chain(outputs.map(|used| used.subject))
     }
 
-    /// The uses to publish. They say nothing about the next apply.
+    /// The uses to publish, beside [`Self::recorded_ids`]. They say nothing about the next apply.
     pub(crate) fn recorded_uses(&self) -> impl Iterator<Item = RecordedUse> {
         let objects = self.objects.iter().filter(|it| it.timing.is_recorded());
         // A list that the next apply removes has no known entries.

@@ -48,6 +48,7 @@ impl StackIds {
             owned: recorded.owned.clone(),
             mentions: mentions.into(),
             lost: lost.collect(),
+            published_realms: Box::default(),
         }
     }
 }

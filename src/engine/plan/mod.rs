@@ -40,7 +40,7 @@ pub(crate) use model::{
     SectionTags, StackOutputs, Successor, UnknownReference, UnrecognizedKey,
     may_ignore_tag_changes, overlap_uses_of_row,
 };
-pub(crate) use model::{FutureUse, LostIds, RowMention, RowServers, StackIds};
+pub(crate) use model::{FutureUse, LostIds, OwnedIds, RowMention, RowServers, StackIds};
 pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputSource, find_output_reads_in_block};
 pub(crate) use planner::plan_stack;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -66,6 +67,20 @@ impl IndexStack {
         self.repository.is_none()
     }
 
+    /// Tells it from all other published stacks.
+    pub(crate) fn keys(&self) -> [IndexKey; 2] {
+        [self.stack_key, self.state_key]
+    }
+
+    /// Whether its state was published without a lineage. A hidden stack does not show this.
+    pub(crate) fn lacks_lineage(&self) -> bool {
+        let (Some(repository), Some(name)) = (&self.repository, &self.name) else {
+            return false;
+        };
+        let instance = self.instance.as_deref().unwrap_or_default();
+        self.state_key == IndexKey::for_instance(repository, name, instance)
+    }
+
     /// Equal only for stacks that certainly have one state. A copy of a state keeps the lineage.
     pub(crate) fn located_state_key(&self) -> IndexKey {
         let location = self.backend_key.unwrap_or(self.stack_key);
@@ -98,7 +113,26 @@ impl IndexRow {
     }
 
     pub(crate) fn shown_address(&self) -> Option<Box<str>> {
-        self.address.as_deref().map(sanitize)
+        self.resource_address().map(sanitize)
+    }
+
+    /// The address without the attribute of a mention.
+    pub(crate) fn resource_address(&self) -> Option<&str> {
+        let resource = self.split_mention().map(|(resource, _)| resource);
+        resource.or(self.address.as_deref())
+    }
+
+    /// The attribute of a mention. `None` in a hidden repository.
+    pub(crate) fn attribute(&self) -> Option<ArcStr> {
+        Some(sanitize(self.split_mention()?.1).into())
+    }
+
+    fn split_mention(&self) -> Option<(&str, &str)> {
+        let is_mention = matches!(self.details.usage, IndexUsage::MentionsId { .. });
+        self.address
+            .as_ref()
+            .filter(|_| is_mention)?
+            .rsplit_once('.')
     }
 
     /// `aws_sqs_queue.this of live/orders in github.com/acme/payments`.

@@ -6,6 +6,7 @@ use std::ops::Not;
 
 use serde::{Deserialize, Serialize};
 
+use crate::identity::IdHash;
 use crate::identity::overlap::{ListEntry, OverlapEffect, OverlapKey};
 
 use super::IndexKey;
@@ -41,6 +42,22 @@ pub(crate) enum IndexUsage {
         is_required: bool,
     },
     Overlaps(PublishedOverlap),
+    /// Other resources can mention the object by this id.
+    OwnsId {
+        #[serde(with = "hexadecimal")]
+        id: IdHash,
+    },
+    /// An attribute has the id of another stack's object. Its name ends the address of the row,
+    /// because it would reveal the type of a hidden resource.
+    MentionsId {
+        #[serde(with = "hexadecimal")]
+        id: IdHash,
+        #[serde(default, skip_serializing_if = "Not::not")]
+        is_permission: bool,
+        /// Whether `ignore_changes` covers the attribute.
+        #[serde(default, skip_serializing_if = "Not::not")]
+        is_ignored: bool,
+    },
     /// A backend file in Git defines the stack, so deleting that file removes the stack. The row
     /// has the key of the stack.
     HasBackendFile,
@@ -136,14 +153,17 @@ mod hexadecimal {
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};
 
-    use super::OverlapKey;
-
-    pub(super) fn serialize<S: Serializer>(key: &OverlapKey, to: S) -> Result<S::Ok, S::Error> {
-        to.collect_str(&format_args!("{:016x}", u64::from(*key)))
+    pub(super) fn serialize<T: Copy + Into<u64>, S: Serializer>(
+        hash: &T,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
+        to.collect_str(&format_args!("{:016x}", Into::<u64>::into(*hash)))
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<OverlapKey, D::Error> {
+    pub(super) fn deserialize<'de, T: From<u64>, D: Deserializer<'de>>(
+        from: D,
+    ) -> Result<T, D::Error> {
         let bits = u64::from_str_radix(&String::deserialize(from)?, 16);
-        bits.map(OverlapKey::from).map_err(D::Error::custom)
+        bits.map(T::from).map_err(D::Error::custom)
     }
 }

@@ -115,15 +115,10 @@ json_object! {
 
 impl InventoryMention {
     fn into_mention(self) -> Option<Mention> {
-        let is_permission = self.is_permission.or_default()?;
         Some(Mention {
             id: self.id.get()?,
             attribute: self.attribute.get()?,
-            kind: if is_permission {
-                MentionKind::Permission
-            } else {
-                MentionKind::Use
-            },
+            kind: MentionKind::new(self.is_permission.or_default()?),
         })
     }
 }

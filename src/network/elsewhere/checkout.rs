@@ -19,6 +19,8 @@ pub(crate) struct IndexedCheckout {
     root: PathBuf,
     /// The name of the remote `origin`.
     origin: Option<String>,
+    /// The names of all remotes.
+    pub(super) remotes: Vec<String>,
     /// The paths of the files that Git tracks, relative to the root.
     tracked_files: OnceLock<HashSet<Box<str>>>,
 }
@@ -27,12 +29,19 @@ impl IndexedCheckout {
     pub(crate) fn find(workspace: &Arc<Path>) -> Self {
         let root = find_repository_root(workspace);
         // `remote get-url` would apply `insteadOf`, which differs between machines.
-        let arguments = ["config", "--get", "remote.origin.url"];
-        let origin = root.and_then(|root| program_output(root, "git", &arguments));
+        let arguments = ["config", "--get-regexp", r"^remote\..*\.url$"];
+        let lines = root.and_then(|root| program_output(root, "git", &arguments));
+        let lines = lines.unwrap_or_default();
+        let urls = Vec::from_iter(lines.lines().filter_map(|line| line.split_once(' ')));
+        let origin = urls.iter().rfind(|(key, _)| *key == "remote.origin.url");
         Self {
             workspace: workspace.clone(),
             root: root.unwrap_or(workspace).to_owned(),
-            origin: origin.as_deref().and_then(name_of_remote),
+            origin: origin.and_then(|(_, url)| name_of_remote(url)),
+            remotes: urls
+                .iter()
+                .filter_map(|(_, url)| name_of_remote(url))
+                .collect(),
             tracked_files: OnceLock::new(),
         }
     }

@@ -30,6 +30,7 @@ fn is_comparable(stack: &Stack, subject: &IndexSubject) -> bool {
                 !object.id.contains(SENSITIVE) || IndexKey::from_hidden_id(&object.id).is_some();
             has_key && (object.realm.is_some() || !uses_emulator(stack))
         }
+        IndexSubject::Id(id, _) => id.realm.is_some() || !uses_emulator(stack),
         IndexSubject::State(_) | IndexSubject::Output(..) => !uses_emulator(stack),
         IndexSubject::Overlap(..) => true,
     }

@@ -5,9 +5,9 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use aho_corasick::{AhoCorasick, BuildError};
 
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{IndexSubject, RecordedUse, RowRef};
-use crate::engine::plan::Stack;
-use crate::identity::StateRow;
+use crate::engine::claims::{IndexSubject, RecordedId, RecordedUse, RowRef};
+use crate::engine::plan::{FutureUse, Stack, rows};
+use crate::identity::{MentionKind, StateRow};
 use crate::inputs::project::StackDefinition;
 use crate::inputs::published::{IndexKey, IndexUsage, PublishedLifecycle, RowDetails};
 use crate::inputs::state::StateFormat;
@@ -106,11 +106,23 @@ fn rows_to_publish(
     checkout: &IndexedCheckout,
     stack: &Stack,
 ) -> Vec<RowToPublish> {
-    let uses = snapshot.claims.facts(stack.id).recorded_uses();
-    let rows = uses
-        .filter(|used| is_comparable(stack, &used.subject))
-        .map(|used| {
-            let (address, location) = find_source(snapshot, stack, &used);
+    let facts = snapshot.claims.facts(stack.id);
+    let ids = facts.recorded_ids().into_iter().filter_map(|recorded| {
+        let used = RecordedUse {
+            subject: recorded.subject(),
+            usage: id_usage(snapshot, stack, &recorded)?,
+            row: Some(recorded.row),
+        };
+        Some((used, recorded.mention))
+    });
+    let rows = (facts.recorded_uses().map(|used| (used, None)))
+        .chain(ids)
+        .filter(|(used, _)| is_comparable(stack, &used.subject))
+        .map(|(used, mention)| {
+            let (mut address, location) = find_source(snapshot, stack, &used);
+            if let Some(used) = mention {
+                address = format!("{address}.{}", used.mention.attribute);
+            }
             let record = used.row.and_then(|row| stack.record(row));
             RowToPublish {
                 key: used.subject.key(),
@@ -128,6 +140,20 @@ fn rows_to_publish(
         row.address.contains('\0') || row.object.as_ref().is_some_and(|it| it.id.contains('\0'))
     };
     rows.filter(|row| !has_nul(row)).collect()
+}
+
+/// `None` for an attribute that only repeats other resources.
+fn id_usage(snapshot: &Snapshot, stack: &Stack, recorded: &RecordedId) -> Option<IndexUsage> {
+    let id = recorded.id.hash();
+    let Some(used) = recorded.mention else {
+        return Some(IndexUsage::OwnsId { id });
+    };
+    let future = rows::future_use(stack, &snapshot.registry, used).map(|(future, _)| future);
+    (future != Some(&FutureUse::Echo)).then(|| IndexUsage::MentionsId {
+        id,
+        is_permission: used.mention.kind == MentionKind::Permission,
+        is_ignored: future == Some(&FutureUse::Ignored),
+    })
 }
 
 /// `None` if a pipeline may generate the file. Another checkout then lacks it, although the stack

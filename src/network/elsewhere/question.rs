@@ -1,5 +1,7 @@
 //! Finds the keys that some stacks ask the index for, and turns the answers into facts.
 
+mod shared_states;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -24,15 +26,21 @@ use super::{IndexedCheckout, is_comparable};
 /// Everything that the selected stacks of one snapshot want to know.
 pub(crate) struct IndexQuestion {
     repository: Option<String>,
+    /// The names of its Git remotes.
+    remotes: Vec<String>,
+    is_hidden: bool,
     subjects: BTreeMap<IndexKey, IndexSubject>,
     /// The root of the repository.
     root: PathBuf,
     /// The published stacks that are those of this workspace, and whether each has a state here.
     own_stacks: BTreeMap<IndexKey, bool>,
+    /// The keys of the names that the stacks of this workspace have in the repository.
+    own_names: BTreeSet<IndexKey>,
     /// The stacks with a state on this disk or a published one, by the key of its lineage.
     own_states: BTreeMap<IndexKey, Vec<OwnStackKeys>>,
-    /// The keys of the addresses at which the selected stacks store their states.
-    own_backends: BTreeSet<IndexKey>,
+    /// The keys of the addresses at which the selected stacks store their states, each with the
+    /// key of the lineage.
+    own_backends: BTreeMap<IndexKey, Option<IndexKey>>,
     stateless_stacks: Vec<StatelessStack>,
     /// The names that the stacks without a state have in the repository.
     stateless_names: BTreeSet<String>,
@@ -74,7 +82,10 @@ impl IndexQuestion {
             root: checkout.root().to_owned(),
             own_stacks: BTreeMap::new(),
             own_states: BTreeMap::new(),
-            own_backends: BTreeSet::new(),
+            own_backends: BTreeMap::new(),
+            own_names: BTreeSet::new(),
+            remotes: checkout.remotes.clone(),
+            is_hidden: snapshot.settings().index.hidden,
             stateless_stacks: Vec::new(),
             stateless_names: BTreeSet::new(),
         };
@@ -99,8 +110,10 @@ impl IndexQuestion {
         if let Some(state) = keys.state {
             self.own_states.entry(state).or_default().push(keys);
         }
-        self.own_backends
-            .extend(keys.backend.filter(|_| is_selected));
+        self.own_names.extend(keys.stack);
+        if let Some(backend) = keys.backend.filter(|_| is_selected) {
+            self.own_backends.insert(backend, keys.state);
+        }
         if stack.origin.is_external() {
             return;
         }
@@ -202,21 +215,25 @@ impl IndexQuestion {
         }
         let mut stacks = BTreeMap::new();
         for (state, uses) in self.uses_by_state(answers) {
-            let stack = &uses[0].row.stack;
-            let (name, mut number) = (stack.describe(), stack.state_key.0.as_fields().0);
-            // A hidden stack and its copy have one description and one lineage.
-            while stacks.contains_key(&StackId::elsewhere(&name, number)) {
-                number = number.wrapping_add(1);
-            }
-            let id = StackId::elsewhere(&name, number);
+            let id = unused_id(&stacks, &uses[0].row.stack);
             let state = StateIdentity::elsewhere(id, state, self.compare(&uses[0].row));
             let answered = |state: &[Box<str>]| outputs.get(state).map_or(&[][..], Vec::as_slice);
             stacks.insert(id, OtherStack::new(state, id, uses, answered));
+        }
+        let mut writers: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (address, uses) in self.find_other_writers(answers) {
+            let stack = &uses[0].row.stack;
+            let id = unused_id(&stacks, stack);
+            let state =
+                StateIdentity::elsewhere(id, stack.located_state_key(), SameState::Different);
+            stacks.insert(id, OtherStack::with_same_state(state, id, uses));
+            writers.entry(address).or_default().push(id);
         }
         IndexFacts {
             own_rows: own_rows.collect(),
             others: Arc::new(OtherStacks {
                 stacks,
+                writers,
                 outdated_by,
             }),
         }
@@ -246,10 +263,7 @@ impl IndexQuestion {
             states
                 .entry(row.stack.located_state_key())
                 .or_default()
-                .push(OtherUse {
-                    subject: subject.clone(),
-                    row: Arc::new(row.clone()),
-                });
+                .push(OtherUse::new(subject, row));
         }
         states.retain(|_, uses| {
             uses.iter()
@@ -271,7 +285,7 @@ impl IndexQuestion {
         // After a directory is moved or a repository renamed, only the backend is the same.
         let has_own_backend = row
             .backend_key()
-            .is_some_and(|it| self.own_backends.contains(&it));
+            .is_some_and(|it| self.own_backends.contains_key(&it));
         let name = stack.name.as_deref();
         if has_own_backend
             || self.own_stacks.contains_key(&stack.stack_key)
@@ -306,6 +320,15 @@ impl IndexQuestion {
         self.repository.as_deref() == Some(repository)
             && !self.root.join(label_directory(name)).exists()
     }
+}
+
+/// A hidden stack and its copy have one description and one lineage, but need two ids.
+fn unused_id(stacks: &BTreeMap<StackId, OtherStack>, stack: &IndexStack) -> StackId {
+    let (name, mut number) = (stack.describe(), stack.state_key.0.as_fields().0);
+    while stacks.contains_key(&StackId::elsewhere(&name, number)) {
+        number = number.wrapping_add(1);
+    }
+    StackId::elsewhere(&name, number)
 }
 
 fn has_hidden_id(subject: &IndexSubject) -> bool {

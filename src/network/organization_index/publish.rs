@@ -50,7 +50,7 @@ pub struct StackToPublish {
 pub struct RowToPublish {
     pub key: IndexKey,
     pub details: RowDetails,
-    /// `None` for the use of an output, a slot, a list or a parent.
+    /// `None` for the use of an output, an id, a slot, a list or a parent.
     pub object: Option<PublishedObject>,
     pub address: String,
     /// The path below the root of the repository, and the line.

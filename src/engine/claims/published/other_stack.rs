@@ -13,17 +13,20 @@ use crate::engine::claims::facts::{
 };
 use crate::engine::claims::outputs::OutputUse;
 use crate::engine::claims::{ObjectKey, StackFacts, Timing};
-use crate::engine::plan::{Action, LookupName, OverlapUse, RowServers, StackIds, StackOutputs};
+use crate::engine::plan::{Action, LookupName, OverlapUse, RowServers, StackOutputs};
 use crate::identity::{Address, Mode, ModulePath};
 use crate::inputs::project::{RowId, StackId, StateAddress, StateIdentity};
 use crate::inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
 
 use super::IndexSubject;
+use super::ids::IdsBuilder;
 
 /// The stacks of other repositories that share something with this checkout.
 #[derive(PartialEq, Eq, Default, Debug)]
 pub(crate) struct OtherStacks {
     pub stacks: BTreeMap<StackId, OtherStack>,
+    /// The stacks that write a state of this checkout, by its address.
+    pub writers: BTreeMap<StateAddress, Vec<StackId>>,
     /// The age of the last answer in words, while the index does not answer.
     pub outdated_by: Option<String>,
 }
@@ -69,12 +72,28 @@ impl OtherStack {
             uses,
         }
     }
+
+    /// A stack with the state of a stack of this checkout. It has no facts, because each of its
+    /// objects would be a duplicate.
+    pub(crate) fn with_same_state(state: StateIdentity, id: StackId, uses: Vec<OtherUse>) -> Self {
+        Self {
+            facts: Arc::new(FactsBuilder::default().finish(id, state)),
+            uses,
+        }
+    }
 }
 
 impl OtherUse {
+    pub(crate) fn new(subject: &IndexSubject, row: &IndexRow) -> Self {
+        Self {
+            subject: subject.clone(),
+            row: Arc::new(row.clone()),
+        }
+    }
+
     fn resource_key(&self, position: usize) -> ResourceKey<'_> {
         let details = &self.row.details;
-        match (&details.usage, &self.row.address) {
+        match (&details.usage, self.row.resource_address()) {
             (IndexUsage::ReadsOutput { .. }, _) => ResourceKey::Position(position),
             (_, Some(address)) => ResourceKey::Address(address, details.lifecycle.is_deposed),
             (IndexUsage::Manages { .. }, None) => ResourceKey::Object(self.row.key),
@@ -87,7 +106,7 @@ impl OtherUse {
 
     /// The published address, or a substitute of the right type.
     fn address(&self, row: RowId, resource_type: &ArcStr) -> Address {
-        let published = self.row.address.as_deref().and_then(Address::parse);
+        let published = self.row.resource_address().and_then(Address::parse);
         let published = published.filter(|address| address.resource_type == *resource_type);
         published.unwrap_or_else(|| Address {
             module: ModulePath::default(),
@@ -121,6 +140,7 @@ struct FactsBuilder {
     /// The objects of resources with an overlap. The checkout may not know them.
     overlapping_objects: BTreeMap<RowId, ObjectUse>,
     overlap_uses: Vec<OverlapUse>,
+    ids: IdsBuilder,
     written_state: Option<StateAddress>,
     state_reads: Vec<StateRead>,
     outputs: StackOutputs,
@@ -146,6 +166,7 @@ impl FactsBuilder {
             (IndexSubject::Overlap(..), IndexUsage::Overlaps(overlap)) => {
                 self.add_overlap(row, used, overlap);
             }
+            (IndexSubject::Id(id, _), _) => self.ids.add(row, id, &used.row),
             (IndexSubject::State(values), IndexUsage::WritesState { has_all_outputs }) => {
                 self.written_state = Some(StateAddress::Remote(values.clone()));
                 // An output is missing only if the index was asked for it.
@@ -209,7 +230,7 @@ impl FactsBuilder {
             has_empty_state: false,
             objects: self.objects.into(),
             overlap_uses: self.overlap_uses.into(),
-            ids: StackIds::default(),
+            ids: self.ids.finish(),
             successors: Box::default(),
             servers: RowServers::default(),
             new_reads: Box::default(),

@@ -6,7 +6,7 @@ use arcstr::ArcStr;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
-use crate::identity::{Address, IdHash, Mention};
+use crate::identity::{Address, IdHash, Mention, Realm};
 use crate::inputs::project::RowId;
 use crate::language::eval::Location;
 
@@ -21,6 +21,8 @@ pub(crate) struct StackIds {
     pub mentions: Box<[RowMention]>,
     /// Sorted by row.
     pub lost: Box<[LostIds]>,
+    /// The realms of these ids, for a stack of another repository. Its objects are mostly unknown.
+    pub published_realms: Box<[Option<Realm>]>,
 }
 
 /// The ids of the objects in one state.

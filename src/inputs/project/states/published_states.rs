@@ -1,19 +1,19 @@
 //! Gives a stack without a state the rows that its pipeline has published to the organization index.
 //! A fresh clone then needs no access to any backend.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
 
 use crate::identity::{
-    Address, IdOrigin, IdSource, Identity, Mode, NoIdentity, ProviderRules, Realm, RowAttributes,
-    StateRow,
+    Address, IdOrigin, IdSource, Identity, Mention, MentionKind, Mode, NoIdentity, ProviderRules,
+    Realm, RowAttributes, StateRow,
 };
 use crate::inputs::project::{RowId, StackDefinition, StackState, Workspace};
 use crate::inputs::published::{IndexKey, IndexRow, IndexStack, IndexUsage, PublishedOverlap};
-use crate::inputs::state::{RecordedRow, RowVerdict, State, StateFormat};
+use crate::inputs::state::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat};
 
 /// The published rows of stacks, by the name of the stack in the workspace.
 pub(crate) type PublishedRows = BTreeMap<Box<str>, Arc<[IndexRow]>>;
@@ -88,7 +88,7 @@ impl PublishedState {
         let stack = &rows.first()?.stack;
         let mut resources: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for row in rows.iter().filter(|row| belongs_to_resource(row)) {
-            let address = row.address.as_deref().and_then(Address::parse);
+            let address = row.resource_address().and_then(Address::parse);
             let key = address.map(|address| (address, row.details.lifecycle.is_deposed));
             resources.entry(key).or_default().push(row);
         }
@@ -96,12 +96,14 @@ impl PublishedState {
         let resources = resources
             .into_iter()
             .filter_map(|(key, uses)| Some((recorded_row(key?.0, &uses), overlaps(&uses))));
-        let (records, overlaps) = resources.unzip();
+        let (records, overlaps): (Vec<_>, _) = resources.unzip();
+        let missing_fact = lacks_ids(&records).then_some(InventoryFact::Mentions);
         let file = State {
             // Two stacks with one published state are one state.
             lineage: Some(stack.state_key.to_string().into()),
             cached_at: Some(stack.published_at),
             malformed_rows,
+            missing_facts: missing_fact.into_iter().collect(),
             outputs: output_names(rows),
             ..State::new(StateFormat::Inventory, records)
         };
@@ -124,12 +126,44 @@ fn belongs_to_resource(row: &IndexRow) -> bool {
         IndexUsage::Manages { .. }
         | IndexUsage::Reads { .. }
         | IndexUsage::ReadsState
+        | IndexUsage::OwnsId { .. }
+        | IndexUsage::MentionsId { .. }
         | IndexUsage::Overlaps(_) => true,
         IndexUsage::WritesState { .. }
         | IndexUsage::DeclaresOutput
         | IndexUsage::HasBackendFile
         | IndexUsage::ReadsOutput { .. } => false,
     }
+}
+
+fn add_ids(attributes: &mut RowAttributes, uses: &[&IndexRow]) {
+    let (mut owned, mut mentions) = (BTreeSet::new(), BTreeSet::new());
+    for row in uses {
+        match row.details.usage {
+            IndexUsage::OwnsId { id } => _ = owned.insert(id),
+            IndexUsage::MentionsId {
+                id, is_permission, ..
+            } => {
+                let kind = MentionKind::new(is_permission);
+                mentions.extend(row.attribute().map(|attribute| Mention {
+                    id,
+                    attribute,
+                    kind,
+                }));
+            }
+            _ => {}
+        }
+    }
+    attributes.further_ids = owned.into_iter().collect();
+    attributes.mentions = mentions.into_iter().collect();
+}
+
+/// Whether an older release has published the rows. Today's would have published their ids.
+fn lacks_ids(records: &[RecordedRow]) -> bool {
+    let mut rows = records.iter().map(|record| &record.row);
+    rows.clone()
+        .all(|row| row.attributes.further_ids.is_empty() && row.attributes.mentions.is_empty())
+        && rows.any(|row| row.own_ids().next().is_some())
 }
 
 fn overlaps(uses: &[&IndexRow]) -> Vec<PublishedOverlap> {
@@ -166,6 +200,7 @@ fn recorded_row(address: Address, uses: &[&IndexRow]) -> RecordedRow {
     attributes.survives_destroy = lifecycle.survives_destroy;
     attributes.has_sensitive_name = uses.iter().any(|row| row.has_sensitive_name);
     attributes.missing.lifecycle = lifecycle.is_unknown;
+    add_ids(&mut attributes, uses);
 
     let rules = ProviderRules::for_type(&address.resource_type);
     // The index does not have the provider of a row.

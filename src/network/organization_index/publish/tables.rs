@@ -30,6 +30,8 @@ impl RowToPublish {
             IndexUsage::DeclaresOutput
             | IndexUsage::ReadsOutput { .. }
             | IndexUsage::HasBackendFile
+            | IndexUsage::OwnsId { .. }
+            | IndexUsage::MentionsId { .. }
             | IndexUsage::Overlaps(_) => ResourceTable::Use,
         }
     }

@@ -19,6 +19,9 @@
 //!   `UPDATE_ME`, or a placeholder with `$`, `<` or `{`.
 //! - A directory has no resources, or a stack calls it as a module.
 //!
+//! The [organization index](../organization-index.md#a-state-that-two-repositories-write) also finds
+//! a copy in another repository.
+//!
 //! # Example
 //!
 //! ```hcl
@@ -60,6 +63,8 @@
 //! resource "aws_sns_topic" "search" {}
 //! ```
 
+mod elsewhere;
+
 use std::collections::HashMap;
 
 use crate::base::text::{count_noun, join_first};
@@ -81,10 +86,11 @@ pub(crate) const CHECK: Check = Check {
 
 /// One finding for each stack, about the worst conflict that it causes or suffers.
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
-    let conflicts = conflicts.iter();
-    let (overwrites, destructions): (Vec<_>, Vec<_>) = conflicts
+    let (between_repositories, local): (Vec<_>, Vec<_>) = (conflicts.iter())
         .filter(|conflict| conflict.subject == ConflictSubject::State)
-        .partition(|conflict| conflict.is_mutual());
+        .partition(|conflict| conflict.victims[0].party.stack.is_elsewhere());
+    let (overwrites, destructions): (Vec<_>, Vec<_>) =
+        local.into_iter().partition(|conflict| conflict.is_mutual());
     let causes = destructions.iter().map(|it| (it.causes[0].stack, *it));
     let mut worst = HashMap::<_, _>::from_iter(causes);
     for conflict in &destructions {
@@ -100,7 +106,10 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         let finding = describe(snapshot, id, conflict)?.with_notes(total);
         Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
     });
-    findings.collect()
+    let others = between_repositories.into_iter();
+    findings
+        .chain(others.filter_map(|it| elsewhere::finding(snapshot, it)))
+        .collect()
 }
 
 fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Finding> {

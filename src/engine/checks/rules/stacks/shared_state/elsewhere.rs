@@ -1,0 +1,40 @@
+//! The finding for a state that a stack of another repository writes too.
+
+use crate::base::text::{count_noun, join_first};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
+use crate::engine::claims::Conflict;
+
+use super::{CHECK, describe_backend_files, describe_remedy, locate_address};
+
+pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
+    let (id, other) = (conflict.causes[0].stack, conflict.victims[0].party.stack);
+    let stack = &snapshot.stacks[id];
+    let destroyed = Vec::from_iter(conflict.victims.iter().filter_map(|it| it.part.as_ref()));
+    let (title, note) = match destroyed.len() {
+        0 => (
+            format!("Each apply overwrites the state of {other}"),
+            "each apply destroys what its configuration does not declare".to_owned(),
+        ),
+        count => (
+            format!(
+                "The next apply destroys {} of {other}",
+                count_noun(count, "resource")
+            ),
+            format!("{id} destroys {}", join_first(1, count, destroyed)),
+        ),
+    };
+    let published = &snapshot.first_row_elsewhere(other)?.stack;
+    let names = published.repository.as_ref().zip(published.name.as_ref());
+    let old_name = names.map(|(repository, name)| {
+        format!("if that is an old name of this stack, run `gantrycd-ls index forget {repository} {name}`")
+    });
+    let finding = CHECK
+        .finding(locate_address(stack)?, title)
+        .with_label(format!("{id} and {other} write this state"))
+        .with_note(note)
+        .with_notes(describe_backend_files(snapshot, stack))
+        .with_notes(old_name)
+        .with_help(describe_remedy(stack));
+    Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
+}
