@@ -110,8 +110,19 @@ impl<'de> DeserializeSeed<'de> for IdFinder<'_> {
         if self.depth > MAX_DEPTH {
             return json.deserialize_ignored_any(IgnoredAny).map(|_| false);
         }
-        json.deserialize_any(self)
+        match json.deserialize_any(self) {
+            Err(error) if is_unrepresentable(&error) => Ok(false),
+            result => result,
+        }
     }
+}
+
+/// Whether `serde_json` has passed a whole value that Rust cannot hold: a text in Latin-1, or a huge
+/// number. It is no id, and must not make its state unreadable. Only the message shows this.
+#[cold]
+fn is_unrepresentable(error: &impl fmt::Display) -> bool {
+    let message = error.to_string();
+    message.starts_with("invalid unicode code point") || message.starts_with("number out of range")
 }
 
 /// A key, copied only if it has escapes.

@@ -193,6 +193,20 @@ fn only_arguments_that_need_their_object_count() {
 }
 
 #[test]
+fn a_value_that_rust_cannot_hold_hides_no_mention() {
+    let line = format!("aws_lambda_function.a .layers[]=LATIN,HUGE,{ROLE}");
+    let text = state_json("", &line).replace("\"HUGE\"", "1e999");
+    let (before, after) = text.split_once("LATIN").unwrap();
+    let bytes = [before.as_bytes(), b"caf\xe9", after.as_bytes()].concat();
+    for read in [state::read(&bytes), state::read_stream(&*bytes)] {
+        assert_eq!(
+            read.unwrap().rows[0].row.attributes.mentions[0].id,
+            hash(ROLE)
+        );
+    }
+}
+
+#[test]
 fn flat_attributes_have_mentions() {
     let flat = json!({
         "vpc_config.0.subnet_ids.4711": SUBNET, "vpc_config.0.vpc_id": "vpc-0123abcd", "tags.a": ROLE,

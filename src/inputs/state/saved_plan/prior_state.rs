@@ -115,10 +115,13 @@ impl RowParser {
     fn add(&mut self, text: &[u8]) -> Option<()> {
         self.trimmed.clear();
         trim_resource(text, &mut self.trimmed)?;
-        let trimmed = str::from_utf8(&self.trimmed).ok()?;
-        let resource = serde_json::from_str::<Field<ShowResource>>(trimmed)
-            .ok()?
-            .get()?;
+        let resource: serde_json::Result<Field<ShowResource>> = match str::from_utf8(&self.trimmed)
+        {
+            // One check of the whole text is faster than one for each key.
+            Ok(text) => serde_json::from_str(text),
+            Err(_) => serde_json::from_slice(&self.trimmed),
+        };
+        let resource = resource.ok()?.get()?;
         let may_have_secret_name = resource.has_sensitive_attribute(secrets::may_be_name);
         let is_ephemeral = resource.is_ephemeral();
         let row = resource.into_row(&self.root_module, &mut self.interner);
