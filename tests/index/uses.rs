@@ -170,12 +170,14 @@ fn only_hashes_of_mentions_are_published() {
     let (web, mut function) = (web(SUBNET, ""), function_row("111122223333", SUBNET));
     let user = "arn:aws:iam::111122223333:user/name-of-a-person";
     let variables = json!({ "name-of-a-person": user, "PASSWORD": "not-a-real-secret" });
+    let session = "arn:aws:sts::111122223333:assumed-role/admin/name-of-a-person";
+    let caller = ("data.aws_caller_identity.a", json!({ "arn": session }));
     function.1["environment"] = json!([{ "variables": variables }]);
     web.write_state(
         "live/web",
         "live/web",
         1,
-        &[function, ("output.subnet", json!(SUBNET))],
+        &[function, caller, ("output.subnet", json!(SUBNET))],
     );
     web.write("gantrycd.hcl", "index {\n  hidden = true\n}\n");
     index.publish(&web, &[]);
@@ -185,6 +187,7 @@ fn only_hashes_of_mentions_are_published() {
         stored.contains("aws_lambda_function.web.environment"),
         "{stored}"
     );
+    assert!(stored.contains("::111122223333:caller"), "{stored}");
     for value in [SUBNET, "name-of-a-person", "not-a-real-secret"] {
         assert!(!stored.contains(value), "{stored}");
     }

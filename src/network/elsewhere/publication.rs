@@ -7,9 +7,11 @@ use aho_corasick::{AhoCorasick, BuildError};
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{IndexSubject, RecordedId, RecordedUse, RowRef};
 use crate::engine::plan::{FutureUse, Stack, rows};
-use crate::identity::{MentionKind, StateRow};
+use crate::identity::{MentionKind, ResourceType, StateRow};
 use crate::inputs::project::StackDefinition;
-use crate::inputs::published::{IndexKey, IndexUsage, PublishedLifecycle, RowDetails};
+use crate::inputs::published::{
+    IndexKey, IndexUsage, PublishedLifecycle, PublishedObject, RowDetails,
+};
 use crate::inputs::state::StateFormat;
 use crate::language::eval::Location;
 use crate::network::organization_index::{PublishSource, RowToPublish, StackToPublish};
@@ -126,7 +128,7 @@ fn rows_to_publish(
             let record = used.row.and_then(|row| stack.record(row));
             RowToPublish {
                 key: used.subject.key(),
-                object: used.subject.published_object(),
+                object: used.subject.published_object().map(hide_caller),
                 details: RowDetails {
                     usage: used.usage,
                     lifecycle: record.map(|it| lifecycle(&it.row)).unwrap_or_default(),
@@ -140,6 +142,19 @@ fn rows_to_publish(
         row.address.contains('\0') || row.object.as_ref().is_some_and(|it| it.id.contains('\0'))
     };
     rows.filter(|row| !has_nul(row)).collect()
+}
+
+/// A data source for the account has the id of its caller, which can end with the name of a person.
+/// A fresh clone needs only the account before it.
+fn hide_caller(mut object: PublishedObject) -> PublishedObject {
+    if ResourceType::find(&object.resource_type)
+        .placement
+        .is_some()
+        && let Some((account, _)) = object.id.rsplit_once(':')
+    {
+        object.id = format!("{account}:caller").into();
+    }
+    object
 }
 
 /// `None` for an attribute that only repeats other resources.
