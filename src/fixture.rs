@@ -9,6 +9,7 @@
 //! `deposed=…`, `tainted`, `skip_destroy`, or `untaggable` for a row without tags. `.NAME=…` is any
 //! other attribute, `.NAME[]=A,B` a list, `@KEY=…` a key of the Terraform identity, and `␣` a space
 //! in a value.
+//! `tag:KEY=…` and `all-tag:KEY=…` are other tags, and `filter:NAME=A,B` is a filter of a search.
 //! A line `output.NAME` is an output.
 //!
 //! Files below `github.com/acme/payments/` are not in the workspace. They are a repository that has
@@ -32,9 +33,11 @@ use crate::base::cache::Cache;
 use crate::base::text::{FileEncoding, Span};
 use crate::engine::analysis::{Analyzer, Snapshot};
 use crate::engine::checks::{self, Finding};
+use crate::engine::plan::is_needed_argument;
 use crate::identity::{Address, CLOUDS, IdentityRegistry, Mode, TagScheme};
-use crate::inputs::project::Workspace;
+use crate::inputs::project::{GivenPlan, Workspace};
 use crate::inputs::settings::Settings;
+use crate::inputs::state::saved_plan::read_plan;
 use crate::language::eval::Location;
 use crate::network::elsewhere::IndexFacts;
 use crate::views::ide;
@@ -227,6 +230,20 @@ impl Fixture {
         self.analyze(&mut self.workspace())
     }
 
+    /// The snapshot with the output of `show -json` for the plan of a stack.
+    pub(crate) fn snapshot_with_plan(&self, stack: &str, plan: &Value) -> Snapshot {
+        let text = plan.to_string();
+        let (state, saved) = read_plan(&mut text.as_bytes(), is_needed_argument).unwrap();
+        let mut workspace = self.workspace();
+        workspace.use_plans(&[Arc::new(GivenPlan {
+            stack_names: vec![stack.into()],
+            path: self.path("plan.json").into(),
+            prior_state: state.into(),
+            saved,
+        })]);
+        self.analyze(&mut workspace)
+    }
+
     /// The snapshot of a second run. Stacks with a state are not cached: their files are too new.
     pub(crate) fn cached_snapshot(&self) -> Snapshot {
         let directory = tempfile::tempdir().unwrap();
@@ -294,6 +311,16 @@ pub(crate) fn state_json(path: &str, rows: &str) -> String {
                     "tainted" => _ = instance.insert("status".into(), json!("tainted")),
                     "skip_destroy" => _ = instance.insert("skip_destroy".into(), json!(true)),
                     "untaggable" => taggable = false,
+                    _ if key.starts_with("tag:") => _ = own.insert(key[4..].into(), json!(value)),
+                    _ if key.starts_with("all-tag:") => {
+                        _ = all.insert(key[8..].into(), json!(value))
+                    }
+                    _ if key.starts_with("filter:") => {
+                        let values = Vec::from_iter(value.split(','));
+                        let filters = attributes.entry("filter").or_insert(json!([]));
+                        let filter = json!({ "name": key[7..], "values": values });
+                        filters.as_array_mut().unwrap().push(filter);
+                    }
                     _ if key.starts_with('.') => {
                         let name = key[1..].trim_end_matches("[]");
                         let is_list = key.ends_with("[]");

@@ -100,7 +100,11 @@ fn exported_dependencies(snapshot: &Snapshot) -> impl Iterator<Item = &StackDepe
     let dependencies = snapshot.dependencies();
     dependencies.filter(|dependency| {
         let owner = dependency.owner.row();
-        owner.is_none_or(|owner| dependency.timing.is_recorded() && !is_ignored(snapshot, owner))
+        owner.is_none_or(|owner| {
+            dependency.timing.is_recorded()
+                && !dependency.is_in_list
+                && !is_ignored(snapshot, owner)
+        })
     })
 }
 

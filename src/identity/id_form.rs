@@ -80,6 +80,14 @@ impl IdForm {
         !terms.any(|term| matches!(term, TemplateTerm::Generated(_)))
     }
 
+    /// The argument in the form that has no default, if there is exactly one.
+    pub(super) fn only_name(&self) -> Option<&'static str> {
+        let required = self.templates();
+        let required = required.filter(|it| it.attributes().count() == it.terms().count());
+        let mut names = required.filter_map(|template| Some(template.attributes().next()?.0));
+        names.next().filter(|_| names.next().is_none())
+    }
+
     pub(super) fn fill(&self, source: KeySource) -> Result<String, FormMiss> {
         let mut id = self.end.to_owned();
         // From the end, because the placement at the start can be slow to find.

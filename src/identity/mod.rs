@@ -33,6 +33,7 @@ mod realm;
 mod resource_type;
 mod row;
 mod rule;
+pub(crate) mod search;
 mod shared_rules;
 mod tables;
 mod tag_scheme;

@@ -8,8 +8,9 @@ use serde::Deserialize;
 use super::behavior::{PlacementLookup, PlacementSource};
 use super::deletion::Deletion;
 use super::id_form::{FormMiss, IdForm};
-use super::mention::FurtherId;
+use super::mention::{FurtherId, IdHash, find_ids};
 use super::overlap::{OverlapRule, OverlapType};
+use super::search::{GENERATED_ATTRIBUTE, SearchType};
 use super::tables::TABLES;
 use super::template::{KeyInput, KeySource, KeyValues, as_flag, at_path, known, split_path};
 use super::{
@@ -40,6 +41,8 @@ pub(crate) struct ResourceType {
 
     /// The forms of its id. For a new object, the first one that fits the arguments counts.
     id: Vec<IdForm>,
+    /// The form of its id around the `id` that the cloud generates, if an import takes only that part.
+    generated_id: Option<Box<IdForm>>,
     /// The parts of the placement that the ids of its settings have, and its own id lacks.
     pub(super) id_lacks: Vec<PlacementPart>,
     /// The result of creating an object whose id exists. `None` if it is not known.
@@ -66,6 +69,8 @@ pub(crate) struct ResourceType {
     pub(super) carries_id: bool,
     /// Whether its users need the object only while they are created or started, such as an image.
     pub users_survive: bool,
+    /// Whether its objects hold data, so that a new object with the same id does not replace one.
+    pub holds_data: bool,
     /// The arguments, beside its lists, that the provider fills from separate resources.
     pub(super) echoes: Vec<&'static str>,
 
@@ -76,6 +81,7 @@ pub(crate) struct ResourceType {
 
     pub placement: Option<Box<PlacementSource>>,
     pub data_source: Option<Box<DataSourceType>>,
+    pub(super) search: Option<Box<SearchType>>,
     /// The computed attributes through which blocks refer to an object. The value is the argument
     /// that the attribute repeats, or null if only a state has it.
     references: BTreeMap<&'static str, Option<&'static str>>,
@@ -182,6 +188,43 @@ impl ResourceType {
         let forms = self.id.iter().filter(|_| self.has_predictable_id());
         let mut ids = forms.map(|form| form.fill(&|input| read_input(input, arguments, placement)));
         ids.find(|id| *id != Err(FormMiss::Mismatch))?.ok()
+    }
+
+    /// The argument whose value an import takes in place of the full id.
+    pub(crate) fn imported_name(&self) -> Option<&'static str> {
+        match self.generated_id {
+            Some(_) => Some(GENERATED_ATTRIBUTE),
+            None => self.id.first()?.only_name(),
+        }
+    }
+
+    /// The attributes of an existing object, if the arguments have its generated id.
+    pub(crate) fn fill_generated_id(
+        &'static self,
+        arguments: ArgumentLookup,
+        placement: PlacementLookup,
+    ) -> Option<RowAttributes> {
+        let form = self.generated_id.as_ref()?;
+        let id = form.fill(&|input| read_input(input, arguments, placement));
+        Some(self.attributes_with_id(&id.ok()?))
+    }
+
+    pub(crate) fn has_short_id(&self) -> bool {
+        self.short_id.is_some()
+    }
+
+    /// `None` unless the text is a short id of this type.
+    pub(crate) fn hash_short_id(&self, text: &str) -> Option<IdHash> {
+        let mut found = None;
+        if text.starts_with(self.short_id?) {
+            find_ids(text, &mut |id, _| found = Some(id));
+        }
+        found
+    }
+
+    /// Whether a search or an import can name its objects without their full id.
+    pub(crate) fn is_found_by_id(&self) -> bool {
+        self.search.is_some() || self.has_short_id()
     }
 
     /// The attributes of a new object with this id.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
+use super::search::Property;
 use super::{Address, IdHash, IdSource, Mention};
 
 /// Replaces every sensitive value of a state while it is read.
@@ -89,6 +90,9 @@ pub struct RowAttributes {
     pub mentions: Box<[Mention]>,
     /// The [own ids](StateRow::own_ids) that the attributes above do not show. Sorted.
     pub(crate) further_ids: Box<[IdHash]>,
+    /// The hashes that searches compare, sorted. `None` for a type without searches, and if they are
+    /// sensitive or an inventory lacks them.
+    pub(crate) properties: Option<Arc<[Property]>>,
     /// The values that an inventory lacks.
     pub missing: MissingValues,
 }

@@ -23,6 +23,7 @@ impl Snapshot {
                     conflicts.extend(indexes().flat_map(|it| it.broken_readers(key, &aliases)));
                     for owner in self.claims.removing_rows(key) {
                         self.add_used_object(owner, &mut conflicts);
+                        self.add_broken_searches(owner, &mut conflicts);
                     }
                 }
             }
@@ -30,6 +31,7 @@ impl Snapshot {
                 // After an edit, the row may be gone or have another key.
                 if self.claims.has_stack(owner.stack) && self.claims.loss_key(*owner) == *key {
                     self.add_used_object(*owner, &mut conflicts);
+                    self.add_broken_searches(*owner, &mut conflicts);
                 }
             }
             SharedKey::Overlap(key) => {
@@ -50,7 +52,8 @@ impl Snapshot {
             ConflictSubject::Duplicate(_) | ConflictSubject::State | ConflictSubject::Order(_) => {}
             ConflictSubject::Overlap(_)
             | ConflictSubject::ReadObject(_)
-            | ConflictSubject::UsedObject => {
+            | ConflictSubject::UsedObject
+            | ConflictSubject::SearchedObjects => {
                 let victims = Arc::make_mut(&mut conflict.victims).iter_mut();
                 for victim in victims.filter(|victim| victim.location.is_none()) {
                     victim.location = self.target_location(victim.party);

@@ -34,6 +34,12 @@ impl Snapshot {
             }
         }
         let mut claims = self.claims.update(facts);
+        let resolved = self.claims.resolve_short_ids(|id| &self.stacks[id]);
+        if !resolved.is_empty() {
+            let further = self.claims.update(resolved);
+            claims.shared.extend(further.shared);
+            claims.dependencies_changed |= further.dependencies_changed;
+        }
         claims
             .shared
             .extend(self.find_configured_losses(previous, &changed));

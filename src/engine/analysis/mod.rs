@@ -11,6 +11,7 @@ mod indexes;
 mod module_nodes;
 mod order;
 mod preview;
+mod searches;
 mod skipped_files;
 mod snapshot;
 mod stack_cache;

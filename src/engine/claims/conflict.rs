@@ -37,6 +37,9 @@ pub(crate) enum ConflictSubject {
     ReadObject(ObjectKey),
     /// The object of the cause, whose id the victims mention. [`Victim::part`] is the attribute.
     UsedObject,
+    /// The objects of the causes, which the victims have found by a search. [`Victim::part`] is the
+    /// criterion that the first object no longer meets, or else `filter`.
+    SearchedObjects,
     /// An output that the victims read.
     Output(MissingOutput),
     /// A state that the causes and the victims write.
@@ -128,6 +131,15 @@ impl Conflict {
     pub(crate) fn with_users(owner: RowRef, users: Vec<Victim>) -> Option<Self> {
         let subject = ConflictSubject::UsedObject;
         Self::with_readers(subject, owner.into(), Some(Harm::Breaks), users)
+    }
+
+    /// A conflict between the owners of some objects and the searches that have found only these.
+    pub(crate) fn with_searches(owners: &[RowRef], searches: Vec<Victim>) -> Option<Self> {
+        let (subject, harm) = (ConflictSubject::SearchedObjects, Some(Harm::Breaks));
+        Some(Self {
+            causes: owners.iter().map(|owner| (*owner).into()).collect(),
+            ..Self::with_readers(subject, (*owners.first()?).into(), harm, searches)?
+        })
     }
 
     /// Adds the users of an object to its readers.

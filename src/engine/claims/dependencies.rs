@@ -24,12 +24,20 @@ pub struct StackDependency {
     /// Whether the state is that of another Terraform workspace of the owner. The dependencies of
     /// that workspace are unknown, so this one proves no cycle.
     pub(crate) reads_unfetched_workspace: bool,
+    /// Whether the reader has found the object in a list. gantrycd knows no such
+    /// dependency, and an empty list fails no plan, so it is not exported and proves no cycle.
+    pub(crate) is_in_list: bool,
 }
 
 impl StackDependency {
     /// Whether it comes from a Terragrunt block.
     pub(crate) fn is_declared(&self) -> bool {
         self.reader.row().is_none()
+    }
+
+    /// Whether it can be part of a cycle.
+    pub(crate) fn forces_order(&self) -> bool {
+        !self.reads_unfetched_workspace && !self.is_in_list
     }
 
     /// The name of its kind in JSON output.
@@ -58,7 +66,9 @@ impl ClaimIndex {
         let readers = self
             .object_keys(owner)
             .flat_map(|key| self.object_uses(&key).readers);
-        let readers: BTreeSet<StackId> = readers.map(|reader| reader.stack.id).collect();
+        let searching = self.searches_of(owner).map(|reader| reader.stack);
+        let readers = readers.map(|reader| reader.stack.id).chain(searching);
+        let readers: BTreeSet<StackId> = readers.collect();
         readers
             .into_iter()
             .flat_map(|reader| self.dependencies_of(reader))
@@ -104,6 +114,7 @@ impl ClaimIndex {
             owner,
             timing,
             reads_unfetched_workspace: false,
+            is_in_list: false,
         };
         for object in &stack.objects {
             let UseRole::Reader(role) = &object.role else {
@@ -120,6 +131,18 @@ impl ClaimIndex {
                         dependency(object.row, owner.row().into(), timing),
                     );
                 }
+            }
+        }
+        let results = stack.searches.results.iter();
+        for result in results.filter(|result| result.is_list()) {
+            for owner in self.found_owners(reader, result) {
+                let is_lost = self.facts(owner.stack).ids.lost_by_row(owner.row).is_some();
+                let timing = Timing::new(true, !result.is_gone && !is_lost);
+                let in_list = StackDependency {
+                    is_in_list: true,
+                    ..dependency(result.row, owner.into(), timing)
+                };
+                add((&result.address, self.address(owner)), in_list);
             }
         }
         for read in &stack.state_reads {
@@ -147,6 +170,7 @@ impl ClaimIndex {
             owner: (*owner).into(),
             timing: Timing::Always,
             reads_unfetched_workspace: false,
+            is_in_list: false,
         });
         found.into_values().chain(declared).collect()
     }

@@ -13,6 +13,8 @@ use crate::identity::{Address, IdOrigin, Identity, Mode, Realm};
 use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
 
 use super::outputs::{OutputUse, output_uses, possible_reads};
+use super::searches::SearchFacts;
+use super::short_ids::ShortIds;
 use super::{HarmDoubt, ObjectKey, Timing};
 
 /// The uses and changes of one stack. They have no spans, so most edits leave them equal.
@@ -29,6 +31,8 @@ pub(crate) struct StackFacts {
     /// Sorted by row.
     pub(super) overlap_uses: Arc<[OverlapUse]>,
     pub(crate) ids: StackIds,
+    pub(super) searches: SearchFacts,
+    pub(super) short_ids: ShortIds,
     pub(super) successors: Box<[Successor]>,
     pub(super) servers: RowServers,
     pub(super) new_reads: Box<[NewRead]>,
@@ -111,6 +115,8 @@ impl StackFacts {
             objects: objects.into(),
             overlap_uses: stack.overlap_uses.clone(),
             ids: StackIds::new(stack),
+            searches: SearchFacts::new(stack),
+            short_ids: ShortIds::new(stack),
             successors: stack.successors.clone(),
             servers: stack.servers.clone(),
             new_reads: stack.new_reads.clone(),
@@ -128,7 +134,7 @@ impl StackFacts {
     }
 
     /// The reason why the stack may survive the removal of an object or an output that it reads.
-    pub(super) fn reader_doubt(&self, doubt: Option<&Doubt>) -> Option<HarmDoubt> {
+    pub(crate) fn reader_doubt(&self, doubt: Option<&Doubt>) -> Option<HarmDoubt> {
         if self.has_empty_state {
             return Some(HarmDoubt::EmptyState);
         }

@@ -34,6 +34,11 @@ pub(crate) struct ClaimIndex {
     pub(super) id_entries: ClaimTable,
     /// The stacks with a row that loses ids.
     pub(super) losing_stacks: OrdSet<StackId>,
+    /// Like `entries`, for the ids that searches have found, and for their possible owners.
+    pub(super) search_entries: ClaimTable,
+    /// The stacks with an object that searches may no longer find.
+    pub(super) stacks_leaving_searches: OrdSet<StackId>,
+    pub(super) stacks_with_short_ids: OrdSet<StackId>,
     pub(crate) overlaps: OrdMap<OverlapKey, Arc<[Conflict]>>,
     pub(crate) states: StateUsers,
     pub(crate) duplicates: OrdMap<ObjectKey, Arc<Duplicate>>,
@@ -105,6 +110,7 @@ impl ClaimIndex {
             .map(SharedKey::Object)
             .chain(overlaps)
             .chain(states)
+            .chain(self.search_keys())
             .chain(self.losses().map(|(owner, _)| self.loss_key(owner)))
     }
 
@@ -132,8 +138,10 @@ impl ClaimIndex {
                 changes.push(FactsChange { stack, old, new });
             }
         }
+        diff.shared.extend(self.search_keys());
         if !changes.is_empty() {
             self.apply_changes(&changes, &mut diff);
+            diff.shared.extend(self.search_keys());
         }
         if has_possible_reads {
             let states = self.states_that_lose_outputs().cloned();
@@ -173,6 +181,8 @@ impl ClaimIndex {
             .extend(objects.into_iter().chain(relatives).map(SharedKey::Object));
         let keys = self.update_overlaps(changes);
         diff.shared.extend(keys.into_iter().map(SharedKey::Overlap));
+        readers.extend(self.update_searches(changes));
+        self.update_short_ids(changes);
         diff.dependencies_changed = self.update_dependencies(&readers);
         diff.dependencies_changed |= self.update_mentions(changes);
         let losses = changes.iter().map(|change| self.loss_keys_of(change.stack));

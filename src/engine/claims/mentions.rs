@@ -109,12 +109,17 @@ impl ClaimIndex {
     /// Whether an id in a stack means the object of `owner`, and that stack does not manage it.
     pub(crate) fn can_use(&self, user: RowOrStack, owner: RowRef, id: IdHash) -> bool {
         let (facts, owning) = (self.facts(user.stack), self.facts(owner.stack));
+        self.may_mean_object(user, owner, id) && owning.may_be_in_realm_of(owner.row, facts)
+    }
+
+    /// Like [`Self::can_use`], whatever the realms are.
+    pub(super) fn may_mean_object(&self, user: RowOrStack, owner: RowRef, id: IdHash) -> bool {
+        let (facts, owning) = (self.facts(user.stack), self.facts(owner.stack));
         self.compares(owner.stack, user.stack)
             && owner.stack != user.stack
             && !facts.state.is_same(&owning.state)
             && !(id.is_regional() && facts.ids.owned.is_apart_from(&owning.ids.owned))
             && !(user.row).is_some_and(|row| facts.is_apart(row, owning, owner.row))
-            && owning.may_be_in_realm_of(owner.row, facts)
     }
 
     /// All rows that lose ids.
@@ -152,7 +157,7 @@ impl ClaimIndex {
         own.chain(mentioned).map(|it| self.loss_key(it)).collect()
     }
 
-    /// The ids that a row loses. `None` if a new object gets them.
+    /// The ids that a row loses. `None` if an equal new object gets them.
     pub(crate) fn lost_ids(&self, owner: RowRef) -> Option<&LostIds> {
         let lost = self.facts(owner.stack).ids.lost_by_row(owner.row)?;
         let Some(key) = self.removed_object(owner) else {
@@ -160,7 +165,7 @@ impl ClaimIndex {
         };
         let managers = self.managers_of(&key);
         let claimant = managers.iter().find(|manager| manager.row() == owner)?;
-        (!claimant.is_created_again(&managers)).then_some(lost)
+        (!claimant.has_equal_successor(&managers)).then_some(lost)
     }
 
     /// Removes the users that suffer no harm from a loss, or that another finding names. Adds the
@@ -182,7 +187,7 @@ impl ClaimIndex {
         // Only an object whose name decides its id can get the id of another.
         let key = key.filter(|key| ResourceType::find(&key.resource_type).has_predictable_id());
         let wanted = key.zip(full_id.map(LookupName::certain));
-        let successor = match wanted {
+        let successor = match wanted.filter(|_| !self.empties_object(owner)) {
             Some((key, id)) => facts.successor_doubt(&key.resource_type, &id),
             None => Some(None),
         };
@@ -196,7 +201,7 @@ impl ClaimIndex {
         users
     }
 
-    fn removed_object(&self, owner: RowRef) -> Option<ObjectKey> {
+    pub(super) fn removed_object(&self, owner: RowRef) -> Option<ObjectKey> {
         let mut uses = self.facts(owner.stack).uses_of_row(owner.row).iter();
         uses.find(|used| used.removes_object()).map(|it| it.key())
     }

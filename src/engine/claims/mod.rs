@@ -22,6 +22,8 @@ mod overlap_queries;
 mod overlaps;
 mod published;
 mod readers;
+mod searches;
+mod short_ids;
 mod state_owners;
 mod stored_uses;
 mod table;

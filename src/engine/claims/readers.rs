@@ -2,10 +2,11 @@
 
 use super::object_uses::Claimant;
 use super::{
-    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, StackDependency, StackFacts,
-    Timing, Usage, Victim, harm,
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, StackDependency,
+    StackFacts, Timing, Usage, Victim, harm,
 };
 use crate::engine::plan::{Action, LookupName};
+use crate::identity::ResourceType;
 
 impl ClaimIndex {
     /// One conflict for each row whose next apply takes the object away from other stacks.
@@ -13,7 +14,7 @@ impl ClaimIndex {
     pub(crate) fn broken_readers(&self, key: &ObjectKey, arguments: &[Victim]) -> Vec<Conflict> {
         let uses = self.object_uses(key);
         let owners = uses.managers.iter().filter(|owner| {
-            owner.role.action.removes_object() && !owner.is_created_again(&uses.managers)
+            owner.role.action.removes_object() && !owner.has_equal_successor(&uses.managers)
         });
         let id = LookupName::certain(key.id.clone());
         let conflicts = owners.filter_map(|owner| {
@@ -43,6 +44,21 @@ impl ClaimIndex {
         conflicts.any(|conflict| conflict.parties().any(|party| party == dependency.reader))
     }
 
+    /// Whether a row destroys an object that holds data, and a new object certainly gets its id.
+    pub(crate) fn empties_object(&self, owner: RowRef) -> bool {
+        let Some(key) = self.removed_object(owner) else {
+            return false;
+        };
+        let managers = self.managers_of(&key);
+        let claimant = managers.iter().find(|manager| manager.row() == owner);
+        claimant.is_some_and(|claimant| {
+            let id = LookupName::certain(key.id.clone());
+            claimant.loses_data()
+                && (claimant.is_created_again(&managers)
+                    || (claimant.stack.successor_doubt(&key.resource_type, &id)).is_none())
+        })
+    }
+
     /// A reader of a removed object, with its doubt. `None` if it certainly finds a successor.
     fn as_victim(&self, owner: &Claimant, reader: Victim, wanted: &LookupName) -> Option<Victim> {
         let stack = self.facts(reader.party.stack);
@@ -54,7 +70,11 @@ impl ClaimIndex {
             return None;
         }
         let resource_type = &owner.object.address.resource_type;
-        let successor_doubt = owner.stack.successor_doubt(resource_type, wanted)?;
+        let successor_doubt = if self.empties_object(owner.row()) {
+            None
+        } else {
+            owner.stack.successor_doubt(resource_type, wanted)?
+        };
         let doubt = stack.reader_doubt(wanted.doubt.as_ref());
         Some(Victim {
             doubt: doubt.or(successor_doubt),
@@ -64,8 +84,18 @@ impl ClaimIndex {
 }
 
 impl Claimant<'_> {
+    /// Whether a new object gets the id of its object, and serves the users as well as the old one.
+    pub(super) fn has_equal_successor(&self, managers: &[Claimant]) -> bool {
+        !self.loses_data() && self.is_created_again(managers)
+    }
+
+    fn loses_data(&self) -> bool {
+        matches!(self.role.action, Action::Destroy | Action::Replace)
+            && ResourceType::find(&self.object.address.resource_type).holds_data
+    }
+
     /// Whether one of the managers of its object creates a new object with the same id.
-    pub(super) fn is_created_again(&self, managers: &[Claimant]) -> bool {
+    fn is_created_again(&self, managers: &[Claimant]) -> bool {
         managers.iter().any(|manager| {
             manager.object.timing.is_planned()
                 && manager.role.has_provider_id

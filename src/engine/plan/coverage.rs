@@ -160,6 +160,7 @@ impl Stack {
             return ResourceCoverage::LeftOut;
         }
         let is_known = row.recorded_claim().or(row.planned_claim()).is_some()
+            || row.short_id.is_some()
             || !overlap_uses_of_row(&self.overlap_uses, id).is_empty();
         let mut gap = None;
         if !is_known {

@@ -20,6 +20,7 @@ mod planner;
 mod real_plan;
 mod reuse;
 pub(crate) mod rows;
+mod searches;
 mod sensitive_ids;
 mod servers;
 mod stacks;
@@ -39,6 +40,9 @@ pub(crate) use model::{
     PossibleRead, ProviderConfig, ReadTarget, ResolvedTagValue, ResourceConfig, SearchIndex,
     SectionTags, StackOutputs, Successor, UnknownReference, UnrecognizedKey,
     may_ignore_tag_changes, overlap_uses_of_row,
+};
+pub(crate) use model::{
+    Criterion, ObjectProperties, SearchScope, SearchableObject, recorded_scope,
 };
 pub(crate) use model::{FutureUse, LostIds, OwnedIds, RowMention, RowServers, StackIds};
 pub(crate) use outline::StackOutline;

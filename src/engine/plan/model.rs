@@ -19,6 +19,7 @@ mod possible_read;
 mod reason;
 mod related_removals;
 mod row;
+mod search;
 mod search_index;
 mod servers;
 mod stack;
@@ -52,6 +53,10 @@ pub(crate) use reason::Exclusion;
 pub use reason::PlanReason;
 pub use row::ResolvedRow;
 pub(crate) use row::rule_input;
+pub(super) use search::SCOPE_PARTS;
+pub(crate) use search::{
+    Criterion, ObjectProperties, Search, SearchScope, SearchableObject, recorded_scope,
+};
 pub(crate) use search_index::{IndexedName, IndexedNameKind, SearchIndex};
 pub(crate) use servers::RowServers;
 pub use stack::Stack;

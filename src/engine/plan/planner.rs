@@ -18,6 +18,9 @@ mod read_targets;
 mod recorded_rows;
 mod remote_states;
 mod removal;
+mod searchable_objects;
+mod searches;
+mod short_ids;
 mod successors;
 
 use std::cell::RefCell;

@@ -6,6 +6,7 @@ mod evidence;
 mod new_objects;
 mod overlap_uses;
 mod placement;
+mod properties;
 mod successors;
 
 use index_vec::IndexVec;
@@ -97,6 +98,7 @@ pub(super) fn resolve_rows(
         }
         row.change = resolve_change(&mut resolver, entry, row);
         row.is_uncertain = row.change.action == Action::Unknown;
+        row.loses_property = entry.loses_property();
         if let Some((evaluation, record)) = evaluation.as_ref().zip(stack.record(position)) {
             row.ignored_removal = find_ignored_removal(stack, registry, evaluation, (record, row));
         }

@@ -24,8 +24,17 @@ pub(crate) fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
         let further = row.further_ids.iter().filter(|(it, _)| **it != "name");
         let further = further.flat_map(|(it, rule)| rule.changes_with.iter().chain([it]));
         own.extend(further.chain(&row.echoes).map(|it| (*it).to_owned()));
-        if (row.short_id.is_some() || row.carries_id) && own.is_empty() {
+        if (row.short_id.is_some() || row.carries_id || row.holds_data) && own.is_empty() {
             own.push("id".to_owned());
+        }
+        if let Some(search) = &row.search {
+            let tags = search.tags_argument.into_iter().map(String::from);
+            if search.is_list || search.tags_argument.is_some() {
+                blocks.push((format!("data.{name}"), tags.collect()));
+            }
+            if search.finds == name {
+                own.extend(search.attributes().map(String::from));
+            }
         }
         if let Some(data) = &row.data_source {
             let shared = data.attributes.split(' ').map(String::from);

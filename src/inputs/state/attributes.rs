@@ -1,20 +1,23 @@
 //! Reads the few attributes that identities and keys need. States contain secrets, so no other attribute and no
-//! other tag is kept, except for the hashes of the ids in them.
+//! other tag is kept, except for the hashes of the ids in them, and of the properties that searches
+//! compare.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 use arcstr::ArcStr;
 use rustc_hash::{FxHashMap, FxHashSet};
-use serde::de::{IgnoredAny, MapAccess};
-use serde_json::Number;
+use serde::de::{DeserializeSeed as _, MapAccess};
+use serde_json::{Number, Value as Json};
 use smallvec::SmallVec;
 
 use super::json::{Field, FromJson, Key};
 use super::key_attributes::KeyAttribute;
 use super::mentions::CandidateMentions;
-use crate::identity::mention::find_further_ids;
+use super::properties::PropertySources;
+use crate::identity::mention::{IdFinder, find_further_ids};
 use crate::identity::overlap::OverlapType;
+use crate::identity::search::{FILTER_BLOCK, Property, SearchType, TextHash};
 use crate::identity::{
     Address, IdSource, Mode, PROVIDERS, ProviderRules, RowAttributes, RowTags, TagScheme,
 };
@@ -26,8 +29,10 @@ enum NameKind {
     TagKey,
     /// An argument, with the value that keeps the object of a destroyed resource.
     Keeps(&'static str),
-    /// An attribute that only the key of a slot, a list or a parent has.
+    /// An attribute that only a search, or the key of a slot, a list or a parent has.
     Key,
+    /// The `filter` blocks of a search.
+    Filters,
 }
 
 const NAME: &str = "name";
@@ -55,6 +60,13 @@ static KNOWN_NAMES: LazyLock<FxHashMap<&str, NameKind>> = LazyLock::new(|| {
             names.entry(name).or_insert(NameKind::Key);
         }
     }
+    for search in SearchType::all() {
+        names.extend(search.tags_argument.map(|name| (name, NameKind::TagMap)));
+        for name in search.attributes() {
+            names.entry(name).or_insert(NameKind::Key);
+        }
+    }
+    names.insert(FILTER_BLOCK, NameKind::Filters);
     names
 });
 
@@ -80,6 +92,7 @@ pub(super) struct CandidateAttributes {
     texts: Candidates<ArcStr, 8>,
     tag_maps: Candidates<TagMap>,
     keys: Candidates<KeyAttribute, 4>,
+    filters: Json,
     /// The ids in all attributes but `texts`.
     mentions: CandidateMentions,
     /// Whether another attribute is null.
@@ -97,6 +110,7 @@ impl FromJson for CandidateAttributes {
                 Some((name, kind @ (NameKind::Key | NameKind::Keeps(_)))) => {
                     found.add_key(name, *kind, object.next_value()?);
                 }
+                Some((_, NameKind::Filters)) => found.add_filters(object.next_value()?),
                 _ => found.has_null |= found.mentions.read_value(&key, &mut object)?,
             }
         }
@@ -117,6 +131,30 @@ impl CandidateAttributes {
             Field::Absent => self.has_null = true,
             Field::Malformed => {}
         }
+    }
+
+    fn add_filters(&mut self, filters: Json) {
+        let mut ids = Vec::new();
+        self.has_null |= IdFinder::new(&mut ids)
+            .deserialize(&filters)
+            .unwrap_or_default();
+        self.mentions.add(FILTER_BLOCK, &mut ids);
+        self.filters = filters;
+    }
+
+    fn find_properties(&self, address: &Address) -> Option<Arc<[Property]>> {
+        let sources = PropertySources {
+            tags: &|name| {
+                let tags = find(&self.tag_maps, name).and_then(Field::value);
+                tags.map_or(&[], |tags| &tags.properties)
+            },
+            attribute: &|name| match find(&self.texts, name) {
+                Some(text) => Some(text.value()?),
+                None => find(&self.keys, name)?.value()?.texts("").next(),
+            },
+            filters: &self.filters,
+        };
+        sources.select(address)
     }
 
     /// Adds the attributes in the keys of the type. Names of people become hashes.
@@ -164,6 +202,7 @@ impl CandidateAttributes {
         }
         self.add_key_attributes(address, &mut attributes);
         self.add_ids(address, &mut attributes);
+        attributes.properties = self.find_properties(address);
 
         let scheme = TagScheme::for_type(&address.resource_type);
         let all = find(&self.tag_maps, scheme.all.unwrap_or(scheme.own));
@@ -185,29 +224,56 @@ impl CandidateAttributes {
     }
 }
 
-/// The gantrycd tags of a map, in the spellings of all providers.
 #[derive(Default)]
-struct TagMap(Candidates<Scalar>);
+struct TagMap {
+    /// The gantrycd tags, in the spellings of all providers.
+    declarations: Candidates<Scalar>,
+    /// The hashes of all tags.
+    properties: SmallVec<[Property; 8]>,
+}
 
 impl FromJson for TagMap {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
         let mut tags = Self::default();
         while let Some(Key(key)) = object.next_key()? {
-            match KNOWN_NAMES.get_key_value(&*key) {
-                Some((key, NameKind::TagKey)) => tags.0.push((key, object.next_value()?)),
-                _ => _ = object.next_value::<IgnoredAny>()?,
-            }
+            tags.read_tag(&key, &mut object)?;
         }
         Ok(Some(tags))
     }
 }
 
 impl TagMap {
+    fn read_tag<'de, A: MapAccess<'de>>(
+        &mut self,
+        key: &str,
+        object: &mut A,
+    ) -> Result<(), A::Error> {
+        let name = TextHash::for_tag(key);
+        if let Some((key, NameKind::TagKey)) = KNOWN_NAMES.get_key_value(key) {
+            let value: Field<Scalar> = object.next_value()?;
+            let property = value.value().map(|it| Property::wanted(name, &it.0));
+            self.properties.extend(property);
+            self.declarations.push((key, value));
+        } else if let Field::Value(HashedTag(property)) = object.next_value()? {
+            self.properties.push(Property { name, ..property });
+        }
+        Ok(())
+    }
+
     fn select(&self, scheme: &TagScheme) -> RowTags {
         let [identity, realm] = scheme
             .keys()
-            .map(|key| Some(find(&self.0, key)?.value()?.0.clone()));
+            .map(|key| Some(find(&self.declarations, key)?.value()?.0.clone()));
         RowTags { identity, realm }
+    }
+}
+
+/// The value of a tag, which is hashed without a copy. The property has no name yet.
+struct HashedTag(Property);
+
+impl FromJson for HashedTag {
+    fn from_text(text: &str) -> Option<Self> {
+        Some(Self(Property::wanted(TextHash::new(""), text)))
     }
 }
 
@@ -261,9 +327,7 @@ impl FromJson for FlatAttributes {
                 (Some((name, NameKind::Text)), None) => {
                     found.texts.push((name, object.next_value()?))
                 }
-                (Some((key, NameKind::TagKey)), Some(_)) => {
-                    tags.0.push((key, object.next_value()?))
-                }
+                (_, Some(tag)) if tag != "%" => tags.read_tag(tag, &mut object)?,
                 _ => found.mentions.read_flat_value(&key, &mut object)?,
             }
         }

@@ -4,6 +4,7 @@
 //! Only the build that wrote it can read it. Decoding does not detect damage: the caller must compare
 //! a checksum.
 
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
@@ -13,6 +14,7 @@ use smallvec::SmallVec;
 use super::interner::Interner;
 use super::rows::{RecordedRows, RowLoader};
 use super::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat, StoredAddress};
+use crate::identity::search::Property;
 use crate::identity::{
     Address, IdHash, InstanceKey, Mention, MentionKind, MissingValues, Mode, ModulePath,
     RowAttributes, RowTags, StateRow,
@@ -62,6 +64,7 @@ struct BinaryRow<'a> {
     #[serde(borrow)]
     mentions: SmallVec<[(IdHash, &'a str, MentionKind); 4]>,
     further_ids: Box<[IdHash]>,
+    properties: Option<Arc<[Property]>>,
     missing: MissingValues,
     is_ignored_by_comment: bool,
 }
@@ -129,6 +132,7 @@ fn encode_row<'a>(record: &'a RecordedRow, previous: Option<&StateRow>) -> Binar
             .map(|it| (it.id, &*it.attribute, it.kind))
             .collect(),
         further_ids: attributes.further_ids.clone(),
+        properties: attributes.properties.clone(),
         missing: attributes.missing,
         is_ignored_by_comment: record.is_ignored_by_comment(),
     }
@@ -202,6 +206,7 @@ fn decode_row(
         has_sensitive_name: row.has_sensitive_name,
         mentions: Box::default(),
         further_ids: row.further_ids,
+        properties: row.properties,
         missing: row.missing,
     };
     interner.intern_attributes(&mut attributes);

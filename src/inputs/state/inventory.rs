@@ -18,6 +18,7 @@ use super::output_names::OutputNames;
 use super::rows::ReadRows;
 use super::v4::deposed_key;
 use super::{Problem, RecordedRow, State, StateFormat, StoredAddress};
+use crate::identity::search::Property;
 use crate::identity::{
     Address, IdHash, IdOrigin, Identity, Mention, MentionKind, Mode, NoIdentity, Realm, StateRow,
     TagScheme,
@@ -102,6 +103,7 @@ json_object! {
         has_sensitive_name: Field<bool> = "sensitive_name",
         mentions: Field<Vec<Field<InventoryMention>>> = "mentions",
         further_ids: Field<Vec<Field<IdHash>>> = "further_ids",
+        properties: Field<Vec<Field<Property>>> = "properties",
     }
 }
 
@@ -232,6 +234,11 @@ impl InventoryRow {
         let stored = self.further_ids.or_default()?.into_iter().map(Field::get);
         let shown = attributes.further_ids.iter().copied().map(Some);
         attributes.further_ids = sort_entries(stored.chain(shown))?;
+        // The stored attributes lack most tags.
+        attributes.properties = match self.properties.optional()? {
+            Some(stored) => Some(sort_entries(stored.into_iter().map(Field::get))?.into()),
+            None => None,
+        };
         interner.intern_attributes(&mut attributes);
         let row = StateRow {
             address,

@@ -161,6 +161,11 @@ fn cached_row(row: &StateRow, verdict: &RowVerdict) -> Value {
                 "further_ids",
                 list_json(&attributes.further_ids, |id| id.to_string().into()),
             ),
+            (
+                "properties",
+                (attributes.properties.as_ref())
+                    .map(|all| all.iter().map(ToString::to_string).collect()),
+            ),
         ]),
     ])
 }
@@ -216,7 +221,8 @@ mod tests {
         {"mode": "managed", "type": "azurerm_resource_group", "name": "g",
          "instances": [{"attributes": {"id": "i", "tags": null}}]},
         {"mode": "data", "type": "aws_vpc", "name": "v", "provider": "provider.aws",
-         "instances": [{"attributes": {}}]}]}"#;
+         "instances": [{"attributes": {"tags": {"Name": "not-a-real-secret"},
+             "filter": [{"name": "tag:Team", "values": ["not-a-real-secret"]}]}}]}]}"#;
 
     /// The inventory of a state. Ignore comments opt the addresses in `ignored` out.
     fn inventory_bytes(state: &State, ignored: &[&str]) -> Vec<u8> {

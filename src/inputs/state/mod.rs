@@ -18,6 +18,7 @@ mod key_attributes;
 mod mentions;
 mod objects;
 mod output_names;
+mod properties;
 mod recognise;
 mod rows;
 pub(crate) mod saved_plan;

@@ -8,6 +8,7 @@ use arcstr::ArcStr;
 use serde::de::{MapAccess, SeqAccess};
 
 use super::json::{Field, FromJson, Key, json_object};
+use super::properties::hide_properties;
 use crate::identity::mention::{ID_ATTRIBUTES, find_own_ids};
 use crate::identity::naming::is_name_argument;
 use crate::identity::{Address, ProviderRules, ResourceType, RowAttributes, SENSITIVE, TagScheme};
@@ -83,6 +84,7 @@ json_object! {
 impl Field<SensitivePaths> {
     pub(crate) fn hide_in(self, address: &Address, attributes: &mut RowAttributes) {
         let Some(paths) = self.or_default() else {
+            hide_properties(address, attributes, |_| true);
             return hide(address, attributes, |_| true);
         };
         if paths.is_empty() {
@@ -102,9 +104,9 @@ impl Field<SensitivePaths> {
             let mut steps = path.iter().zip(value);
             steps.all(|(step, name)| **step == **name)
         };
-        hide(address, attributes, |value| {
-            paths.iter().any(|path| covers(path, value))
-        });
+        let is_sensitive = |value: &[&str]| paths.iter().any(|path| covers(path, value));
+        hide_properties(address, attributes, |name| is_sensitive(&[name]));
+        hide(address, attributes, is_sensitive);
     }
 }
 
@@ -186,6 +188,12 @@ impl Field<SensitivityMarks> {
             let marked = parts.iter().filter(|(_, part)| part.has_mark());
             attributes.has_sensitive_name = has_name(address, marked.map(|(name, _)| &**name));
         }
+        hide_properties(address, attributes, |name| match &self {
+            Field::Value(SensitivityMarks::Parts(parts)) => {
+                parts.get(name).is_some_and(Self::has_mark)
+            }
+            _ => self.has_mark(),
+        });
         hide(address, attributes, |path| self.covers(path));
     }
 

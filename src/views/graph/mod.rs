@@ -332,7 +332,7 @@ fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<StackId>> {
     for is_active in [Timing::is_recorded, Timing::is_planned] {
         let reads = snapshot
             .dependencies()
-            .filter(|read| is_active(read.timing) && !read.reads_unfetched_workspace);
+            .filter(|read| is_active(read.timing) && read.forces_order());
         let reads: Vec<_> = reads.map(stacks_of).collect();
         let cycles = checks::find_cycles(&reads);
         in_cycles.extend(reads.into_iter().filter(|(reader, owner)| {

@@ -36,6 +36,11 @@ pub(crate) fn describe_keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<&'st
     kept.into_fix(snapshot, row).map(|_| help)
 }
 
+/// Whether [`keep_fix`] keeps the object with a `moved` block.
+pub(crate) fn is_kept_by_move(snapshot: &Snapshot, row: RowRef) -> bool {
+    KeptObjects::find(snapshot, row).is_some_and(|kept| kept.is_moved)
+}
+
 /// The changes that keep one object. The first move or removal is that of the object itself.
 #[derive(Default)]
 struct KeptObjects<'a> {

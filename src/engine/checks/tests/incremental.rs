@@ -31,6 +31,7 @@ module.m.aws_s3_bucket.b arn=arn:aws:s3:::one
 aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
 aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/a
 data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
+aws_subnet.s arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0 tag:Tier=app
 #- b/main.tf
 module "m" {
   source = "../m"
@@ -71,6 +72,15 @@ aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q all-realm=dev
 aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable
 #- f/terraform.tfstate
 aws_sqs_queue.f arn=arn:aws:sqs:eu-west-1:111122223333:q realm=devs
+#- search/main.tf
+data "aws_subnets" "s" { tags = { Tier = "app" } }
+data "aws_subnet" "s" { id = "subnet-0123456789abcdef0" }
+#- search/terraform.tfstate
+data.aws_subnets.s .ids[]=subnet-0123456789abcdef0 tag:Tier=app
+#- unit/main.tf
+resource "aws_vpc" "v" {}
+#- unit/terragrunt.hcl
+dependencies { paths = ["../gone"] }
 #- z/main.tf
 terraform {
   backend "local" { path = "../b/terraform.tfstate" }

@@ -12,6 +12,8 @@ use crate::engine::claims::facts::{
     Manager, ObjectReader, ObjectUse, StatePresence, StateRead, UseRole,
 };
 use crate::engine::claims::outputs::OutputUse;
+use crate::engine::claims::searches::SearchFacts;
+use crate::engine::claims::short_ids::ShortIds;
 use crate::engine::claims::{ObjectKey, StackFacts, Timing};
 use crate::engine::plan::{Action, LookupName, OverlapUse, RowServers, StackOutputs};
 use crate::identity::{Address, Mode, ModulePath};
@@ -231,6 +233,8 @@ impl FactsBuilder {
             objects: self.objects.into(),
             overlap_uses: self.overlap_uses.into(),
             ids: self.ids.finish(),
+            searches: SearchFacts::default(),
+            short_ids: ShortIds::default(),
             successors: Box::default(),
             servers: RowServers::default(),
             new_reads: Box::default(),

@@ -22,6 +22,7 @@ use super::overlap_use::OverlapUse;
 use super::possible_read::PossibleRead;
 use super::related_removals::RelatedRemovals;
 use super::row::ResolvedRow;
+use super::search::SearchableObject;
 use super::search_index::SearchIndex;
 use super::servers::RowServers;
 use super::successor::{Successor, SuccessorIndex};
@@ -92,6 +93,7 @@ pub(in crate::engine::plan) struct LazyIndexes {
     pub future_uses: OnceLock<(FutureUses, FileStamps)>,
     unplanned_successors: OnceLock<SuccessorIndex>,
     pub new_addresses: OnceLock<NewAddresses>,
+    pub searchable_objects: OnceLock<Box<[SearchableObject]>>,
     related_removals: OnceLock<RelatedRemovals>,
     /// The positions in `output_reads`, sorted by name.
     reads_by_name: OnceLock<Box<[usize]>>,

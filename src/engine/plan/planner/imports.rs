@@ -6,9 +6,13 @@ use arcstr::ArcStr;
 use rustc_hash::FxHashSet;
 
 use crate::engine::plan::evaluation::{BlockInstances, InstanceId, Repetition};
-use crate::engine::plan::model::{ResolvedRow, SectionTags, StackPlan};
-use crate::identity::{Address, IdSource, Identity, InstanceKey, ModulePath, RowAttributes};
-use crate::inputs::config::{BlockRef, MoveEndpoint, ProviderRef};
+use crate::engine::plan::model::{
+    Action, Change, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, SectionTags, StackPlan,
+};
+use crate::identity::{
+    Address, IdSource, Identity, InstanceKey, ModulePath, ResourceType, RowAttributes, opts_out,
+};
+use crate::inputs::config::{BlockRef, MergedBlock, MoveEndpoint, ProviderRef};
 use crate::inputs::project::NodeId;
 use crate::language::eval::{Value, ValueData};
 
@@ -101,20 +105,72 @@ impl<'a> Planner<'a> {
             return None;
         }
         let argument = |name| self.import_argument(import, name, repetition);
-        let imported = imported_attributes(&address, argument("id"), argument("identity"))?;
+        let id = argument("id");
+        let text = id.as_ref().and_then(Value::to_visible_text);
+        let imported = imported_attributes(&address, id, argument("identity"))?;
         let resource_id = self.find_resource(&address);
-        let claim = match resource_id {
-            Some(id) if self.tree.nodes()[id.module_node].is_outdated => None,
-            Some(id) => {
-                let configured = self.reader.resource_config(id, &address, None);
-                self.declared_claim(&address, &configured, Some(imported))
+        let is_in_outdated_module =
+            resource_id.is_some_and(|id| self.tree.nodes()[id.module_node].is_outdated);
+        if is_in_outdated_module || resource_id.is_none() && !self.may_lack_block(&address) {
+            return None;
+        }
+        let configured = resource_id.map(|id| self.reader.resource_config(id, &address, None));
+        let configured = configured.as_ref();
+        let claim = self
+            .imported_claim(&address, configured, imported)
+            .or_else(|| {
+                let expanded = self.expand_import_id(&address, text.as_deref()?)?;
+                self.imported_claim(&address, configured, expanded)
+            });
+        let (change, short_id) = match claim {
+            Some(claim) => (new_claim(claim, true), None),
+            None if configured.is_some_and(|it| self.may_opt_out(it)) => return None,
+            None => {
+                let short_id = ResourceType::find(&address.resource_type).hash_short_id(&text?)?;
+                let change = Change::predicted(
+                    Action::Import,
+                    IdentityAfter::UnknownId,
+                    PlanReason::Imported,
+                );
+                (change, Some(short_id.into()))
             }
-            None => self.imported_claim(&address, imported),
-        }?;
+        };
         Some(ResolvedRow {
             refactoring_block: resource_id.is_none().then(|| import.block.clone().into()),
-            ..ResolvedRow::planned(address, new_claim(claim, true), resource_id)
+            short_id,
+            ..ResolvedRow::planned(address, change, resource_id)
         })
+    }
+
+    /// Whether an import works without a block that was read. `-generate-config-out` writes one in the
+    /// root module, and a module that is not installed may have one.
+    fn may_lack_block(&self, address: &Address) -> bool {
+        let calls = self.list_calls(address);
+        calls
+            .last()
+            .is_none_or(|(call, is_read)| call.is_some() && !is_read)
+            && !self.is_module_excluded(address)
+    }
+
+    /// The `module` blocks above an address, each with whether its module was read. The list ends
+    /// with the first that was not.
+    fn list_calls(&self, address: &Address) -> Vec<(Option<&'a MergedBlock>, bool)> {
+        let mut node = Some(NodeId::ROOT);
+        let calls = address.module.steps().iter().map_while(|(name, _)| {
+            let caller = node?;
+            node = self.tree.child(caller, name);
+            Some((
+                self.tree.nodes()[caller].module.calls.get(name),
+                node.is_some(),
+            ))
+        });
+        calls.collect()
+    }
+
+    fn may_opt_out(&self, configured: &ResourceConfig) -> bool {
+        let sections = [&configured.own_tags, &*configured.provider.default_tags];
+        self.stack.is_ignored(Some(configured.resource_id))
+            || (sections.iter()).any(|tags| tags.identity.text().is_some_and(opts_out))
     }
 
     /// The address in `to`. Only an `import` block with `for_each` may have a computed key.
@@ -154,10 +210,19 @@ impl<'a> Planner<'a> {
         })
     }
 
-    /// The identity of an import without a `resource` block, which `-generate-config-out` writes.
-    /// The default provider configuration serves it.
-    fn imported_claim(&mut self, address: &Address, imported: RowAttributes) -> Option<Identity> {
-        if !address.module.steps().is_empty() {
+    /// The identity of an import. Without a `resource` block, the default provider configuration
+    /// serves it, unless a module call passes another.
+    fn imported_claim(
+        &mut self,
+        address: &Address,
+        configured: Option<&ResourceConfig>,
+        imported: RowAttributes,
+    ) -> Option<Identity> {
+        if let Some(configured) = configured {
+            return self.declared_claim(address, configured, Some(imported));
+        }
+        let mut calls = self.list_calls(address).into_iter();
+        if calls.any(|(call, _)| call.is_none_or(|it| it.attribute("providers").is_some())) {
             return None;
         }
         let wanted = ProviderRef::from_name(address.resource_type.split('_').next()?);

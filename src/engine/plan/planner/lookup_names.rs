@@ -168,7 +168,7 @@ pub(super) fn searches(evaluation: &Evaluation, instance: &BlockInstance) -> boo
 }
 
 /// Whether a block and all module calls above it certainly have an instance.
-fn is_instantiated(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
+pub(super) fn is_instantiated(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
     let exists = match &instance.repetition {
         Repetition::Single => true,
         Repetition::Keyed(key, _) => matches!(

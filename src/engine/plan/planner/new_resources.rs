@@ -17,7 +17,7 @@ use crate::engine::plan::reuse::ReusableResults;
 use crate::engine::plan::tag_support::{shows_tags, takes_tags};
 use crate::identity;
 use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, IdOrigin, Identity, Mode, RowAttributes};
+use crate::identity::{Address, IdOrigin, Identity, Mode, ResourceType, RowAttributes};
 use crate::inputs::config::MergedBlock;
 use crate::inputs::project::{NodeId, ResourceId, RowId};
 
@@ -40,7 +40,9 @@ impl NewRows {
         for (_, row) in reusable.new_rows() {
             match row.resource_id.filter(|id| id.module_node == node) {
                 Some(_) if row.has_only_keys() => self.without_identity.push(row.clone()),
-                Some(_) if row.planned_lookup().is_some() => self.readers.push(row.clone()),
+                Some(_) if row.planned_lookup().is_some() || row.short_id.is_some() => {
+                    self.readers.push(row.clone())
+                }
                 _ => {}
             }
         }
@@ -122,10 +124,11 @@ impl<'a> Planner<'a> {
     fn needs_instances(&self, block: &MergedBlock) -> bool {
         match block.base().resource() {
             Some((Mode::Managed, ..)) => true,
-            Some((Mode::Data, ..)) => {
+            Some((Mode::Data, data_type, _)) => {
                 self.stack.completeness.is_root_module()
                     && !block.base().is_opted_out()
-                    && lookup_argument(block).is_some_and(|name| block.contains_word(name))
+                    && (lookup_argument(block).is_some_and(|name| block.contains_word(name))
+                        || ResourceType::find(data_type).has_short_id())
             }
             None => false,
         }
@@ -228,7 +231,9 @@ impl<'a> Planner<'a> {
         instance: &BlockInstance,
     ) -> Option<ResolvedRow> {
         // Any default counts here: a dependency harms no stack, and `lookup_name` needs no default.
-        let object = configured_id(self.evaluation, instance)?;
+        let Some(object) = configured_id(self.evaluation, instance) else {
+            return self.plan_short_id_reader(id, address);
+        };
         let configured = self.reader.instance_config(id, instance, None);
         let source = configured.provider.source.as_deref()?;
         let has_tags = shows_tags(self.stack, &address.resource_type, source);

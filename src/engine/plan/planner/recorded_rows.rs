@@ -63,6 +63,8 @@ impl Planner<'_> {
             (record, &row),
         );
         row.lookup_name = self.lookup_name(&row, Some(record));
+        row.short_id = self.find_unrecorded_short_id(&row);
+        row.loses_property = self.loses_property(&row, record);
         (row, outcome.config)
     }
 

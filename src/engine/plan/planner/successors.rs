@@ -178,7 +178,7 @@ impl Planner<'_> {
 
     /// A module that is outdated may create any object, and so may an unread one without rows. An
     /// unread module with rows may create objects of their types.
-    fn successors_in_unread_modules(&self, types: &BTreeSet<&str>) -> Vec<Successor> {
+    pub(super) fn successors_in_unread_modules(&self, types: &BTreeSet<&str>) -> Vec<Successor> {
         let mut doubts = FxHashMap::default();
         let mut applied = None;
         for (id, node) in self.tree.nodes().iter_enumerated() {

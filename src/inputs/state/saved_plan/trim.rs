@@ -24,8 +24,8 @@ pub(super) fn trim_resource(resource: &[u8], output: &mut Vec<u8>) -> Option<()>
     })
 }
 
-/// Writes the attributes of a resource, or one of them, with only the names that rules read and
-/// the values that may have an id.
+/// Writes the attributes of a resource with only the names that rules read, and the values that may
+/// have an id.
 fn write_trimmed(key: &[u8], value: &[u8], output: &mut Vec<u8>) -> Option<()> {
     if !value.starts_with(b"{") {
         write_member(key, value, output);
@@ -35,11 +35,9 @@ fn write_trimmed(key: &[u8], value: &[u8], output: &mut Vec<u8>) -> Option<()> {
     // One null shows that the provider wrote all attributes.
     let mut needs_null = true;
     rewrite_object(value, output, |name, value, output| {
-        match is_known_name(name) || name.contains(&b'\\') {
-            _ if key == b"values" && may_contain_id(value) => write_member(name, value, output),
-            true if key == b"values" => write_trimmed(name, value, output)?,
-            false if value != b"null" || !std::mem::take(&mut needs_null) => {}
-            _ => write_member(name, value, output),
+        let is_needed = is_known_name(name) || name.contains(&b'\\') || may_contain_id(value);
+        if is_needed || value == b"null" && std::mem::take(&mut needs_null) {
+            write_member(name, value, output);
         }
         Some(())
     })

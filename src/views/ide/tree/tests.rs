@@ -188,6 +188,11 @@ aws_sqs_queue.q
                 "after the next apply: q",
                 "aws_sqs_queue.q of a\nafter the next apply: q"
             ),
+            (
+                "aws_s3_bucket.come",
+                "after the next apply: arn:aws:s3:::come",
+                "aws_s3_bucket.come of a\nafter the next apply: arn:aws:s3:::come"
+            ),
         ]
     );
     let duplicates = drawn(&snapshot, Some(&TreeNode::Duplicates), 1);

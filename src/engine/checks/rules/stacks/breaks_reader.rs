@@ -3,14 +3,17 @@
 //! The apply succeeds, and then each plan of the other stack fails. Change the reader first, or
 //! [keep the object](../next-apply.md#the-fix-keep-the-object).
 //!
-//! For objects, this is reported in two cases:
+//! For objects, this is reported in four cases:
 //!
-//! - A data source reads the object by its name or id. It is not reported if the data source
-//!   searches with a filter, if its block is deleted or asks for another object, or if a new object
-//!   certainly gets the same name. A data source that asks for a KMS key by an alias
-//!   also needs that alias.
+//! - A data source reads the object by its name or id. It is not reported if its block is deleted or
+//!   asks for another object, or if a new object certainly gets the same name. A data source that asks
+//!   for a KMS key by an alias also needs that alias.
 //! - A resource [uses the object](../uses.md): its state or its configuration has the id. This is a
 //!   warning, because no plan fails.
+//! - A data source [searches](../searches.md) by tags or filters, and will find nothing. This is a
+//!   warning, because an object outside of the workspace may match.
+//! - An object that [holds data](../uses.md#objects-that-hold-data) is destroyed and created with
+//!   the same id, while another stack reads or uses it. This is a warning, because no plan fails.
 //!
 //! An output is reported if the state has it, and the configuration no longer declares it. The same
 //! references count as for `missing-output`. After you rename an output, a quick fix updates its
@@ -72,6 +75,7 @@
 
 mod objects;
 pub(super) mod outputs;
+mod searches;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::output_fix::reader_fixes;
@@ -91,6 +95,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         ConflictSubject::ReadObject(_) | ConflictSubject::UsedObject if !it.is_resolved() => {
             objects::finding(snapshot, it)
         }
+        ConflictSubject::SearchedObjects => searches::finding(snapshot, it),
         ConflictSubject::Output(output) if output.is_recorded => {
             outputs::finding(snapshot, it, output)
         }

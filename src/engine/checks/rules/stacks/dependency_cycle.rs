@@ -109,7 +109,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut dependencies: Vec<_> = readers
         .into_iter()
         .flat_map(|reader| snapshot.dependencies_of(reader))
-        .filter(|dependency| !dependency.reads_unfetched_workspace)
+        .filter(|dependency| dependency.forces_order())
         .collect();
     // Of several dependencies at one location, report one that the next apply does not remove.
     dependencies.sort_by_key(|dependency| !dependency.timing.is_planned());
@@ -137,7 +137,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
 /// The few dependencies whose reader is on a cycle. Timing is ignored here.
 fn find_candidates(snapshot: &Snapshot) -> Vec<&StackDependency> {
     let all = snapshot.dependencies();
-    let mut all = Vec::from_iter(all.filter(|it| !it.reads_unfetched_workspace));
+    let mut all = Vec::from_iter(all.filter(|it| it.forces_order()));
     let pairs = Vec::from_iter(all.iter().copied().map(stack_pair));
     let members = BTreeSet::from_iter(find_cycles(&pairs).into_iter().flatten());
     all.retain(|dependency| members.contains(&dependency.reader.stack));

@@ -474,8 +474,12 @@ aws_s3_bucket.old arn=arn:aws:s3:::logs
         check(&format!(
             "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: takes over this bucket from b\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
         ));
-        // An id that is not an ARN does not name the object.
-        let other = import("id = \"logs\"");
+        // The name of a bucket is enough.
+        let by_name = import("id = \"logs\"");
+        check(&format!(
+            "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from b\n{by_name}{LOGS}"
+        ));
+        let other = import("id = \"old-logs\"");
         check(&format!(
             "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n{other}#- b/main.tf\nresource \"aws_s3_bucket\" \"y\" {{}}\n#- b/terraform.tfstate\naws_s3_bucket.y arn=arn:aws:s3:::logs\n"
         ));

@@ -2,13 +2,14 @@
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::fixes::keep_fix::keep_fix;
+use crate::engine::checks::fixes::keep_fix::{is_kept_by_move, keep_fix};
 use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
 use crate::engine::checks::{Finding, Severity};
 use crate::engine::claims::{Conflict, ConflictSubject, Victim};
 use crate::engine::plan::{Action, object_noun};
 
 use super::CHECK;
+use super::searches::{describe_search, is_search};
 
 /// The maximum number of stacks whose use gets its own note.
 const MAX_NOTES: usize = 3;
@@ -18,15 +19,24 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let action = snapshot.row(owner).change.action;
     let victims = worst_of_each_stack(conflict);
     let first = *victims.first()?;
-    let (severity, verb, consequence) = match first.part {
-        Some(_) => (Severity::Warning, "use", "that id then names no object"),
-        None if first.doubt.is_some() => (Severity::Warning, "read", "its next plan may then fail"),
-        None => (Severity::Error, "read", "its next plan then fails"),
+    let is_emptied = snapshot.claims_of(conflict).empties_object(owner);
+    let is_read = first.part.is_none() || is_search(snapshot, first);
+    let verb = if is_read { "read" } else { "use" };
+    let (severity, consequence) = match first.part {
+        _ if is_emptied => (
+            Severity::Warning,
+            "a new object gets the same id, but not the data",
+        ),
+        Some(_) if !is_read => (Severity::Warning, "that id then names no object"),
+        _ if first.doubt.is_some() => (Severity::Warning, "its next plan may then fail"),
+        Some(_) => (Severity::Warning, "its next plan then fails"),
+        None => (Severity::Error, "its next plan then fails"),
     };
     let stacks = Vec::from_iter(victims.iter().map(|victim| victim.party.stack));
     let title = format!(
         "The next apply {} {} that {} {verb}{}",
         match action {
+            _ if is_emptied => "empties",
             Action::Rename => "renames",
             Action::Update => "changes an id of",
             _ => "destroys",
@@ -43,7 +53,12 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let describe = |victim: &Victim| describe_use(snapshot, victim);
     let further = victims.iter().take(MAX_NOTES).skip(1);
     let user = first.party.stack;
-    let help = if first.part.is_some() && action != Action::Destroy {
+    let is_moved = is_emptied && is_kept_by_move(snapshot, owner);
+    let help = if is_moved {
+        "keep it with a `moved` block".to_owned()
+    } else if is_emptied {
+        "undo the change, or back up the data and restore it after the apply".to_owned()
+    } else if !is_read && action != Action::Destroy {
         format!("add the successor beside it, apply {user}, and then delete the old object")
     } else {
         format!("change {user} first, or keep the object")
@@ -57,7 +72,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_note(format!("{}; {consequence}", describe(first)))
         .with_notes(further.map(|victim| describe(victim)))
         .with_help(help)
-        .with_fix(keep_fix(snapshot, owner))
+        .with_fix(keep_fix(snapshot, owner).filter(|_| is_moved || !is_emptied))
         .with_victims(conflict, describe);
     Some(finding.with_conflict(snapshot, conflict, vec![owner.into()]))
 }
@@ -78,11 +93,14 @@ fn worst_of_each_stack(conflict: &Conflict) -> Vec<&Victim> {
 fn describe_use(snapshot: &Snapshot, victim: &Victim) -> String {
     let name = snapshot.describe_party(victim.party);
     match &victim.part {
+        _ if is_search(snapshot, victim) => describe_search(snapshot, victim),
         Some(attribute) => format!("{name} has its id in `{attribute}`"),
         None => format!("{name} reads it"),
     }
 }
 
+#[cfg(test)]
+mod data_tests;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]

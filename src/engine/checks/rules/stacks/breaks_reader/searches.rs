@@ -1,0 +1,102 @@
+//! The next apply removes or changes all objects that the search of another stack finds.
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::keep_fix::keep_fix;
+use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
+use crate::engine::checks::{Finding, Severity};
+use crate::engine::claims::{Conflict, Victim};
+use crate::engine::plan::object_noun;
+use crate::identity::Mode;
+use crate::identity::search::{FILTER_BLOCK, SearchType, TAG_FILTER};
+
+use super::CHECK;
+
+pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
+    let owner = conflict.causing_row()?;
+    let first = conflict
+        .victims
+        .iter()
+        .min_by_key(|it| it.doubt.is_some())?;
+    let reader = first.party.row()?;
+    let search_type = SearchType::find(&snapshot.address(reader).resource_type)?;
+    let is_removed = snapshot.row(owner).change.action.removes_object();
+    let (noun, stacks) = (object_noun(search_type.finds), conflict.victim_stacks());
+    let (names, ending) = (
+        join_briefly(stacks.len(), &stacks),
+        if stacks.len() == 1 { "s" } else { "" },
+    );
+    let title = match (search_type.is_list, is_removed) {
+        (true, _) => format!("The next apply empties a list that {names} read{ending}"),
+        (false, true) => format!(
+            "The next apply destroys {} that {names} read{ending}",
+            with_article(noun)
+        ),
+        (false, false) => format!("The next apply hides this {noun} from {names}"),
+    };
+    let property = describe_property(first);
+    let (label, remedy) = if is_removed {
+        (
+            describe_change(snapshot, owner),
+            "keep the object".to_owned(),
+        )
+    } else {
+        let address = snapshot.address(owner);
+        let label = format!("{} changes {property} of {address}", owner.stack);
+        (label, format!("keep {property}"))
+    };
+    let consequence = if search_type.is_list {
+        "its next plan then succeeds with an empty list"
+    } else {
+        "its next plan then fails"
+    };
+    let describe = |victim: &Victim| describe_search(snapshot, victim);
+    let others = conflict.causes[1..].iter();
+    let others = (others.len() > 0).then(|| {
+        let names = others.clone().map(|other| snapshot.describe_party(*other));
+        format!(
+            "the search also loses {}",
+            join_briefly(others.len(), names)
+        )
+    });
+    let location = snapshot.change_location(owner);
+    let finding = CHECK
+        .finding(location.or_else(|| snapshot.state_location(owner))?, title)
+        .with_severity(Severity::Warning)
+        .with_label(label)
+        .with_notes(others)
+        .with_note(format!(
+            "{}, and no other {noun} matches; {consequence}",
+            describe(first)
+        ))
+        .with_help(format!(
+            "change the search in {} too, or {remedy}",
+            reader.stack
+        ))
+        .with_fix(keep_fix(snapshot, owner).filter(|_| conflict.causes.len() == 1))
+        .with_victims(conflict, describe);
+    Some(finding.with_conflict(snapshot, conflict, vec![owner.into()]))
+}
+
+/// Whether a victim among the readers and users of an object searches for it.
+pub(super) fn is_search(snapshot: &Snapshot, victim: &Victim) -> bool {
+    let row = victim.party.row().filter(|row| !row.stack.is_elsewhere());
+    victim.part.is_some() && row.is_some_and(|row| snapshot.address(row).mode == Mode::Data)
+}
+
+pub(super) fn describe_search(snapshot: &Snapshot, victim: &Victim) -> String {
+    format!("{} searches for it", snapshot.describe_party(victim.party))
+}
+
+/// The value of a tag is never printed.
+fn describe_property(victim: &Victim) -> String {
+    let name = victim.part.as_deref().unwrap_or(FILTER_BLOCK);
+    match name.strip_prefix(TAG_FILTER) {
+        Some(key) => format!("the tag `{key}`"),
+        None if name == FILTER_BLOCK => "the tags".to_owned(),
+        None => format!("`{name}`"),
+    }
+}
+
+#[cfg(test)]
+mod tests;

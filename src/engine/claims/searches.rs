@@ -1,0 +1,207 @@
+//! Joins the objects that data sources have found with the rows that own them.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::{IdentityAfter, Stack};
+use crate::identity::search::SearchType;
+use crate::identity::{Address, IdHash, Mode, ResourceType};
+use crate::inputs::project::{RowId, StackId};
+
+use super::index::FactsChange;
+use super::table::{ClaimEntry, SortedEntries};
+use super::{ClaimIndex, RowRef, SharedKey, StackFacts};
+
+/// The results of a stack's searches, and its objects that searches may no longer find.
+#[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct SearchFacts {
+    /// Sorted by row.
+    pub(super) results: Box<[SearchResult]>,
+    /// The rows whose object is removed or loses a property. Sorted.
+    changed_rows: Box<[RowId]>,
+}
+
+/// The objects that a data source found in its last apply.
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct SearchResult {
+    pub(super) row: RowId,
+    pub(super) address: Address,
+    /// Never empty. One object can have several.
+    ids: Box<[IdHash]>,
+    /// Whether the next apply deletes the data source.
+    pub(super) is_gone: bool,
+}
+
+impl SearchResult {
+    pub(super) fn is_list(&self) -> bool {
+        SearchType::find(&self.address.resource_type).is_some_and(|search| search.is_list)
+    }
+}
+
+impl SearchFacts {
+    pub(super) fn new(stack: &Stack) -> Self {
+        let results = stack.records_enumerated().filter_map(|(id, record)| {
+            let (row, found) = (&stack.rows[id], &record.row.attributes.mentions);
+            let is_search = row.address.mode == Mode::Data
+                && !found.is_empty()
+                && SearchType::find(&row.address.resource_type).is_some();
+            (is_search && !stack.is_ignored(row.resource_id)).then(|| SearchResult {
+                row: id,
+                address: row.address.clone(),
+                ids: found.iter().map(|mention| mention.id).collect(),
+                is_gone: row.change.identity_after == IdentityAfter::Gone,
+            })
+        });
+        let rows = stack.rows.iter_enumerated();
+        let changed = rows.filter_map(|(id, row)| row.may_leave_searches().then_some(id));
+        Self {
+            results: results.collect(),
+            changed_rows: changed.collect(),
+        }
+    }
+}
+
+impl ClaimIndex {
+    /// Updates the table of found and owned ids. Returns the stacks whose results may have another
+    /// owner now.
+    pub(super) fn update_searches(&mut self, changes: &[FactsChange]) -> BTreeSet<StackId> {
+        let (mut old, mut new, mut readers) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for change in changes {
+            let versions = [change.old.as_deref(), change.new.as_deref()];
+            for (entries, facts) in [&mut old, &mut new].into_iter().zip(versions) {
+                for entry in facts.into_iter().flat_map(search_entries) {
+                    if !entry.is_reader && !has_same_object(versions, entry.row) {
+                        let found = self.search_entries.with_hash(entry.hash).iter();
+                        readers.extend(found.filter(|it| it.is_reader).map(|it| it.stack));
+                    }
+                    entries.push(entry);
+                }
+            }
+        }
+        self.search_entries
+            .replace(&SortedEntries::new(old), &SortedEntries::new(new));
+        for change in changes {
+            match &change.new {
+                Some(facts) if !facts.searches.changed_rows.is_empty() => {
+                    self.stacks_leaving_searches.insert(facts.id)
+                }
+                _ => self.stacks_leaving_searches.remove(&change.stack),
+            };
+        }
+        readers
+    }
+
+    /// The keys of the found objects that an apply changes. An object of any stack may take their
+    /// place, so each edit can change their findings.
+    pub(super) fn search_keys(&self) -> impl Iterator<Item = SharedKey> {
+        let changed = self.stacks_leaving_searches.iter().flat_map(|&stack| {
+            let rows = self.facts(stack).searches.changed_rows.iter();
+            rows.map(move |&row| RowRef { stack, row })
+        });
+        let found = changed.filter(|owner| self.searches_of(*owner).next().is_some());
+        found.map(|owner| self.loss_key(owner))
+    }
+
+    /// The data sources that have found the object of a row. One can occur twice.
+    pub(super) fn searches_of(&self, owner: RowRef) -> impl Iterator<Item = RowRef> {
+        let ids = self.facts(owner.stack).ids.owned.ids_of_row(owner.row);
+        ids.flat_map(move |id| {
+            let readers = self.rows_with_id(id, true);
+            readers.filter(move |reader| self.can_find(*reader, owner, id))
+        })
+    }
+
+    /// The rows of other stacks that own an id which a row has found.
+    fn owners_of_id(&self, reader: RowRef, id: IdHash) -> impl Iterator<Item = RowRef> {
+        let owners = self.rows_with_id(id, false);
+        owners.filter(move |owner| self.can_find(reader, *owner, id))
+    }
+
+    /// The rows that own the objects of a result.
+    pub(super) fn found_owners(&self, stack: StackId, result: &SearchResult) -> BTreeSet<RowRef> {
+        let row = result.row;
+        let ids = result.ids.iter();
+        ids.flat_map(|id| self.owners_of_id(RowRef { stack, row }, *id))
+            .collect()
+    }
+
+    /// The data sources whose found objects all change, with the sorted rows of these objects. Each
+    /// belongs to the first of its rows only, so that a list has one finding.
+    pub(crate) fn endangered_searches(&self, owner: RowRef) -> Vec<(RowRef, Vec<RowRef>)> {
+        let is_changed = |row: &RowRef| {
+            let changed = &self.facts(row.stack).searches.changed_rows;
+            changed.binary_search(&row.row).is_ok()
+        };
+        let readers = self.searches_of(owner).take_while(|_| is_changed(&owner));
+        let endangered = BTreeSet::from_iter(readers)
+            .into_iter()
+            .filter_map(|reader| {
+                let results = &self.facts(reader.stack).searches.results;
+                let position = results.binary_search_by_key(&reader.row, |it| it.row);
+                let result = Some(&results[position.ok()?]).filter(|result| !result.is_gone)?;
+                let owners = result.ids.iter().map(|id| {
+                    let changed = self.owners_of_id(reader, *id).find(is_changed);
+                    changed.filter(|row| *row >= owner)
+                });
+                let owners: BTreeSet<_> = owners.collect::<Option<_>>()?;
+                (owners.first() == Some(&owner)).then(|| (reader, Vec::from_iter(owners)))
+            });
+        endangered.collect()
+    }
+
+    /// Owners sort before readers, so the time for them does not depend on the number of readers.
+    pub(super) fn rows_with_id(
+        &self,
+        id: IdHash,
+        are_readers: bool,
+    ) -> impl Iterator<Item = RowRef> {
+        let entries = self.search_entries.with_hash(id.into());
+        let (owners, readers) = entries.split_at(entries.partition_point(|it| !it.is_reader));
+        let entries = if are_readers { readers } else { owners };
+        entries
+            .iter()
+            .map(|&ClaimEntry { stack, row, .. }| RowRef { stack, row })
+    }
+
+    /// A data source for one object records its realm. A list can be in each realm of its stack.
+    fn can_find(&self, reader: RowRef, owner: RowRef, id: IdHash) -> bool {
+        let realm = |row: RowRef| Some(&self.facts(row.stack).uses_of_row(row.row).first()?.realm);
+        match realm(reader) {
+            Some(found) => {
+                realm(owner) == Some(found) && self.may_mean_object(reader.into(), owner, id)
+            }
+            None => self.can_use(reader.into(), owner, id),
+        }
+    }
+}
+
+/// Whether two versions of a stack have the same owner in a row.
+fn has_same_object(versions: [Option<&StackFacts>; 2], row: RowId) -> bool {
+    let [Some(old), Some(new)] = versions else {
+        return false;
+    };
+    Arc::ptr_eq(&old.ids.owned, &new.ids.owned)
+        && (&old.state, old.servers.get(row)) == (&new.state, new.servers.get(row))
+        && old.uses_of_row(row) == new.uses_of_row(row)
+}
+
+/// Only objects that a search or a short id can name get an entry. They need an identity.
+fn search_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
+    let entry = |row, id: IdHash, is_reader| ClaimEntry {
+        hash: id.into(),
+        is_reader,
+        stack: facts.id,
+        row,
+    };
+    let owned = facts.ids.owned.ids.iter().filter(|(row, _)| {
+        let object = facts.uses_of_row(*row).first();
+        object.is_some_and(|it| ResourceType::find(&it.address.resource_type).is_found_by_id())
+    });
+    let results = facts.searches.results.iter();
+    let found = results.flat_map(move |it| it.ids.iter().map(move |id| entry(it.row, *id, true)));
+    owned
+        .map(move |(row, id)| entry(*row, *id, false))
+        .chain(found)
+}

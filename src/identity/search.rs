@@ -1,0 +1,200 @@
+//! Describes the data sources that search by tags and filters, and the properties that they compare.
+//!
+//! Tags can name people, so a property has only short hashes of its name and its value.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::ResourceType;
+use super::tables::TABLES;
+
+/// The start of the name of a filter that asks for a tag.
+pub(crate) const TAG_FILTER: &str = "tag:";
+
+/// The keyword of a block with the `name` and the `values` of a filter.
+pub(crate) const FILTER_BLOCK: &str = "filter";
+
+/// The attribute that the cloud generates for each new object.
+pub(crate) const GENERATED_ATTRIBUTE: &str = "id";
+
+/// `search` in the row of a type: its data source searches, or a search finds its objects.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SearchType {
+    /// The usual resource type of the objects. Its row has the filters.
+    pub finds: &'static str,
+    /// Whether the data source returns all matches. Otherwise it fails without exactly one.
+    #[serde(default)]
+    pub is_list: bool,
+    /// The argument with the wanted tags, if it is not that of the resource.
+    pub tags_argument: Option<&'static str>,
+    /// The filters that compare an argument of the resource. A data source can have the same
+    /// argument.
+    #[serde(default)]
+    filters: BTreeMap<&'static str, &'static str>,
+}
+
+impl SearchType {
+    pub(crate) fn find(resource_type: &str) -> Option<&'static Self> {
+        ResourceType::find(resource_type).search.as_deref()
+    }
+
+    pub(crate) fn all() -> impl Iterator<Item = &'static Self> {
+        TABLES.rows().filter_map(|(_, row)| row.search.as_deref())
+    }
+
+    fn filters(&self) -> &BTreeMap<&'static str, &'static str> {
+        &Self::find(self.finds).unwrap_or(self).filters
+    }
+
+    /// The attributes that a search of this type compares, beside tags. One can occur twice.
+    pub(crate) fn attributes(&self) -> impl Iterator<Item = &'static str> {
+        self.filters()
+            .values()
+            .copied()
+            .chain([GENERATED_ATTRIBUTE])
+    }
+
+    /// The name of the property that a filter compares. `None` for an unknown kind of filter.
+    pub(crate) fn property_name<'a>(&self, filter: &'a str) -> Option<&'a str> {
+        let attribute = self.filters().get(filter).copied();
+        attribute.or(filter.starts_with(TAG_FILTER).then_some(filter))
+    }
+
+    /// The property for one value of a filter.
+    pub(crate) fn filter(&self, filter: &str, value: &str) -> Property {
+        match self.property_name(filter) {
+            Some(name) => Property::wanted(TextHash::new(name), value),
+            None => Property::new(TextHash::new(filter), value, PropertyKind::Pattern),
+        }
+    }
+}
+
+/// FNV-1a with 32 bits. Inventories store it, so it must never change.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct TextHash(u32);
+
+impl TextHash {
+    pub(crate) fn new(text: &str) -> Self {
+        Self(0x811c_9dc5).append(text)
+    }
+
+    /// The name of the property for a tag.
+    pub(crate) fn for_tag(key: &str) -> Self {
+        Self::new(TAG_FILTER).append(key)
+    }
+
+    fn append(self, text: &str) -> Self {
+        let mix = |hash: u32, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193);
+        Self(text.bytes().fold(self.0, mix))
+    }
+}
+
+/// A tag or an attribute of an object, or a value that a search asks for.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct Property {
+    pub name: TextHash,
+    pub value: TextHash,
+    pub kind: PropertyKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum PropertyKind {
+    Attribute,
+    Tag,
+    DefaultTag,
+    /// A search asks for exactly this value.
+    Filter,
+    /// A search asks with a wildcard, or with an unknown kind of filter.
+    Pattern,
+}
+
+impl PropertyKind {
+    const ALL: [Self; 5] = [
+        Self::Attribute,
+        Self::Tag,
+        Self::DefaultTag,
+        Self::Filter,
+        Self::Pattern,
+    ];
+
+    /// The stable name in inventories.
+    fn as_str(self) -> &'static str {
+        match self {
+            Self::Attribute => "attribute",
+            Self::Tag => "tag",
+            Self::DefaultTag => "default-tag",
+            Self::Filter => "filter",
+            Self::Pattern => "pattern",
+        }
+    }
+}
+
+impl Property {
+    pub(crate) fn new(name: TextHash, value: &str, kind: PropertyKind) -> Self {
+        let value = TextHash::new(value);
+        Self { name, value, kind }
+    }
+
+    /// A value that a search asks for.
+    pub(crate) fn wanted(name: TextHash, value: &str) -> Self {
+        if value
+            .bytes()
+            .any(|byte| matches!(byte, b'*' | b'?' | b'\\'))
+        {
+            Self::new(name, value, PropertyKind::Pattern)
+        } else {
+            Self::new(name, value, PropertyKind::Filter)
+        }
+    }
+
+    pub(crate) fn is_wanted(&self) -> bool {
+        matches!(self.kind, PropertyKind::Filter | PropertyKind::Pattern)
+    }
+
+    /// Reads the text that [`fmt::Display`] writes.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let (kind, hashes) = text.split_once(':')?;
+        let (name, value) = hashes.split_once('=')?;
+        let parse_hash = |text| u32::from_str_radix(text, 16).ok().map(TextHash);
+        Some(Self {
+            name: parse_hash(name)?,
+            value: parse_hash(value)?,
+            kind: PropertyKind::ALL
+                .into_iter()
+                .find(|it| it.as_str() == kind)?,
+        })
+    }
+}
+
+impl fmt::Display for Property {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kind = self.kind.as_str();
+        write!(f, "{kind}:{:08x}={:08x}", self.name.0, self.value.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_form_is_stable() {
+        let property = Property::new(TextHash::new("a"), "foobar", PropertyKind::DefaultTag);
+        assert_eq!(property.to_string(), "default-tag:e40c292c=bf9cf968");
+        assert_eq!(Property::parse(&property.to_string()), Some(property));
+        assert_eq!(TextHash::for_tag("Name"), TextHash::new("tag:Name"));
+    }
+
+    #[test]
+    fn each_search_finds_a_type_that_has_its_filters() {
+        for (name, row) in TABLES.rows() {
+            if let Some(search) = &row.search {
+                assert_eq!(SearchType::find(search.finds).unwrap().finds, search.finds);
+                assert!(name == search.finds || search.filters.is_empty(), "{name}");
+            }
+        }
+    }
+}

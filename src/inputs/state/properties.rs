@@ -1,0 +1,106 @@
+//! Keeps the hashes of the tags, attributes and filters that searches compare.
+
+use std::sync::Arc;
+
+use serde_json::Value as Json;
+
+use super::json::FromJson;
+use crate::identity::search::{
+    FILTER_BLOCK, GENERATED_ATTRIBUTE, Property, PropertyKind, SearchType, TextHash,
+};
+use crate::identity::{Address, Mode, RowAttributes, TagScheme};
+
+/// The parts of a resource that a search may compare.
+pub(super) struct PropertySources<'a> {
+    /// The tags in the map with a name, as a search would ask for them.
+    pub tags: &'a dyn Fn(&str) -> &'a [Property],
+    pub attribute: &'a dyn Fn(&str) -> Option<&'a str>,
+    pub filters: &'a Json,
+}
+
+impl PropertySources<'_> {
+    /// `None` for a type without searches.
+    pub(super) fn select(&self, address: &Address) -> Option<Arc<[Property]>> {
+        let search = SearchType::find(&address.resource_type)?;
+        let scheme = TagScheme::for_type(&address.resource_type);
+        let with_kind = |kind| move |property: &Property| Property { kind, ..*property };
+        let attributes = search.attributes().filter_map(|name| {
+            let value = (self.attribute)(name).filter(|value| !value.is_empty())?;
+            Some(Property::wanted(TextHash::new(name), value))
+        });
+        let mut properties = Vec::from_iter(attributes);
+        if search.is_list {
+            // The id of a list is its region.
+            properties.retain(|property| property.name != TextHash::new(GENERATED_ATTRIBUTE));
+            properties.extend((self.tags)(search.tags_argument.unwrap_or(scheme.own)));
+        } else {
+            // A data source for one object records the values of that object.
+            properties = Vec::from_iter(properties.iter().map(with_kind(PropertyKind::Attribute)));
+            let own = (self.tags)(scheme.own);
+            let all = scheme.all.map_or(&[][..], self.tags).iter();
+            let default = all.filter(|tag| own.iter().all(|own| own.name != tag.name));
+            properties.extend(own.iter().map(with_kind(PropertyKind::Tag)));
+            properties.extend(default.map(with_kind(PropertyKind::DefaultTag)));
+        }
+        if address.mode == Mode::Data {
+            for filter in self.filters.as_array().into_iter().flatten() {
+                let name = filter["name"].as_str().unwrap_or_default();
+                let values = filter["values"].as_array().into_iter().flatten();
+                properties.extend(values.filter_map(|it| Some(search.filter(name, it.as_str()?))));
+            }
+        }
+        properties.sort_unstable();
+        properties.dedup();
+        Some(properties.into())
+    }
+}
+
+/// Drops the properties of a row if they may have the hash of a sensitive text. An id is no secret.
+pub(super) fn hide_properties(
+    address: &Address,
+    attributes: &mut RowAttributes,
+    has_mark: impl Fn(&str) -> bool,
+) {
+    let Some(search) = SearchType::find(&address.resource_type) else {
+        return;
+    };
+    let scheme = TagScheme::for_type(&address.resource_type);
+    let texts = search.attributes().filter(|name| !name.ends_with("id"));
+    let maps = [scheme.own, scheme.sent]
+        .into_iter()
+        .chain(search.tags_argument);
+    if texts.chain(maps).chain([FILTER_BLOCK]).any(has_mark) {
+        attributes.properties = None;
+    }
+}
+
+impl FromJson for Property {
+    fn from_text(text: &str) -> Option<Self> {
+        Self::parse(text)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use crate::inputs::state::read;
+
+    #[test]
+    fn only_a_row_without_a_sensitive_tag_has_hashes() {
+        let properties = |marked: &str| {
+            let instance = json!({
+                "attributes": { "vpc_id": "vpc-1", "tags": { "Owner": "hunter2" } },
+                "sensitive_attributes": [[{ "type": "get_attr", "value": marked }]],
+            });
+            let state = json!({ "version": 4, "resources": [
+                { "mode": "managed", "type": "aws_subnet", "name": "s", "instances": [instance] },
+            ] });
+            let state = read(state.to_string().as_bytes()).unwrap();
+            assert!(!format!("{state:?}").contains("hunter2"));
+            Some(state.rows[0].row.attributes.properties.as_ref()?.len())
+        };
+        assert_eq!(properties("vpc_id"), Some(2));
+        assert_eq!(properties("tags"), None);
+    }
+}
