@@ -1,11 +1,12 @@
 //! Finds the stacks that no longer find an object after another stack's apply.
 
+use super::facts::UseRole;
 use super::object_uses::Claimant;
 use super::{
     ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, StackDependency,
     StackFacts, Timing, Usage, Victim, harm,
 };
-use crate::engine::plan::{Action, LookupName};
+use crate::engine::plan::{Action, LookupName, Successor};
 use crate::identity::ResourceType;
 
 impl ClaimIndex {
@@ -114,10 +115,25 @@ impl StackFacts {
     ) -> Option<Option<HarmDoubt>> {
         let mut doubt = None;
         for successor in &self.successors {
-            if successor.resource_type == resource_type && successor.name.may_match(wanted) {
+            if successor.resource_type == resource_type
+                && successor.name.may_match(wanted)
+                && !self.gets_other_id(successor, wanted)
+            {
                 doubt.get_or_insert(successor.doubt.as_ref()?);
             }
         }
         Some(doubt.cloned().map(HarmDoubt::Successor))
+    }
+
+    /// Whether a whole id is wanted, and a successor with the right name certainly gets another one.
+    /// For example, its path differs.
+    fn gets_other_id(&self, successor: &Successor, wanted: &LookupName) -> bool {
+        let managed = || {
+            let objects = self.objects.iter();
+            objects.filter(|it| matches!(it.role, UseRole::Manager(role) if role.has_provider_id))
+        };
+        let mut new = managed().filter(|object| !object.timing.is_recorded());
+        new.any(|it| Some(&it.address) == successor.address.as_ref() && it.id != wanted.text)
+            && managed().any(|object| object.id == wanted.text)
     }
 }

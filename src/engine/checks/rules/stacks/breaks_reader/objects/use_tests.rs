@@ -181,6 +181,10 @@ fn only_a_lost_id_harms_its_user() {
         ),
         ("resource 'aws_iam_role' 'r' { name = 'other' }", uses),
         (
+            "resource 'aws_iam_role' 'new' {\nname = 'run'\npath = '/tasks/'\n}",
+            uses,
+        ),
+        (
             "resource 'aws_iam_role' 'new' { name = random_pet.p.id }",
             uses,
         ),
