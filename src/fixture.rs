@@ -10,7 +10,7 @@
 //! other attribute, `.NAME[]=A,B` a list, `@KEY=…` a key of the Terraform identity, and `␣` a space
 //! in a value.
 //! `tag:KEY=…` and `all-tag:KEY=…` are other tags, and `filter:NAME=A,B` is a filter of a search.
-//! A line `output.NAME` is an output.
+//! A line `output.NAME` is an output, and `output.NAME=JSON` one with this value.
 //!
 //! Files below `github.com/acme/payments/` are not in the workspace. They are a repository that has
 //! published its stacks to the organization index.
@@ -279,7 +279,11 @@ impl Fixture {
 /// A state in format 4 with these rows.
 pub(crate) fn state_json(path: &str, rows: &str) -> String {
     let outputs = rows.lines().filter_map(|line| line.strip_prefix("output."));
-    let outputs: Value = outputs.map(|name| (name, json!({"value": ""}))).collect();
+    let outputs = outputs.map(|line| {
+        let (name, value) = line.split_once('=').unwrap_or((line, r#""""#));
+        (name, json!({"value": value.parse::<Value>().unwrap()}))
+    });
+    let outputs: Value = outputs.collect();
     let resources: Vec<Value> = rows
         .lines()
         .filter(|line| !line.trim().is_empty() && !line.starts_with("output."))

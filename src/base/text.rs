@@ -2,6 +2,7 @@
 
 mod change;
 mod file_encoding;
+mod key_hash;
 mod lists;
 pub(crate) mod nearest;
 pub(crate) mod secrets;
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use change::TextChange;
 pub(crate) use file_encoding::{FileEncoding, to_utf8, with_unix_line_ends};
+pub(crate) use key_hash::KeyHash;
 pub(crate) use lists::{MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with};
 
 /// A range of **bytes** in a text.

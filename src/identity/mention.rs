@@ -21,7 +21,7 @@ use super::tables::TABLES;
 
 pub use attributes::{can_mention, is_echo};
 pub(crate) use attributes::{can_mention_nested, is_ignored_key, is_kept_if_unset};
-pub(crate) use document::{FoundId, IdFinder, may_contain_id};
+pub(crate) use document::{FoundId, IdFinder, is_unrepresentable, may_contain_id};
 pub(super) use own_ids::FurtherId;
 pub(crate) use own_ids::{ID_ATTRIBUTES, find_further_ids, find_lost_ids, find_own_ids};
 

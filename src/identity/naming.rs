@@ -29,6 +29,39 @@ pub(crate) const SCOPE_ARGUMENTS: [&str; 5] = [
     "virtual_network_name",
 ];
 
+/// The number of objects that an argument names.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum NamedObjects {
+    /// Its value is a text.
+    One,
+    /// Its value is a list or a set.
+    Several,
+}
+
+/// The only arguments in the schemas of the clouds whose type does not follow from their name.
+const IRREGULAR_ARGUMENTS: [&str; 4] = [
+    "allow_all_bundle_ids",
+    "effects_profile_id",
+    "linked_database_id",
+    "reserved_ip_range_id",
+];
+
+impl NamedObjects {
+    /// For an argument of a type, also in a nested block. `None` if its name does not show it.
+    pub(crate) fn find(resource_type: &str, argument: &str) -> Option<Self> {
+        let (provider, _) = resource_type.split_once('_')?;
+        let is_cloud = super::CLOUDS.iter().any(|cloud| cloud.name == provider);
+        match (argument, argument.rsplit_once('_')) {
+            _ if !is_cloud || IRREGULAR_ARGUMENTS.contains(&argument) => None,
+            (_, Some((_, "id" | "arn"))) => Some(Self::One),
+            ("subnets" | "security_groups", _) | (_, Some((_, "ids" | "arns"))) => {
+                Some(Self::Several)
+            }
+            _ => None,
+        }
+    }
+}
+
 /// The start of a full id in each provider.
 pub(crate) fn id_prefixes() -> impl Iterator<Item = &'static str> {
     super::PROVIDERS

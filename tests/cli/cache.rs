@@ -107,6 +107,43 @@ fn a_replaced_state_with_the_same_size_and_time_is_read_again() {
 
 #[cfg(unix)]
 #[test]
+fn no_value_and_no_key_of_an_output_is_stored() {
+    let workspace = Workspace::new();
+    let outputs = r#"{"outputs": {
+        "team": {"value": {"alice-key": {"token": "token-value", "pin": 987654321}}},
+        "secret": {"value": {"bob-key": "secret-value"}, "sensitive": true}},"#;
+    workspace.write(
+        "a/terraform.tfstate",
+        &state("vpc-2").replacen('{', outputs, 1),
+    );
+    let owner = "output \"team\" {\n  value = { alice-key = {}, carol-key = \"new-value\" }\n}\n";
+    workspace.write("a/outputs.tf", owner);
+    workspace.write(
+        "b/read.tf",
+        "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  \
+         config = { path = \"../a/terraform.tfstate\" }\n}\n\
+         locals {\n  token = data.terraform_remote_state.a.outputs.team[\"alice-key\"].token\n}\n",
+    );
+    wait_until_cacheable();
+    let report = workspace.run(&[]);
+    assert!(report.contains("it changes the output team"), "{report}");
+    assert_eq!(workspace.run(&[]), report);
+    super::run(
+        &workspace.path(""),
+        &["import-state", "a", "a/terraform.tfstate"],
+    );
+
+    for file in [workspace.cached(), workspace.path(".gantrycd/state/a.json")] {
+        let stored = String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned();
+        assert!(stored.contains("team"));
+        for part in ["alice", "bob", "carol", "token", "-value", "987654321"] {
+            assert!(!stored.contains(part), "{part}");
+        }
+    }
+}
+
+#[cfg(unix)]
+#[test]
 fn a_broken_cache_is_replaced_silently() {
     let workspace = Workspace::new();
     let first = workspace.run(&[]);

@@ -9,6 +9,7 @@ mod imports;
 mod installed_modules;
 mod modules;
 mod moved;
+mod output_shapes;
 mod outputs;
 mod planned;
 mod providers;

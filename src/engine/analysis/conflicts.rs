@@ -43,6 +43,7 @@ impl Snapshot {
             }
         }
         conflicts.iter_mut().for_each(|it| self.locate_victims(it));
+        conflicts.extend(self.reshaped_outputs(key));
         conflicts
     }
 

@@ -43,6 +43,8 @@ impl Snapshot {
         claims
             .shared
             .extend(self.find_configured_losses(previous, &changed));
+        claims.shared.extend(self.claims.keys_of_readers(&changed));
+        self.outputs.unstable_rows = Arc::default();
         SnapshotDiff {
             stack_list_changed,
             stacks: changed,

@@ -10,6 +10,7 @@ mod elsewhere;
 mod indexes;
 mod module_nodes;
 mod order;
+mod outputs;
 mod preview;
 mod searches;
 mod skipped_files;

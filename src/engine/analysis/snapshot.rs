@@ -28,6 +28,7 @@ use crate::language::syntax::BlockId;
 
 use super::deleted_blocks::DeletedBlocks;
 use super::elsewhere::Elsewhere;
+use super::outputs::SharedOutputs;
 use super::units::UnitIndex;
 
 /// Cheap to clone. Paths are slow to compare, so it has no order.
@@ -61,6 +62,7 @@ pub struct Snapshot {
     /// The nodes of each module, by directory, sorted by stack.
     pub(super) module_nodes: PathMap<Arc<[ModuleNodeRef]>>,
     pub(super) sources: Arc<InputSources>,
+    pub(super) outputs: SharedOutputs,
     /// The module files and directories that could not be read.
     pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
     pub(super) missing_content: Arc<MissingContent>,

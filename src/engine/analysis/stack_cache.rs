@@ -8,7 +8,7 @@ use crate::base::cache::{Cache, Digest};
 use crate::engine::claims::StackFacts;
 use crate::engine::plan::{LazyStack, Stack, StackOutline};
 use crate::identity::IdentityRegistry;
-use crate::inputs::project::{StackInput, Workspace};
+use crate::inputs::project::{StackInput, StateAddress, Workspace};
 
 use super::Snapshot;
 
@@ -51,19 +51,31 @@ impl<'a> StackCache<'a> {
     /// Calls `plan` only if the cache does not have the stack.
     pub(super) fn analyse(
         &self,
-        input: StackInput,
+        mut input: StackInput,
         plan: impl FnOnce(StackInput) -> Stack,
     ) -> AnalysedStack {
         let Some(inputs) = input.digest(self.cache) else {
             return AnalysedStack::new(plan(input), self.registry, None);
         };
         let tool = input.read_tool();
-        let key = Digest::new(("stack", self.settings, inputs, tool));
-        if let Some((outline, facts)) = self.cache.get::<(StackOutline, StackFacts)>(key) {
+        // Only a plan shows which states a stack reads. So one entry lists them, and the key of the
+        // results includes them.
+        let list_key = Digest::new(("stack", self.settings, inputs, tool));
+        let states = input.readable_states.clone();
+        let to_key = |read: &[StateAddress]| Some(Digest::new((list_key, states.digest(read)?)));
+        let listed: Box<[StateAddress]> = self.cache.get(list_key).unwrap_or_default();
+        if let Some(key) = to_key(&listed)
+            && let Some((outline, facts)) = self.cache.get::<(StackOutline, StackFacts)>(key)
+        {
+            input.readable_states = states.select(&listed);
             let stack = LazyStack::deferred(input, (outline, key), self.registry, tool);
             return AnalysedStack { stack, facts };
         }
         let stack = plan(input);
+        let read = stack.read_states();
+        let Some(key) = to_key(&read) else {
+            return AnalysedStack::new(stack, self.registry, None);
+        };
         let files = &stack.footprint.files;
         if !files.is_empty() {
             // This stack reads files, which could change before a deferred plan. So each run plans it.
@@ -71,6 +83,9 @@ impl<'a> StackCache<'a> {
             let is_trusted = stamps.all(|stamp| self.cache.trusts(stamp));
             let digest = is_trusted.then(|| Digest::new((key, files)));
             return AnalysedStack::new(stack, self.registry, digest);
+        }
+        if listed.is_empty() && !read.is_empty() {
+            self.cache.insert(list_key, &read);
         }
         let analysed = AnalysedStack::new(stack, self.registry, Some(key));
         self.cache

@@ -1,8 +1,8 @@
 //! Updates a snapshot after a change.
 //!
 //! An edit invalidates its file, the module of that file, the stacks that use the module, and the
-//! claims of these stacks. Everything else is reused. Stacks are discovered again only if that edit
-//! could add or remove one, or if the files in the workspace changed.
+//! claims of these stacks. A new state also invalidates the stacks that read its outputs. Everything
+//! else is reused. Stacks are discovered again only if that edit could add or remove one, or if the files in the workspace changed.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -17,9 +17,9 @@ use crate::inputs::config::{ConfigFile, MissingFiles, Module};
 use crate::inputs::github::paths::owning_directory;
 use crate::inputs::project::discover;
 use crate::inputs::project::{
-    InputSources, ModuleTree, PendingChanges, RootEvidence, SourcePattern, StackDefinition,
-    StackId, StackInput, StackTrees, WORKSPACE_FILE, Workspace, is_module_file, is_variables_file,
-    local_directories, local_state_path, source_patterns, workspace_dir,
+    InputSources, ModuleTree, PendingChanges, ReadableStates, RootEvidence, SourcePattern,
+    StackDefinition, StackId, StackInput, StackTrees, WORKSPACE_FILE, Workspace, is_module_file,
+    is_variables_file, local_directories, local_state_path, source_patterns, workspace_dir,
 };
 
 use super::diff::SnapshotDiff;
@@ -182,6 +182,21 @@ enum StackUpdate {
     Recompute(Arc<StackDefinition>, Option<Arc<ModuleTree>>),
 }
 
+/// The same with its inputs. Each lacks the states of the other stacks.
+enum ResolvedStack {
+    Unchanged(Arc<LazyStack>),
+    Changed(Box<StackInput>),
+}
+
+impl ResolvedStack {
+    fn input(&self) -> &StackInput {
+        match self {
+            Self::Unchanged(stack) => stack,
+            Self::Changed(input) => input,
+        }
+    }
+}
+
 impl AnalysisCache {
     fn new(workspace: &Workspace) -> Self {
         Self {
@@ -197,6 +212,7 @@ impl AnalysisCache {
                 symlinks: Arc::default(),
                 module_nodes: Default::default(),
                 sources: Arc::default(),
+                outputs: Default::default(),
                 unread_paths: Arc::default(),
                 missing_content: Arc::default(),
                 skipped_files: Arc::default(),
@@ -423,29 +439,75 @@ impl AnalysisCache {
         updates.collect()
     }
 
+    fn resolve_inputs(
+        &self,
+        workspace: &Workspace,
+        stacks: Vec<StackUpdate>,
+    ) -> Vec<ResolvedStack> {
+        let is_recomputed = |update: &&StackUpdate| matches!(update, StackUpdate::Recompute(..));
+        let resolve = |update| match update {
+            StackUpdate::Unchanged(stack) => ResolvedStack::Unchanged(stack),
+            StackUpdate::Recompute(stack, tree) => {
+                let input = self.snapshot.sources.resolve(workspace, stack, tree);
+                ResolvedStack::Changed(input.with_computed_calls(workspace, &self.modules).into())
+            }
+        };
+        if stacks.iter().filter(is_recomputed).count() < 2 {
+            stacks.into_iter().map(resolve).collect()
+        } else {
+            stacks.into_par_iter().map(resolve).collect()
+        }
+    }
+
+    /// Lists the states again if a stack has another one. The readers of that state then change too.
+    fn update_readable_states(&mut self, stacks: &mut [ResolvedStack]) {
+        let previous = &self.snapshot.stacks;
+        let offers_other_state = |stack: &ResolvedStack| match stack {
+            ResolvedStack::Unchanged(_) => false,
+            ResolvedStack::Changed(input) => (previous.get_lazy(input.id))
+                .is_none_or(|old| old.offered_states().ne(input.offered_states())),
+        };
+        if stacks.len() == previous.len() && !stacks.iter().any(offers_other_state) {
+            return;
+        }
+        let states = ReadableStates::new(stacks.iter().map(ResolvedStack::input));
+        for stack in stacks {
+            if let ResolvedStack::Unchanged(reader) = stack
+                && states.select(&reader.outline.read_states) != reader.readable_states
+            {
+                *stack = ResolvedStack::Changed(stack.input().clone().into());
+            }
+        }
+        self.snapshot.outputs.states = states;
+    }
+
     /// Plans the stacks whose inputs changed. Returns their facts.
     fn plan_stacks(
         &mut self,
         workspace: &Workspace,
         stacks: Vec<StackUpdate>,
     ) -> Vec<Arc<StackFacts>> {
+        let mut stacks = self.resolve_inputs(workspace, stacks);
+        self.update_readable_states(&mut stacks);
+        self.snapshot.outputs.cache.clone_from(&workspace.cache);
         let snapshot = &self.snapshot;
-        let is_recomputed = |update: &&StackUpdate| matches!(update, StackUpdate::Recompute(..));
-        let recompute_count = stacks.iter().filter(is_recomputed).count();
+        let is_changed = |stack: &&ResolvedStack| matches!(stack, ResolvedStack::Changed(_));
+        let recompute_count = stacks.iter().filter(is_changed).count();
         let cache = StackCache::new(workspace, snapshot);
 
-        let update_stack = |update: StackUpdate| {
-            let input = match update {
-                StackUpdate::Unchanged(stack) => return (stack, None),
-                StackUpdate::Recompute(stack, tree) => {
-                    let input = snapshot.sources.resolve(workspace, stack, tree);
-                    input.with_computed_calls(workspace, &self.modules)
-                }
+        let update_stack = |stack: ResolvedStack| {
+            let mut input = match stack {
+                ResolvedStack::Unchanged(stack) => return (stack, None),
+                ResolvedStack::Changed(input) => *input,
             };
-            let previous = snapshot.stacks.get_lazy(input.id);
-            if let Some(previous) = previous.filter(|it| it.has_same_inputs(&input)) {
-                return (Arc::clone(previous), None);
+            let (states, previous) = (&snapshot.outputs.states, snapshot.stacks.get_lazy(input.id));
+            if let Some(previous) = previous {
+                input.readable_states = states.select(&previous.outline.read_states);
+                if previous.has_same_inputs(&input) {
+                    return (Arc::clone(previous), None);
+                }
             }
+            input.readable_states = states.clone();
             let plan = |input: StackInput| {
                 let before = previous.and_then(|it| it.if_planned());
                 let stack = plan_stack(input, &snapshot.registry, before.map(|it| &**it));

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{
     ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Victim,
@@ -36,6 +37,7 @@ impl Finding {
         self.parties = parties;
         self.conflict = Some(Arc::new(conflict.clone()));
         self.with_doubts(conflict)
+            .with_unstable_outputs(snapshot, conflict)
             .with_parties_elsewhere(snapshot, conflict)
     }
 
@@ -54,6 +56,32 @@ impl Finding {
         let notes = victims.filter_map(|victim| describe_doubt(victim, cause));
         let notes = BTreeSet::from_iter(notes);
         self.with_notes(notes.into_iter().take(MAX_NOTES))
+    }
+
+    /// A finding is no error if it rests on a recorded output that the owner's next apply may change.
+    fn with_unstable_outputs(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
+        if self.severity != Severity::Error {
+            return self;
+        }
+        let describe = |party: RowOrStack| {
+            let owners = snapshot.unstable_output_owners(party.row()?);
+            (!owners.is_empty()).then(|| {
+                let (reader, owners) = (party.stack, join_briefly(owners.len(), &owners));
+                format!("{reader} takes a value from an output, which the next apply of {owners} may change")
+            })
+        };
+        let describe_all = |parties: &mut dyn Iterator<Item = RowOrStack>| {
+            let notes: Option<Vec<_>> = parties.map(describe).collect();
+            notes?.into_iter().next()
+        };
+        let victims = conflict.victims.iter().map(|victim| victim.party);
+        let note = describe(self.parties[0])
+            .or_else(|| describe_all(&mut conflict.causes.iter().copied()))
+            .or_else(|| describe_all(&mut victims.filter(|party| *party != self.parties[0])));
+        if note.is_some() {
+            self.severity = Severity::Warning;
+        }
+        self.with_notes(note)
     }
 
     /// Adds the victims as related locations.

@@ -30,7 +30,7 @@ pub(crate) struct FindingCache<'a> {
     realms: Digest,
     /// Each duplicate and overlap: its own digest, and its stacks.
     shared: FxHashMap<SharedKey, (Digest, BTreeSet<StackId>)>,
-    /// The digest of each stack together with its neighbours.
+    /// The digest of each stack together with its neighbours, and with the owners of its outputs.
     neighbourhoods: FxHashMap<StackId, Option<Digest>>,
 }
 
@@ -61,7 +61,8 @@ impl<'a> FindingCache<'a> {
             let callers = stack
                 .module()
                 .map(|it| snapshot.nodes_of_directory(&it.directory).len());
-            let digest = stack.digest.zip(parts).map(|it| Digest::new((it, callers)));
+            let inputs = stack.digest.zip(snapshot.output_owners_digest(stack.id));
+            let digest = inputs.zip(parts).map(|it| Digest::new((it, callers)));
             (stack.id, digest)
         });
         Some(Self {

@@ -46,7 +46,7 @@ pub(crate) struct ClaimIndex {
     /// The objects that an apply destroys, replaces or renames.
     pub(crate) removed_objects: OrdSet<ObjectKey>,
     /// The duplicates and the removed objects that each stack uses.
-    watched_objects: OrdMap<StackId, OrdSet<ObjectKey>>,
+    pub(super) watched_objects: OrdMap<StackId, OrdSet<ObjectKey>>,
     /// By the stack of the reader, sorted by address.
     pub(super) dependencies: OrdMap<StackId, Arc<[StackDependency]>>,
     /// Whether it can also have stacks of other repositories. See [`Self::compares`].

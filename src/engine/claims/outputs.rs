@@ -6,10 +6,11 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use crate::engine::plan::{Doubt, PossibleRead, Stack};
+use crate::engine::plan::{Action, Doubt, PossibleRead, ShapeChange, Stack};
 use crate::inputs::project::{StackId, StateAddress};
+use crate::language::eval::Location;
 
-use super::{ClaimIndex, Conflict, ConflictSubject, Usage, Victim, harm};
+use super::{ClaimIndex, Conflict, ConflictSubject, HarmDoubt, SharedKey, Usage, Victim, harm};
 
 /// A stack reads an output of another stack's state.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -23,7 +24,7 @@ pub(super) struct OutputUse {
     pub doubt: Option<Doubt>,
 }
 
-/// An output that other stacks need, and that its state lacks after the owner's next apply.
+/// An output, or a part of it, that other stacks need and that its state lacks after the owner's next apply.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct MissingOutput {
     pub state: Arc<StateAddress>,
@@ -31,6 +32,8 @@ pub(crate) struct MissingOutput {
     pub owner: StackId,
     /// Whether the state has the output now, so that the next apply removes it.
     pub is_recorded: bool,
+    /// `Some` if the output stays, and only its shape changes.
+    pub shape_change: Option<ShapeChange>,
 }
 
 impl MissingOutput {
@@ -137,10 +140,62 @@ impl ClaimIndex {
                 name: name.clone(),
                 owner,
                 is_recorded: harm.is_some(),
+                shape_change: None,
             });
             Conflict::with_readers(subject, owner.into(), harm, victims.into_values().collect())
         });
         conflicts.collect()
+    }
+
+    /// The conflict about an output whose new shape makes some expressions of its readers fail.
+    pub(crate) fn reshaped_output(
+        &self,
+        output: MissingOutput,
+        readers: Vec<(StackId, Location)>,
+    ) -> Option<Conflict> {
+        // An empty state shows a teardown only if the owner's change is one too.
+        let empty_state = if output
+            .shape_change
+            .is_some_and(ShapeChange::may_be_teardown)
+        {
+            HarmDoubt::EmptyState
+        } else {
+            HarmDoubt::Use(Doubt::EmptyState)
+        };
+        let victims = readers.into_iter().map(|(reader, location)| Victim {
+            doubt: (self.facts(reader).has_empty_state).then(|| empty_state.clone()),
+            location: Some(location),
+            ..Victim::new(reader, false)
+        });
+        let (owner, harm) = (output.owner.into(), harm(Action::Destroy, Usage::Reads));
+        Conflict::with_readers(
+            ConflictSubject::Output(output),
+            owner,
+            harm,
+            victims.collect(),
+        )
+    }
+
+    /// The keys of the conflicts in which a reader of one of the `owners` takes part. Their severity
+    /// can depend on the outputs after an owner's next apply.
+    pub(crate) fn keys_of_readers(&self, owners: &BTreeSet<StackId>) -> Vec<SharedKey> {
+        let existing = owners.iter().filter(|owner| self.has_stack(**owner));
+        let states = existing.flat_map(|owner| self.facts(*owner).state.addresses());
+        let mut readers = BTreeSet::from_iter(states.flat_map(|it| self.states.readers(it)));
+        readers.retain(|reader| !owners.contains(*reader));
+        if readers.is_empty() {
+            return Vec::new();
+        }
+        let objects = readers
+            .iter()
+            .filter_map(|it| self.watched_objects.get(*it));
+        let overlaps = self.overlaps.iter().filter(|(_, conflicts)| {
+            let mut parties = conflicts.iter().flat_map(Conflict::parties);
+            parties.any(|party| readers.contains(&party.stack))
+        });
+        (objects.flatten().cloned().map(SharedKey::Object))
+            .chain(overlaps.map(|(key, _)| SharedKey::Overlap(*key)))
+            .collect()
     }
 
     /// The stacks that read each output of a state, also with a fallback.

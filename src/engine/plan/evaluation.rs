@@ -7,6 +7,7 @@ mod blocks;
 mod computed;
 mod defaults;
 mod endpoints;
+mod failures;
 mod instances;
 mod literals;
 mod nested_blocks;
@@ -16,6 +17,7 @@ mod placement;
 mod planned_object;
 mod read_files;
 mod references;
+mod remote_outputs;
 mod scope;
 mod stack_limits;
 mod unknown_references;
@@ -294,7 +296,7 @@ impl<'a> Evaluation<'a> {
                 None if call.is_complete() => None,
                 None => Some(Value::unknown()),
             },
-            _ => self.inputs.input(name),
+            _ => self.root_input(name),
         };
         let default = |default: Argument<'_>| self.evaluate(instance, &Repetition::Single, default);
         let value = variable.variable_value(input, default, self.budget());

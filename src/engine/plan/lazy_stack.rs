@@ -11,8 +11,9 @@ use crate::inputs::config::PossibleIds;
 use crate::inputs::project::{StackInput, StackTool};
 use crate::language::eval::Value;
 
-use super::model::{DataFiles, LostIds, Stack, StackContext};
+use super::model::{DataFiles, LostIds, Stack, StackContext, are_unchanged};
 use super::outline::StackOutline;
+use super::outputs::OutputChanges;
 use super::planner::plan_in_context;
 
 /// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned until
@@ -24,6 +25,8 @@ pub(crate) struct LazyStack {
     pub(crate) digest: Option<Digest>,
     planning: Planning,
     possible_ids: OnceLock<PossibleIds>,
+    /// Set when a stack that reads its outputs first needs them.
+    pub(crate) output_changes: OnceLock<OutputChanges>,
 }
 
 enum Planning {
@@ -55,6 +58,7 @@ impl LazyStack {
             input: stack.input.clone(),
             outline: StackOutline::new(&stack, registry),
             digest,
+            output_changes: OnceLock::new(),
             planning: Planning::Done(stack.into()),
             possible_ids: OnceLock::new(),
         }
@@ -70,6 +74,7 @@ impl LazyStack {
             input,
             outline,
             digest: Some(digest),
+            output_changes: OnceLock::new(),
             planning: Planning::Deferred {
                 registry: registry.clone(),
                 tool,
@@ -109,6 +114,9 @@ impl LazyStack {
     }
 
     pub(crate) fn file_dependencies_unchanged(&self) -> bool {
+        if (self.output_changes.get()).is_some_and(|changes| !are_unchanged(&changes.files)) {
+            return false;
+        }
         match &self.planning {
             Planning::Done(stack) => stack.file_dependencies_unchanged(),
             Planning::Deferred { tool, stack, .. } => match stack.get() {

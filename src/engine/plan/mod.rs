@@ -46,7 +46,7 @@ pub(crate) use model::{
 };
 pub(crate) use model::{FutureUse, LostIds, OwnedIds, RowMention, RowServers, StackIds};
 pub(crate) use outline::StackOutline;
-pub(crate) use outputs::{OutputSource, find_output_reads_in_block};
+pub(crate) use outputs::{OutputChanges, OutputSource, ShapeChange, find_output_reads_in_block};
 pub(crate) use planner::plan_stack;
 pub(crate) use real_plan::is_needed_argument;
 pub(crate) use stacks::Stacks;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::{IdentityRegistry, Mode, NoIdentity, Realm};
+use crate::inputs::project::StateAddress;
 use crate::language::eval::Location;
 
 use super::coverage::StackCoverage;
@@ -21,6 +22,8 @@ pub(crate) struct StackOutline {
     /// not opt out.
     pub(crate) rows_not_compared: usize,
     pub(crate) coverage: StackCoverage,
+    /// See [`Stack::read_states`].
+    pub(crate) read_states: Box<[StateAddress]>,
 }
 
 impl StackOutline {
@@ -37,6 +40,7 @@ impl StackOutline {
             realms_without_row: without_row.map(|(realm, _)| realm.into()).collect(),
             rows_not_compared: not_compared.count(),
             coverage: StackCoverage::new(stack, registry),
+            read_states: stack.read_states(),
         }
     }
 }

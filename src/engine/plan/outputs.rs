@@ -1,13 +1,14 @@
-//! Finds the outputs that a stack reads from other states.
-//!
-//! Only names are known here. The values of outputs are never read.
+//! Finds the outputs that a stack reads from other states, and the changes of its own outputs.
 
 mod blocks;
+mod changes;
 mod expressions;
+mod readers;
 mod sources;
 mod trace;
 mod tracer;
 
 pub(super) use blocks::find_output_reads;
 pub(crate) use blocks::find_output_reads_in_block;
+pub(crate) use changes::{OutputChanges, ShapeChange};
 pub(crate) use sources::OutputSource;

@@ -139,6 +139,15 @@ pub(super) fn with_planner<T>(
     }))
 }
 
+/// Runs `action` with the evaluations of a planner. `None` for a stack without configuration.
+pub(super) fn with_evaluations<T>(
+    stack: &StackContext,
+    registry: &IdentityRegistry,
+    action: impl FnOnce(&Evaluations) -> T,
+) -> Option<T> {
+    with_planner(stack, registry, |planner| action(planner.evaluations))
+}
+
 /// Plans one stack that has a configuration.
 pub(super) struct Planner<'a> {
     stack: &'a StackContext,

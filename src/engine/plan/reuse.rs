@@ -37,6 +37,7 @@ impl<'a> ReusableResults<'a> {
             && stack.workspace == before.workspace
             && stack.completeness == before.completeness
             && stack.input_variables == before.input_variables
+            && stack.readable_states.select(&before.read_states()) == before.readable_states
             && stack.schemas == before.schemas
             && before.suits_tool(|| stack.tool())
             && !before.footprint.depends_on_all_modules

@@ -1,13 +1,13 @@
 //! Answers queries that evaluate the configuration of a planned stack again.
 
 use crate::identity::{Address, IdHash, IdentityRegistry};
-use crate::inputs::project::{ResourceId, RowId};
+use crate::inputs::project::{ReadableStates, ResourceId, RowId};
 use crate::language::eval::{Location, Value};
 
 use super::evaluation::{Evaluation, LiteralEdit};
 use super::model::{
     FutureUse, IdArgument, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig, RowMention,
-    Stack,
+    Stack, StackContext,
 };
 use super::planner::with_planner;
 
@@ -82,14 +82,20 @@ pub(crate) fn new_addresses<'a>(stack: &'a Stack, registry: &IdentityRegistry) -
     })
 }
 
-/// The arguments of a stack that evaluate to a value with an id.
+/// The arguments of a stack that evaluate to a value with an id. An id from an output does not count:
+/// the apply that removes the object changes the output too.
 pub(crate) fn id_arguments<'a>(
     stack: &'a Stack,
     registry: &IdentityRegistry,
     id: IdHash,
 ) -> &'a [IdArgument] {
     let (arguments, _) = stack.indexes.id_arguments.get_or_init(|| {
-        with_planner(stack, registry, |it| {
+        let without_outputs = (!stack.readable_states.is_empty()).then(|| {
+            let mut input = stack.input.clone();
+            input.readable_states = ReadableStates::default();
+            StackContext::new(input, Some(stack)).with_tool(stack.tool())
+        });
+        with_planner(without_outputs.as_ref().unwrap_or(stack), registry, |it| {
             (it.find_id_arguments(stack), it.take_read_files())
         })
         .unwrap_or_default()

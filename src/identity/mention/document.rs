@@ -120,7 +120,7 @@ impl<'de> DeserializeSeed<'de> for IdFinder<'_> {
 /// Whether `serde_json` has passed a whole value that Rust cannot hold: a text in Latin-1, or a huge
 /// number. It is no id, and must not make its state unreadable. Only the message shows this.
 #[cold]
-fn is_unrepresentable(error: &impl fmt::Display) -> bool {
+pub(crate) fn is_unrepresentable(error: &impl fmt::Display) -> bool {
     let message = error.to_string();
     message.starts_with("invalid unicode code point") || message.starts_with("number out of range")
 }

@@ -52,6 +52,7 @@ pub(crate) use loading::unread::UnreadPath;
 pub(crate) use states::given_plans::GivenPlan;
 pub(crate) use states::plan_fit::PlanMisfit;
 pub(crate) use states::published_states::PublishedRows;
+pub(crate) use states::readable_states::{ReadableOutputs, ReadableStates};
 pub(crate) use states::same_state::{
     CheckoutPosition, OtherClaim, SameState, SameStateReason, StateIdentity,
 };

@@ -13,7 +13,9 @@ use smallvec::SmallVec;
 
 use super::interner::Interner;
 use super::rows::{RecordedRows, RowLoader};
-use super::{InventoryFact, RecordedRow, RowVerdict, State, StateFormat, StoredAddress};
+use super::{
+    InventoryFact, OutputShapes, RecordedRow, RowVerdict, State, StateFormat, StoredAddress,
+};
 use crate::identity::search::Property;
 use crate::identity::{
     Address, IdHash, InstanceKey, Mention, MentionKind, MissingValues, Mode, ModulePath,
@@ -35,6 +37,7 @@ struct BinaryHeader {
     has_sensitive_names: bool,
     missing_facts: Box<[InventoryFact]>,
     outputs: Option<Box<[ArcStr]>>,
+    output_shapes: OutputShapes,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -89,6 +92,7 @@ pub fn encode(state: &State) -> Option<Vec<u8>> {
         has_sensitive_names: state.has_sensitive_names,
         missing_facts: state.missing_facts.clone(),
         outputs: state.outputs.clone(),
+        output_shapes: state.output_shapes.clone(),
     };
     let mut bytes = postcard::to_allocvec(&header).ok()?;
     let mut previous = None;
@@ -178,6 +182,7 @@ impl BinaryHeader {
             has_sensitive_names: self.has_sensitive_names,
             missing_facts: self.missing_facts,
             outputs: self.outputs,
+            output_shapes: self.output_shapes,
             digest: None,
         }
     }

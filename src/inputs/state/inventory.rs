@@ -14,7 +14,7 @@ use super::attributes::{CandidateAttributes, TerraformIdentity};
 use super::interner::Interner;
 use super::inventory_facts::{InventoryFact, find_missing_values};
 use super::json::{Field, FromJson, json_object};
-use super::output_names::OutputNames;
+use super::outputs::{ListedOutputs, OutputShapes};
 use super::rows::ReadRows;
 use super::v4::deposed_key;
 use super::{Problem, RecordedRow, State, StateFormat, StoredAddress};
@@ -60,7 +60,8 @@ json_object! {
         is_absent: Field<bool> = "no_state",
         state: Field<InventorySource> = "state",
         resources: Field<Vec<Field<InventoryRow>>> = "resources",
-        outputs: Field<OutputNames> = "outputs",
+        outputs: Field<ListedOutputs> = "outputs",
+        output_shapes: serde_json::Value = "output_shapes",
         facts: Field<Vec<Field<ArcStr>>> = "facts",
         /// The rows that the writer could not read in the state.
         malformed_rows: Field<u64> = "malformed_resources",
@@ -182,7 +183,8 @@ impl Inventory {
             name: self.name.get(),
             cached_at: cached_at.and_then(|since_epoch| UNIX_EPOCH.checked_add(since_epoch)),
             is_absent: rows.rows.is_empty() && self.is_absent.get() == Some(true),
-            outputs: self.outputs.get().map(OutputNames::into_sorted),
+            outputs: self.outputs.get().map(ListedOutputs::into_names),
+            output_shapes: OutputShapes::from_json(&self.output_shapes, &rows.rows),
             missing_facts,
             ..State::from_read_rows(StateFormat::Inventory, rows)
         })

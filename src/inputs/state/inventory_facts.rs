@@ -22,10 +22,12 @@ pub enum InventoryFact {
     Overlaps,
     /// The ids that a row mentions, and its further own ids.
     Mentions,
+    /// The shapes of the outputs.
+    OutputShapes,
 }
 
 impl InventoryFact {
-    pub(super) const ALL: [Self; 7] = [
+    pub(super) const ALL: [Self; 8] = [
         Self::Ids,
         Self::Lifecycle,
         Self::Outputs,
@@ -33,6 +35,7 @@ impl InventoryFact {
         Self::FallbackIds,
         Self::Overlaps,
         Self::Mentions,
+        Self::OutputShapes,
     ];
 
     /// Whether `--require-states` and `index publish` refuse an inventory without it. A new fact is
@@ -59,6 +62,7 @@ impl InventoryFact {
             Self::FallbackIds => "fallback-ids",
             Self::Overlaps => "overlaps",
             Self::Mentions => "mentions",
+            Self::OutputShapes => "output-shapes",
         }
     }
 }

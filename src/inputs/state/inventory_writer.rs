@@ -106,6 +106,7 @@ impl InventoryWriter<'_> {
                 "lineage": self.state.lineage,
             },
             "outputs": outputs.map(|names| names.iter().map(ArcStr::as_str).collect::<Value>()),
+            "output_shapes": self.state.output_shapes.to_json(&self.state.rows),
             "resources": resources.collect::<Vec<_>>(),
         });
         if self.state.is_absent {

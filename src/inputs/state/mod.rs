@@ -17,7 +17,7 @@ mod json_stream;
 mod key_attributes;
 mod mentions;
 mod objects;
-mod output_names;
+mod outputs;
 mod properties;
 mod recognise;
 mod rows;
@@ -42,6 +42,7 @@ pub(crate) use inventory_writer::{
 };
 
 pub(crate) use objects::ObjectSet;
+pub(crate) use outputs::{OutputShape, OutputShapes, PlannedShape, SequenceKind};
 pub(crate) use recognise::may_be_show_output;
 pub(crate) use rows::RecordedRows;
 pub use saved_plan::read_whole_plan;
@@ -51,7 +52,7 @@ use crate::base::{files, text};
 use crate::identity::StateRow;
 use inventory::Inventory;
 use json::{Field, FromJson, json_object};
-use output_names::OutputNames;
+use outputs::ListedOutputs;
 use rows::ReadRows;
 
 /// The state of one stack.
@@ -81,6 +82,8 @@ pub struct State {
     pub missing_facts: Box<[InventoryFact]>,
     /// The sorted names of the root module's outputs. `None` if the file does not list them.
     pub outputs: Option<Box<[ArcStr]>>,
+    /// The shapes of those outputs that are not sensitive.
+    pub(crate) output_shapes: OutputShapes,
     /// Stands for the path and the stamp of its file. `None` without a cache, and for a new file.
     pub(crate) digest: Option<Digest>,
 }
@@ -100,6 +103,7 @@ impl State {
             malformed_rows: 0,
             missing_facts: Box::default(),
             outputs: None,
+            output_shapes: OutputShapes::default(),
             digest: None,
         }
     }
@@ -272,7 +276,7 @@ json_object! {
         serial: Field<u64> = "serial",
         lineage: Field<Box<str>> = "lineage",
         resources: Field<v4::V4Resources> = "resources",
-        outputs: Field<OutputNames> = "outputs",
+        outputs: Field<ListedOutputs> = "outputs",
         no_state: Field<bool> = "no_state",
         modules: Option<IgnoredAny> = "modules",
         encryption_version: Option<IgnoredAny> = "encryption_version",
@@ -295,7 +299,7 @@ impl TopLevelKeys {
         let outputs = match (format, &mut self.values) {
             (StateFormat::StateV4, _) => self.outputs.or_default(),
             (StateFormat::ShowState, Field::Value(values)) => values.take_outputs(),
-            (StateFormat::ShowState, _) => Some(OutputNames::default()),
+            (StateFormat::ShowState, _) => Some(ListedOutputs::default()),
             // The `prior_state` of a plan already has the outputs of the new configuration.
             (StateFormat::ShowPlan | StateFormat::Inventory, _) => None,
         };
@@ -306,7 +310,10 @@ impl TopLevelKeys {
             StateFormat::Inventory => return Ok(None),
         };
         let mut state = State::from_read_rows(format, rows.ok_or(Problem::Malformed)??);
-        state.outputs = outputs.map(OutputNames::into_sorted);
+        if let Some(outputs) = outputs {
+            state.output_shapes = outputs.to_shapes(&state.rows);
+            state.outputs = Some(outputs.into_names());
+        }
         if format == StateFormat::StateV4 {
             state.serial = self.serial.get();
             state.lineage = self.lineage.get();

@@ -7,7 +7,7 @@ use super::Problem;
 use super::attributes::{CandidateAttributes, TerraformIdentity};
 use super::interner::Interner;
 use super::json::{Field, json_object};
-use super::output_names::OutputNames;
+use super::outputs::ListedOutputs;
 use super::rows::ReadRows;
 use super::sensitive::SensitivityMarks;
 use super::v4::{EntryMode, deposed_key, required_text};
@@ -17,7 +17,7 @@ json_object! {
     /// `values` of a state.
     pub(super) struct ShowValues {
         root_module: Field<ShowModule> = "root_module",
-        outputs: Field<OutputNames> = "outputs",
+        outputs: Field<ListedOutputs> = "outputs",
     }
 }
 
@@ -69,7 +69,7 @@ impl ShowValues {
     }
 
     /// `None` if they are malformed.
-    pub(crate) fn take_outputs(&mut self) -> Option<OutputNames> {
+    pub(crate) fn take_outputs(&mut self) -> Option<ListedOutputs> {
         std::mem::take(&mut self.outputs).or_default()
     }
 

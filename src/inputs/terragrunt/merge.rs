@@ -2,6 +2,7 @@
 
 use crate::language::eval::{KeyLookup, Value, ValueData, ValueEntry};
 
+use super::dependent_inputs::drop_merged_inputs;
 use super::file::AUTOINCLUDE_FILE;
 use super::gap::UnitGap;
 use super::scope::{FileScope, Include};
@@ -82,7 +83,7 @@ impl Include<'_> {
 }
 
 impl Sections {
-    pub(super) fn merged_over(self, mut parent: Self, strategy: MergeStrategy) -> Self {
+    pub(super) fn merged_over(mut self, mut parent: Self, strategy: MergeStrategy) -> Self {
         let is_deep = strategy == MergeStrategy::Deep;
         let mut gap = self.gap.or(parent.gap);
         let mut merge_values = |parent: &Value, child: &Value| {
@@ -91,6 +92,10 @@ impl Sections {
                 Value::unknown()
             })
         };
+        if let Some(inherited) = parent.inputs.as_ref().filter(|_| is_deep) {
+            drop_merged_inputs(&mut self.dependent_inputs, inherited);
+        }
+        parent.dependent_inputs.extend(self.dependent_inputs);
         let inputs = match (parent.inputs, self.inputs) {
             (Some(parent), Some(child)) => Some(merge_values(&parent, &child)),
             (parent, child) => child.or(parent),
@@ -115,6 +120,7 @@ impl Sections {
             }),
             inputs,
             inputs_without_defaults: None,
+            dependent_inputs: parent.dependent_inputs,
             download_directory: self.download_directory.or(parent.download_directory),
             generate,
             remote_state: self.remote_state.or(parent.remote_state),

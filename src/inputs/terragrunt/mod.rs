@@ -8,6 +8,7 @@ mod arguments;
 mod backend;
 mod context;
 mod dependencies;
+mod dependent_inputs;
 mod download;
 mod features;
 mod file;
@@ -29,6 +30,7 @@ mod units;
 
 pub(crate) use arguments::VariableArgument;
 pub(crate) use dependencies::{DeclaredDependency, OutputFallback};
+pub(crate) use dependent_inputs::DependentInput;
 pub(crate) use download::{VERSION_FILE, is_in_download};
 pub(crate) use file::{CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, may_be_terragrunt_file};
 pub(crate) use file_cache::TrackedFile;

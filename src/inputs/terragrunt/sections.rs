@@ -6,6 +6,7 @@ use crate::language::eval::{Location, Value, ValueData, ValueEntry};
 use crate::language::syntax::{Body, NestedBlock};
 
 use super::dependencies::OutputReference;
+use super::dependent_inputs::{DependentInput, find_dependent_inputs};
 use super::file::label;
 use super::gap::UnitGap;
 use super::hooks::find_hook_gap;
@@ -35,6 +36,7 @@ pub(super) struct Sections {
     pub(super) inputs: Option<Value>,
     /// The inputs without the defaults of features, if the unit reads such a default.
     pub(super) inputs_without_defaults: Option<Value>,
+    pub(super) dependent_inputs: Vec<DependentInput>,
     pub(super) download_directory: Option<Value>,
     pub(super) generate: Vec<LabeledBlock>,
     pub(super) remote_state: Option<Located>,
@@ -60,6 +62,7 @@ impl Sections {
         };
         let mut sections = Self {
             inputs: scope.attribute(body, "inputs"),
+            dependent_inputs: find_dependent_inputs(scope, body),
             download_directory: scope.attribute(body, "download_dir"),
             remote_state: located(body, "remote_state"),
             is_excluded: scope.attribute(body, "skip").map(|it| may_be_true(&it)),

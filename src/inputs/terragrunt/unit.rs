@@ -14,6 +14,7 @@ use super::arguments::{VariableArgument, find_environment, find_variable_argumen
 use super::backend::find_backend;
 use super::context::{Mount, Reads, SharedContext, UnitContext};
 use super::dependencies::{DeclaredDependency, find_dependencies, find_unknown_dependencies};
+use super::dependent_inputs::{DependentInput, take_effective_inputs};
 use super::file::{AUTOINCLUDE_FILE, TerragruntFile, UNIT_FILES, is_entry_file};
 use super::file_cache::{PathEntry, TrackedFile};
 use super::gap::UnitGap;
@@ -47,6 +48,7 @@ pub(crate) struct Unit {
     pub(crate) inputs: Value,
     /// The same without the defaults of features. `None` if the unit reads no such default.
     pub(crate) inputs_without_defaults: Option<Value>,
+    pub(crate) dependent_inputs: Box<[DependentInput]>,
     /// The environment variables for Terraform, from the settings and from `extra_arguments`.
     pub(crate) environment: Value,
     /// The `.tfvars` files of the root module, by name. `None` is an unknown content.
@@ -162,7 +164,8 @@ impl Unit {
         unit
     }
 
-    fn from_sections(context: &UnitContext, sections: Sections, fallback: Location) -> Self {
+    fn from_sections(context: &UnitContext, mut sections: Sections, fallback: Location) -> Self {
+        let dependent_inputs = take_effective_inputs(&mut sections);
         if let Some(gap) = sections.gap {
             context.add_gap(gap);
         }
@@ -202,6 +205,7 @@ impl Unit {
             environment,
             inputs: sections.inputs.unwrap_or_else(no_inputs),
             inputs_without_defaults: sections.inputs_without_defaults,
+            dependent_inputs,
             template: files.own_directory,
             generated: files.generated,
             local_source: files.local_source,

@@ -222,6 +222,7 @@ fn common_value(a: &Value, b: &Value, ty: Type) -> Value {
         entries: entries.into(),
         possible_keys: possible_keys.into_iter().collect(),
         may_have_more,
+        hashed_entries: None,
     }))
     .into()
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use super::budget::Budget;
 use super::convert::convert;
 use super::evaluate::evaluate;
-use super::types::Type;
+use super::types::{Type, is_convertible};
 use super::value::{KeyLookup, Value, ValueData, ValueEntry};
 use crate::base::limits::Limit;
 use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
@@ -73,6 +73,35 @@ impl TypeConstraint {
         converted.unwrap_or_else(|| Value::unknown_of(self.ty()))
     }
 
+    /// Whether Terraform certainly refuses a value because of its types and keys.
+    pub(crate) fn refuses(&self, value: &Value) -> bool {
+        let is_sequence = matches!(
+            value.data,
+            ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..)
+        );
+        match (self, &value.data) {
+            (_, ValueData::Null(_)) => false,
+            _ if value.is_primitive() => !is_convertible(&value.ty(), &self.target()),
+            (Self::Plain(ty), _) => ty.is_primitive() && value.is_collection(),
+            (Self::Map(_) | Self::Object(_), ValueData::Unknown(ty)) => !ty.may_be_object(),
+            (_, ValueData::Unknown(ty)) => !ty.may_be_sequence(),
+            (Self::List(element) | Self::Set(element), _) => {
+                !is_sequence || value.children().any(|it| element.refuses(it))
+            }
+            (Self::Map(element), _) => {
+                is_sequence || value.children().any(|it| element.refuses(it))
+            }
+            (Self::Tuple(constraints), ValueData::Tuple(elements)) => {
+                let mut pairs = constraints.iter().zip(&**elements);
+                constraints.len() != elements.len() || pairs.any(|(it, value)| it.refuses(value))
+            }
+            (Self::Tuple(_), _) => !is_sequence,
+            (Self::Object(attributes), _) => {
+                is_sequence || attributes.iter().any(|it| it.refuses(value))
+            }
+        }
+    }
+
     /// The type that values are converted to.
     fn target(&self) -> Type {
         match self {
@@ -127,7 +156,10 @@ impl TypeConstraint {
                     .map(|entry| entry.with_value(element.add_defaults(&entry.value, count)));
                 ValueData::Object(entries.collect())
             }
-            (TypeConstraint::Object(attributes), ValueData::Object(_) | ValueData::Map(..)) => {
+            (TypeConstraint::Object(attributes), data)
+                if matches!(data, ValueData::Object(_) | ValueData::Map(..))
+                    || value.has_hashed_keys() =>
+            {
                 let entries = attributes.iter().filter_map(|it| it.entry(value, count));
                 Value::object(entries.collect()).data
             }
@@ -138,12 +170,24 @@ impl TypeConstraint {
 }
 
 impl AttributeConstraint {
+    fn refuses(&self, object: &Value) -> bool {
+        match object.get(&self.name) {
+            KeyLookup::Entry(entry) => self.constraint.refuses(&entry.value),
+            KeyLookup::Absent => self.default.is_none(),
+            KeyLookup::Unknown => false,
+        }
+    }
+
     /// The entry of `object` for this attribute. `None` if a required attribute is missing, which
     /// the conversion then rejects.
     fn entry(&self, object: &Value, count: &Cell<usize>) -> Option<ValueEntry> {
         match (object.get(&self.name), &self.default) {
             (KeyLookup::Entry(entry), default) if default.is_none() || !entry.value.is_null() => {
-                Some(entry.with_value(self.constraint.add_defaults(&entry.value, count)))
+                Some(ValueEntry {
+                    // An entry with a hashed key has no name.
+                    key: self.name.clone(),
+                    ..entry.with_value(self.constraint.add_defaults(&entry.value, count))
+                })
             }
             (_, default) => Some(ValueEntry::new(&self.name, default.clone()?)),
         }

@@ -187,6 +187,10 @@ fn convert_partial(
         Type::Unknown => Ok(with_unknown_type(value).data),
         Type::Map(element) if **element == Type::Any => Ok(with_unknown_type(value).data),
         Type::Map(element) => {
+            let to_element = |it: &Value| convert(it, element).unwrap_or_else(|_| Value::unknown());
+            if let Some(converted) = value.map_hashed_values(to_element) {
+                return Ok(converted);
+            }
             let entries = convert_entries(&partial.entries, element)?;
             Ok(partial.with_entries(entries.into()))
         }
@@ -201,7 +205,9 @@ pub(super) fn with_unknown_type(value: &Value) -> Value {
     let data = match &value.data {
         ValueData::Text(_) | ValueData::Null(Type::Any) => return value.clone(),
         ValueData::Null(_) => ValueData::Null(Type::Unknown),
-        ValueData::Partial(_) => value.map_children(&mut with_unknown_type),
+        ValueData::Partial(_) => value
+            .map_hashed_values(with_unknown_type)
+            .unwrap_or_else(|| value.map_children(&mut with_unknown_type)),
         ValueData::Object(entries) | ValueData::Map(_, entries) => {
             let entries = entries.iter();
             let entries = entries.map(|entry| entry.with_value(with_unknown_type(&entry.value)));

@@ -20,6 +20,15 @@ use crate::language::syntax::{self, Expression, ExpressionKind, KeyExpression, N
 
 /// Evaluates an expression of `file`. The result is unknown if Terraform reports an error for it.
 pub fn evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) -> Value {
+    try_evaluate(expression, scope, file).unwrap_or_else(|_| Value::unknown())
+}
+
+/// Like [`evaluate`], but returns an error if Terraform certainly reports one.
+pub(crate) fn try_evaluate(
+    expression: &Expression,
+    scope: &dyn Scope,
+    file: &Arc<Path>,
+) -> EvalResult {
     let own_budget;
     let budget = match scope.budget() {
         Some(shared) => shared,
@@ -35,8 +44,7 @@ pub fn evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>) ->
         in_template: false,
         possible_errors: Cell::new(0),
     };
-    let result = budget.run_expression(|| evaluator.eval(expression, Frame::default()));
-    result.unwrap_or_else(|_| Value::unknown())
+    budget.run_expression(|| evaluator.eval(expression, Frame::default()))
 }
 
 /// Evaluates an expression without a scope: every reference is unknown.

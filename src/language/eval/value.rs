@@ -13,6 +13,7 @@ use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
 use super::composition::Composition;
 use super::convert::{convert, to_bool};
+use super::hashed_keys::HashedEntries;
 use super::number::Number;
 use super::types::Type;
 use super::unconverted::Unconverted;
@@ -131,6 +132,8 @@ pub struct PartialObject {
     pub(crate) possible_keys: Arc<[Arc<str>]>,
     /// Whether there may be keys that are in neither list.
     pub(crate) may_have_more: bool,
+    /// All entries, if only the hashes of their keys are known. Both lists are then empty.
+    pub(super) hashed_entries: Option<HashedEntries>,
 }
 
 impl PartialObject {
@@ -145,6 +148,7 @@ impl PartialObject {
             entries,
             possible_keys: self.possible_keys.clone(),
             may_have_more: self.may_have_more,
+            hashed_entries: self.hashed_entries.clone(),
         }))
     }
 }
@@ -334,6 +338,7 @@ impl Value {
             entries: sort_entries(entries),
             possible_keys: Arc::default(),
             may_have_more,
+            hashed_entries: None,
         }))
         .into()
     }
@@ -379,6 +384,24 @@ impl Value {
     /// Whether it is `null`.
     pub fn is_null(&self) -> bool {
         matches!(self.data, ValueData::Null(_))
+    }
+
+    /// Whether it is certainly a text, a number or a bool. It can be unknown.
+    pub(crate) fn is_primitive(&self) -> bool {
+        match &self.data {
+            ValueData::Bool(_) | ValueData::Number(_) | ValueData::Text(_) => true,
+            ValueData::Unknown(ty) => ty.is_primitive(),
+            _ => false,
+        }
+    }
+
+    /// Whether it certainly has elements or keys, perhaps none. It can be unknown.
+    pub(crate) fn is_collection(&self) -> bool {
+        let may_be_null = matches!(
+            self.data,
+            ValueData::Null(_) | ValueData::Unknown(Type::Unknown | Type::Any)
+        );
+        !may_be_null && !self.is_primitive()
     }
 
     /// Whether it is known. Its elements can still be unknown.
@@ -436,6 +459,9 @@ impl Value {
         }
         let may_exist = match &self.data {
             ValueData::Partial(partial) => {
+                if let Some(entries) = &partial.hashed_entries {
+                    return entries.get(key);
+                }
                 let mut possible_keys = partial.possible_keys.iter();
                 partial.may_have_more || possible_keys.any(|possible| **possible == *key)
             }

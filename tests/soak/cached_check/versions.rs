@@ -49,6 +49,13 @@ pub const FIXED_FILES: &[(&str, &str)] = &[
          terraform {\n  backend \"local\" {}\n}\n",
     ),
     (
+        "follower/main.tf",
+        "data \"terraform_remote_state\" \"o\" {\n  backend = \"local\"\n  \
+         config = { path = \"../owner/terraform.tfstate\" }\n}\n\
+         resource \"aws_s3_bucket_notification\" \"n\" {\n  \
+         bucket = data.terraform_remote_state.o.outputs.buckets.main\n}\n",
+    ),
+    (
         "remote/main.tf",
         "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_s3_bucket\" \"b\" {}\n",
     ),
@@ -56,6 +63,7 @@ pub const FIXED_FILES: &[(&str, &str)] = &[
 
 /// Only a stack with a state gets a prediction.
 pub const EMPTY_STACKS: &[&str] = &[
+    "follower",
     "linked",
     "reader",
     "reads-file",
@@ -162,6 +170,16 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
             vec![inventory("none"), inventory("logs")],
         ),
         (
+            "owner/terraform.tfstate",
+            vec![owner_state("other"), owner_state("owned")],
+        ),
+        (
+            "owner/main.tf",
+            ["main = \"owned\"", "main = \"other\"", "first = \"owned\""]
+                .map(owner)
+                .into(),
+        ),
+        (
             "b/.terraform-version",
             vec![Version::Missing, text(&["1.5.0"])],
         ),
@@ -194,6 +212,24 @@ pub fn state(lineage: &str, rows: &[&Value]) -> Version {
     let outputs = json!({ "url": { "value": 1 } });
     let state = json!({ "version": 4, "serial": 1, "lineage": lineage, "outputs": outputs, "resources": rows });
     Version::Text(state.to_string())
+}
+
+/// The output of this state names a bucket for the notification of `follower`.
+fn owner_state(output: &str) -> Version {
+    let attributes = json!({ "arn": bucket_arn("owned"), "bucket": "owned" });
+    let rows = [
+        row("aws_s3_bucket.b", attributes),
+        row("aws_s3_bucket_notification.n", json!({ "bucket": "owned" })),
+    ];
+    let outputs = json!({ "buckets": { "value": { "main": output } } });
+    Version::Text(json!({ "version": 4, "outputs": outputs, "resources": rows }).to_string())
+}
+
+fn owner(entry: &str) -> Version {
+    Version::Text(format!(
+        "resource \"aws_s3_bucket\" \"b\" {{}}\nresource \"aws_s3_bucket_notification\" \"n\" {{}}\n\
+         output \"buckets\" {{\n  value = {{ {entry} }}\n}}\n"
+    ))
 }
 
 fn text(parts: &[&str]) -> Version {

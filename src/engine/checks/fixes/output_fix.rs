@@ -90,7 +90,8 @@ pub(in crate::engine::checks) fn reader_fixes(snapshot: &Snapshot, finding: &Fin
 
 /// The fix of a finding about an output, in its owner or in a reader.
 fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
-    let output = finding.conflict.as_ref()?.missing_output()?;
+    let output = finding.conflict.as_ref()?.missing_output();
+    let output = output.filter(|output| output.shape_change.is_none())?;
     let stack = snapshot.stacks.get(finding.stack()?)?;
     let read = stack.reads_at(&finding.location).first();
     rename_fix(snapshot, output).or_else(|| spelling_fix(snapshot, output, read?))

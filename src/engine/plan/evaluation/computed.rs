@@ -1,6 +1,7 @@
 //! Attributes that a provider computes, where configuration and state make them certain: its
-//! placement, and the map of all tags.
+//! placement, the map of all tags, and the outputs of another state.
 
+use crate::engine::plan::outputs::OutputSource;
 use crate::engine::plan::tag_support::takes_tags;
 use crate::identity::{DefaultTagsSyntax, Mode, PlacementPart, ResourceType, TagScheme};
 use crate::language::eval::{Type, Value, ValueData};
@@ -9,6 +10,9 @@ use super::{BlockInstance, Evaluation, ServingBlock};
 
 /// The attributes of a data source that [`Evaluation::computed_attribute`] knows.
 pub(super) fn computed_attributes(data_type: &str) -> &'static [&'static str] {
+    if let Some(source) = OutputSource::from_type(data_type) {
+        return source.attributes();
+    }
     let source = ResourceType::find(data_type).placement.as_ref();
     source.map_or(&[], |it| &it.attributes)
 }
@@ -28,6 +32,9 @@ impl Evaluation<'_> {
             let scheme = TagScheme::for_type(resource_type);
             let is_known = scheme.all == Some(name) && scheme.is_merge_known;
             return is_known.then(|| self.all_tags(resource, resource_type, scheme))?;
+        }
+        if let Some(outputs) = self.remote_outputs(resource, name) {
+            return Some(outputs);
         }
         let source = ResourceType::find(resource_type).placement.as_ref()?;
         if !source.attributes.contains(&name)

@@ -41,6 +41,8 @@ pub(crate) enum Doubt {
     UnknownState(ArcStr),
     #[error("an unknown value decides whether Terraform evaluates the reference")]
     UnknownCondition,
+    #[error("its state is empty")]
+    EmptyState,
     #[error("the copy of its state lacks the name that it has found")]
     UnrecordedName,
 }
@@ -89,6 +91,7 @@ impl Doubt {
             | Self::UnreadUnit(_)
             | Self::SyntaxError(_)
             | Self::UnreadableFile
+            | Self::EmptyState
             | Self::NoConfiguration
             | Self::UnknownArgument(_)
             | Self::UnknownInstances(_)

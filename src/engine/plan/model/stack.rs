@@ -111,10 +111,12 @@ impl Deref for Stack {
 
 impl Stack {
     pub(in crate::engine::plan) fn new(
-        context: StackContext,
+        mut context: StackContext,
         mut plan: StackPlan,
         outputs: StackOutputs,
     ) -> Self {
+        let read_states = list_read_states(&context, &plan.remote_states);
+        context.input.readable_states = context.readable_states.select(&read_states);
         plan.rows.shrink_to_fit();
         plan.resource_configs.shrink_to_fit();
         for (position, config) in (0..).zip(&plan.resource_configs) {
@@ -159,6 +161,11 @@ impl Stack {
         are_unchanged(&self.footprint.files)
             && later.into_iter().flatten().all(are_unchanged)
             && self.suits_tool(|| self.read_tool())
+    }
+
+    /// The states whose outputs it may evaluate, sorted.
+    pub(crate) fn read_states(&self) -> Box<[StateAddress]> {
+        list_read_states(self, &self.remote_states)
     }
 
     /// The evaluated tags of a row, if the plan needed them.
@@ -238,6 +245,18 @@ impl Stack {
         exceeded.extend(cut_call);
         exceeded
     }
+}
+
+fn list_read_states(stack: &StackContext, remote_states: &[RemoteState]) -> Box<[StateAddress]> {
+    let units = stack
+        .unit
+        .iter()
+        .filter(|it| !it.dependent_inputs.is_empty());
+    let dependencies = units.flat_map(|unit| &unit.dependencies);
+    let addresses = dependencies
+        .map(|dependency| StateAddress::Unit(dependency.directory.to_path_buf()))
+        .chain(remote_states.iter().map(|read| read.address.clone()));
+    BTreeSet::from_iter(addresses).into_iter().collect()
 }
 
 #[cfg(test)]

@@ -34,7 +34,7 @@ impl OutputSource {
     }
 
     /// The attributes whose value is an object of outputs.
-    pub(super) fn attributes(self) -> &'static [&'static str] {
+    pub(in crate::engine::plan) fn attributes(self) -> &'static [&'static str] {
         match self {
             Self::RemoteState => &["outputs"],
             Self::TfeOutputs => &["values", "nonsensitive_values"],

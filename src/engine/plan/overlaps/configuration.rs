@@ -125,7 +125,7 @@ impl<'a> StackConfiguration<'a> {
         evaluations.prove_in(resolving.each_ref(), is_complete, evaluate)
     }
 
-    fn lasting_objects(&self) -> LastingObjects<'a> {
+    pub(in crate::engine::plan) fn lasting_objects(&self) -> LastingObjects<'a> {
         let rows = self.stack.records().zip(self.rows);
         let lasting = rows.filter(|(record, row)| {
             let address = &record.row.address;

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::engine::plan::evaluation::{BlockInstance, BlockInstances, Evaluation, InstanceId};
-use crate::engine::plan::model::{Doubt, Exclusion, ResolvedRow};
+use crate::engine::plan::model::{Action, Doubt, Exclusion, ResolvedRow};
 use crate::engine::plan::moves::recounted_module;
 use crate::identity::{Address, InstanceKey, ModulePath};
 use crate::inputs::config::{MergedBlock, MissingFiles};
@@ -181,17 +181,30 @@ impl<'a> Planner<'a> {
 
     /// Whether an instance is declared if all variables keep their defaults.
     pub(super) fn is_declared_with_defaults(&self, address: &Address, id: ResourceId) -> bool {
-        let evaluation = self.evaluation;
-        let mut steps = address.module.steps().iter();
-        let module = steps.try_fold(InstanceId::ROOT, |caller, step @ (name, key)| {
-            let calls = &self.tree.nodes()[evaluation.module_node(caller)]
-                .module
-                .calls;
-            has_instance(evaluation, caller, calls.get(name)?, key)?.then_some(())?;
-            evaluation.called_instance(caller, step)
-        });
-        module.and_then(|it| has_instance(evaluation, it, self.resource(id), &address.key))
-            == Some(true)
+        self.presence_with_defaults(address, id) == Some(true)
+    }
+
+    /// Whether the default of a variable turns a recorded resource off.
+    pub(super) fn is_excluded_by_default(&self, row: &ResolvedRow) -> bool {
+        let presence = |id| self.presence_with_defaults(row.planned_address(), id);
+        row.change.action == Action::Unknown
+            && row.resource_id.and_then(presence) == Some(false)
+            && row
+                .resource_id
+                .and_then(|id| self.instance_presence(row.planned_address(), id))
+                .is_none()
+    }
+
+    fn presence_with_defaults(&self, address: &Address, id: ResourceId) -> Option<bool> {
+        let (evaluation, mut module) = (self.evaluation, InstanceId::ROOT);
+        for step @ (name, key) in address.module.steps() {
+            let caller = &self.tree.nodes()[evaluation.module_node(module)].module;
+            if !has_instance(evaluation, module, caller.calls.get(name)?, key)? {
+                return Some(false);
+            }
+            module = evaluation.called_instance(module, step)?;
+        }
+        has_instance(evaluation, module, self.resource(id), &address.key)
     }
 
     fn module_context(&self, path: &ModulePath) -> Rc<ModuleContext> {

@@ -74,6 +74,9 @@ impl Planner<'_> {
         match (self.find_unread_block(row), value) {
             (Some(_), _) if self.is_module_excluded(address) => FutureUse::Ends,
             (Some(doubt), _) => FutureUse::MayStay(doubt),
+            (None, _) if self.is_excluded_by_default(row) && self.evaluations.accepts(false) => {
+                FutureUse::Ends
+            }
             // A forgotten object goes on using the id.
             (None, None) => FutureUse::Stays,
             (None, Some(_)) if row.change.identity_after == IdentityAfter::Gone => FutureUse::Stays,

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use crate::engine::plan::model::{
-    Action, OverlapUse, ResolvedRow, StackPlan, TagMention, overlap_uses_of_row,
+    Action, Doubt, OverlapUse, ResolvedRow, StackPlan, TagMention, overlap_uses_of_row,
 };
 use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
 use crate::engine::plan::reuse::ReusableResults;
+use crate::identity::overlap::OverlapRole;
 use crate::inputs::project::RowId;
 
 use super::Planner;
@@ -49,6 +50,7 @@ impl Planner<'_> {
                     uses.truncate(count);
                 }
                 self.mark_unread_uses(row, &mut uses[count..]);
+                self.end_excluded_contents(row, &mut uses[count..]);
             }
             uses.len() > count
         };
@@ -63,6 +65,23 @@ impl Planner<'_> {
         });
         configuration.record_dependencies();
         plan.rows.extend(without_identity);
+    }
+
+    /// A resource that a default turns off leaves its parents. That is too weak to prove a harm, but
+    /// the owner of the parent still has to wait for this stack.
+    fn end_excluded_contents(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
+        let is_content = |used: &OverlapUse| used.role() == OverlapRole::Content && used.stays();
+        if uses.iter().any(is_content) && self.is_excluded_by_default(row) {
+            let does_default_count = self.evaluations.accepts(false);
+            for used in uses.iter_mut().filter(|used| is_content(used)) {
+                if does_default_count {
+                    used.action = Action::Destroy;
+                } else {
+                    let address = row.planned_address().to_string();
+                    used.doubt = Some(Doubt::UnknownInstances(address.into()).into());
+                }
+            }
+        }
     }
 
     /// Adds a doubt to the uses of a recorded row whose block cannot be read.

@@ -18,8 +18,8 @@ impl Workspace {
 }
 
 impl StackInput {
-    /// Leaves out the tool, the settings, and the files that expressions read. `None` if the stack
-    /// has a real plan or rows from the index, or if a file is too new.
+    /// Leaves out the tool, the settings, and the files and states that expressions read. `None` if
+    /// the stack has a real plan or rows from the index, or if a file is too new.
     pub(crate) fn digest(&self, cache: &Cache) -> Option<Digest> {
         let Self {
             definition,
@@ -29,6 +29,7 @@ impl StackInput {
             completeness,
             schemas,
             input_variables,
+            readable_states: _,
             root,
             tool_setting,
         } = self;

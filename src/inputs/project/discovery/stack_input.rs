@@ -15,7 +15,9 @@ use super::tool::{StackTool, tool_files};
 use super::tree::{ModuleTree, NodeId, ResourceId};
 use crate::inputs::project::loading::schemas::ProviderSchema;
 use crate::inputs::project::states::state_selection::StateSelection;
-use crate::inputs::project::{Completeness, DEFAULT_WORKSPACE, InputVariables, StackDefinition};
+use crate::inputs::project::{
+    Completeness, DEFAULT_WORKSPACE, InputVariables, ReadableStates, StackDefinition,
+};
 
 index_vec::define_index_type! {
     /// A row, by its position in its stack. The recorded rows come first, in the order of the state.
@@ -37,6 +39,7 @@ pub struct StackInput {
     pub(crate) schemas: Box<[Arc<ProviderSchema>]>,
     /// The values of its root variables.
     pub(crate) input_variables: Arc<InputVariables>,
+    pub(crate) readable_states: ReadableStates,
     /// The root of the workspace.
     pub(crate) root: Arc<Path>,
     /// The tool that `gantrycd.hcl` sets for the stack.

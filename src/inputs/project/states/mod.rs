@@ -2,8 +2,10 @@
 
 pub(super) mod external;
 pub(super) mod given_plans;
+mod output_values;
 pub(super) mod plan_fit;
 pub(super) mod published_states;
+pub(super) mod readable_states;
 pub(super) mod same_state;
 pub(super) mod state_address;
 pub(super) mod state_files;

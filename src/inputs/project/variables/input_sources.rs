@@ -16,7 +16,7 @@ use super::workflow_inputs::entry_values;
 use crate::inputs::project::loading::workspace_file::WorkspaceFile;
 use crate::inputs::project::states::state_selection::StateSelection;
 use crate::inputs::project::{
-    Completeness, ModuleTree, StackDefinition, StackInput, Workspace, is_same_arc,
+    Completeness, ModuleTree, ReadableStates, StackDefinition, StackInput, Workspace, is_same_arc,
 };
 
 /// The files outside of modules from which stacks get their inputs.
@@ -92,6 +92,7 @@ impl InputSources {
                 .schemas
                 .for_directory(&workspace.root, &stack.directory),
             input_variables: Arc::new(variables),
+            readable_states: ReadableStates::default(),
             root: workspace.root.clone(),
             tool_setting: stack.tool_setting(settings),
             definition: stack,

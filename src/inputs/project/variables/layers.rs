@@ -13,6 +13,8 @@ pub(crate) enum VariableLayer {
     /// The current values of these variables need the default of a Terragrunt feature. Holds their
     /// values without that default.
     WithoutDefaults(Vec<(Box<str>, Value)>),
+    /// The current values of these variables read the outputs of Terragrunt's dependencies.
+    FromOutputs(Vec<Box<str>>),
     /// Sets these variables to unknown values.
     Unknown(Vec<Box<str>>),
     /// May or may not set these variables, so their values are as uncertain as defaults.
@@ -55,6 +57,8 @@ pub(crate) struct InputVariables {
     overridable: BTreeSet<Box<str>>,
     /// The certain part of the `values` that need the default of a Terragrunt feature.
     certain_parts: BTreeMap<Box<str>, Value>,
+    /// Variables whose `values` read the outputs of Terragrunt's dependencies.
+    from_outputs: BTreeSet<Box<str>>,
 }
 
 impl InputVariables {
@@ -80,22 +84,27 @@ impl InputVariables {
                 for (name, value) in values {
                     self.overridable.remove(&name);
                     self.certain_parts.remove(&name);
+                    self.from_outputs.remove(&name);
                     self.values.insert(name, value);
                 }
             }
             VariableLayer::WithoutDefaults(values) => self.certain_parts.extend(values),
+            VariableLayer::FromOutputs(names) => self.from_outputs.extend(names),
             VariableLayer::Unknown(names) => {
+                self.from_outputs.retain(|name| !names.contains(name));
                 self.certain_parts.retain(|name, _| !names.contains(name));
                 let values = names.into_iter().map(|name| (name, Value::unknown()));
                 self.values.extend(values);
             }
             VariableLayer::MayOverride(mut names) => {
+                self.from_outputs.retain(|name| !names.contains(name));
                 names.retain(|name| self.values.get(name).is_none_or(Value::is_known));
                 self.overridable.extend(names);
             }
             VariableLayer::Unreadable => {
                 self.values.clear();
                 self.certain_parts.clear();
+                self.from_outputs.clear();
                 self.is_complete = false;
             }
         }
@@ -105,6 +114,12 @@ impl InputVariables {
     pub(crate) fn input(&self, name: &str) -> Option<Value> {
         let value = self.values.get(name).cloned();
         value.or_else(|| (!self.is_complete).then(Value::unknown))
+    }
+
+    /// Whether the outputs of Terragrunt's dependencies can complete the input of a variable.
+    pub(crate) fn needs_outputs(&self, name: &str) -> bool {
+        self.from_outputs.contains(name)
+            && (self.values.get(name)).is_some_and(|value| !value.is_wholly_known())
     }
 
     /// The variables that have neither a value nor a default.
@@ -122,6 +137,7 @@ impl InputVariables {
             self.is_complete,
             &self.overridable,
             &self.certain_parts,
+            &self.from_outputs,
         ))
     }
 

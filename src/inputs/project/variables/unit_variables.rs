@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use crate::inputs::config::Module;
-use crate::inputs::terragrunt::{Unit, VariableArgument};
-use crate::language::eval::{Value, ValueData, ValueEntry, ValueOrigin};
+use crate::inputs::project::{StackInput, StateAddress};
+use crate::inputs::terragrunt::{DependentInput, Unit, VariableArgument};
+use crate::language::eval::{Budget, EvalResult, Type, Value, ValueData, ValueEntry, ValueOrigin};
 use crate::language::syntax::ExpressionKind;
 
 use super::layers::VariableLayer;
@@ -21,11 +22,38 @@ pub(super) struct UnitLayers<'a> {
     pub(crate) root: &'a Path,
 }
 
+impl StackInput {
+    /// An input of the stack's unit, as Terraform gets it. `None` if no outputs are known.
+    pub(crate) fn evaluate_dependent_input(
+        &self,
+        input: &DependentInput,
+        budget: &Budget,
+    ) -> Option<EvalResult> {
+        let layers = UnitLayers {
+            unit: self
+                .unit
+                .as_ref()
+                .filter(|_| !self.readable_states.is_empty())?,
+            module: self.module()?,
+            root: &self.root,
+        };
+        let outputs = |directory: &Path| {
+            let address = StateAddress::Unit(directory.to_owned());
+            Some(self.readable_states.get(&address)?.outputs(false))
+        };
+        let value = input.evaluate(layers.unit, &outputs, budget);
+        Some(value.map(|value| layers.parse(&input.name, &value)))
+    }
+}
+
 impl UnitLayers<'_> {
     /// `inputs`, which arrive as environment variables unless the environment has them already.
     pub(crate) fn inputs(&self) -> Vec<VariableLayer> {
         let mut layers = self.environment_layers(&self.unit.inputs, "");
         layers.extend(self.without_defaults(|_| true));
+        let dependent = self.unit.dependent_inputs.iter();
+        let names = dependent.map(|input| Box::from(&*input.name));
+        layers.push(VariableLayer::FromOutputs(names.collect()));
         layers
     }
 
@@ -110,7 +138,7 @@ impl UnitLayers<'_> {
         );
         let parsed = match (&value.data, is_literal) {
             (ValueData::Null(_), _) | (ValueData::Text(_), true) => value.clone(),
-            (ValueData::Text(_), false) => Value::unknown(),
+            (ValueData::Text(_) | ValueData::Unknown(Type::Text), false) => Value::unknown(),
             (_, false) => value.clone(),
             (_, true) => Value {
                 origin: value.origin.clone(),
@@ -128,7 +156,7 @@ impl UnitLayers<'_> {
         value.map_all(&mut |value| match value.as_text() {
             Some(text) if text.contains(&root) => Value {
                 origin: value.origin.map(|it| ValueOrigin::computed(it.location)),
-                ..Value::unknown_of(crate::language::eval::Type::Text)
+                ..Value::unknown_of(Type::Text)
             },
             _ => value,
         })

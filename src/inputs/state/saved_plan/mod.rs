@@ -9,6 +9,7 @@ mod batches;
 mod changes;
 mod configuration;
 mod error;
+mod outputs;
 mod prior_state;
 mod reader;
 mod secrets;
@@ -30,8 +31,8 @@ pub(crate) use changes::{ChangedObject, ResourceAction, ResourceChange};
 pub(crate) use configuration::ProviderKeys;
 pub(crate) use error::PlanFileError;
 
-use super::State;
 use super::json_stream::{JsonStream, StreamError};
+use super::{PlannedShape, State};
 use crate::base::files;
 use crate::identity::Address;
 
@@ -48,6 +49,8 @@ pub(crate) struct SavedPlan {
     /// The resources whose objects were deleted outside of this stack.
     pub vanished: FxHashSet<Address>,
     pub outputs: BTreeMap<ArcStr, ResourceAction>,
+    /// The shapes of the outputs that the apply changes.
+    pub changed_outputs: BTreeMap<ArcStr, PlannedShape>,
     /// The values of the root variables. Provider blocks and tags may need them.
     pub variables: Vec<(Box<str>, serde_json::Value)>,
     pub provider_keys: ProviderKeys,

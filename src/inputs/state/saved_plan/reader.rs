@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
 
-use arcstr::ArcStr;
 use chrono::DateTime;
 use rayon::Scope;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Deserialize;
-use serde::de::IgnoredAny;
 
 use super::batches::BatchQueue;
 use super::changes::{self, ResourceAction, ResourceChange};
+use super::outputs::OutputReader;
 use super::prior_state::PriorStateReader;
 use super::{ArgumentFilter, PlanFileError, ProviderKeys, SavedPlan};
 use crate::base::files;
@@ -30,30 +29,9 @@ struct PlanReader {
     prior_state: PriorStateReader,
     changes: BatchQueue<Result<Vec<ResourceChange>, PlanFileError>>,
     vanished: FxHashSet<Address>,
-    outputs: BTreeMap<ArcStr, OutputEntry>,
+    outputs: OutputReader,
     variables: BTreeMap<String, VariableEntry>,
     provider_keys: ProviderKeys,
-}
-
-#[derive(Deserialize)]
-struct OutputEntry {
-    actions: Vec<String>,
-    before: Option<IgnoredAny>,
-    after: Option<IgnoredAny>,
-    #[serde(default)]
-    after_unknown: serde_json::Value,
-}
-
-impl OutputEntry {
-    fn action(&self) -> Option<ResourceAction> {
-        let becomes_null =
-            self.before.is_some() && self.after.is_none() && self.after_unknown != true;
-        match ResourceAction::parse(&self.actions)? {
-            // A state has no null outputs.
-            ResourceAction::Update if becomes_null => Some(ResourceAction::Delete),
-            action => Some(action),
-        }
-    }
 }
 
 #[derive(Deserialize)]
@@ -74,7 +52,7 @@ pub(super) fn read_document(
         prior_state: PriorStateReader::new(),
         changes: BatchQueue::new(move |batch| changes::parse_batch(batch, is_needed)),
         vanished: FxHashSet::default(),
-        outputs: BTreeMap::new(),
+        outputs: OutputReader::default(),
         variables: BTreeMap::new(),
         provider_keys: ProviderKeys::default(),
     };
@@ -127,7 +105,8 @@ impl PlanReader {
                 Ok(())
             })?,
             b"prior_state" => self.prior_state.read(json, scope)?,
-            b"output_changes" => self.outputs = json.parse::<Option<_>>()?.unwrap_or_default(),
+            b"output_changes" => self.outputs.read_changes(json)?,
+            b"planned_values" => self.outputs.read_planned_values(json)?,
             b"variables" => self.variables = json.parse::<Option<_>>()?.unwrap_or_default(),
             b"configuration" => self.provider_keys = ProviderKeys::read(json)?,
             b"@level" | b"@message" => return Err(PlanFileError::Log),
@@ -154,10 +133,8 @@ impl PlanReader {
         let mut outputs: BTreeMap<_, _> = prior_outputs
             .map(|name| (name, ResourceAction::Keep))
             .collect();
-        for (name, entry) in self.outputs {
-            let action = entry
-                .action()
-                .ok_or_else(|| PlanFileError::UnknownAction(format!("output {name:?}")))?;
+        for entry in self.outputs.actions() {
+            let (name, action) = entry?;
             outputs.insert(name, action);
         }
         let mut rows = self.prior_state.finish(&mut sensitive_names)?;
@@ -169,11 +146,13 @@ impl PlanReader {
             .iter()
             .filter(|(_, action)| **action != ResourceAction::Create);
         state.outputs = Some(recorded.map(|(name, _)| name.clone()).collect());
+        state.output_shapes = self.outputs.recorded_shapes(&state.rows);
         let plan = SavedPlan {
             made_at: self.made_at,
             changes,
             vanished: self.vanished,
             outputs,
+            changed_outputs: self.outputs.changed_shapes(),
             variables: variables
                 .filter_map(|(name, entry)| Some((name.into(), entry.value?)))
                 .collect(),

@@ -131,6 +131,7 @@ fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
             entries,
             possible_keys: possible_keys.into_iter().collect(),
             may_have_more,
+            hashed_entries: None,
         })),
         // maps of one type stay a map, everything else becomes an object
         Some(map @ Type::Map(ty)) if args.iter().all(|arg| arg.ty() == *map) => {

@@ -19,6 +19,9 @@
 //! references count as for `missing-output`. After you rename an output, a quick fix updates its
 //! readers. Apply the owner before them.
 //!
+//! It is also reported if the output gets [another shape](../outputs.md#a-new-shape), and an expression
+//! of the reader then certainly fails. For example, the reader needs an attribute that the output loses.
+//!
 //! A reader counts until its configuration proves that it is gone or asks for something else. If that
 //! is unknown, the finding is a warning, and a note says why:
 //!

@@ -1,10 +1,11 @@
-//! The next apply removes a recorded output that another stack reads.
+//! The next apply removes a recorded output that another stack reads, or changes its shape.
 
 use crate::base::text::{join_briefly, join_first};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::output_fix::{edit_location, find_new_name};
 use crate::engine::checks::{Check, Finding};
 use crate::engine::claims::{Conflict, MissingOutput};
+use crate::engine::plan::ShapeChange;
 use crate::language::eval::Location;
 
 use super::CHECK;
@@ -23,14 +24,14 @@ pub(super) fn finding(
         .or_else(|| edit_location(snapshot, output))
         .or_else(|| owner.backend_location())?;
     let mut finding = owner_finding(&CHECK, snapshot, conflict, output, location);
-    if block.is_some() {
+    if block.is_some() && output.shape_change.is_none() {
         let owner = output.owner;
         finding.label = Some(format!("the plan of {owner} removes the output {name}"));
     }
     Some(finding)
 }
 
-/// The finding in the stack that removes an output.
+/// The finding in the stack that removes or changes an output.
 pub(crate) fn owner_finding(
     check: &Check,
     snapshot: &Snapshot,
@@ -54,16 +55,22 @@ pub(crate) fn owner_finding(
         ("breaks", "fails")
     };
     let first = join_first(1, readers.len(), &readers);
-    let title = format!("{actor} {breaks} {first}: it removes the output {name}");
-    let help = match find_new_name(snapshot, output) {
-        Some(new) => format!(
-            "keep the output until no stack reads it. If {new} is its new name, update the readers and apply {owner} first"
+    let (verb, label, help) = match output.shape_change {
+        Some(change) => (
+            "changes",
+            describe_shape_change(name, change),
+            "give the new value another name, or update the readers in the same change".to_owned(),
         ),
-        None => "keep the output until no stack reads it".to_owned(),
+        None => (
+            "removes",
+            format!("{owner} no longer declares {name}"),
+            advise_on_removal(snapshot, output),
+        ),
     };
+    let title = format!("{actor} {breaks} {first}: it {verb} the output {name}");
     check
         .finding(location, title)
-        .with_label(format!("{owner} no longer declares {name}"))
+        .with_label(label)
         .with_note(format!(
             "after the apply, each {} of {} {fails}",
             output.failing_command(),
@@ -72,4 +79,25 @@ pub(crate) fn owner_finding(
         .with_help(help)
         .with_victims(conflict, |it| format!("{} reads it", it.party.stack))
         .with_conflict(snapshot, conflict, vec![owner.into()])
+}
+
+fn advise_on_removal(snapshot: &Snapshot, output: &MissingOutput) -> String {
+    let (advice, owner) = ("keep the output until no stack reads it", output.owner);
+    match find_new_name(snapshot, output) {
+        Some(new) => format!(
+            "{advice}. If {new} is its new name, update the readers and apply {owner} first"
+        ),
+        None => advice.to_owned(),
+    }
+}
+
+fn describe_shape_change(name: &str, change: ShapeChange) -> String {
+    match change {
+        ShapeChange::OtherType => format!("{name}, or a part of it, gets another type"),
+        ShapeChange::NullPart => format!("a part of {name} becomes null"),
+        ShapeChange::OtherKeys => format!("{name} gets other attributes or keys"),
+        ShapeChange::FewerKeys => format!("{name} loses an attribute or a key"),
+        ShapeChange::FewerElements => format!("a list in {name} gets shorter"),
+        ShapeChange::MoreEntries => format!("{name} gets further keys or elements"),
+    }
 }

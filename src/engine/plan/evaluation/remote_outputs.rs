@@ -1,0 +1,41 @@
+//! Evaluates the outputs that a stack reads from the states of other stacks.
+
+use crate::engine::plan::outputs::OutputSource;
+use crate::language::eval::{Marks, Value};
+
+use super::{BlockInstance, Evaluation};
+
+impl Evaluation<'_> {
+    /// The attribute of a data source that has the outputs of a state. `None` if they are unknown.
+    pub(super) fn remote_outputs(&self, data: &BlockInstance, attribute: &str) -> Option<Value> {
+        let states = &self.stack.readable_states;
+        let source = OutputSource::from_block(data.block)
+            .filter(|source| !states.is_empty() && source.attributes().contains(&attribute))?;
+        let state = states.get(&source.find_state(self.stack, self, data)?)?;
+        Some(match (source, attribute) {
+            (OutputSource::RemoteState, _) => state.outputs(true),
+            (OutputSource::TfeOutputs, "values") => {
+                state.outputs(false).with_marks(Marks::SENSITIVE)
+            }
+            (OutputSource::TfeOutputs, _) => state.outputs(false),
+        })
+    }
+
+    /// The input of a root variable, with the outputs of Terragrunt's dependencies.
+    pub(super) fn root_input(&self, name: &str) -> Option<Value> {
+        let from_outputs = || {
+            let inputs = &self.stack.unit.as_ref()?.dependent_inputs;
+            let input = inputs.iter().find(|input| *input.name == *name)?;
+            self.stack
+                .evaluate_dependent_input(input, self.budget())?
+                .ok()
+        };
+        let value = self.inputs.needs_outputs(name).then(from_outputs);
+        value.flatten().or_else(|| self.inputs.input(name))
+    }
+
+    /// The value of an output of the root module.
+    pub(in crate::engine::plan) fn root_output(&self, name: &str) -> Option<Value> {
+        self.output_value(super::InstanceId::ROOT, name)
+    }
+}

@@ -1,0 +1,265 @@
+//! Compares the recorded shapes of a stack's outputs with their values after its next apply.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::base::text::KeyHash;
+use crate::engine::plan::evaluation::{Evaluation, Evaluations};
+use crate::engine::plan::model::{FileStamps, Stack};
+use crate::engine::plan::overlaps::StackConfiguration;
+use crate::engine::plan::planner::with_evaluations;
+use crate::identity::IdentityRegistry;
+use crate::inputs::state::{OutputShape, OutputShapes, RecordedRow, SequenceKind, State};
+use crate::language::eval::{Type, Value, ValueData, ValueEntry};
+
+/// The effect of a stack's next apply on its recorded outputs.
+#[derive(Default, Debug)]
+pub(crate) struct OutputChanges {
+    /// The shapes in which each part that may change is unknown. `None` if no part may change.
+    pub(crate) lasting: Option<OutputShapes>,
+    /// The outputs that certainly get another shape.
+    pub(crate) reshaped: BTreeMap<ArcStr, ShapeChange>,
+    /// The keys, lengths and types of the recorded outputs after the apply. Only needed, and only
+    /// set, if an output gets another shape. Keys can name people, so this is never stored.
+    planned: BTreeMap<ArcStr, Value>,
+    /// The files that the evaluation has read.
+    pub(crate) files: FileStamps,
+}
+
+/// A certain difference between two shapes. The first is the most likely to break a reader.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum ShapeChange {
+    OtherType,
+    /// An object loses some keys and gains others.
+    OtherKeys,
+    FewerKeys,
+    FewerElements,
+    NullPart,
+    MoreEntries,
+}
+
+impl ShapeChange {
+    /// Whether the destruction of objects can cause the change.
+    pub(crate) fn may_be_teardown(self) -> bool {
+        matches!(self, Self::FewerKeys | Self::FewerElements | Self::NullPart)
+    }
+}
+
+impl OutputChanges {
+    pub(crate) fn new(stack: &Stack, registry: &IdentityRegistry) -> Self {
+        let Some(state) = stack.state.as_ref().map(|state| &*state.file) else {
+            return Self::default();
+        };
+        let changes = match stack.saved_plan() {
+            Some(plan) => {
+                let planned = |name: &str| Some(plan.changed_outputs.get(name)?.to_planned_value());
+                Some(Self::compare(state, planned, |_| None))
+            }
+            None => with_evaluations(stack, registry, |it| Self::predict(stack, state, it)),
+        };
+        changes.unwrap_or_default()
+    }
+
+    /// The changes of a stack whose outputs keep their shapes.
+    pub(crate) fn with_lasting_shapes(lasting: Option<OutputShapes>) -> Self {
+        Self {
+            lasting,
+            ..Self::default()
+        }
+    }
+
+    /// The object with all outputs after the apply. The output `hidden` is unknown in it.
+    pub(super) fn planned_outputs(&self, hidden: Option<&str>) -> Value {
+        let outputs = self.planned.iter();
+        let visible = outputs.filter(|(name, _)| hidden != Some(name.as_str()));
+        let entries = visible.map(|(name, value)| ValueEntry::new(name, value.clone()));
+        Value::partial(entries.collect(), true)
+    }
+
+    /// A default proves no other shape, because the user may override it. But if it gives the
+    /// recorded value, that value stays.
+    fn predict(stack: &Stack, state: &State, evaluations: &Evaluations) -> Self {
+        let objects = StackConfiguration::new(stack, &stack.rows, evaluations, false);
+        let objects = objects.lasting_objects();
+        let [certain, likely] = [evaluations.without_defaults, evaluations.with_defaults]
+            .map(|evaluation| evaluation.with_objects(objects.clone()));
+        let evaluate = |evaluation: &Evaluation, name: &str| {
+            let value = evaluation.root_output(name).unwrap_or_else(Value::unknown);
+            Some(value.map_all(&mut to_visible_part))
+        };
+        let has_defaults = evaluations.have_defaults();
+        let mut changes = Self::compare(
+            state,
+            |name| evaluate(&certain, name),
+            |name| has_defaults.then(|| evaluate(&likely, name))?,
+        );
+        changes.files = certain.file_dependencies();
+        changes.files.extend(likely.file_dependencies());
+        changes
+    }
+
+    /// `certain` gives the planned value of an output, or `None` if it stays the same. `likely` gives
+    /// a value that may prove further parts to stay.
+    fn compare(
+        state: &State,
+        certain: impl Fn(&str) -> Option<Value>,
+        likely: impl Fn(&str) -> Option<Value>,
+    ) -> Self {
+        let (mut changes, mut lasting) = (Self::default(), Vec::new());
+        for (name, shape) in state.output_shapes.iter() {
+            let Some(mut value) = certain(name) else {
+                lasting.push((name.clone(), shape.clone()));
+                (changes.planned).insert(name.clone(), shape.to_value(&state.rows, true));
+                continue;
+            };
+            // A state has no null output, so the apply removes it.
+            if value.is_null() {
+                value = Value::unknown();
+            }
+            let mut comparison = ShapeComparison {
+                rows: &state.rows,
+                change: None,
+            };
+            let mut parts = comparison.lasting_parts(shape, &value);
+            (changes.reshaped).extend(comparison.change.map(|change| (name.clone(), change)));
+            if parts != *shape
+                && let Some(value) = likely(name)
+            {
+                parts = comparison.lasting_parts(shape, &value);
+            }
+            lasting.push((name.clone(), parts));
+            changes.planned.insert(name.clone(), value);
+        }
+        if changes.reshaped.is_empty() {
+            changes.planned.clear();
+        }
+        for value in changes.planned.values_mut() {
+            *value = value.map_all(&mut to_typed_unknown);
+        }
+        changes.lasting =
+            Some(lasting.into_iter().collect()).filter(|it| *it != state.output_shapes);
+        changes
+    }
+}
+
+/// Makes a sensitive part unknown, and drops marks and origins.
+fn to_visible_part(value: Value) -> Value {
+    if value.is_sensitive() {
+        Value::unknown()
+    } else if value.is_untyped_empty_sequence() {
+        ValueData::List(Type::Unknown, Arc::default()).into()
+    } else {
+        value.data.into()
+    }
+}
+
+/// Keeps only the type of a text, a number or a bool.
+fn to_typed_unknown(value: Value) -> Value {
+    if value.is_primitive() {
+        Value::unknown_of(value.ty())
+    } else {
+        value
+    }
+}
+
+struct ShapeComparison<'a> {
+    rows: &'a [RecordedRow],
+    /// The first of the certain differences so far.
+    change: Option<ShapeChange>,
+}
+
+impl ShapeComparison<'_> {
+    /// The recorded shape, in which each part that may differ from the planned value is unknown.
+    fn lasting_parts(&mut self, shape: &OutputShape, planned: &Value) -> OutputShape {
+        use OutputShape as Shape;
+        use ValueData::{List, Map, Null, Object, Partial, Set, Tuple, Unknown};
+        let may_be = |ty: Type| match &planned.data {
+            Unknown(Type::Unknown | Type::Any) => true,
+            _ => planned.is_primitive() && planned.ty() == ty,
+        };
+        match (shape, &planned.data) {
+            (Shape::Unknown, _) | (Shape::Null, Unknown(_)) => Shape::Unknown,
+            (Shape::Null, Null(_)) => Shape::Null,
+            (Shape::Bool, _) if may_be(Type::Bool) => Shape::Bool,
+            (Shape::Number, _) if may_be(Type::Number) => Shape::Number,
+            (Shape::Reference(row), ValueData::Text(text)) if row.text(self.rows) == Some(text) => {
+                shape.clone()
+            }
+            (Shape::Text | Shape::Reference(_), _) if may_be(Type::Text) => Shape::Text,
+            (Shape::Sequence(..), Unknown(ty)) if ty.may_be_sequence() => Shape::Unknown,
+            (Shape::Keyed(_), Unknown(ty)) if ty.may_be_object() => Shape::Unknown,
+            (Shape::Sequence(kind, shapes), Tuple(_) | List(..) | Set(..)) => {
+                self.lasting_elements(*kind, shapes, planned)
+            }
+            (Shape::Keyed(shapes), Object(_) | Map(..) | Partial(_)) => {
+                self.lasting_entries(shapes, planned)
+            }
+            (_, Null(_)) => self.add_change(ShapeChange::NullPart),
+            _ => self.add_change(ShapeChange::OtherType),
+        }
+    }
+
+    fn lasting_elements(
+        &mut self,
+        kind: SequenceKind,
+        shapes: &[OutputShape],
+        planned: &Value,
+    ) -> OutputShape {
+        let (elements, is_set) = (
+            planned.elements(),
+            matches!(planned.data, ValueData::Set(..)),
+        );
+        if elements.len() < shapes.len() {
+            self.add_change(ShapeChange::FewerElements);
+        } else if elements.len() > shapes.len() {
+            self.add_change(ShapeChange::MoreEntries);
+        } else if is_set != (kind == SequenceKind::Set) {
+            self.add_change(ShapeChange::OtherType);
+        }
+        let pairs = shapes.iter().zip(elements);
+        let lasting = Box::from_iter(pairs.map(|(shape, value)| self.lasting_parts(shape, value)));
+        if elements.len() == shapes.len() {
+            OutputShape::Sequence(kind, lasting)
+        } else {
+            OutputShape::Unknown
+        }
+    }
+
+    fn lasting_entries(
+        &mut self,
+        shapes: &[(KeyHash, OutputShape)],
+        planned: &Value,
+    ) -> OutputShape {
+        let entries = planned.entries().iter();
+        let mut values = BTreeMap::from_iter(entries.map(|it| (KeyHash::new(&it.key), &it.value)));
+        let has_all_keys = !matches!(&planned.data, ValueData::Partial(it) if !it.all_keys_known());
+        let kept = shapes.iter().filter(|(key, _)| values.contains_key(key));
+        let loss = if kept.count() < values.len() {
+            ShapeChange::OtherKeys
+        } else {
+            ShapeChange::FewerKeys
+        };
+        let mut lasting = Vec::new();
+        for (key, shape) in shapes {
+            let parts = match values.remove(key) {
+                Some(value) => self.lasting_parts(shape, value),
+                None if has_all_keys => self.add_change(loss),
+                None => OutputShape::Unknown,
+            };
+            lasting.push((*key, parts));
+        }
+        for key in values.into_keys() {
+            lasting.push((key, self.add_change(ShapeChange::MoreEntries)));
+        }
+        OutputShape::keyed(lasting)
+    }
+
+    /// Returns the lasting parts of a shape that changes.
+    fn add_change(&mut self, change: ShapeChange) -> OutputShape {
+        self.change = Some(self.change.map_or(change, |earlier| earlier.min(change)));
+        OutputShape::Unknown
+    }
+}

@@ -1,0 +1,80 @@
+//! Turns the shapes of outputs into the values that a reader evaluates.
+
+use std::sync::Arc;
+
+use crate::inputs::state::{OutputShape, OutputShapes, PlannedShape, RecordedRow, SequenceKind};
+use crate::language::eval::{Type, Value, ValueData, ValueEntry};
+
+impl OutputShapes {
+    /// The object that a reader gets. It may have further outputs. See [`OutputShape::to_value`].
+    pub(crate) fn to_value(&self, rows: &[RecordedRow], keeps_sets: bool) -> Value {
+        let entries = self.iter();
+        let entries =
+            entries.map(|(name, it)| ValueEntry::new(name, it.to_value(rows, keeps_sets)));
+        Value::partial(entries.collect(), true)
+    }
+}
+
+impl OutputShape {
+    /// The value that a reader gets. Without `keeps_sets`, a set arrives as a list, as in JSON.
+    pub(crate) fn to_value(&self, rows: &[RecordedRow], keeps_sets: bool) -> Value {
+        let to_value = |shape: &Self| shape.to_value(rows, keeps_sets);
+        match self {
+            Self::Reference(row) => (row.text(rows)).map_or_else(|| self.to_leaf(), Value::text),
+            Self::Sequence(SequenceKind::Set, shapes) if !keeps_sets => {
+                to_sequence(SequenceKind::List, shapes.iter().map(to_value).collect())
+            }
+            Self::Sequence(kind, shapes) => {
+                to_sequence(*kind, shapes.iter().map(to_value).collect())
+            }
+            Self::Keyed(entries) => {
+                Value::with_hashed_keys(entries.iter().map(|(hash, it)| (*hash, to_value(it))))
+            }
+            _ => self.to_leaf(),
+        }
+    }
+}
+
+impl PlannedShape {
+    pub(crate) fn to_planned_value(&self) -> Value {
+        match self {
+            Self::Sequence(kind, shapes) => {
+                to_sequence(*kind, shapes.iter().map(Self::to_planned_value).collect())
+            }
+            Self::Keyed(entries) => {
+                let entries = entries.iter();
+                let entries = entries.map(|(key, it)| ValueEntry::new(key, it.to_planned_value()));
+                Value::partial(entries.collect(), false)
+            }
+            _ => self.to_leaf(),
+        }
+    }
+}
+
+impl<Key> OutputShape<Key> {
+    /// Null, or an unknown value of its type.
+    fn to_leaf(&self) -> Value {
+        match self {
+            Self::Null => Value::null(Type::Unknown),
+            Self::Bool => Value::unknown_of(Type::Bool),
+            Self::Number => Value::unknown_of(Type::Number),
+            Self::Text | Self::Reference(_) => Value::unknown_of(Type::Text),
+            Self::Unknown | Self::Sequence(..) | Self::Keyed(_) => Value::unknown(),
+        }
+    }
+}
+
+fn to_sequence(kind: SequenceKind, elements: Arc<[Value]>) -> Value {
+    let is_text = |element: &Value| element.is_primitive() && element.ty() == Type::Text;
+    let ty = if !elements.is_empty() && elements.iter().all(is_text) {
+        Type::Text
+    } else {
+        Type::Unknown
+    };
+    Value::from(match kind {
+        SequenceKind::Tuple => ValueData::Tuple(elements),
+        SequenceKind::List => ValueData::List(ty, elements),
+        SequenceKind::Set => ValueData::Set(ty, elements),
+        SequenceKind::Unknown => ValueData::List(Type::Unknown, elements),
+    })
+}

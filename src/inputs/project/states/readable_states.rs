@@ -1,0 +1,148 @@
+//! The states of other stacks whose outputs a stack can evaluate.
+
+use std::collections::hash_map::Entry;
+use std::fmt;
+use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
+
+use crate::base::cache::{Digest, DigestBuilder};
+use crate::inputs::project::{StackId, StackInput, StateAddress};
+use crate::inputs::state::{OutputShapes, State};
+use crate::language::eval::{Type, Value, ValueData};
+
+/// The states that have known outputs and exactly one owner, by address. Cheap to clone.
+///
+/// A stack is planned with all of them. Afterwards it keeps only those that it reads.
+#[derive(Clone, PartialEq, Default, Debug)]
+pub(crate) struct ReadableStates(Option<Arc<FxHashMap<StateAddress, ReadableState>>>);
+
+#[derive(Clone)]
+pub(crate) struct ReadableState {
+    pub(crate) owner: StackId,
+    state: Arc<State>,
+    outputs: ReadableOutputs,
+}
+
+/// The outputs that a reader gets. Only a question about the owner's next apply replaces the
+/// recorded ones.
+#[derive(Clone, PartialEq)]
+pub(crate) enum ReadableOutputs {
+    Recorded,
+    Shapes(OutputShapes),
+    Planned(Value),
+}
+
+impl ReadableStates {
+    pub(crate) fn new<'a>(stacks: impl Iterator<Item = &'a StackInput>) -> Self {
+        let mut states = FxHashMap::default();
+        for (address, state) in stacks.flat_map(StackInput::offered_states) {
+            match states.entry(address) {
+                Entry::Vacant(entry) => _ = entry.insert(Some(state)),
+                Entry::Occupied(mut entry) => _ = entry.insert(None),
+            }
+        }
+        let states = states.into_iter();
+        Self::from_entries(states.filter_map(|(address, state)| Some((address, state?))))
+    }
+
+    fn from_entries(states: impl Iterator<Item = (StateAddress, ReadableState)>) -> Self {
+        let states = FxHashMap::from_iter(states);
+        Self((!states.is_empty()).then(|| states.into()))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_none()
+    }
+
+    pub(crate) fn get(&self, address: &StateAddress) -> Option<&ReadableState> {
+        self.0.as_ref()?.get(address)
+    }
+
+    /// In no fixed order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&StateAddress, &ReadableState)> {
+        self.0.iter().flat_map(|states| states.iter())
+    }
+
+    /// Only the states with these addresses.
+    pub(crate) fn select(&self, addresses: &[StateAddress]) -> Self {
+        let states = addresses.iter();
+        Self::from_entries(
+            states.filter_map(|it| self.get(it).map(|state| (it.clone(), state.clone()))),
+        )
+    }
+
+    /// Stands for the states with these addresses. `None` if one of them cannot be cached.
+    pub(crate) fn digest(&self, addresses: &[StateAddress]) -> Option<Digest> {
+        let mut builder = DigestBuilder::default();
+        for address in addresses {
+            let state = match self.get(address) {
+                Some(readable) => Some((readable.owner, readable.state.digest?)),
+                None => None,
+            };
+            builder.add((address, state));
+        }
+        Some(builder.build())
+    }
+
+    /// Gives the state at an address other outputs.
+    pub(crate) fn replace_outputs(&mut self, address: &StateAddress, outputs: ReadableOutputs) {
+        let states = self.0.as_mut().map(Arc::make_mut);
+        if let Some(state) = states.and_then(|states| states.get_mut(address)) {
+            state.outputs = outputs;
+        }
+    }
+}
+
+impl ReadableState {
+    /// The object with all outputs. Without `keeps_sets`, a set arrives as a list, as in JSON.
+    pub(crate) fn outputs(&self, keeps_sets: bool) -> Value {
+        let shapes = match &self.outputs {
+            ReadableOutputs::Recorded => &self.state.output_shapes,
+            ReadableOutputs::Shapes(shapes) => shapes,
+            ReadableOutputs::Planned(outputs) if keeps_sets => return outputs.clone(),
+            ReadableOutputs::Planned(outputs) => return outputs.map_all(&mut set_to_list),
+        };
+        shapes.to_value(&self.state.rows, keeps_sets)
+    }
+}
+
+fn set_to_list(value: Value) -> Value {
+    match value.data {
+        ValueData::Set(_, elements) => ValueData::List(Type::Unknown, elements).into(),
+        ValueData::Unknown(Type::Set(_)) => Value::unknown(),
+        _ => value,
+    }
+}
+
+/// Does not compare rows: a state that is read again is another version.
+impl PartialEq for ReadableState {
+    fn eq(&self, other: &Self) -> bool {
+        self.owner == other.owner
+            && Arc::ptr_eq(&self.state, &other.state)
+            && self.outputs == other.outputs
+    }
+}
+
+impl fmt::Debug for ReadableState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the state of {}", self.owner)
+    }
+}
+
+impl StackInput {
+    /// The state of this stack under each address by which others can read its outputs.
+    pub(crate) fn offered_states(&self) -> impl Iterator<Item = (StateAddress, ReadableState)> {
+        let state = self.state.iter().map(|state| &state.file);
+        let with_outputs = state.filter(|state| !state.output_shapes.is_empty());
+        with_outputs.flat_map(|state| {
+            let readable = ReadableState {
+                owner: self.id,
+                state: state.clone(),
+                outputs: ReadableOutputs::Recorded,
+            };
+            let addresses = self.find_state_address().into_iter();
+            (addresses.chain(self.unit_address())).map(move |address| (address, readable.clone()))
+        })
+    }
+}

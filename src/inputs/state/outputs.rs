@@ -1,0 +1,111 @@
+//! The outputs of a state or a plan. Their values may be secrets, so only names and shapes are kept.
+
+mod inventory_form;
+mod raw_value;
+mod references;
+mod shape;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::de::{MapAccess, SeqAccess};
+use serde::{Deserialize, Serialize};
+
+use super::RecordedRow;
+use super::json::{Field, FromJson, Key, json_object};
+
+pub(super) use raw_value::RawValue;
+use references::RowReferences;
+pub(crate) use shape::{OutputShape, PlannedShape, SequenceKind};
+
+/// The most values that the shapes of one state have together. Further outputs are unknown.
+const MAX_VALUES: usize = 10_000;
+
+/// The known shapes of the outputs of one state, sorted by name. Cheap to clone.
+#[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
+pub(crate) struct OutputShapes(Arc<[(ArcStr, OutputShape)]>);
+
+impl OutputShapes {
+    /// `outputs` has the name, the value and the type of each output that is not sensitive.
+    pub(super) fn new<'a>(
+        outputs: impl Iterator<Item = (&'a ArcStr, &'a RawValue, &'a RawValue)>,
+        rows: &[RecordedRow],
+    ) -> Self {
+        let mut room = MAX_VALUES;
+        let fitting = outputs.filter(|(_, value, _)| {
+            let rest = room.checked_sub(value.walk().count());
+            rest.inspect(|rest| room = *rest).is_some()
+        });
+        let outputs = Vec::from_iter(fitting);
+        let values = outputs.iter().flat_map(|(_, value, _)| value.walk());
+        let references = RowReferences::new(values.filter_map(RawValue::as_text), rows);
+        let shapes = outputs.iter().map(|(name, value, ty)| {
+            (
+                ArcStr::clone(name),
+                OutputShape::new(value, ty, &references),
+            )
+        });
+        shapes.collect()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&ArcStr, &OutputShape)> {
+        self.0.iter().map(|(name, shape)| (name, shape))
+    }
+}
+
+impl FromIterator<(ArcStr, OutputShape)> for OutputShapes {
+    fn from_iter<T: IntoIterator<Item = (ArcStr, OutputShape)>>(shapes: T) -> Self {
+        let mut shapes = Vec::from_iter(shapes);
+        shapes.retain(|(_, shape)| *shape != OutputShape::Unknown);
+        shapes.sort_by(|a, b| a.0.cmp(&b.0));
+        Self(shapes.into())
+    }
+}
+
+json_object! {
+    struct ListedOutput {
+        value: RawValue = "value",
+        ty: RawValue = "type",
+        is_sensitive: Field<bool> = "sensitive",
+    }
+}
+
+/// The object `outputs` of a state, or the list of names `outputs` of an inventory.
+#[derive(Default)]
+pub(super) struct ListedOutputs(BTreeMap<ArcStr, ListedOutput>);
+
+impl ListedOutputs {
+    pub(super) fn into_names(self) -> Box<[ArcStr]> {
+        self.0.into_keys().collect()
+    }
+
+    pub(super) fn to_shapes(&self, rows: &[RecordedRow]) -> OutputShapes {
+        let outputs = self.0.iter();
+        let visible = outputs
+            .filter(|(_, it)| matches!(it.is_sensitive, Field::Absent | Field::Value(false)));
+        OutputShapes::new(visible.map(|(name, it)| (name, &it.value, &it.ty)), rows)
+    }
+}
+
+impl FromJson for ListedOutputs {
+    fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
+        let mut outputs = BTreeMap::new();
+        while let Some((Key(name), output)) = object.next_entry::<_, Field<ListedOutput>>()? {
+            outputs.insert(name.into(), output.get().unwrap_or_default());
+        }
+        Ok(Some(Self(outputs)))
+    }
+
+    fn from_list<'de, A: SeqAccess<'de>>(list: A) -> Result<Option<Self>, A::Error> {
+        let names = Vec::<Field<ArcStr>>::from_list(list)?.into_iter().flatten();
+        let outputs = names.map(|name| Some((name.get()?, ListedOutput::default())));
+        Ok(outputs.collect::<Option<_>>().map(Self))
+    }
+}

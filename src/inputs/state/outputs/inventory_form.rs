@@ -1,0 +1,110 @@
+//! Writes and reads `output_shapes` of an inventory. `docs/json.md` describes the form.
+
+use std::cell::LazyCell;
+
+use rustc_hash::FxHashMap;
+use serde_json::{Value as Json, json};
+
+use super::references::{NAMING_ATTRIBUTES, RowPart, RowReference};
+use super::{OutputShape, OutputShapes, SequenceKind};
+use crate::base::text::KeyHash;
+use crate::identity::Address;
+use crate::inputs::state::RecordedRow;
+
+impl OutputShapes {
+    pub(in crate::inputs::state) fn to_json(&self, rows: &[RecordedRow]) -> Json {
+        let shapes = self.iter();
+        shapes
+            .map(|(name, shape)| (name.as_str(), shape.to_json(rows)))
+            .collect()
+    }
+
+    /// A part that this version cannot read is unknown.
+    pub(in crate::inputs::state) fn from_json(json: &Json, rows: &[RecordedRow]) -> Self {
+        let positions = LazyCell::new(|| {
+            let rows = rows.iter().map(|record| &record.row).enumerate();
+            let current = rows.filter(|(_, row)| row.deposed.is_none());
+            FxHashMap::from_iter(current.map(|(position, row)| (&row.address, position)))
+        });
+        let find_row = |address: &str| positions.get(&Address::parse(address)?).copied();
+        let shapes = json.as_object().into_iter().flatten();
+        shapes
+            .map(|(name, it)| (name.as_str().into(), OutputShape::from_json(it, &find_row)))
+            .collect()
+    }
+}
+
+/// Finds the position of a row by its address.
+type RowFinder<'a> = &'a dyn Fn(&str) -> Option<usize>;
+
+impl OutputShape {
+    fn to_json(&self, rows: &[RecordedRow]) -> Json {
+        match self {
+            Self::Unknown => "unknown".into(),
+            Self::Null => Json::Null,
+            Self::Bool => "bool".into(),
+            Self::Number => "number".into(),
+            Self::Text => "string".into(),
+            Self::Reference(RowReference { row, part }) => {
+                let resource = rows[*row].row.address.to_string();
+                match part {
+                    RowPart::Attribute { position, start } => {
+                        let attribute = NAMING_ATTRIBUTES[usize::from(*position)];
+                        json!({ "resource": resource, "attribute": attribute, "start": start })
+                    }
+                    RowPart::ShortId(id) => json!({ "resource": resource, "short_id": id }),
+                }
+            }
+            Self::Sequence(kind, elements) => {
+                let elements = Json::from_iter(elements.iter().map(|it| it.to_json(rows)));
+                json!({ kind.as_str(): elements })
+            }
+            Self::Keyed(entries) => {
+                let entries = entries.iter();
+                let entries = entries.map(|(hash, it)| (hash.to_string(), it.to_json(rows)));
+                json!({ "keys": Json::from_iter(entries) })
+            }
+        }
+    }
+
+    fn from_json(json: &Json, find_row: RowFinder) -> Self {
+        let shape = match json.as_str() {
+            Some("bool") => Some(Self::Bool),
+            Some("number") => Some(Self::Number),
+            Some("string") => Some(Self::Text),
+            _ if json.is_null() => Some(Self::Null),
+            _ if json["resource"].is_string() => {
+                read_reference(json, find_row).map(Self::Reference)
+            }
+            _ => read_collection(json, find_row),
+        };
+        shape.unwrap_or(Self::Unknown)
+    }
+}
+
+fn read_reference(json: &Json, find_row: RowFinder) -> Option<RowReference> {
+    let part = match json["short_id"].as_str() {
+        Some(id) => RowPart::ShortId(id.into()),
+        None => {
+            let mut names = (0..).zip(NAMING_ATTRIBUTES);
+            RowPart::Attribute {
+                position: names.find(|(_, name)| json["attribute"] == *name)?.0,
+                start: json["start"].as_u64()?.try_into().ok()?,
+            }
+        }
+    };
+    let row = find_row(json["resource"].as_str()?)?;
+    Some(RowReference { row, part })
+}
+
+fn read_collection(json: &Json, find_row: RowFinder) -> Option<OutputShape> {
+    let read = |json| OutputShape::from_json(json, find_row);
+    let (kind, content) = json.as_object()?.iter().next()?;
+    if kind == "keys" {
+        let entries = content.as_object()?.iter();
+        let entries = entries.map(|(hash, shape)| Some((KeyHash::parse(hash)?, read(shape))));
+        return entries.collect::<Option<Vec<_>>>().map(OutputShape::keyed);
+    }
+    let elements = content.as_array()?.iter().map(read).collect();
+    Some(OutputShape::Sequence(SequenceKind::parse(kind)?, elements))
+}

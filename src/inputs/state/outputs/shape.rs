@@ -1,0 +1,80 @@
+//! The shape of one output: its types, keys and lengths, and the rows that it names.
+
+use compact_str::CompactString;
+use serde::{Deserialize, Serialize};
+
+use super::RawValue;
+use super::references::{RowReference, RowReferences};
+use crate::base::text::KeyHash;
+
+/// An output, or a part of it, without its values.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) enum OutputShape<Key = KeyHash> {
+    Unknown,
+    Null,
+    Bool,
+    Number,
+    Text,
+    /// A text that is the id, the ARN or the name of a row of the same state.
+    Reference(RowReference),
+    Sequence(SequenceKind, Box<[Self]>),
+    /// An object or a map, sorted by key.
+    Keyed(Box<[(Key, Self)]>),
+}
+
+/// The shape of an output after the apply of a real plan. It has its keys, so it is never stored.
+pub(crate) type PlannedShape = OutputShape<CompactString>;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) enum SequenceKind {
+    Tuple,
+    List,
+    Set,
+    /// The file has no type for it.
+    Unknown,
+}
+
+impl SequenceKind {
+    pub(super) fn as_str(self) -> &'static str {
+        match self {
+            Self::Tuple => "tuple",
+            Self::List => "list",
+            Self::Set => "set",
+            Self::Unknown => "sequence",
+        }
+    }
+
+    pub(super) fn parse(name: &str) -> Option<Self> {
+        let mut all = [Self::Tuple, Self::List, Self::Set, Self::Unknown].into_iter();
+        all.find(|kind| kind.as_str() == name)
+    }
+}
+
+impl OutputShape {
+    pub(super) fn new(value: &RawValue, ty: &RawValue, references: &RowReferences) -> Self {
+        match value {
+            RawValue::Unknown => Self::Unknown,
+            RawValue::Null => Self::Null,
+            RawValue::Bool(_) => Self::Bool,
+            RawValue::Number => Self::Number,
+            RawValue::Text(text) => references.get(text).map_or(Self::Text, Self::Reference),
+            RawValue::List(elements) => {
+                let elements = elements.iter().enumerate();
+                let shapes =
+                    elements.map(|(at, it)| Self::new(it, ty.element_type(at), references));
+                Self::Sequence(ty.sequence_kind(), shapes.collect())
+            }
+            RawValue::Object(members) => Self::keyed(members.iter().map(|(key, member)| {
+                let shape = Self::new(member, ty.member_type(key), references);
+                (KeyHash::new(key), shape)
+            })),
+        }
+    }
+
+    /// An object or a map with entries in any order.
+    pub(crate) fn keyed(entries: impl IntoIterator<Item = (KeyHash, Self)>) -> Self {
+        let mut entries: Box<[_]> = entries.into_iter().collect();
+        entries.sort_unstable_by_key(|(hash, _)| *hash);
+        Self::Keyed(entries)
+    }
+}

@@ -1,0 +1,167 @@
+//! The inputs of a unit that read the outputs of its dependencies.
+//!
+//! A unit is evaluated before any state is known. So it keeps the expressions of these inputs, and
+//! the planner evaluates them again with the outputs.
+
+use std::cell::RefCell;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::language::eval::{
+    Budget, EvalResult, KeyLookup, Location, ResolvedReference, Scope, Value, evaluate,
+    try_evaluate,
+};
+use crate::language::syntax::{Body, EntryExpression, Expression, ExpressionKind, KeyExpression};
+
+use super::Unit;
+use super::scope::FileScope;
+use super::sections::{LabeledBlock, Sections, field, may_be_true};
+
+/// An entry of `inputs = { … }`, or of an object in `inputs = merge(…)`.
+#[derive(Clone, Debug)]
+pub(crate) struct DependentInput {
+    pub(crate) name: Arc<str>,
+    key: Location,
+    expression: Expression,
+    /// The values of its other references, by their text.
+    references: Vec<(String, ResolvedReference)>,
+    /// The dependencies whose mocks may replace or change recorded outputs.
+    mocked_dependencies: Vec<Arc<str>>,
+}
+
+impl DependentInput {
+    fn new(scope: &FileScope, entry: &EntryExpression) -> Option<Self> {
+        let (name, _) = entry
+            .key
+            .literal()
+            .filter(|_| reads_dependency(&entry.value))?;
+        let references = RefCell::new(Vec::new());
+        let resolve = |root: &str, names: &[&str]| {
+            let resolved = scope.resolve(root, names)?;
+            let (text, mut known) = (reference_text(root, names), references.borrow_mut());
+            if known.iter().all(|(other, _)| *other != text) {
+                known.push((text, resolved.clone()));
+            }
+            Some(resolved)
+        };
+        let recording = InputScope {
+            resolve: &resolve,
+            budget: &scope.context.budget,
+        };
+        evaluate(&entry.value, &recording, &scope.file.path);
+        Some(Self {
+            name: name.into(),
+            key: scope.file.location(match &entry.key {
+                KeyExpression::Name(name) => name.span,
+                KeyExpression::Expression(key) => key.span,
+            }),
+            expression: entry.value.clone(),
+            references: references.take(),
+            mocked_dependencies: Vec::new(),
+        })
+    }
+
+    /// The location of its expression.
+    pub(crate) fn location(&self) -> Location {
+        Location::new(&self.key.path, self.expression.span)
+    }
+
+    /// `outputs` finds the outputs of the unit in a directory.
+    pub(crate) fn evaluate(
+        &self,
+        unit: &Unit,
+        outputs: &dyn Fn(&Path) -> Option<Value>,
+        budget: &Budget,
+    ) -> EvalResult {
+        let resolve = |root: &str, names: &[&str]| {
+            let ("dependency", [label, "outputs", ..]) = (root, names) else {
+                let text = reference_text(root, names);
+                let (_, resolved) = self.references.iter().find(|(other, _)| *other == text)?;
+                return Some(resolved.clone());
+            };
+            let is_mocked = self.mocked_dependencies.iter().any(|it| **it == **label);
+            let mut dependencies = unit.dependencies.iter().filter(|_| !is_mocked);
+            let dependency = dependencies.find(|it| it.name.as_deref() == Some(*label))?;
+            Some(ResolvedReference::new(outputs(&dependency.directory)?, 2))
+        };
+        let scope = InputScope {
+            resolve: &resolve,
+            budget,
+        };
+        try_evaluate(&self.expression, &scope, &self.key.path)
+    }
+}
+
+/// The dependent inputs that one file sets.
+pub(super) fn find_dependent_inputs(scope: &FileScope, body: &Body) -> Vec<DependentInput> {
+    let inputs = body.attribute("inputs");
+    let Some(inputs) = inputs.filter(|_| !scope.file.output_references().is_empty()) else {
+        return Vec::new();
+    };
+    let objects = match inputs.call_of("merge") {
+        Some(merge) => &merge.arguments[..],
+        None => std::slice::from_ref(&**inputs),
+    };
+    let entries = objects.iter().flat_map(Expression::entries);
+    entries
+        .filter_map(|entry| DependentInput::new(scope, entry))
+        .collect()
+}
+
+/// Drops the inputs that a deep merge may join with those of the `parent`.
+pub(super) fn drop_merged_inputs(inputs: &mut Vec<DependentInput>, parent: &Value) {
+    inputs.retain(|input| matches!(parent.get(&input.name), KeyLookup::Absent));
+}
+
+/// Takes the dependent inputs that no other entry overrides in the merged sections of a unit.
+pub(super) fn take_effective_inputs(sections: &mut Sections) -> Box<[DependentInput]> {
+    let mut inputs = std::mem::take(&mut sections.dependent_inputs);
+    // A local may have the default of a feature, which is not certain.
+    let values = sections.inputs_without_defaults.is_none();
+    let values = sections.inputs.as_ref().filter(|_| values);
+    inputs.retain(|input| match values.map(|it| it.get(&input.name)) {
+        Some(KeyLookup::Entry(entry)) => entry.key_location.as_ref() == Some(&input.key),
+        _ => false,
+    });
+    for input in &mut inputs {
+        let mocked = sections.dependencies.iter().filter(|it| mocks_may_win(it));
+        input.mocked_dependencies = mocked.map(|block| block.label.clone()).collect();
+    }
+    inputs.into()
+}
+
+fn mocks_may_win(block: &LabeledBlock) -> bool {
+    let strategy = field(&block.value, "mock_outputs_merge_strategy_with_state");
+    field(&block.value, "skip_outputs").is_some_and(|it| may_be_true(&it))
+        || strategy.is_some_and(|it| !matches!(it.as_text(), Some("no_merge" | "shallow")))
+}
+
+fn reads_dependency(expression: &Expression) -> bool {
+    match &expression.kind {
+        ExpressionKind::Variable(name) => **name == *"dependency",
+        ExpressionKind::Attribute(source, _) => reads_dependency(source),
+        _ => expression.children().into_iter().any(reads_dependency),
+    }
+}
+
+fn reference_text(root: &str, names: &[&str]) -> String {
+    [root, &names.join(".")].join(".")
+}
+
+type Resolver<'a> = &'a dyn Fn(&str, &[&str]) -> Option<ResolvedReference>;
+
+/// Has no files and none of Terragrunt's functions.
+struct InputScope<'a> {
+    resolve: Resolver<'a>,
+    budget: &'a Budget,
+}
+
+impl Scope for InputScope<'_> {
+    fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference> {
+        (self.resolve)(root, names)
+    }
+
+    fn budget(&self) -> Option<&Budget> {
+        Some(self.budget)
+    }
+}

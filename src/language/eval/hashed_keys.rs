@@ -1,0 +1,51 @@
+//! Objects whose keys are known only as hashes. An expression can select an entry by its key, but it
+//! cannot list the keys.
+
+use std::sync::Arc;
+
+use super::value::{KeyLookup, PartialObject, Value, ValueData, ValueEntry};
+use crate::base::text::KeyHash;
+
+/// All entries of an object, sorted by hash. The key of each [`ValueEntry`] is empty.
+#[derive(Clone, PartialEq, Hash, Debug)]
+pub(super) struct HashedEntries(Arc<[(KeyHash, ValueEntry)]>);
+
+impl HashedEntries {
+    pub(super) fn get(&self, key: &str) -> KeyLookup<'_> {
+        let wanted = KeyHash::new(key);
+        match self.0.binary_search_by_key(&wanted, |(hash, _)| *hash) {
+            Ok(position) => KeyLookup::Entry(&self.0[position].1),
+            Err(_) => KeyLookup::Absent,
+        }
+    }
+}
+
+impl Value {
+    /// An object or a map with exactly these entries.
+    pub(crate) fn with_hashed_keys(entries: impl Iterator<Item = (KeyHash, Value)>) -> Self {
+        let mut entries = Vec::from_iter(entries.map(|(hash, it)| (hash, ValueEntry::new("", it))));
+        entries.sort_unstable_by_key(|(hash, _)| *hash);
+        ValueData::Partial(Arc::new(PartialObject {
+            entries: Arc::default(),
+            possible_keys: Arc::default(),
+            may_have_more: !entries.is_empty(),
+            hashed_entries: Some(HashedEntries(entries.into())),
+        }))
+        .into()
+    }
+
+    pub(super) fn has_hashed_keys(&self) -> bool {
+        matches!(&self.data, ValueData::Partial(partial) if partial.hashed_entries.is_some())
+    }
+
+    /// Changes the values behind the hashed keys, which [`Self::children`] leaves out. `None` for any
+    /// other value.
+    pub(super) fn map_hashed_values(&self, change: impl Fn(&Value) -> Value) -> Option<ValueData> {
+        let ValueData::Partial(partial) = &self.data else {
+            return None;
+        };
+        let entries = partial.hashed_entries.as_ref()?.0.iter();
+        let entries = entries.map(|(hash, entry)| (*hash, change(&entry.value)));
+        Some(Self::with_hashed_keys(entries).data)
+    }
+}
