@@ -83,7 +83,7 @@ impl FailureFinder<'_> {
         for resource in module.resources() {
             let resource_type = resource.base().block().label().unwrap_or_default();
             self.visit_block(instance, resource, &|name, value| {
-                NamedObjects::find(resource_type, name).is_some_and(|it| is_other_kind(it, value))
+                NamedObjects::find(resource_type, name).is_some_and(|it| has_wrong_type(it, value))
             });
         }
         for (name, call) in module.calls.iter() {
@@ -205,7 +205,7 @@ fn is_refused(variable: Option<&MergedBlock>, input: &Value) -> bool {
 }
 
 /// Whether a value is certainly no text, or no list of texts.
-fn is_other_kind(expected: NamedObjects, value: &Value) -> bool {
+fn has_wrong_type(expected: NamedObjects, value: &Value) -> bool {
     let is_sequence = |value: &Value| match &value.data {
         ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => true,
         ValueData::Unknown(ty) => value.is_collection() && ty.may_be_sequence(),
