@@ -23,6 +23,7 @@ use crate::views::report::json::FORMAT_VERSION;
 use crate::views::setup::{OutsideFile, Proposal};
 
 use super::OutputFormat;
+use super::plans::PlanOptions;
 use super::refresh::DirectoryArgs;
 
 /// Arguments of `affected`.
@@ -39,12 +40,14 @@ pub(super) struct AffectedArgs {
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     format: OutputFormat,
     #[command(flatten)]
+    plans: PlanOptions,
+    #[command(flatten)]
     workspace: DirectoryArgs,
 }
 
 pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let current = super::resolve(&arguments.workspace.directory)?;
-    let snapshot = super::load_workspace(&current)?.snapshot;
+    let snapshot = arguments.plans.load_workspace(&current)?.snapshot;
     let files = arguments
         .files
         .iter()

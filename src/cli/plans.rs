@@ -1,4 +1,4 @@
-//! The option `--plan STACK=FILE` of `check` and `explain`.
+//! The option `--plan STACK=FILE` of `check`, `explain` and `affected`.
 
 mod notes;
 mod redaction;

@@ -31,7 +31,11 @@ pub(super) fn references(
     offset: u32,
     with_declaration: bool,
 ) -> Option<Vec<lsp::Location>> {
-    let targets = ide::references(file.snapshot, &file.path, offset, with_declaration);
+    let mut targets = ide::references(file.snapshot, &file.path, offset, with_declaration);
+    let findings = file.workspace.findings.in_file(&file.path);
+    targets.extend(ide::victims_at(file.snapshot, findings, offset));
+    targets.sort();
+    targets.dedup();
     let locations = Vec::from_iter(targets.iter().filter_map(|it| file.location(&it.location)));
     (!locations.is_empty()).then_some(locations)
 }

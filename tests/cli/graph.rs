@@ -53,15 +53,20 @@ fn json_contains_stacks_dependencies_and_duplicates() {
     let lines = document["dependencies"].as_array().unwrap().iter();
     let lines: Vec<_> = lines
         .map(|it| {
-            let objects = it["objects"].as_array().unwrap().len();
+            let objects = it["objects"].as_array().unwrap();
+            let uses = objects.iter().filter(|it| it["kind"] == "uses").count();
+            let reads = objects.len() - uses;
             format!(
-                "{} {} {objects}",
+                "{} {} {reads} {uses}",
                 it["reader"].as_str().unwrap(),
                 it["owner"].as_str().unwrap()
             )
         })
         .collect();
-    assert_eq!(lines, ["live/orders live/web 1", "live/web live/account 3"]);
+    assert_eq!(
+        lines,
+        ["live/orders live/web 1 1", "live/web live/account 3 2"]
+    );
     assert_eq!(
         document["duplicate_lines"][1]["stacks"],
         serde_json::json!(["live/account", "live/legacy"])

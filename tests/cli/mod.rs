@@ -35,6 +35,7 @@ mod remote_state;
 mod repository;
 #[cfg(target_os = "linux")]
 mod security;
+mod shown_uses;
 mod terragrunt;
 mod wrong_states;
 

@@ -145,6 +145,19 @@ fn waves_follow_the_dependencies_unless_a_stack_must_wait() {
 }
 
 #[test]
+fn a_real_plan_can_reverse_the_waves() {
+    let workspace = deleted_zone();
+    let record = "resource \"aws_route53_record\" \"x\" {}\n";
+    workspace.write("web/main.tf", format!("{READER}{record}"));
+    assert_eq!(
+        expect(&workspace, "affected --order .", 0).out,
+        "dns\nweb\n"
+    );
+    let with_plan = expect(&workspace, "affected --order --plan web=web.plan .", 0);
+    assert_eq!(with_plan.out, "web\ndns\n");
+}
+
+#[test]
 fn a_change_that_needs_both_orders_has_no_safe_waves() {
     let workspace = deleted_zone();
     workspace.write("dns/main.tf", "output \"new\" { value = 1 }\n");

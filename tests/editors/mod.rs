@@ -46,6 +46,36 @@ fn with_output_reader() -> Example {
     example
 }
 
+/// Like [`with_output_reader`]. `live/web` also uses the first of two subnets of `live/account`.
+fn with_reader_and_user() -> Example {
+    let (example, id) = (with_output_reader(), "subnet-0123456789abcdef0");
+    example.write(
+        "live/account/subnets.tf",
+        "resource \"aws_subnet\" \"old\" {\n}\n\nresource \"aws_subnet\" \"new\" {\n}\n",
+    );
+    example.write(
+        "live/web/interface.tf",
+        format!("resource \"aws_network_interface\" \"old\" {{\n  subnet_id = \"{id}\"\n}}\n"),
+    );
+    for (stack, resource_type, attribute) in [
+        ("account", "aws_subnet", "id"),
+        ("web", "aws_network_interface", "subnet_id"),
+    ] {
+        let file = format!("live/{stack}/terraform.tfstate");
+        let mut state: serde_json::Value = serde_json::from_str(&example.read(&file)).unwrap();
+        state["resources"]
+            .as_array_mut()
+            .unwrap()
+            .push(serde_json::json!({
+                "mode": "managed", "type": resource_type, "name": "old",
+                "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+                "instances": [{ "attributes": { attribute: id } }],
+            }));
+        example.write(&file, state.to_string());
+    }
+    example
+}
+
 /// The `PATH` with the server that is tested at its start.
 fn path_with_server() -> OsString {
     let server = Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"));

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::editors::neovim::neovim;
-use crate::editors::{path_with_server, with_output_reader};
+use crate::editors::{path_with_server, with_reader_and_user};
 use crate::support::{example::Example, terminal::Terminal, tools};
 
 #[test]
@@ -16,7 +16,7 @@ fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
 }
 
 fn check_harm_on_screen(neovim: &Path) {
-    let (workspace, home) = (with_output_reader(), Example::empty());
+    let (workspace, home) = (with_reader_and_user(), Example::empty());
     workspace.write("gantrycd.hcl", "");
     let setup = format!(
         "set number runtimepath^={}/editors/neovim",
@@ -52,6 +52,13 @@ fn check_harm_on_screen(neovim: &Path) {
     editor.press(&[":6,10delete", "Enter"]);
     editor.wait_for("The next apply breaks live/web: it removes the output deploy_role_arn");
 
+    editor.press(&[":edit live/account/subnets.tf", "Enter"]);
+    editor.wait_for("used by 1 stack");
+    find_the_user(&editor);
+    editor.press(&[":1,3delete", "Enter"]);
+    editor.wait_for("The next apply destroys a subnet that live/web uses");
+    find_the_user(&editor);
+
     editor.press(&[
         ":edit live/account/storage.tf",
         "Enter",
@@ -64,4 +71,13 @@ fn check_harm_on_screen(neovim: &Path) {
     editor.wait_until("the hover names the harm too", |screen| {
         screen.matches("destroys a bucket of live/legacy").count() == 2
     });
+}
+
+/// Lists the references at the cursor, and closes the list.
+fn find_the_user(editor: &Terminal) {
+    let user = "live/web/interface.tf|1 col 1";
+    editor.press(&["grr"]);
+    editor.wait_for(user);
+    editor.press(&[":cclose", "Enter"]);
+    editor.wait_until("the list is closed", |screen| !screen.contains(user));
 }

@@ -284,7 +284,7 @@ fn accidents_are_reported_before_the_apply() {
 #[test]
 fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
     if let Some(editor) = editor() {
-        editor.run("harm", &crate::editors::with_output_reader(), &[]);
+        editor.run("harm", &crate::editors::with_reader_and_user(), &[]);
     }
 }
 

@@ -595,6 +595,7 @@ fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
     let (example, mut client) = start(modern_capabilities());
     let (text, at) = hover(&mut client, "live/account/dns.tf", 6, 0);
     let reader = uri(&example.path("live/web/data.tf"));
+    let user = uri(&example.path("live/web/loadbalancer.tf"));
     let id = "arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504";
     assert_eq!(
         text,
@@ -602,6 +603,7 @@ fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
             "Identity `{id}`  \n\
              discovered from its `arn`, no realm  \n\
              Read by [`data.aws_acm_certificate.wildcard` of `live/web`]({reader}#L2)  \n\
+             Used by [`aws_lb_listener.https` of `live/web`]({user}#L24) in `certificate_arn`  \n\
              Recorded in the state of stack `live/account`, serial 41"
         )
     );

@@ -103,7 +103,7 @@ fn definitions_are_plain_locations_if_the_client_has_no_links() {
 }
 
 #[test]
-fn references_are_readers_and_duplicates() {
+fn references_are_readers_users_and_duplicates() {
     let (example, mut client) = start(json!({}), json!(null));
     let mut ask = |file: &str, line: u32, declaration: bool| {
         let mut params = position(&example, file, line, 3);
@@ -113,8 +113,9 @@ fn references_are_readers_and_duplicates() {
     };
     let reader = format!("{DATA} 1:0-1:37");
     let owner = format!("{OWNER} 6:0-6:41");
-    assert_eq!(ask(OWNER, 6, false), [&*reader]);
-    assert_eq!(ask(OWNER, 6, true), [owner, reader]);
+    let user = "live/web/loadbalancer.tf 23:0-23:34";
+    assert_eq!(ask(OWNER, 6, false), [&reader, user]);
+    assert_eq!(ask(OWNER, 6, true), [&owner, &reader, user]);
     let duplicate = "live/legacy/main.tf 3:0-3:43";
     assert_eq!(ask("live/account/storage.tf", 1, false), [duplicate]);
     assert_eq!(ask("live/legacy/main.tf", 20, true), [""; 0], "it opts out");
@@ -276,6 +277,7 @@ fn lenses_show_readers_duplicates_and_owners() {
         [
             "0:0-0:36: read by 1 stack -> live/web/data.tf 7:0-7:32",
             "6:0-6:41: read by 1 stack -> live/web/data.tf 1:0-1:37",
+            "6:0-6:41: used by 1 stack -> live/web/loadbalancer.tf 23:0-23:34",
         ]
     );
     assert_eq!(
@@ -353,7 +355,7 @@ fn lenses_can_be_turned_off() {
     client.configure(json!({ "gantrycd": {} }));
     client.answer_request(LENSES);
     client.answer_request(HINTS);
-    assert_eq!(lenses(&mut client, &example, OWNER).len(), 2);
+    assert_eq!(lenses(&mut client, &example, OWNER).len(), 3);
     client.finish();
 }
 
@@ -381,7 +383,7 @@ fn the_client_reloads_lenses_after_a_change_between_stacks() {
     );
     client.answer_request(LENSES);
     client.answer_request(HINTS);
-    assert_eq!(lenses(&mut client, &example, OWNER).len(), 1);
+    assert_eq!(lenses(&mut client, &example, OWNER).len(), 2);
     client.finish();
 }
 

@@ -28,6 +28,19 @@ async function expectReadable(page, text) {
   assert.ok(box.x + box.width <= page.viewportSize().width, `cut off: ${text}`);
 }
 
+// "Go to References" opens the only user of the subnet.
+async function findTheUser(page) {
+  await page.keyboard.press('Shift+F12');
+  await page.locator('.tab.active', { hasText: 'interface.tf' }).waitFor();
+  await page.locator('.editor-group-container .view-line', { hasText: 'aws_network_interface' }).waitFor();
+}
+
+async function openSubnets(page) {
+  await page.locator('.explorer-item', { hasText: 'subnets.tf' }).click();
+  await page.locator('.editor-group-container .view-line', { hasText: 'aws_subnet' }).first().click();
+  await page.keyboard.press('Control+Home');
+}
+
 await runScenario(async () => {
   await withEditor({
     install: PACKAGE,
@@ -38,6 +51,15 @@ await runScenario(async () => {
     await deleteLines(page, 6, 10);
     await expectReadable(page, 'The next apply breaks live/web: it removes the output deploy_role_arn');
     await screenshot(page, 'deleted-output');
+
+    await openSubnets(page);
+    await lens(page, 'used by 1 stack').waitFor();
+    await findTheUser(page);
+    await openSubnets(page);
+    await deleteLines(page, 1, 3);
+    await expectReadable(page, 'The next apply destroys a subnet that live/web uses');
+    await screenshot(page, 'deleted-subnet');
+    await findTheUser(page);
 
     await page.locator('.explorer-item', { hasText: 'legacy' }).click();
     await page.locator('.explorer-item', { hasText: 'main.tf' }).click();

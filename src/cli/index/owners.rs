@@ -40,6 +40,7 @@ pub(in crate::cli) fn find_users(
     let users = rows.map(|row| RelationElsewhere {
         relation: match row.details.usage {
             IndexUsage::Manages { .. } => RowRelation::Owner,
+            IndexUsage::MentionsId { .. } => RowRelation::User,
             _ => RowRelation::Reader,
         },
         row: Arc::new(row.clone()),
@@ -66,6 +67,8 @@ pub(in crate::cli) fn relations_json(relations: &[RelationElsewhere]) -> Value {
             RowRelation::Reader => "reader",
             RowRelation::Owner => "owner",
             RowRelation::Overlapping => "overlap",
+            RowRelation::User => "user",
+            RowRelation::Used => "used",
         };
         merge_objects([json!({ "relation": relation }), related.row.to_json()])
     });

@@ -20,6 +20,7 @@ mod state_conflicts;
 mod state_gap;
 mod tag_destination;
 mod units;
+mod unplanned;
 mod unread_paths;
 mod update;
 mod used_objects;

@@ -381,7 +381,8 @@ impl Snapshot {
     }
 
     pub fn address(&self, row: RowRef) -> &Address {
-        self.stack(row).address(row.row)
+        let unplanned = self.unplanned_address(row);
+        unplanned.unwrap_or_else(|| self.stack(row).address(row.row))
     }
 
     /// The configured value of an argument of a resource. `None` if the resource does not have it.
@@ -455,6 +456,9 @@ impl Snapshot {
     /// user cannot edit, it is the nearest editable `module` call. Without a block, it is the
     /// `removed` or `import` block of the row, or the source of a unit whose blocks are unknown.
     pub fn location(&self, row: RowRef) -> Option<Location> {
+        if let Some(location) = self.unplanned_location(row) {
+            return Some(location);
+        }
         let stack = self.stack(row);
         let (address, row) = (self.address(row), self.row(row));
         match (row.resource_id, &row.refactoring_block) {

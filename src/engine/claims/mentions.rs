@@ -77,6 +77,21 @@ impl ClaimIndex {
         merge_uses(uses.into_iter())
     }
 
+    /// The part of [`Self::used_objects`] for one row.
+    pub(crate) fn objects_used_by(&self, user: RowRef) -> Vec<IdUse> {
+        if self
+            .facts(user.stack)
+            .ids
+            .mentions_of_row(user.row)
+            .is_empty()
+        {
+            return Vec::new();
+        }
+        let mut uses = self.used_objects(user.stack);
+        uses.retain(|used| used.user == user);
+        uses
+    }
+
     /// All uses between stacks, sorted by user.
     pub(crate) fn all_uses(&self) -> Vec<IdUse> {
         let owned = self.all_facts().flat_map(|facts| {

@@ -38,16 +38,25 @@ pub(super) fn render(graph: &Graph) -> String {
             let identity = graph.snapshot.object_of(read);
             identity.map_or_else(|| read.kind().to_owned(), ToString::to_string)
         });
-        let is_recorded = reads.iter().any(|read| read.timing.is_recorded());
+        let uses = dependency.uses.iter().map(|it| it.describe(graph.snapshot));
         _ = writeln!(
             out,
-            "  {} -> {} [label=\"{}\", edgetooltip=\"{}\"{}{}]",
+            "  {} -> {} [label=\"{}\", edgetooltip=\"{}\"{}{}{}]",
             quote(graph.name(dependency.reader)),
             quote(graph.name(dependency.owner)),
-            reads.len(),
-            tooltip(objects, reads.len()),
+            dependency.label(),
+            tooltip(objects.chain(uses), reads.len() + dependency.uses.len()),
             cycle_style(dependency.cycle),
-            if is_recorded { "" } else { ", style=dotted" },
+            if dependency.is_recorded() {
+                ""
+            } else {
+                ", style=dotted"
+            },
+            if reads.is_empty() {
+                ", arrowhead=odot, weight=0"
+            } else {
+                ""
+            },
         );
     }
     for line in &graph.duplicate_lines {

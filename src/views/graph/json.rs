@@ -106,11 +106,19 @@ fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
         });
         merge_objects([fields, dependency_object_json(graph.snapshot, read)])
     });
+    let uses = dependency.uses.iter().map(|used| {
+        let fields = json!({
+            "when": timing_name(used.timing),
+            "reader": row_json(graph, used.user),
+            "owner": row_json(graph, used.owner),
+        });
+        merge_objects([fields, used.object_json(graph.snapshot)])
+    });
     json!({
         "reader": graph.name(dependency.reader),
         "owner": graph.name(dependency.owner),
         "cycle": dependency.cycle,
-        "objects": objects.collect::<Vec<_>>(),
+        "objects": objects.chain(uses).collect::<Vec<_>>(),
     })
 }
 

@@ -29,7 +29,12 @@ pub(super) fn render(graph: &Graph) -> String {
     }
     for dependency in &graph.dependencies {
         let (reader, owner) = (dependency.reader, dependency.owner);
-        _ = writeln!(out, "  n{reader} -->|{}| n{owner}", dependency.reads.len());
+        let arrow = if dependency.reads.is_empty() {
+            "--o"
+        } else {
+            "-->"
+        };
+        _ = writeln!(out, "  n{reader} {arrow}|{}| n{owner}", dependency.label());
     }
     for line in &graph.duplicate_lines {
         let [a, b] = line.stacks;

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::text::count_noun;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{self, Finding, Findings};
-use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, StackDependency, Timing};
+use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, IdUse, StackDependency, Timing};
 use crate::engine::plan::Stack;
 use crate::inputs::project::StackId;
 use crate::views::report;
@@ -99,7 +99,7 @@ pub(crate) struct GraphNode {
     pub cycle: Option<usize>,
 }
 
-/// A stack reads objects that another stack owns, or its state.
+/// A stack reads or uses objects that another stack owns, or reads its state.
 #[derive(Debug)]
 pub(crate) struct GraphDependency {
     /// An index in [`Graph::stacks`].
@@ -108,9 +108,31 @@ pub(crate) struct GraphDependency {
     pub owner: usize,
     /// An index in [`Graph::cycles`].
     pub cycle: Option<usize>,
-    /// The data sources and the rows that they read, sorted. Never empty.
+    /// The data sources and the rows that they read, sorted.
     pub reads: Vec<StackDependency>,
+    /// Sorted by user. A line with only uses is in no cycle, and orders nothing.
+    pub uses: Vec<IdUse>,
 }
+
+impl GraphDependency {
+    /// `3`, `2 uses` or `3 reads, 2 uses`.
+    fn label(&self) -> String {
+        match (self.reads.len(), self.uses.len()) {
+            (reads, 0) => reads.to_string(),
+            (0, uses) => count_noun(uses, "use"),
+            (reads, uses) => format!("{}, {}", count_noun(reads, "read"), count_noun(uses, "use")),
+        }
+    }
+
+    fn is_recorded(&self) -> bool {
+        let timings = self.reads.iter().map(|read| read.timing);
+        let mut timings = timings.chain(self.uses.iter().map(|used| used.timing));
+        timings.any(Timing::is_recorded)
+    }
+}
+
+/// The reads and the uses, by reader and owner.
+type DependenciesByPair = BTreeMap<(StackId, StackId), (Vec<StackDependency>, Vec<IdUse>)>;
 
 /// Two stacks manage the same objects, or overlap.
 #[derive(Debug)]
@@ -129,27 +151,12 @@ impl<'a> Graph<'a> {
     /// # Errors
     /// If the selection matches nothing.
     pub fn new(snapshot: &'a Snapshot, selection: &Selection) -> Result<Self, SelectionError> {
-        let mut reads: BTreeMap<(StackId, StackId), Vec<StackDependency>> = BTreeMap::new();
         let elsewhere = snapshot
             .claims_elsewhere()
             .filter(|_| selection.has_neighbours);
         let claims = elsewhere.unwrap_or(&snapshot.claims);
         let node_id = |stack| neighbours::node_id(snapshot, stack);
-        for read in claims.dependencies() {
-            let (reader, owner) = stacks_of(read);
-            if reader.is_elsewhere() && owner.is_elsewhere() {
-                continue;
-            }
-            let realm = snapshot
-                .object_of(read)
-                .and_then(|object| object.realm.as_ref());
-            if selection.includes_realm(realm) {
-                reads
-                    .entry((node_id(reader), node_id(owner)))
-                    .or_default()
-                    .push(*read);
-            }
-        }
+        let reads = select_dependencies(snapshot, claims, selection);
         let groups = claims.duplicates.values().map(|it| &**it).filter(|group| {
             group.claimants().across_stacks && selection.includes_realm(group.key.realm.as_ref())
         });
@@ -215,8 +222,8 @@ impl<'a> Graph<'a> {
             .ok()
     }
 
-    fn add_dependencies(&mut self, reads: BTreeMap<(StackId, StackId), Vec<StackDependency>>) {
-        for ((reader, owner), mut reads) in reads {
+    fn add_dependencies(&mut self, pairs: DependenciesByPair) {
+        for ((reader, owner), (mut reads, uses)) in pairs {
             if let (Some(reader), Some(owner)) = (self.position(reader), self.position(owner)) {
                 reads.sort_by_cached_key(|read| {
                     let addresses = [read.reader, read.owner]
@@ -228,6 +235,7 @@ impl<'a> Graph<'a> {
                     owner,
                     cycle: None,
                     reads,
+                    uses,
                 });
             }
         }
@@ -292,7 +300,7 @@ impl<'a> Graph<'a> {
         for at in &positions {
             self.stacks[*at].cycle = number;
         }
-        for dependency in &mut self.dependencies {
+        for dependency in (self.dependencies.iter_mut()).filter(|it| !it.reads.is_empty()) {
             if positions.contains(&dependency.reader) && positions.contains(&dependency.owner) {
                 dependency.cycle = number;
             }
@@ -311,6 +319,37 @@ impl<'a> Graph<'a> {
     pub fn name(&self, at: usize) -> &'a str {
         self.stacks[at].stack.name()
     }
+}
+
+fn select_dependencies(
+    snapshot: &Snapshot,
+    claims: &ClaimIndex,
+    selection: &Selection,
+) -> DependenciesByPair {
+    let mut pairs = DependenciesByPair::new();
+    let nodes = |(reader, owner): (StackId, StackId)| {
+        let node = |stack| neighbours::node_id(snapshot, stack);
+        (!reader.is_elsewhere() || !owner.is_elsewhere()).then(|| (node(reader), node(owner)))
+    };
+    for read in claims.dependencies() {
+        if let Some(pair) = nodes(stacks_of(read))
+            && selection.includes_realm(snapshot.object_of(read).and_then(|it| it.realm.as_ref()))
+        {
+            pairs.entry(pair).or_default().0.push(*read);
+        }
+    }
+    for used in claims.all_uses() {
+        let realm = claims
+            .object_keys(used.owner)
+            .next()
+            .and_then(|it| it.realm);
+        if let Some(pair) = nodes((used.user.stack, used.owner.stack))
+            && selection.includes_realm(realm.as_ref())
+        {
+            pairs.entry(pair).or_default().1.push(used);
+        }
+    }
+    pairs
 }
 
 fn timing_name(timing: Timing) -> &'static str {

@@ -2,6 +2,7 @@
 //!
 //! Groups have colours as attributes, for programs that do not support CSS variables.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use crate::base::text::{count_noun, escape_control_characters};
@@ -25,6 +26,9 @@ markerUnits=\"userSpaceOnUse\" orient=\"auto\"><path d=\"M0 0L8 4L0 8z\" fill=\"
 <marker id=\"arrow-cycle\" viewBox=\"0 0 8 8\" refX=\"7\" refY=\"4\" markerWidth=\"10\" \
 markerHeight=\"10\" markerUnits=\"userSpaceOnUse\" orient=\"auto\"><path d=\"M0 0L8 4L0 8z\" \
 fill=\"#c2410c\"/></marker>
+<marker id=\"ring\" viewBox=\"0 0 8 8\" refX=\"7\" refY=\"4\" markerWidth=\"8\" markerHeight=\"8\" \
+markerUnits=\"userSpaceOnUse\" orient=\"auto\"><circle cx=\"4\" cy=\"4\" r=\"3\" fill=\"#ffffff\" \
+stroke=\"#818b98\"/></marker>
 </defs>
 ";
 
@@ -127,28 +131,46 @@ fn draw_dependency(
     dependency: &GraphDependency,
     route: &Route,
 ) {
-    let reads = &dependency.reads;
     let cycle = dependency.cycle.map_or("", |_| " cycle");
-    let is_recorded = reads.iter().any(|read| read.timing.is_recorded());
-    let planned = if is_recorded { "" } else { " after-apply" };
-    let parts = match reads.iter().filter_map(|read| read.owner.row()).count() {
+    let planned = if dependency.is_recorded() {
+        ""
+    } else {
+        " after-apply"
+    };
+    let (uses, marker) = if dependency.reads.is_empty() {
+        (" uses", "ring")
+    } else {
+        ("", "arrow")
+    };
+    let (path, title) = (
+        path_data(route),
+        escape(&describe_dependency(graph, dependency)),
+    );
+    _ = writeln!(
+        out,
+        "<path class=\"reads{uses}{cycle}{planned}\" data-at=\"{at}\" marker-end=\"url(#{marker})\" \
+         d=\"{path}\"><title>{title}</title></path>"
+    );
+}
+
+/// `web reads the state and uses 2 objects of network`
+fn describe_dependency(graph: &Graph, dependency: &GraphDependency) -> String {
+    let reads = &dependency.reads;
+    let read = match reads.iter().filter_map(|read| read.owner.row()).count() {
         0 => "the state".to_owned(),
         objects if objects == reads.len() => count_noun(objects, "object"),
         objects => format!("the state and {}", count_noun(objects, "object")),
     };
+    let used = BTreeSet::from_iter(dependency.uses.iter().map(|used| used.owner)).len();
+    let parts = match (reads.len(), used) {
+        (_, 0) => format!("reads {read}"),
+        (0, _) => format!("uses {}", count_noun(used, "object")),
+        _ => format!("reads {read} and uses {}", count_noun(used, "object")),
+    };
     let is_declared = reads.iter().any(|read| read.is_declared());
     let kind = if is_declared { " (declared)" } else { "" };
-    let title = format!(
-        "{} reads {parts} of {}{kind}",
-        graph.name(dependency.reader),
-        graph.name(dependency.owner)
-    );
-    let (path, title) = (path_data(route), escape(&title));
-    _ = writeln!(
-        out,
-        "<path class=\"reads{cycle}{planned}\" data-at=\"{at}\" marker-end=\"url(#arrow)\" \
-         d=\"{path}\"><title>{title}</title></path>"
-    );
+    let (reader, owner) = (graph.name(dependency.reader), graph.name(dependency.owner));
+    format!("{reader} {parts} of {owner}{kind}")
 }
 
 fn draw_duplicate(out: &mut String, graph: &Graph, at: usize, line: &DuplicateLine, route: &Route) {

@@ -20,8 +20,8 @@ use crate::inputs::project::StackId;
 use crate::inputs::settings::{Settings, StateSettings};
 use crate::language::eval::Location;
 use crate::language::syntax::BlockId;
-use crate::views::report::block_relations_elsewhere;
 use crate::views::report::markdown::{self, code, prose};
+use crate::views::report::{RelatedRow, block_relations_elsewhere};
 use crate::views::setup::{Advisor, environment_advice};
 
 use super::{elsewhere, settings};
@@ -258,12 +258,13 @@ impl HoverPrinter<'_> {
         }
     }
 
-    fn row_links(&self, rows: &[RowRef]) -> String {
-        join_names(rows.iter().map(|it| self.row_link(*it)), ", ")
+    fn row_links(&self, rows: &[&RelatedRow]) -> String {
+        let link = |it: &&RelatedRow| self.row_link(it.row) + &it.attribute_suffix(|it| code(it));
+        join_names(rows.iter().map(link), ", ")
     }
 
     fn row_link(&self, row: RowRef) -> String {
-        let stack = code(&self.snapshot.stack(row).name);
+        let stack = code(row.stack.name());
         let name = format!("{} of {stack}", code(self.snapshot.address(row)));
         self.markdown_link(name, self.snapshot.location(row))
     }

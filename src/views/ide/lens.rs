@@ -1,4 +1,4 @@
-//! Code lenses: the resources elsewhere that read, claim or own the objects of a block.
+//! Code lenses: the resources elsewhere that read, use, claim or own the objects of a block.
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
@@ -134,13 +134,13 @@ fn rows_by_relation(snapshot: &Snapshot, own: &[RowRef]) -> Vec<(RowRelation, Ve
         own.iter()
             .any(|own| snapshot.is_same_address(*own, related.row))
     };
-    let relations = RowRelation::ALL.into_iter().map(|relation| {
+    let relations = RowRelation::WITH_LENS.into_iter().map(|relation| {
         let rows = related
             .iter()
             .filter(|related| related.relation == relation);
-        let mut rows: Vec<_> = rows.copied().collect();
+        let mut rows: Vec<_> = rows.cloned().collect();
         // other instances of this block matter only if nothing else claims the object
-        if !rows.iter().all(is_own) {
+        if relation != RowRelation::User && !rows.iter().all(is_own) {
             rows.retain(|it| !is_own(it));
         }
         (relation, rows)

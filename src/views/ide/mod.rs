@@ -18,6 +18,8 @@ mod settings;
 mod symbols;
 mod target;
 pub mod tree;
+#[cfg(test)]
+mod use_tests;
 
 pub(crate) use action::{OfferedFix, actions, fix_all};
 pub(crate) use completion::{Completion, CompletionKind, completion};
@@ -31,6 +33,7 @@ pub use lens::lens;
 pub(crate) use lens::lens_spans;
 pub use links::links;
 pub use references::references;
+pub(crate) use references::victims_at;
 pub use symbols::symbols;
 pub(crate) use symbols::{FoundSymbol, MAX_SYMBOLS, SymbolKind};
 pub(crate) use target::NavigationTarget;

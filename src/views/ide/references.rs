@@ -1,15 +1,17 @@
-//! References of a resource: the data sources that read it, and other resources that claim the same
-//! object.
+//! References of a resource: the data sources that read it, and other resources that use or claim
+//! its object.
 
 use std::path::Path;
 
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
 use crate::engine::claims::RowRef;
 use crate::identity::Mode;
+use crate::language::eval::Location;
 use crate::views::report::{RowRelation, related_rows};
 
 use super::definition::owners_of_block;
-use super::target::{NavigationTarget, block_at_header, targets};
+use super::target::{NavigationTarget, block_at_header, sorted_targets, targets};
 
 /// The references of the block whose header byte `offset` of a file touches, sorted. For a data
 /// source: all readers of the object that it reads. With `declaration` also the block itself, or the
@@ -50,6 +52,50 @@ pub fn references(
         rows.extend(declared);
     }
     targets(snapshot, rows)
+}
+
+/// The victims of the findings at byte `offset` of their file, sorted. They stand in for the
+/// references of a block that is deleted, whose finding counts in its whole line.
+pub(crate) fn victims_at<'a>(
+    snapshot: &Snapshot,
+    findings: impl Iterator<Item = &'a Finding>,
+    offset: u32,
+) -> Vec<NavigationTarget> {
+    let is_at_cursor = |finding: &&Finding| {
+        let (span, source) = (
+            finding.location.span,
+            snapshot.source(&finding.location.path),
+        );
+        span.touches(offset)
+            || span.range().is_empty()
+                && source.is_some_and(|it| it.line_start(offset) == span.start)
+    };
+    let findings = findings.filter(is_at_cursor);
+    sorted_targets(
+        snapshot,
+        findings.flat_map(|it| victim_locations(snapshot, it)),
+    )
+}
+
+/// The findings can be older than the snapshot, so their rows are not looked up.
+fn victim_locations(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
+    let Some(conflict) = &finding.conflict else {
+        return Vec::new();
+    };
+    if conflict.duplicate_key().is_some() {
+        let related = finding.related.iter().filter(|_| finding.is_cause());
+        return related.map(|it| it.location.clone()).collect();
+    }
+    let is_at_cause = conflict.causes.contains(&finding.parties[0]);
+    let victims = conflict.victims.iter().filter(|_| is_at_cause);
+    let locations = victims.filter_map(|victim| {
+        let location = victim.location.clone()?;
+        let block = snapshot
+            .block_at(&location)
+            .filter(|_| victim.party.row().is_some());
+        Some(block.map_or(location, |block| block.header_location()))
+    });
+    locations.collect()
 }
 
 #[cfg(test)]

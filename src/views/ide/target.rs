@@ -53,7 +53,7 @@ pub(super) fn reader_targets<'a>(
     )
 }
 
-fn sorted_targets(
+pub(super) fn sorted_targets(
     snapshot: &Snapshot,
     locations: impl Iterator<Item = Location>,
 ) -> Vec<NavigationTarget> {

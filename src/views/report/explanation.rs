@@ -6,7 +6,7 @@ use arcstr::ArcStr;
 
 use super::{
     IdentityStatus, MissingOwner, OtherRealmRow, ReadStates, RelatedRow, Relation, ResourceMatch,
-    ResourceReport, RowRelation, related_rows,
+    ResourceReport, RowRelation, related_and_used_rows,
 };
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, UnreachedTag, unreached_tag};
@@ -52,7 +52,7 @@ pub(crate) struct Explanation<'a> {
     pub tag_support: Option<(TagSupport, Evidence)>,
     /// The realm or opt-out in default tags that does not reach it.
     pub unreached_tag: Option<UnreachedTag>,
-    /// Rows that claim, read or own the same object.
+    /// Rows that claim, read, use or own the same object, and those whose objects it uses.
     pub related: Vec<RelatedRow>,
     /// For `terraform_remote_state`: the stacks whose state it reads.
     pub read_states: Option<ReadStates>,
@@ -158,7 +158,7 @@ impl<'a> Explanation<'a> {
             unreached_tag: target.row.and_then(|it| unreached_tag(snapshot, it)),
             read_states,
             missing_owners: missing_owners.unwrap_or_default(),
-            related: related_rows(snapshot, &rows_at_same_address(snapshot, target.row)),
+            related: related_and_used_rows(snapshot, &rows_at_same_address(snapshot, target.row)),
             other_realms: report
                 .as_ref()
                 .map_or_else(Vec::new, |it| it.other_realms()),

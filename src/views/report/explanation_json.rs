@@ -24,6 +24,16 @@ pub(crate) fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -
         let all = rows.map(Into::into).chain(states.map(|(owner, _)| *owner));
         all.map(|it| row_name_json(snapshot, it)).collect()
     };
+    let uses = |relation| {
+        let rows = explanation
+            .related
+            .iter()
+            .filter(|it| it.relation == relation);
+        Value::from_iter(rows.map(|related| {
+            let attributes = json!({ "attributes": related.attributes });
+            merge_objects([row_name_json(snapshot, related.row), attributes])
+        }))
+    };
     let record = explanation.record();
     let report = explanation.report.as_ref();
     let row = report.map(|it| snapshot.row(it.row));
@@ -103,7 +113,8 @@ pub(crate) fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -
         "findings": findings.collect::<Vec<_>>(),
         "limits": limits.collect::<Vec<_>>(),
     });
-    merge_objects([fields, result_json(claim)])
+    let uses = json!({ "used_by": uses(RowRelation::User), "uses": uses(RowRelation::Used) });
+    merge_objects([fields, uses, result_json(claim)])
 }
 
 /// The identity and the reason why there is none; one of them is null.

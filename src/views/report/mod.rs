@@ -20,6 +20,7 @@ mod related;
 mod stack_report;
 mod suggestions;
 mod text;
+mod uses;
 
 pub(crate) use apply_order::ApplyOrder;
 pub(crate) use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
@@ -37,7 +38,8 @@ pub(crate) use query::{
     QueryError, QueryKind, Relation, ResourceMatch, ResourceMatches, find_resources,
 };
 pub(crate) use related::{
-    OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_rows,
+    OtherRealmRow, ReadStates, RelatedRow, RowRelation, group_by_phrase, related_and_used_rows,
+    related_rows,
 };
 pub(crate) use stack_report::StackReport;
 pub(crate) use text::{render_stacks, render_text};

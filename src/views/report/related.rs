@@ -1,19 +1,20 @@
-//! The other rows that claim, read or own the same object.
+//! The other rows that claim, read, use or own the same object.
 
 use std::collections::{BTreeMap, HashMap};
 
+use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use crate::base::text::join_names;
+use crate::base::text::{join_names, join_with};
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{ClaimIndex, Duplicate, RowOrStack, RowRef, Timing};
+use crate::engine::claims::{ClaimIndex, Duplicate, IdUse, RowOrStack, RowRef, Timing};
 use crate::engine::plan::OutputSource;
 use crate::identity::{Identity, Mode};
 
 use super::{IdentityStatus, Relation, ResourceReport, timing_prefix};
 
-/// A row that claims, reads or owns the object of another row.
-#[derive(Clone, Copy)]
+/// A row that claims, reads, uses or owns the object of another row.
+#[derive(Clone)]
 pub(crate) struct RelatedRow {
     /// The related row.
     pub row: RowRef,
@@ -21,6 +22,8 @@ pub(crate) struct RelatedRow {
     pub relation: RowRelation,
     /// When the relation holds.
     pub timing: Timing,
+    /// For a use: the attributes of the user that have the id.
+    pub attributes: Vec<ArcStr>,
     /// Whether an apply ends the relation with harm.
     ends_with_harm: bool,
 }
@@ -29,6 +32,15 @@ impl RelatedRow {
     /// The timing for users: see [`Timing::unless_harmful`].
     pub(crate) fn shown_timing(&self) -> Timing {
         self.timing.unless_harmful(self.ends_with_harm)
+    }
+
+    /// ` in ATTRIBUTES` for a use, otherwise nothing. `name` writes an attribute.
+    pub(crate) fn attribute_suffix(&self, name: impl Fn(&str) -> String) -> String {
+        if self.attributes.is_empty() {
+            return String::new();
+        }
+        let names = self.attributes.iter().map(|attribute| name(attribute));
+        format!(" in {}", join_with("and", names))
     }
 }
 
@@ -43,26 +55,74 @@ pub enum RowRelation {
     Owner,
     /// One of the two harms the other through a slot, a list or a parent.
     Overlapping,
+    /// A resource that has its id in an attribute.
+    User,
+    /// Manages an object whose id the row has in an attribute.
+    Used,
 }
 
 impl RowRelation {
-    /// All relations, in the order of lenses.
-    pub const ALL: [Self; 4] = [Self::Reader, Self::Claimant, Self::Overlapping, Self::Owner];
+    /// The relations that have a lens, in the order of lenses.
+    pub const WITH_LENS: [Self; 5] = [
+        Self::Reader,
+        Self::User,
+        Self::Claimant,
+        Self::Overlapping,
+        Self::Owner,
+    ];
 
-    /// `also claimed by`, `read by`, `owned by` or `overlaps with`.
+    /// The words before the related rows, such as `read by`.
     pub(crate) fn phrase(self) -> &'static str {
         match self {
             RowRelation::Claimant => "also claimed by",
             RowRelation::Reader => "read by",
             RowRelation::Owner => "owned by",
             RowRelation::Overlapping => "overlaps with",
+            RowRelation::User => "used by",
+            RowRelation::Used => "uses",
         }
     }
 }
 
-/// The rows that claim, read or own the objects of `own`. A row occurs once for each relation.
+/// The rows that claim, read, use or own the objects of `own`. A row occurs once for each relation.
 pub(crate) fn related_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
     related_rows_in(snapshot, &snapshot.claims, own)
+}
+
+/// Like [`related_rows`], and the rows whose objects `own` uses. That search is too slow for lenses.
+pub(crate) fn related_and_used_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
+    let mut related = related_rows(snapshot, own);
+    let uses = own
+        .iter()
+        .flat_map(|row| snapshot.claims.objects_used_by(*row));
+    related.extend(rows_of_uses(uses, RowRelation::Used));
+    related
+}
+
+/// The users or the owners of some uses, sorted, each once.
+fn rows_of_uses(
+    uses: impl Iterator<Item = IdUse>,
+    relation: RowRelation,
+) -> impl Iterator<Item = RelatedRow> {
+    let mut rows = BTreeMap::new();
+    for used in uses {
+        let row = match relation {
+            RowRelation::User => used.user,
+            _ => used.owner,
+        };
+        let related = rows.entry(row).or_insert_with(|| RelatedRow {
+            row,
+            relation,
+            timing: used.timing,
+            attributes: Vec::new(),
+            ends_with_harm: false,
+        });
+        related.timing = related.timing.or(used.timing);
+        if !related.attributes.contains(&used.attribute) {
+            related.attributes.push(used.attribute);
+        }
+    }
+    rows.into_values()
 }
 
 /// Like [`related_rows`], also for the index with other repositories.
@@ -84,6 +144,7 @@ pub(super) fn related_rows_in(
                 row,
                 relation,
                 timing,
+                attributes: Vec::new(),
                 ends_with_harm,
             }),
         }
@@ -124,6 +185,8 @@ pub(super) fn related_rows_in(
             }
         }
     }
+    let uses = own.iter().flat_map(|row| claims.users_of(*row));
+    related.extend(rows_of_uses(uses, RowRelation::User));
     related
 }
 
@@ -140,13 +203,13 @@ fn other_claims(group: &Duplicate, own: Timing) -> impl Iterator<Item = (RowRef,
 }
 
 /// Groups related rows by their phrase, such as `after the next apply: read by`.
-pub(crate) fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<RowRef>)> {
-    let mut groups: BTreeMap<_, Vec<RowRef>> = BTreeMap::new();
+pub(crate) fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<&RelatedRow>)> {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for resource in related {
         let group = groups
             .entry((resource.relation, resource.shown_timing()))
             .or_default();
-        group.push(resource.row);
+        group.push(resource);
     }
     let phrase =
         |(relation, timing): (RowRelation, _)| timing_prefix(timing).to_owned() + relation.phrase();

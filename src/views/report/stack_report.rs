@@ -1,4 +1,4 @@
-//! Everything known about one stack: its dependencies in both directions, and its findings.
+//! Everything known about one stack: its dependencies and uses in both directions, and its findings.
 
 use std::collections::HashSet;
 
@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
-use crate::engine::claims::{RowOrStack, StackDependency};
+use crate::engine::claims::{IdUse, RowOrStack, RowRef, StackDependency};
 use crate::engine::plan::Stack;
 use crate::inputs::state::merge_objects;
 
@@ -18,6 +18,10 @@ pub(crate) struct StackReport<'a> {
     pub(super) reads: Vec<&'a StackDependency>,
     /// The dependencies on the stack, sorted by reader.
     pub(super) read_by: Vec<&'a StackDependency>,
+    /// The objects of other stacks that it uses, sorted by owner.
+    pub(super) uses: Vec<IdUse>,
+    /// The uses of its objects, sorted by user.
+    pub(super) used_by: Vec<IdUse>,
     /// The findings in the stack and those that harm it, one for each duplicate.
     pub(super) findings: Vec<&'a Finding>,
 }
@@ -43,8 +47,18 @@ impl<'a> StackReport<'a> {
         findings.extend(others.into_iter().filter(is_related));
         let mut objects = HashSet::new();
         findings.retain(|finding| finding.object().is_none_or(|key| objects.insert(key)));
+        let mut uses = snapshot.claims.used_objects(stack.id);
+        uses.sort_by_key(|used| used.owner);
+        let rows = stack.rows.indices().map(|row| RowRef {
+            stack: stack.id,
+            row,
+        });
+        let mut used_by = Vec::from_iter(rows.flat_map(|row| snapshot.claims.users_of(row)));
+        used_by.sort_unstable();
         Self {
             stack,
+            uses,
+            used_by,
             reads: select(|read| (read.reader, read.owner)),
             read_by: select(|read| (read.owner, read.reader)),
             findings,
@@ -79,6 +93,8 @@ impl<'a> StackReport<'a> {
             "claims": self.claim_count(),
             "reads": Vec::from_iter(self.reads.iter().map(dependency_json)),
             "read_by": Vec::from_iter(self.read_by.iter().map(dependency_json)),
+            "uses": Vec::from_iter(self.uses.iter().map(|it| it.to_json(snapshot))),
+            "used_by": Vec::from_iter(self.used_by.iter().map(|it| it.to_json(snapshot))),
             "findings": Vec::from_iter(findings),
         })
     }

@@ -279,7 +279,9 @@ impl ReportPrinter<'_> {
         }
         self.write_heading("  Others");
         for (phrase, rows) in group_by_phrase(&explanation.related) {
-            self.write_rows(&phrase, &rows, |printer, row| printer.describe_row(*row));
+            self.write_rows(&phrase, &rows, |printer, related| {
+                printer.describe_row(related.row) + &related.attribute_suffix(str::to_owned)
+            });
         }
         if has_no_owner {
             self.write_line("    no stack of this workspace owns it");

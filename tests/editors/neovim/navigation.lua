@@ -28,7 +28,8 @@ end
 
 editor.run(function()
   local client = editor.open(DATA)
-  editor.becomes(editor.diagnostics, editor.example, 'the diagnostics')
+  local unapplied = 'live/web/remote.tf 0:60-0:64 information apply-order'
+  editor.becomes(editor.diagnostics, editor.example_but('^$', { unapplied }), 'the diagnostics')
 
   -- a definition in another stack's file
   editor.go(1, 10)
@@ -39,12 +40,13 @@ editor.run(function()
   local references = list_locations(function(on_list)
     vim.lsp.buf.references({ includeDeclaration = false }, { on_list = on_list })
   end)
-  editor.equal(references, { DATA .. ' 1:0' }, 'the references')
+  editor.equal(references, { DATA .. ' 1:0', 'live/web/loadbalancer.tf 23:0' }, 'the references')
 
   -- a code lens opens the reader
-  editor.becomes(lenses, { '0 read by 1 stack', '6 read by 1 stack' }, 'the lenses of the owner')
+  editor.becomes(lenses, { '0 read by 1 stack', '6 read by 1 stack', '6 used by 1 stack' }, 'the lenses of the owner')
+  editor.go(0, 0)
   vim.lsp.codelens.run()
-  editor.becomes(here, DATA .. ' 1:0', 'the location of the reader')
+  editor.becomes(here, DATA .. ' 7:0', 'the location of the reader')
   editor.becomes(lenses, {
     '1 owned by live/account → aws_acm_certificate.wildcard',
     '7 owned by live/account → aws_route53_zone.public',

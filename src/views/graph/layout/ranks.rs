@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use petgraph::algo::{greedy_feedback_arc_set, toposort};
+use petgraph::algo::{greedy_feedback_arc_set, has_path_connecting, toposort};
 use petgraph::graphmap::DiGraphMap;
 use petgraph::stable_graph::StableDiGraph;
 use petgraph::unionfind::UnionFind;
@@ -31,7 +31,14 @@ pub(super) struct Arc {
 
 impl Ranks {
     pub(super) fn new(graph: &Graph, stacks: &[usize]) -> Self {
-        let (arrows, dag) = remove_cycles(arrows(graph, stacks));
+        let is_use = |arrow: &Arrow| {
+            arrow
+                .2
+                .is_some_and(|at| graph.dependencies[at].reads.is_empty())
+        };
+        let (uses, others) = arrows(graph, stacks).into_iter().partition(is_use);
+        let (mut arrows, mut dag) = remove_cycles(others);
+        arrows.extend(follow_order(uses, &mut dag));
         let mut rank = assign_ranks(&dag, stacks);
         // removes empty columns
         let used: BTreeSet<usize> = rank.values().copied().collect();
@@ -101,6 +108,18 @@ fn remove_cycles(mut arrows: Vec<Arrow>) -> (Vec<Arrow>, DiGraphMap<usize, ()>) 
     }
     let dag = arrows.iter().map(|(from, to, _)| (*from, *to)).collect();
     (arrows, dag)
+}
+
+/// Adds arrows to a graph without cycles. Reverses those that contradict its order.
+fn follow_order(mut arrows: Vec<Arrow>, dag: &mut DiGraphMap<usize, ()>) -> Vec<Arrow> {
+    for (from, to, _) in &mut arrows {
+        let [start, end] = [*from, *to].map(|stack| dag.add_node(stack));
+        if has_path_connecting(&*dag, end, start, None) {
+            std::mem::swap(from, to);
+        }
+        dag.add_edge(*from, *to, ());
+    }
+    arrows
 }
 
 /// The column of each stack: right of its owners. Stacks with more readers than owners are next to

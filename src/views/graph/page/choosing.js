@@ -31,12 +31,15 @@ const leave = () => {
 nodes.forEach((node, stack) => {
   const { owners, readers, duplicates } = about[stack];
   const it = graph.stacks[stack];
+  const [used, users] = [owners, readers].map((all) => all.filter(hasOnlyUses).length);
   const label = [
     it.name,
     it.elsewhere ? 'in another repository' : counted(it.claims, 'claim'),
-    `reads from ${counted(owners.length, 'stack')}`,
-    `read by ${counted(readers.length, 'stack')}`,
+    `reads from ${counted(owners.length - used, 'stack')}`,
+    `read by ${counted(readers.length - users, 'stack')}`,
   ];
+  if (used) label.push(`uses objects of ${counted(used, 'stack')}`);
+  if (users) label.push(`used by ${counted(users, 'stack')}`);
   if (duplicates.length) label.push(`manages ${counted(duplicates.length, 'object')} that others manage`);
   if (it.cycle !== null) label.push('on a cycle');
   if (it.unreadable.length) label.push('a state could not be read');

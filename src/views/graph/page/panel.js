@@ -99,6 +99,9 @@ const list = (items, made) => {
   }
   return element('ul', {}, ...rows);
 };
+const action = (it) => (it.kind === 'uses'
+  ? [' uses ', rowLink(it.owner, 'a resource'), ' in ', element('code', {}, it.attribute)]
+  : [' reads ', rowLink(it.owner, it.kind === 'inferred' ? 'a resource' : 'the state')]);
 const dependency = (at, name) => {
   const { objects } = graph.dependencies[at];
   return [
@@ -106,7 +109,7 @@ const dependency = (at, name) => {
     list(objects, (it) => [
       ...(it.kind === 'inferred' ? [identity(it)] : []),
       ...(WHEN[it.when] ? [element('div', { class: 'shared' }, WHEN[it.when])] : []),
-      element('div', {}, rowLink(it.reader, it.kind === 'declared' ? 'a declared dependency' : 'a resource'), ' reads ', rowLink(it.owner, it.kind === 'inferred' ? 'a resource' : 'the state')),
+      element('div', {}, rowLink(it.reader, it.kind === 'declared' ? 'a declared dependency' : 'a resource'), ...action(it)),
     ]),
   ];
 };
@@ -160,14 +163,15 @@ const details = (stack) => {
     element('div', { class: 'shared' }, harm.title),
     element('div', {}, other(harm.stack), ' ', link(harm.address ?? harm.source.path, harm.source)),
   ])] : []);
-  section(
-    `Reads from ${counted(owners.length, 'stack')}`,
-    owners.flatMap((at) => dependency(at, 'owner')),
-  );
-  section(
-    `Read by ${counted(readers.length, 'stack')}`,
-    readers.flatMap((at) => dependency(at, 'reader')),
-  );
+  for (const [title, all, name, isUse] of [
+    ['Reads from', owners, 'owner', false],
+    ['Read by', readers, 'reader', false],
+    ['Uses objects of', owners, 'owner', true],
+    ['Used by', readers, 'reader', true],
+  ]) {
+    const listed = all.filter((at) => hasOnlyUses(at) === isUse);
+    section(`${title} ${counted(listed.length, 'stack')}`, listed.flatMap((at) => dependency(at, name)));
+  }
   section(
     `Manages ${counted(duplicates.length, 'object')} that others manage`,
     duplicates.length ? [list(duplicates.map((at) => graph.duplicates[at]), (group) => [

@@ -7,7 +7,7 @@ use crate::identity::{Declaration, IdOrigin, IdSource, Identity, Realm, Section,
 use crate::language::eval::Location;
 use crate::views::report::markdown::{code, prose, table_cell};
 use crate::views::report::{
-    IdentityStatus, Markup, ResourceReport, describe_state, group_by_phrase, related_rows,
+    IdentityStatus, Markup, ResourceReport, describe_state, group_by_phrase, related_and_used_rows,
 };
 
 use super::HoverPrinter;
@@ -111,10 +111,10 @@ impl HoverPrinter<'_> {
         ))
     }
 
-    /// The rows that claim, read or own the same object, in one line for each relation.
+    /// The rows that are related to the resource, in one line for each relation.
     fn related_lines(&self, report: &ResourceReport) -> Vec<String> {
-        let related = group_by_phrase(&related_rows(self.snapshot, &[report.row]));
-        let mut lines: Vec<_> = related
+        let related = related_and_used_rows(self.snapshot, &[report.row]);
+        let mut lines: Vec<_> = group_by_phrase(&related)
             .iter()
             .map(|(phrase, rows)| format!("{} {}", capitalize(phrase), self.row_links(rows)))
             .collect();

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use crate::base::text::escape_control_characters;
 use crate::engine::analysis::Snapshot;
-use crate::engine::claims::{RowOrStack, StackDependency};
+use crate::engine::claims::{IdUse, RowOrStack, StackDependency};
 use crate::engine::plan::Stack;
+use crate::inputs::project::StackId;
 use crate::views::report::{StackReport, describe_gap, name_in_stack, timing_prefix};
 
 use super::ReportPrinter;
@@ -56,6 +57,8 @@ impl ReportPrinter<'_> {
         }
         self.write_dependencies("Reads from", &report.reads, |read| read.owner);
         self.write_dependencies("Is read by", &report.read_by, |read| read.reader);
+        self.write_uses("Uses objects of", &report.uses, |used| used.owner.stack);
+        self.write_uses("Is used by", &report.used_by, |used| used.user.stack);
         if !report.findings.is_empty() {
             self.write_heading("  Findings");
         }
@@ -75,6 +78,19 @@ impl ReportPrinter<'_> {
                 "option",
                 &format!("{option}={}", self.snapshot.relative(file)),
             );
+        }
+    }
+
+    /// Lists the uses below the name of the other stack.
+    fn write_uses(&mut self, heading: &str, uses: &[IdUse], other: fn(&IdUse) -> StackId) {
+        if !uses.is_empty() {
+            self.write_heading(&format!("  {heading}"));
+        }
+        for uses in uses.chunk_by(|first, second| other(first) == other(second)) {
+            let name = escape_control_characters(other(&uses[0]).name());
+            self.write_rows(&name, uses, |printer, used| {
+                timing_prefix(used.timing).to_owned() + &used.describe(printer.snapshot)
+            });
         }
     }
 

@@ -306,7 +306,7 @@ fn an_edit_of_the_other_stack_updates_the_finding() {
     let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
     for (text, count) in [(format!("{AWS}resource {block}\n"), 1), (AWS.to_owned(), 0)] {
         let text = text.replace('\'', "\"");
-        workspace.open_document(&fixture.path("a/main.tf"), Source::new(&*text));
+        workspace.open_document(&fixture.path("a/main.tf"), Source::new(&text));
         let (snapshot, diff) = analyzer.update(&mut workspace);
         findings.update_single_stack(&snapshot, &diff, &Default::default());
         findings.update_cross_stack(&snapshot);
