@@ -97,9 +97,9 @@ await scenario(async (page) => {
 await scenario(async (page) => {
   const before = await stack(page, 'network').locator('rect').boundingBox();
   await page.mouse.move(before.x, before.y);
-  await page.mouse.wheel(0, -400);
   const fitting = await scale(page);
-  await page.waitForFunction((was) => document.getElementById('view').transform.baseVal.consolidate().matrix.a !== was, fitting).catch(() => {});
+  await page.mouse.wheel(0, -400);
+  await page.waitForFunction((was) => document.getElementById('view').transform.baseVal.consolidate().matrix.a !== was, fitting);
   const after = await stack(page, 'network').locator('rect').boundingBox();
   assert.ok(after.width > before.width * 1.5, `${after.width} after ${before.width}`);
   assert.ok(Math.hypot(after.x - before.x, after.y - before.y) < 2);
