@@ -9,7 +9,7 @@
 //! `deposed=…`, `tainted`, `skip_destroy`, or `untaggable` for a row without tags. `.NAME=…` is any
 //! other attribute, `.NAME[]=A,B` a list, `@KEY=…` a key of the Terraform identity, and `␣` a space
 //! in a value.
-//! `tag:KEY=…` and `all-tag:KEY=…` are other tags, and `filter:NAME=A,B` is a filter of a search.
+//! `tag:KEY=…` and `all-tag:KEY=…` set any tag, and `filter:NAME=A,B` is a filter of a search.
 //! A line `output.NAME` is an output, and `output.NAME=JSON` one with this value.
 //!
 //! Files below `github.com/acme/payments/` are not in the workspace. They are a repository that has

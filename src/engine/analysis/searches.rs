@@ -123,7 +123,7 @@ impl Snapshot {
         };
         let criteria = || question.criteria.iter();
         let may_match = |object: &SearchableObject| {
-            (object.row.is_none() || !is_other_scope(&object.scope, &scope))
+            (object.row.is_none() || !differs_in_scope(&object.scope, &scope))
                 && criteria().all(|it| it.matches(&object.properties) != Some(false))
         };
         let matches = |object: &SearchableObject| {
@@ -143,7 +143,7 @@ impl Snapshot {
     }
 }
 
-fn is_other_scope(one: &SearchScope, other: &SearchScope) -> bool {
+fn differs_in_scope(one: &SearchScope, other: &SearchScope) -> bool {
     let mut parts = one.iter().zip(other);
     parts.any(|(one, other)| one.is_some() && other.is_some() && one != other)
 }
@@ -161,5 +161,6 @@ fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &SearchScope) -
         || rows()
             .any(|row| row.address.mode == Mode::Managed && is_type(&row.address.resource_type));
     has_type
-        && (rows().next().is_none() || rows().any(|it| !is_other_scope(&recorded_scope(it), scope)))
+        && (rows().next().is_none()
+            || rows().any(|it| !differs_in_scope(&recorded_scope(it), scope)))
 }
