@@ -90,7 +90,7 @@ impl Baseline {
                 .unwrap_or_else(|| fingerprints.any(|it| self.accepts(it, finding.harm())));
             is_uncertain |= is_known && conflicts.is_none() && has_unhashed_victims(finding);
             position += 1;
-            // An accepted note must not let an apply pass in the wrong order.
+            // A finding in the baseline must not let an apply pass in the wrong order.
             !is_known || finding.is_about_order() && finding.severity == Severity::Error
         });
         is_uncertain

@@ -41,7 +41,7 @@ pub(crate) struct ResourceType {
 
     /// The forms of its id. For a new object, the first one that fits the arguments counts.
     id: Vec<IdForm>,
-    /// The form of its id around the `id` that the cloud generates, if an import takes only that part.
+    /// The form of the full id, if an import takes only the part that the cloud generates (`id`).
     generated_id: Option<Box<IdForm>>,
     /// The parts of the placement that the ids of its settings have, and its own id lacks.
     pub(super) id_lacks: Vec<PlacementPart>,
@@ -64,8 +64,8 @@ pub(crate) struct ResourceType {
     pub(super) short_id: Option<&'static str>,
     /// The attributes by which other resources can mention its object, beside the usual id.
     pub(super) further_ids: BTreeMap<&'static str, FurtherId>,
-    /// Whether it has the id of the object that it is a setting of. Unlike [`Self::foreign_id`], this
-    /// leaves its identity as it is.
+    /// Whether it is a setting of another object, and has the id of that object. Unlike
+    /// [`Self::foreign_id`], this does not change its identity.
     pub(super) carries_id: bool,
     /// Whether its users need the object only while they are created or started, such as an image.
     pub users_survive: bool,

@@ -23,7 +23,7 @@ pub(super) static TABLES: LazyLock<TypeTables> = LazyLock::new(|| {
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 struct TypesFile {
     scopes: Scopes,
-    /// Of several that fit an id, the first counts.
+    /// If several suffixes fit an id, the first one counts.
     id_suffixes: Vec<IdSuffix>,
     /// `*ENDING` stands for all types of the provider with that ending. They inherit from its row.
     types: BTreeMap<Box<str>, Box<ResourceType>>,

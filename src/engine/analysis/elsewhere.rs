@@ -130,7 +130,7 @@ impl Snapshot {
             })
     }
 
-    /// The future of a mention in another repository. Nothing is known about its next apply.
+    /// The [`FutureUse`] of a mention in another repository, whose next apply is unknown.
     pub(super) fn published_use(&self, row: RowRef, mention: &Mention) -> FutureUse {
         let stack = self
             .elsewhere

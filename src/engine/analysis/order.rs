@@ -37,7 +37,8 @@ impl Snapshot {
         conflicts
     }
 
-    /// Without a whole state, each resource looks new. And equal ids in two realms are two objects.
+    /// Whether the states prove that the cause must wait. Without a whole state, each resource looks
+    /// new. Equal ids in two realms are two objects.
     fn is_wait_proven(&self, conflict: &Conflict) -> bool {
         let (cause, victim) = (conflict.causes[0].stack, conflict.victims[0].party.stack);
         let realms = |stack| &self.stacks.lazy(stack).outline.realms;

@@ -130,7 +130,7 @@ impl Snapshot {
         })
     }
 
-    /// Stands for the stacks whose outputs a stack reads. `None` if one of them cannot be cached.
+    /// The digest of the stacks whose outputs a stack reads. `None` if one of them cannot be cached.
     pub(crate) fn output_owners_digest(&self, stack: StackId) -> Option<Digest> {
         let states = self.stacks.lazy(stack).readable_states.iter();
         let digests = states.map(|(_, state)| self.stacks.lazy(state.owner).digest);

@@ -1,7 +1,7 @@
 //! Finds the data sources whose search no longer finds anything after another stack's apply.
 //!
-//! The index knows the objects that a search has found. Only if an apply changes all of them, the
-//! criteria are evaluated and compared with the objects after the apply.
+//! The index knows the objects that a search has found. The criteria are evaluated only if an apply
+//! changes all of these objects. They are then compared with the objects after the apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -111,8 +111,9 @@ impl Snapshot {
         criteria.iter().find(is_lost).map(Some)
     }
 
-    /// An object of an owner counts if it may match. That of another stack must certainly match in
-    /// the same account and region, because environments repeat their tags.
+    /// Whether the search finds another object. An object of an owner counts if it may match. An
+    /// object of another stack must certainly match in the same account and region, because
+    /// environments repeat their tags.
     fn finds_other_object(&self, question: &SearchQuestion) -> bool {
         let first = question.owners[0];
         let record = self.stack(first).record(first.row);

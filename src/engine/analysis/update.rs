@@ -2,7 +2,8 @@
 //!
 //! An edit invalidates its file, the module of that file, the stacks that use the module, and the
 //! claims of these stacks. A new state also invalidates the stacks that read its outputs. Everything
-//! else is reused. Stacks are discovered again only if that edit could add or remove one, or if the files in the workspace changed.
+//! else is reused. Stacks are discovered again only if the edit could add or remove one, or if the
+//! files in the workspace changed.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -182,7 +183,7 @@ enum StackUpdate {
     Recompute(Arc<StackDefinition>, Option<Arc<ModuleTree>>),
 }
 
-/// The same with its inputs. Each lacks the states of the other stacks.
+/// A stack with its inputs. The inputs still lack the states of the other stacks.
 enum ResolvedStack {
     Unchanged(Arc<LazyStack>),
     Changed(Box<StackInput>),
@@ -459,7 +460,7 @@ impl AnalysisCache {
         }
     }
 
-    /// Lists the states again if a stack has another one. The readers of that state then change too.
+    /// Lists the readable states again if a stack has a new state. Its readers then count as changed.
     fn update_readable_states(&mut self, stacks: &mut [ResolvedStack]) {
         let previous = &self.snapshot.stacks;
         let offers_other_state = |stack: &ResolvedStack| match stack {

@@ -21,9 +21,9 @@ use super::Snapshot;
 /// The users of the ids that one row loses.
 #[derive(Default)]
 struct Users {
-    /// By party and attribute.
+    /// The users that keep the use, by party and attribute.
     staying: BTreeMap<(RowOrStack, Option<ArcStr>), Victim>,
-    /// Their own next apply ends the use.
+    /// The users whose own next apply ends the use.
     leaving: Vec<Victim>,
 }
 
@@ -140,7 +140,8 @@ impl Snapshot {
         }
     }
 
-    /// A real plan shows the ids of its stack, so that needs no evaluation.
+    /// Adds the users that have a lost id in an argument. A stack with a real plan needs no
+    /// evaluation, because the plan shows its ids.
     fn add_configured_users(
         &self,
         claims: &ClaimIndex,

@@ -150,7 +150,7 @@ impl ClaimIndex {
         key.map_or(SharedKey::LostIds(owner), SharedKey::Object)
     }
 
-    /// The rows whose [`Self::loss_key`] is that of an object.
+    /// The rows that remove an object. They all have its [`Self::loss_key`].
     pub(crate) fn removing_rows(&self, key: &ObjectKey) -> impl Iterator<Item = RowRef> {
         let managers = self.managers_of(key).into_iter();
         let removing = managers.filter(|manager| manager.role.action.removes_object());

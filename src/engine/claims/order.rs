@@ -163,8 +163,8 @@ impl ClaimIndex {
         (is_created && !stack.state.is_same(&reader.state)).then_some(*creator)
     }
 
-    /// The row that gives up the object that a data source has read, if its stack creates one with
-    /// the new name. This needs no predictable id.
+    /// Finds the row that removes the object that a data source has read. Its stack must also create
+    /// an object with the name that the data source now asks for. This needs no predictable id.
     fn find_renaming_owner(&self, reader: &StackFacts, read: &NewRead) -> Option<RowRef> {
         let old = reader.uses_of_row(read.previous?).first()?;
         let wanted = LookupName::certain(read.name.clone());
@@ -208,7 +208,7 @@ impl KeyUser<'_> {
         };
         match self.used.action {
             Action::Destroy => true,
-            // With a doubt, the call of an unread module is gone.
+            // A doubt here means that the call of an unread module is gone.
             Action::Forget => {
                 self.used.role() == OverlapRole::Content && (self.used.doubt.is_some() || moves())
             }
@@ -216,7 +216,7 @@ impl KeyUser<'_> {
         }
     }
 
-    /// The role of the uses that must end before the next apply of this one.
+    /// The role of the uses that must end before the stack of this use is applied.
     fn awaited_role(&self, users: &[Self]) -> Option<OverlapRole> {
         match self.used.role() {
             OverlapRole::Parent => self.used.is_removal().then_some(OverlapRole::Content),

@@ -153,7 +153,7 @@ impl ClaimIndex {
         output: MissingOutput,
         readers: Vec<(StackId, Location)>,
     ) -> Option<Conflict> {
-        // An empty state shows a teardown only if the owner's change is one too.
+        // The reader's empty state proves a teardown only if the owner's change may be a teardown too.
         let empty_state = if output
             .shape_change
             .is_some_and(ShapeChange::may_be_teardown)

@@ -125,8 +125,8 @@ impl StackFacts {
         Some(doubt.cloned().map(HarmDoubt::Successor))
     }
 
-    /// Whether a whole id is wanted, and a successor with the right name certainly gets another one.
-    /// For example, its path differs.
+    /// Whether the reader asks for a whole id, and a successor with the right name certainly gets
+    /// another id. For example, its path differs.
     fn gets_other_id(&self, successor: &Successor, wanted: &LookupName) -> bool {
         let managed = || {
             let objects = self.objects.iter();

@@ -28,7 +28,7 @@ pub(super) struct SearchFacts {
 pub(super) struct SearchResult {
     pub(super) row: RowId,
     pub(super) address: Address,
-    /// Never empty. One object can have several.
+    /// Never empty. One object can have several ids.
     ids: Box<[IdHash]>,
     /// Whether the next apply deletes the data source.
     pub(super) is_gone: bool,
@@ -127,8 +127,8 @@ impl ClaimIndex {
             .collect()
     }
 
-    /// The data sources whose found objects all change, with the sorted rows of these objects. Each
-    /// belongs to the first of its rows only, so that a list has one finding.
+    /// The data sources whose found objects all change, with the sorted rows of these objects. A data
+    /// source is returned only for the first of these rows, so that a list has one finding.
     pub(crate) fn endangered_searches(&self, owner: RowRef) -> Vec<(RowRef, Vec<RowRef>)> {
         let is_changed = |row: &RowRef| {
             let changed = &self.facts(row.stack).searches.changed_rows;

@@ -19,7 +19,7 @@ use super::{ClaimIndex, ObjectKey, RowRef, StackFacts, Timing};
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct ShortIds {
     named: Box<[(RowId, IdHash)]>,
-    /// The objects that the facts of the stack have for these rows.
+    /// The object of each of these rows, as the facts of the stack have it now.
     resolved: Vec<(RowId, ObjectKey)>,
 }
 
@@ -45,7 +45,7 @@ impl ClaimIndex {
         }
     }
 
-    /// New facts for the stacks whose short ids name other objects than their facts have.
+    /// Builds new facts for each stack in which a short id now names another object.
     pub(crate) fn resolve_short_ids<'a>(
         &self,
         plan_stack: impl Fn(StackId) -> &'a Stack,

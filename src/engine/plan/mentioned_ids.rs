@@ -148,7 +148,8 @@ fn find_planned_mentions(stack: &Stack, changes: &Changes, owned: &OwnedIds) -> 
     mentions
 }
 
-/// Refuses the mentions of a row with an ignore comment, and echoes that no block sets.
+/// Whether a mention counts. It does not if its row has an ignore comment. An attribute that repeats
+/// other resources counts only if the block sets it.
 fn counts(stack: &Stack, used: &RowMention) -> bool {
     let (row, attribute) = (&stack.rows[used.row], &*used.mention.attribute);
     let is_set = || {

@@ -38,9 +38,9 @@ const EXCLUDING_WORDS: [&str; 10] = [
 #[derive(Deserialize)]
 #[serde(bound(deserialize = "'de: 'static"))]
 struct ComputedAttributes {
-    /// The names that are only computed, except in these types.
+    /// Names that no configuration can set, each with the types that are an exception.
     except: FxHashMap<&'static str, Vec<&'static str>>,
-    /// The names that are only computed in these types.
+    /// Names that no configuration can set in the listed types.
     only: FxHashMap<&'static str, Vec<&'static str>>,
     /// The top-level names that are optional and computed in these types.
     kept: FxHashMap<&'static str, Vec<&'static str>>,
@@ -85,7 +85,7 @@ pub(crate) fn can_mention_nested(resource_type: &str, block: &str, attribute: &s
     !is_computed(resource_type, &format_compact!("{block}.{attribute}"))
 }
 
-/// Whether the ids below a key need no object, at any depth and in any spelling of its words.
+/// Whether the ids at any depth below a key are no mentions. The spelling of the key does not matter.
 pub(crate) fn is_ignored_key(key: &str) -> bool {
     let is_in = |words: &[&str], word: &[u8]| {
         words

@@ -117,8 +117,9 @@ impl<'de> DeserializeSeed<'de> for IdFinder<'_> {
     }
 }
 
-/// Whether `serde_json` has passed a whole value that Rust cannot hold: a text in Latin-1, or a huge
-/// number. It is no id, and must not make its state unreadable. Only the message shows this.
+/// Whether `serde_json` has consumed a whole value that Rust cannot hold: a text in Latin-1, or a huge
+/// number. Such a value is no id, and must not make its state unreadable. Only the message of the
+/// error shows this case.
 #[cold]
 pub(crate) fn is_unrepresentable(error: &impl fmt::Display) -> bool {
     let message = error.to_string();

@@ -38,10 +38,10 @@ const REVEALING_FUNCTIONS: [&str; 6] = [
     "strrev",
 ];
 
-/// No suffix of an id starts at one of its first separators.
+/// The number of separators at the start of an id at which no suffix can begin.
 const SEPARATORS_BEFORE_NAME: usize = 5;
 
-/// Each separator adds a pattern, so a longer text only counts with its start.
+/// Each separator adds a pattern, so only the start of a longer text counts.
 const MAX_SEPARATORS: usize = 16;
 
 static FIRST_WORDS: LazyLock<Regex> = LazyLock::new(|| {

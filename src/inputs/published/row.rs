@@ -67,7 +67,7 @@ impl IndexStack {
         self.repository.is_none()
     }
 
-    /// Tells it from all other published stacks.
+    /// The keys that distinguish this stack from all other published stacks.
     pub(crate) fn keys(&self) -> [IndexKey; 2] {
         [self.stack_key, self.state_key]
     }

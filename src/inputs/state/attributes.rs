@@ -1,6 +1,6 @@
-//! Reads the few attributes that identities and keys need. States contain secrets, so no other attribute and no
-//! other tag is kept, except for the hashes of the ids in them, and of the properties that searches
-//! compare.
+//! Reads the few attributes that identities and keys need. States contain secrets, so no other
+//! attribute and no other tag is kept. Only hashes remain: of the ids in them, and of the properties
+//! that searches compare.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};

@@ -24,7 +24,7 @@ static NESTED_NAMES: LazyLock<FxHashSet<&str>> = LazyLock::new(|| {
 /// One attribute that a key may have.
 #[derive(Default)]
 pub(super) struct KeyAttribute {
-    /// Each with its name in a nested block, or with an empty name.
+    /// Each text has its name in a nested block, or an empty name.
     texts: SmallVec<[(&'static str, CompactString); 1]>,
     /// The ids in all of its texts, also in those that no key has.
     pub ids: Vec<FoundId>,

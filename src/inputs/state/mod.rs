@@ -128,14 +128,14 @@ impl State {
         self.cached_at.is_some() && !self.missing_facts.is_empty()
     }
 
-    /// Whether that release stored rows without their mentions.
+    /// Whether an older release stored the rows without their mentions.
     pub(crate) fn lacks_mentions(&self) -> bool {
         self.cached_at.is_some()
             && !self.rows.is_empty()
             && self.missing_facts.contains(&InventoryFact::Mentions)
     }
 
-    /// Whether that release left out facts without which the state does not count as current.
+    /// Whether an older release left out facts that a current state must have.
     pub(crate) fn lacks_required_facts(&self) -> bool {
         self.cached_at.is_some() && self.missing_facts.iter().any(|fact| fact.is_required())
     }

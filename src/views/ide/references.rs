@@ -55,7 +55,7 @@ pub fn references(
 }
 
 /// The victims of the findings at byte `offset` of their file, sorted. They stand in for the
-/// references of a block that is deleted, whose finding counts in its whole line.
+/// references of a deleted block. The finding of such a block matches anywhere in its line.
 pub(crate) fn victims_at<'a>(
     snapshot: &Snapshot,
     findings: impl Iterator<Item = &'a Finding>,

@@ -20,7 +20,7 @@ pub(crate) struct ApplyOrder {
     pub waves: Vec<Vec<StackId>>,
     /// Stacks that must wait for each other. They share a wave, although no order is safe.
     pub cycles: Vec<Vec<StackId>>,
-    /// A stack, and one that it must wait for although that is in no wave.
+    /// Each pair is a stack and a stack that it must wait for. The second one is in no wave.
     pub outside: Vec<LaterAndEarlier>,
 }
 

@@ -25,7 +25,7 @@ pub(crate) struct ScopedId {
     placement: Option<[ArcStr; 2]>,
 }
 
-/// Each role has its own key. So one user does not fetch the thousands of others.
+/// Each role has its own key in the index, so a user does not fetch thousands of other users.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum IdRole {
     Owner,
@@ -74,7 +74,7 @@ impl RecordedId<'_> {
         IndexSubject::Id(self.id.clone(), role)
     }
 
-    /// The subject that has the other side of its uses.
+    /// The subject that finds the users of an owned id, or the owners of a mentioned id.
     pub(super) fn counterpart(self) -> IndexSubject {
         IndexSubject::Id(
             self.id,

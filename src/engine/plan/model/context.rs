@@ -21,7 +21,7 @@ pub struct StackContext {
     /// The tag support of the types in the state.
     pub(crate) observed_types: Arc<FxHashMap<ArcStr, TagObservation>>,
     pub(crate) state_placement: Arc<StatePlacement>,
-    /// Set by the first facts of a stack with this state.
+    /// Set when the facts of a stack with this state are first built.
     pub(crate) recorded_ids: Arc<OnceLock<RecordedIds>>,
     /// Read when a result first depends on it.
     tool: OnceLock<Option<StackTool>>,

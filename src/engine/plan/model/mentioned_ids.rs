@@ -38,7 +38,7 @@ pub(crate) struct OwnedIds {
 #[derive(Debug)]
 pub(crate) struct RecordedIds {
     pub owned: Arc<OwnedIds>,
-    /// Each is a row and a position in its mentions. Leaves out the objects of the same state.
+    /// Each element is a row and a position in its mentions. Leaves out the objects of the same state.
     pub foreign_mentions: Box<[(RowId, u32)]>,
 }
 

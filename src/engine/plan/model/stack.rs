@@ -88,7 +88,7 @@ pub(crate) struct StackPlan {
 /// Each is built by the first search that needs it.
 #[derive(Default, Debug)]
 pub(in crate::engine::plan) struct LazyIndexes {
-    /// These two have the files that their evaluation read.
+    /// This field and `future_uses` also list the files that their evaluation read.
     pub id_arguments: OnceLock<(Vec<IdArgument>, FileStamps)>,
     pub future_uses: OnceLock<(FutureUses, FileStamps)>,
     unplanned_successors: OnceLock<SuccessorIndex>,

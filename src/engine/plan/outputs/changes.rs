@@ -29,7 +29,7 @@ pub(crate) struct OutputChanges {
     pub(crate) files: FileStamps,
 }
 
-/// A certain difference between two shapes. The first is the most likely to break a reader.
+/// A certain difference between two shapes. The first variant is the most likely to break a reader.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(crate) enum ShapeChange {
     OtherType,
@@ -102,7 +102,7 @@ impl OutputChanges {
     }
 
     /// `certain` gives the planned value of an output, or `None` if it stays the same. `likely` gives
-    /// a value that may prove further parts to stay.
+    /// a value that can show that further parts stay the same.
     fn compare(
         state: &State,
         certain: impl Fn(&str) -> Option<Value>,

@@ -208,7 +208,7 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// The ids by which a parent meets the contents that have its id as a sensitive value. A parent
+    /// The hashed ids that join a parent with contents whose state hides its id as sensitive. A parent
     /// needs them only if it is removed.
     fn find_hidden_ids(&self, rule: &OverlapRule, lacks_keys: bool) -> Vec<IdHash> {
         let Some(RecordedRow { row, .. }) = self.row.record else {

@@ -136,7 +136,7 @@ impl Planner<'_> {
         })
     }
 
-    /// The ids that data sources have found. Each is true if one of them may still find it.
+    /// The ids that data sources have found. An id maps to true if a data source may still find it.
     fn find_ids_of_data_sources(&self, stack: &Stack) -> FxHashMap<IdHash, bool> {
         let mut ids = FxHashMap::default();
         for (record, row) in stack.records().zip(&stack.rows) {

@@ -43,7 +43,7 @@ impl Planner<'_> {
             let is_gone = self.is_module_excluded(address);
             return (!is_gone).then(|| Search::recorded(recorded, doubt));
         }
-        // The state confirms a default, or shows that the search is another one.
+        // The state confirms a default, or shows that the criteria differ.
         let evaluation = if self.stack.completeness.inputs.is_partial() {
             self.without_defaults
         } else {

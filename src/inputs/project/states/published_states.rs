@@ -158,7 +158,7 @@ fn add_ids(attributes: &mut RowAttributes, uses: &[&IndexRow]) {
     attributes.mentions = mentions.into_iter().collect();
 }
 
-/// Whether an older release has published the rows. Today's would have published their ids.
+/// Whether an older release has published the rows. This release would have published their ids.
 fn lacks_ids(records: &[RecordedRow]) -> bool {
     let mut rows = records.iter().map(|record| &record.row);
     rows.clone()

@@ -72,7 +72,7 @@ impl ReadableStates {
         )
     }
 
-    /// Stands for the states with these addresses. `None` if one of them cannot be cached.
+    /// The digest of the states with these addresses. `None` if one of them cannot be cached.
     pub(crate) fn digest(&self, addresses: &[StateAddress]) -> Option<Digest> {
         let mut builder = DigestBuilder::default();
         for address in addresses {

@@ -10,7 +10,7 @@ use crate::network::organization_index::IndexAnswers;
 use super::IndexQuestion;
 
 impl IndexQuestion {
-    /// Each writer is the address of the state, and its rows: the backend, then its objects.
+    /// Returns the address of the state and the rows of each writer: the backend, then the objects.
     pub(super) fn find_other_writers(
         &self,
         answers: &IndexAnswers,
@@ -57,8 +57,8 @@ impl IndexQuestion {
     }
 }
 
-/// False if the lineages differ. The address of an instance is often set by its pipeline, so only
-/// the lineage proves it.
+/// False if the lineages differ. A pipeline often sets the address of an instance, so only the lineage
+/// proves that an instance has this state.
 fn may_have_state(stack: &IndexStack, own_state: Option<IndexKey>) -> bool {
     let has_instance = stack.instance.as_deref().is_some_and(|it| !it.is_empty());
     own_state == Some(stack.state_key)

@@ -159,7 +159,7 @@ fn state_findings(snapshot: &Snapshot, address: &StateAddress, former: &LazyStac
     findings.collect()
 }
 
-/// Stacks that share a module or an included file get one finding. It speaks about the first stack
+/// Stacks that share a module or an included file get one finding. It describes the first stack
 /// that has resources.
 fn merge_by_location(snapshot: &Snapshot, findings: Vec<Finding>) -> Vec<Finding> {
     let is_destroyed = |party: RowOrStack| snapshot.claims.facts(party.stack).has_empty_state;

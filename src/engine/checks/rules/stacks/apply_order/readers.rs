@@ -11,7 +11,7 @@ use crate::language::eval::Location;
 
 use super::{CHECK, StackCycles};
 
-/// The text of a reader that needs the apply of an owner.
+/// A read that works only after the apply of the owner.
 struct EarlyRead<'a> {
     conflict: &'a Conflict,
     location: Location,
@@ -19,7 +19,8 @@ struct EarlyRead<'a> {
     subject: String,
 }
 
-/// One finding for each reader and owner, at the first read. Readers that share it get one together.
+/// One finding for each reader and owner, at the first read. Readers that share this read also share
+/// the finding.
 pub(super) fn findings(
     snapshot: &Snapshot,
     conflicts: &[&Conflict],
