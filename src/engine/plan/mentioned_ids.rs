@@ -96,8 +96,8 @@ fn is_compared(recorded: &StateRow, row: &ResolvedRow) -> bool {
             | NoIdentity::MalformedRealm(_)
             | NoIdentity::OtherUniverse,
         )) => false,
-        Some(Err(_)) => !ProviderRules::behavior_for(&recorded.provider).is_in_emulator(recorded),
-        Some(Ok(_)) | None => true,
+        Some(Ok(identity)) if identity.realm.is_some() => true,
+        _ => !ProviderRules::behavior_for(&recorded.provider).is_in_emulator(recorded),
     }
 }
 

@@ -18,7 +18,7 @@ use super::lookup_names::searches;
 use super::object_names::name_argument;
 
 /// A recorded row that mentions an id.
-struct RecordedUse<'a> {
+struct UsingRow<'a> {
     row: &'a ResolvedRow,
     record: &'a RecordedRow,
     mention: &'a Mention,
@@ -33,7 +33,7 @@ impl Planner<'_> {
                 continue;
             };
             let resolved = &stack.rows[row];
-            let used = RecordedUse {
+            let used = UsingRow {
                 row: resolved,
                 record,
                 mention: &mention,
@@ -56,7 +56,7 @@ impl Planner<'_> {
         uses
     }
 
-    fn decide(&self, stack: &Stack, used: &RecordedUse) -> FutureUse {
+    fn decide(&self, stack: &Stack, used: &UsingRow) -> FutureUse {
         let (row, name) = (used.row, &*used.mention.attribute);
         let address = row.planned_address();
         let block = row.resource_id.map(|id| self.resource(id));
@@ -85,7 +85,7 @@ impl Planner<'_> {
     }
 
     /// The plan has ended the mention already if its attribute is known and lacks the id.
-    fn decide_by_plan(&self, stack: &Stack, used: &RecordedUse) -> FutureUse {
+    fn decide_by_plan(&self, stack: &Stack, used: &UsingRow) -> FutureUse {
         let changes = || stack.saved_plan().into_iter().flat_map(|it| &it.changes);
         let is_changed = matches!(used.row.change.action, Action::Update | Action::Replace);
         let after = changes()
@@ -105,7 +105,7 @@ impl Planner<'_> {
     }
 
     /// `value` is that of the argument, without the defaults of variables.
-    fn decide_by_argument(&self, used: &RecordedUse, value: &Value) -> FutureUse {
+    fn decide_by_argument(&self, used: &UsingRow, value: &Value) -> FutureUse {
         let (address, mention) = (used.row.planned_address(), used.mention);
         let recorded = used.record.row.attributes.mentions.iter();
         // Providers repeat an argument in a second attribute.
@@ -128,7 +128,7 @@ impl Planner<'_> {
         }
     }
 
-    fn has_id(&self, evaluation: &Evaluation, used: &RecordedUse, argument: &str) -> bool {
+    fn has_id(&self, evaluation: &Evaluation, used: &UsingRow, argument: &str) -> bool {
         let instance = evaluation.resource_at(used.row.planned_address());
         instance.is_some_and(|instance| {
             let ids = find_ids_in(&evaluation.argument_or_blocks(&instance, argument));
@@ -162,7 +162,7 @@ impl Planner<'_> {
     }
 }
 
-impl RecordedUse<'_> {
+impl UsingRow<'_> {
     fn unknown_argument(&self) -> Doubt {
         let (address, name) = (self.row.planned_address(), &self.mention.attribute);
         Doubt::UnknownArgument(format!("{address}.{name}").into())

@@ -24,7 +24,7 @@ impl IndexQuestion {
             if let IndexSubject::State(values) = subject
                 && let IndexUsage::WritesState { .. } = row.details.usage
                 && let Some(own_state) = self.own_backends.get(&row.key)
-                && self.is_other_repository(&row.stack)
+                && self.is_foreign(&row.stack)
                 && may_have_state(&row.stack, *own_state)
             {
                 let address = StateAddress::Remote(values.clone());
@@ -45,7 +45,7 @@ impl IndexQuestion {
     }
 
     /// False if it may be this repository, or the origin of this fork.
-    fn is_other_repository(&self, stack: &IndexStack) -> bool {
+    fn is_foreign(&self, stack: &IndexStack) -> bool {
         let has_other_name = match stack.repository.as_deref() {
             Some(name) => {
                 self.repository.as_deref() != Some(name)

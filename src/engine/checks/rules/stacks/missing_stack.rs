@@ -28,7 +28,7 @@
 //! #- live/web/terragrunt.hcl
 //! dependency "ecr" {
 //!   config_path = "../ecr"
-//!                  ^^^^^^ missing-stack: live/web depends on live/ecr, which is no unit
+//!                  ^^^^^^ missing-stack: live/web depends on live/ecr, which is not a unit
 //! }
 //! ```
 //!
@@ -98,7 +98,7 @@ fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) 
             .filter(|unit| !unit.is_excluded)
             .flat_map(|unit| &unit.dependencies);
         for dependency in dependencies.filter(|it| *it.directory == *directory) {
-            let title = format!("{reader} depends on {name}, which is no unit");
+            let title = format!("{reader} depends on {name}, which is not a unit");
             let mut finding = CHECK
                 .finding(dependency.path_location.clone(), title)
                 .with_label(describe_failure(dependency))

@@ -30,7 +30,7 @@ pub(super) fn finding(
         Some(OverlapRole::Slot) => (
             "manage",
             format!("this {noun}"),
-            format!("this apply fails, or the later one destroys the {noun}"),
+            format!("this apply fails, or the other stack then destroys the {noun}"),
         ),
         Some(OverlapRole::List) => (
             "manage",

@@ -59,7 +59,9 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     } else if is_emptied {
         "undo the change, or back up the data and restore it after the apply".to_owned()
     } else if !is_read && action != Action::Destroy {
-        format!("add the successor beside it, apply {user}, and then delete the old object")
+        format!(
+            "add the new object beside the old one, apply {user} with the new id, and then delete the old one"
+        )
     } else {
         format!("change {user} first, or keep the object")
     };

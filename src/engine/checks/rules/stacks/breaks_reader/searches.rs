@@ -32,7 +32,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             "The next apply destroys {} that {names} read{ending}",
             with_article(noun)
         ),
-        (false, false) => format!("The next apply hides this {noun} from {names}"),
+        (false, false) => format!("After the next apply, {names} cannot find this {noun}"),
     };
     let property = describe_property(first);
     let (label, remedy) = if is_removed {

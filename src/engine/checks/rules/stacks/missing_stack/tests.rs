@@ -15,7 +15,7 @@ fn both_forms_of_a_dependency_need_a_unit() {
         r#"{WEB}dependency "ecr" {{ config_path = "../ecr" }}
                                   ^^^^^^ warning missing-stack: so each plan fails
 dependencies {{ paths = ["../docs"] }}
-                         ^^^^^^^ warning missing-stack: web depends on docs, which is no unit
+                         ^^^^^^^ warning missing-stack: web depends on docs, which is not a unit
 inputs = {{ url = dependency.ecr.outputs.url }}
 #- docs/README.md
 "#
@@ -67,7 +67,7 @@ fn units_that_include_one_dependency_share_a_finding() {
     let [finding] = &found[..] else {
         panic!("{found:?}")
     };
-    assert_eq!(finding.title, "a depends on ecr, which is no unit");
+    assert_eq!(finding.title, "a depends on ecr, which is not a unit");
     assert_eq!(finding.notes, ["this also affects b"]);
 }
 

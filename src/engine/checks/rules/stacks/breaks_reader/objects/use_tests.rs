@@ -195,7 +195,7 @@ fn only_a_lost_id_harms_its_user() {
     let help = findings(&stacks((&role, renamed), (&task, b)))[0]
         .help
         .clone();
-    assert!(help.unwrap().starts_with("add the successor"));
+    assert!(help.unwrap().starts_with("add the new object"));
 }
 
 #[test]

@@ -25,7 +25,7 @@ fn vpc(name: &str, body: &str) -> String {
 const MAIN: &str = "tags = { Name = \"main\" }";
 const CORE: &str = "tags = { Name = \"core\" }";
 const FILTER: &str = "filter {\nname = \"tag:Name\"\nvalues = [\"main\"]\n}";
-const HIDES: &str = "The next apply hides this VPC from b";
+const HIDES: &str = "After the next apply, b cannot find this VPC";
 const DESTROYS: &str = "The next apply destroys a VPC that b reads";
 
 /// `a` has applied a VPC with the tag `Name = "main"`, and `b` has found it. More rows of `a` can
