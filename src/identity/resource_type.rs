@@ -71,6 +71,8 @@ pub(crate) struct ResourceType {
     pub users_survive: bool,
     /// Whether its objects hold data, so that a new object with the same id does not replace one.
     pub holds_data: bool,
+    /// The attributes of users that make the cloud refuse a deletion, so that a replacement fails too.
+    pub held_by: Vec<&'static str>,
     /// The arguments, beside its lists, that the provider fills from separate resources.
     pub(super) echoes: Vec<&'static str>,
 

@@ -172,15 +172,29 @@ impl ClaimIndex {
         own.chain(mentioned).map(|it| self.loss_key(it)).collect()
     }
 
-    /// The ids that a row loses. `None` if an equal new object gets them.
+    /// The ids that a row loses. `None` if an equal new object gets them, and no user can prevent that.
     pub(crate) fn lost_ids(&self, owner: RowRef) -> Option<&LostIds> {
         let lost = self.facts(owner.stack).ids.lost_by_row(owner.row)?;
         let Some(key) = self.removed_object(owner) else {
             return Some(lost);
         };
-        let managers = self.managers_of(&key);
-        let claimant = managers.iter().find(|manager| manager.row() == owner)?;
-        (!claimant.has_equal_successor(&managers)).then_some(lost)
+        let can_be_held = !ResourceType::find(&key.resource_type).held_by.is_empty();
+        (can_be_held || !self.has_equal_successor(owner, &key)).then_some(lost)
+    }
+
+    fn has_equal_successor(&self, owner: RowRef, key: &ObjectKey) -> bool {
+        let managers = self.managers_of(key);
+        let claimant = managers.iter().find(|manager| manager.row() == owner);
+        claimant.is_none_or(|claimant| claimant.has_equal_successor(&managers))
+    }
+
+    /// Whether the cloud refuses to delete the object of a row while this user has its id.
+    pub(crate) fn is_held_by(&self, owner: RowRef, user: &Victim) -> bool {
+        let (Some(key), Some(attribute)) = (self.removed_object(owner), &user.part) else {
+            return false;
+        };
+        let held_by = &ResourceType::find(&key.resource_type).held_by;
+        !user.is_new && held_by.iter().any(|name| *name == attribute.as_str())
     }
 
     /// Removes the users that suffer no harm from a loss, or that another finding names. Adds the
@@ -199,19 +213,21 @@ impl ClaimIndex {
             .ids
             .lost_by_row(owner.row)
             .and_then(|it| it.full_id.clone());
+        let is_replaced = (key.as_ref()).is_some_and(|key| self.has_equal_successor(owner, key));
         // Only an object whose name decides its id can get the id of another.
         let key = key.filter(|key| ResourceType::find(&key.resource_type).has_predictable_id());
         let wanted = key.zip(full_id.map(LookupName::certain));
         let successor = match wanted.filter(|_| !self.empties_object(owner)) {
+            _ if is_replaced => None,
             Some((key, id)) => facts.successor_doubt(&key.resource_type, &id),
             None => Some(None),
         };
-        let Some(successor) = successor else {
-            return Vec::new();
-        };
+        users.retain(|user| successor.is_some() || self.is_held_by(owner, user));
+        let successor = successor.flatten();
         for user in &mut users {
             let empty = self.facts(user.party.stack).reader_doubt(None);
-            user.doubt = empty.or(user.doubt.take()).or(successor.clone());
+            let successor = successor.clone().filter(|_| !self.is_held_by(owner, user));
+            user.doubt = empty.or(user.doubt.take()).or(successor);
         }
         users
     }

@@ -27,6 +27,10 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             Severity::Warning,
             "a new object gets the same id, but not the data",
         ),
+        Some(_) if snapshot.claims_of(conflict).is_held_by(owner, first) => (
+            Severity::Warning,
+            "the cloud then refuses the deletion, and the apply fails",
+        ),
         Some(_) if !is_read => (Severity::Warning, "that id then names no object"),
         _ if first.doubt.is_some() => (Severity::Warning, "its next plan may then fail"),
         Some(_) => (Severity::Warning, "its next plan then fails"),

@@ -199,6 +199,26 @@ fn only_a_lost_id_harms_its_user() {
 }
 
 #[test]
+fn a_user_that_prevents_the_deletion_is_harmed_by_an_equal_successor() {
+    let arn = "arn:aws:iam::111122223333:policy/limit";
+    let policy = format!("aws_iam_policy.p arn={arn}");
+    let kept = "resource 'aws_iam_policy' 'p' { name = 'limit' }";
+    let again = "resource 'aws_iam_policy' 'new' { name = 'limit' }";
+    let uses = "warning: The next apply destroys a policy that b uses";
+    for (a, user, attribute, expected) in [
+        (kept, "aws_iam_role", "permissions_boundary", ""),
+        (again, "aws_iam_role", "permissions_boundary", uses),
+        (again, "aws_ssm_parameter", "insecure_value", ""),
+        ("", "aws_ssm_parameter", "insecure_value", uses),
+    ] {
+        let state = format!("{user}.u .{attribute}={arn}");
+        let b = format!("resource '{user}' 'u' {{ {attribute} = '{arn}' }}");
+        let found = outcome(&stacks((&policy, a), (&state, &b)));
+        assert_eq!(found, expected, "{a} {user}");
+    }
+}
+
+#[test]
 fn an_owner_needs_no_identity() {
     let route = "aws_route.r untaggable .nat_gateway_id=nat-OLD";
     let b = "resource 'aws_route' 'r' { nat_gateway_id = 'nat-OLD' }";
