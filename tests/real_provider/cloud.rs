@@ -25,7 +25,8 @@ pub fn can_test(feature: &str) -> bool {
 pub struct Cloud {
     tool: Tool,
     provider: Server,
-    _moto: Server,
+    moto: Server,
+    git_environment: Vec<(&'static str, String)>,
 }
 
 impl Cloud {
@@ -34,8 +35,22 @@ impl Cloud {
         Self {
             tool,
             provider: start_provider(&moto.address),
-            _moto: moto,
+            moto,
+            git_environment: Vec::new(),
         }
+    }
+
+    /// Takes the modules whose addresses start with `prefix` from the clones in a directory.
+    pub fn with_clones(mut self, prefix: &str, directory: &Path) -> Self {
+        let setting = format!("url.file://{}/.insteadOf", directory.display());
+        self.git_environment = vec![
+            ("PATH", std::env::var("PATH").unwrap()),
+            ("GIT_ALLOW_PROTOCOL", "file".to_owned()),
+            ("GIT_CONFIG_COUNT", "1".to_owned()),
+            ("GIT_CONFIG_KEY_0", setting),
+            ("GIT_CONFIG_VALUE_0", prefix.to_owned()),
+        ];
+        self
     }
 
     fn command(&self, stack: &Path, arguments: &[&str]) -> Command {
@@ -53,7 +68,15 @@ impl Cloud {
             ("TF_CLI_ARGS_apply", PARALLELISM),
             // Without this, most time goes into garbage collection while the schema loads.
             ("GOGC", "800"),
+            // An `s3` backend also uses moto.
+            ("AWS_ENDPOINT_URL", &self.moto.address),
+            ("HTTP_PROXY", &self.moto.address),
+            ("HTTPS_PROXY", &self.moto.address),
+            ("AWS_ACCESS_KEY_ID", "test"),
+            ("AWS_SECRET_ACCESS_KEY", "test"),
+            ("AWS_EC2_METADATA_DISABLED", "true"),
         ]);
+        command.envs(self.git_environment.iter().cloned());
         command
     }
 
@@ -87,11 +110,20 @@ impl Cloud {
 
     /// Saves a plan in the file `plan.bin`, also an errored one, and returns it as JSON.
     pub fn plan(&self, stack: &Path, options: &[&str]) -> Json {
-        _ = fs::remove_file(stack.join("plan.bin"));
-        let events = self.attempt(stack, "plan", &[&["-out=plan.bin"], options].concat());
-        for error in errors(&events) {
+        for error in errors(&self.save_plan(stack, options)) {
             println!("{:?}: {} {}", self.tool, error["summary"], error["detail"]);
         }
+        self.show_plan(stack)
+    }
+
+    /// Saves a plan in the file `plan.bin`, and returns the events of its log.
+    pub fn save_plan(&self, stack: &Path, options: &[&str]) -> Vec<Json> {
+        _ = fs::remove_file(stack.join("plan.bin"));
+        self.attempt(stack, "plan", &[&["-out=plan.bin"], options].concat())
+    }
+
+    /// The saved plan as JSON.
+    pub fn show_plan(&self, stack: &Path) -> Json {
         serde_json::from_str(&self.run(stack, &["show", "-json", "plan.bin"])).unwrap()
     }
 }

@@ -6,8 +6,10 @@ mod arn_forms;
 mod cloud;
 mod edits;
 mod fixes;
+mod organization;
 mod overlaps;
 mod packed;
+mod step;
 
 use std::collections::BTreeMap;
 use std::path::Path;

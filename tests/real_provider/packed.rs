@@ -8,6 +8,7 @@ use std::collections::HashMap;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value as Json, json};
+use sha2::{Digest, Sha256};
 
 use crate::support::terraform;
 
@@ -28,6 +29,12 @@ pub fn read_recording<T: DeserializeOwned>(name: &str) -> T {
     let mut whole = values.pop().unwrap();
     unpack(&mut whole, &values);
     serde_json::from_value(whole).unwrap()
+}
+
+/// The hash of the input of the real programs, which shows that a recording is outdated.
+pub fn hash_input(input: &str) -> String {
+    let hash = Sha256::digest(input);
+    hash[..8].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn pack(value: &mut Json, values: &mut Vec<Json>, positions: &mut HashMap<String, usize>) {

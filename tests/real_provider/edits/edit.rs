@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::real_provider::step::Step;
 use crate::support::example::Example;
 
 /// The effect of an apply of `b` on `a`. The first five are values of `harm` in a finding.
@@ -21,18 +22,6 @@ pub enum Effect {
 
 /// Effects with their addresses in `b`.
 pub type Effects = BTreeSet<(Effect, String)>;
-
-enum Step {
-    Delete {
-        header: String,
-    },
-    Replace {
-        old: &'static str,
-        new: &'static str,
-    },
-    Add(&'static str),
-    SetVariables(&'static str),
-}
 
 #[derive(Default)]
 pub struct Edit {
@@ -54,27 +43,27 @@ impl Edit {
 
     /// Deletes the block of a resource, a module call or an output.
     pub fn delete(mut self, address: &str) -> Self {
-        let header = match address.split_once('.').unwrap() {
-            (kind @ ("module" | "output"), label) => format!("{kind} {label:?} {{\n"),
-            (resource_type, label) => format!("resource {resource_type:?} {label:?} {{\n"),
-        };
-        self.steps.push(Step::Delete { header });
+        let address = address.to_owned();
+        self.steps.push(Step::Delete { address });
         self
     }
 
-    pub fn replace(mut self, old: &'static str, new: &'static str) -> Self {
+    pub fn replace(mut self, old: &str, new: &str) -> Self {
+        let (old, new) = (old.to_owned(), new.to_owned());
         self.steps.push(Step::Replace { old, new });
         self
     }
 
-    pub fn append(mut self, block: &'static str) -> Self {
-        self.steps.push(Step::Add(block));
+    pub fn append(mut self, block: &str) -> Self {
+        let text = block.to_owned();
+        self.steps.push(Step::Append { text });
         self
     }
 
     /// Replaces the text of `terraform.tfvars`.
-    pub fn set_variables(mut self, text: &'static str) -> Self {
-        self.steps.push(Step::SetVariables(text));
+    pub fn set_variables(mut self, text: &str) -> Self {
+        let (file, text) = ("terraform.tfvars".to_owned(), text.to_owned());
+        self.steps.push(Step::Write { file, text });
         self
     }
 
@@ -90,21 +79,8 @@ impl Edit {
 
     /// Changes the files of `b`.
     pub fn write(&self, workspace: &Example) {
-        let mut text = workspace.read("b/main.tf");
         for step in &self.steps {
-            match step {
-                Step::Delete { header } => {
-                    let (before, rest) = text.split_once(header).expect(self.name);
-                    text = [before, rest.split_once("\n}\n").unwrap().1].concat();
-                }
-                Step::Replace { old, new } => {
-                    assert!(text.contains(old), "{}: no {old}", self.name);
-                    text = text.replace(old, new);
-                }
-                Step::Add(block) => text += &format!("\n{block}\n"),
-                Step::SetVariables(variables) => workspace.write("b/terraform.tfvars", variables),
-            }
+            step.write(workspace, "b");
         }
-        workspace.write("b/main.tf", text);
     }
 }

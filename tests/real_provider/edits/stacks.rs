@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
-use sha2::{Digest, Sha256};
 
 use super::edit::{Edit, Effect, Effects};
 use crate::real_provider::cloud::{Cloud, errors};
-use crate::real_provider::{managed_objects, read_state, text};
+use crate::real_provider::{managed_objects, packed, read_state, text};
 use crate::support::example::Example;
 use crate::support::programs::Tool;
 
@@ -41,10 +40,10 @@ pub fn write(tool: Tool) -> Example {
 
 /// Edits `b`, and returns the hash of the inputs of the real programs.
 pub fn edit(workspace: &Example, edits: &[Edit]) -> String {
-    let mut hash = Sha256::new();
+    let mut input = String::new();
     for edit in edits {
         edit.write(workspace);
-        hash.update(edit.options.concat());
+        input += &edit.options.concat();
     }
     for file in [
         "a/main.tf",
@@ -52,12 +51,9 @@ pub fn edit(workspace: &Example, edits: &[Edit]) -> String {
         "b/main.tf",
         "b/terraform.tfvars",
     ] {
-        hash.update(workspace.read(file));
+        input += &workspace.read(file);
     }
-    hash.finalize()[..8]
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect()
+    packed::hash_input(&input)
 }
 
 /// A workspace in which both stacks are applied.

@@ -1,0 +1,46 @@
+//! Removes the code of the public modules from plans, and large parts that the binary skips.
+
+use serde_json::{Value as Json, json};
+
+pub fn trim_state(mut state: Json) -> Json {
+    remove_keys(&mut state, &["check_results"]);
+    for resource in elements(&mut state["resources"]) {
+        for instance in elements(&mut resource["instances"]) {
+            remove_keys(instance, &["private", "dependencies"]);
+        }
+    }
+    state
+}
+
+pub fn trim_plan(mut plan: Json) -> Json {
+    remove_keys(&mut plan, &["checks", "relevant_attributes"]);
+    remove_keys(&mut plan["planned_values"], &["root_module"]);
+    let calls = plan.pointer_mut("/configuration/root_module/module_calls");
+    for call in calls.into_iter().flat_map(values) {
+        call["module"] = block_addresses(&mut call["module"]);
+    }
+    plan
+}
+
+/// A module of which only the addresses and providers of the blocks remain.
+fn block_addresses(module: &mut Json) -> Json {
+    let resources = elements(&mut module["resources"]).map(|resource| {
+        let (address, provider) = (&resource["address"], &resource["provider_config_key"]);
+        json!({ "address": address, "provider_config_key": provider })
+    });
+    json!({ "resources": resources.collect::<Vec<_>>() })
+}
+
+fn remove_keys(object: &mut Json, keys: &[&str]) {
+    let entries = object.as_object_mut().unwrap();
+    entries.retain(|key, _| !keys.contains(&key.as_str()));
+}
+
+fn elements(array: &mut Json) -> impl Iterator<Item = &mut Json> {
+    array.as_array_mut().into_iter().flatten()
+}
+
+fn values(object: &mut Json) -> impl Iterator<Item = &mut Json> {
+    let entries = object.as_object_mut().into_iter().flatten();
+    entries.map(|(_, value)| value)
+}
