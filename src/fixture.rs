@@ -244,13 +244,15 @@ impl Fixture {
         self.analyze(&mut workspace)
     }
 
-    /// The snapshot of a second run. Stacks with a state are not cached: their files are too new.
+    /// The snapshot of a second run. A stack is not cached while its state is only seconds old.
     pub(crate) fn cached_snapshot(&self) -> Snapshot {
         let directory = tempfile::tempdir().unwrap();
         let run = || {
-            let mut workspace = self.workspace();
+            let (root, registry) = (self.directory.path(), IdentityRegistry::built_in().into());
+            let mut workspace = Workspace::open_without_states(root, registry, Arc::default());
             let cache = Arc::new(Cache::open(directory.path(), workspace.root()).unwrap());
             workspace.cache = Some(cache.clone());
+            workspace.load_all();
             let snapshot = self.analyze(&mut workspace);
             snapshot.save_cache(&cache);
             snapshot

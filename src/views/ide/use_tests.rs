@@ -1,7 +1,9 @@
 //! Hover, lenses and references for objects that other stacks use.
 
+use std::time::{Duration, Instant};
+
 use crate::base::text::Source;
-use crate::engine::analysis::Analyzer;
+use crate::engine::analysis::{Analyzer, Snapshot};
 use crate::engine::checks;
 use crate::fixture::{Fixture, describe_targets, hover};
 use crate::views::report::RowRelation;
@@ -31,6 +33,19 @@ fn workspace() -> String {
     )
 }
 
+/// Waits until the states are old enough for the cache.
+fn unplanned_snapshot(fixture: &Fixture) -> Snapshot {
+    let deadline = Instant::now() + Duration::from_secs(300);
+    loop {
+        let snapshot = fixture.cached_snapshot();
+        if (snapshot.stacks.iter_lazy()).all(|stack| stack.if_planned().is_none()) {
+            return snapshot;
+        }
+        assert!(Instant::now() < deadline, "the stacks are never cached");
+        std::thread::sleep(Duration::from_millis(200));
+    }
+}
+
 #[test]
 fn a_hover_names_both_sides_with_the_attribute_and_without_the_id() {
     let text = hover(&workspace().replace(OLD, &format!("$0{OLD}"))).unwrap();
@@ -52,7 +67,7 @@ fn a_hover_names_both_sides_with_the_attribute_and_without_the_id() {
 #[test]
 fn lenses_references_and_hovers_plan_no_cached_user() {
     let fixture = Fixture::new(&workspace());
-    let (snapshot, path) = (fixture.cached_snapshot(), fixture.path("net/main.tf"));
+    let (snapshot, path) = (unplanned_snapshot(&fixture), fixture.path("net/main.tf"));
     let [(span, RowRelation::User)] = lens_spans(&snapshot, &path)[..] else {
         panic!("only the used subnet has a lens");
     };
@@ -71,11 +86,11 @@ fn lenses_references_and_hovers_plan_no_cached_user() {
 #[test]
 fn a_moved_user_leads_to_its_new_block() {
     let moved = "moved {\n  from = aws_instance.x\n  to = aws_instance.y\n}\n\
-                 resource \"aws_instance\" \"y\" {}\n#- api/terraform.tfstate";
-    let fixture = Fixture::new(&workspace().replace("#- api/terraform.tfstate", moved));
-    let snapshot = fixture.cached_snapshot();
+                 resource \"aws_instance\" \"y\"";
+    let fixture = Fixture::new(&workspace().replacen("resource \"aws_instance\" \"x\"", moved, 1));
+    let snapshot = unplanned_snapshot(&fixture);
     let found = references(&snapshot, &fixture.path("net/main.tf"), 0, false);
-    let moved = "api/main.tf:8 resource \"aws_instance\" \"y\"";
+    let moved = "api/main.tf:5 resource \"aws_instance\" \"y\"";
     assert_eq!(describe_targets(&snapshot, &found), [moved, USERS[1]]);
 }
 
