@@ -511,16 +511,16 @@ impl AnalysisCache {
             input.readable_states = states.clone();
             let plan = |input: StackInput| {
                 let before = previous.and_then(|it| it.if_planned());
-                let stack = plan_stack(input, &snapshot.registry, before.map(|it| &**it));
-                if recompute_count > MAX_ACTIVE_STACKS {
-                    stack.drop_root_bodies();
-                }
-                stack
+                plan_stack(input, &snapshot.registry, before.map(|it| &**it))
             };
             let AnalysedStack { stack, facts } = match &cache {
                 Some(cache) => cache.analyse(input, plan),
                 None => AnalysedStack::new(plan(input), &snapshot.registry, None),
             };
+            // The facts read some bodies, so this must follow them.
+            if recompute_count > MAX_ACTIVE_STACKS && stack.if_planned().is_some() {
+                stack.drop_root_bodies();
+            }
             (Arc::new(stack), Some(Arc::new(facts)))
         };
         // Starting a thread costs more than planning one stack.
