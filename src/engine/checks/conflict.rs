@@ -53,6 +53,10 @@ impl Finding {
         });
         self.severity = self.severity.min(limits.max().unwrap_or(Severity::Error));
         let cause = conflict.causes[0].stack;
+        // A weak use says nothing about a stack that is harmed in another way.
+        let harmed = victims.clone().filter(|victim| victim.is_harmed());
+        let harmed = BTreeSet::from_iter(harmed.map(|victim| victim.party.stack));
+        let victims = victims.filter(|it| it.is_harmed() || !harmed.contains(&it.party.stack));
         let notes = victims.filter_map(|victim| describe_doubt(victim, cause));
         let notes = BTreeSet::from_iter(notes);
         self.with_notes(notes.into_iter().take(MAX_NOTES))

@@ -257,6 +257,22 @@ fn a_permission_and_a_surviving_user_get_a_note() {
 }
 
 #[test]
+fn a_permission_gets_no_note_beside_a_real_use() {
+    let arn = "arn:aws:s3:::logs";
+    let bucket = format!("aws_s3_bucket.b arn={arn}");
+    let policy = format!("aws_iam_role_policy.p .policy={{'Effect':'Allow','Resource':'{arn}'}}");
+    let b = "resource 'aws_iam_role_policy' 'p' { policy = var.policy }\n\
+             resource 'aws_flow_log' 'f' { log_destination = var.bucket }";
+    for (log, has_note) in [("none", true), (arn, false)] {
+        let state = format!("{policy}\naws_flow_log.f .log_destination={log}");
+        let notes = findings(&stacks((&bucket, ""), (&state, b)))[0]
+            .notes
+            .join("\n");
+        assert_eq!(notes.contains("only grants access"), has_note, "{notes}");
+    }
+}
+
+#[test]
 fn an_echo_counts_only_if_the_configuration_sets_it() {
     let arn = "arn:aws:iam::111122223333:policy/read";
     let policy = format!("aws_iam_policy.p arn={arn}");
