@@ -129,6 +129,17 @@ fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
         .collect()
 }
 
+/// The order of the findings decides that of the added blocks, which changes no plan.
+fn sorted_blocks(files: &BTreeMap<String, String>) -> Vec<(&str, &str)> {
+    let blocks = files.iter().flat_map(|(path, text)| {
+        let blocks = text.trim_end().split("\n\n");
+        blocks.map(move |block| (path.as_str(), block.trim_start()))
+    });
+    let mut blocks = Vec::from_iter(blocks);
+    blocks.sort_unstable();
+    blocks
+}
+
 fn compare_with_recording(tool: Tool) {
     let mut recording: Recording = packed::read_recording(&recording_name(tool));
     let workspace = write_stacks(tool);
@@ -137,8 +148,8 @@ fn compare_with_recording(tool: Tool) {
         workspace.write(&format!("{stack}/terraform.tfstate"), state.to_string());
     }
     assert_eq!(
-        fix_all_harm(&workspace),
-        recording.fixed_files,
+        sorted_blocks(&fix_all_harm(&workspace)),
+        sorted_blocks(&recording.fixed_files),
         "the recording is outdated: run the ignored test of this module"
     );
 
