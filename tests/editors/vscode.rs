@@ -5,7 +5,8 @@ use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::LazyLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
@@ -156,6 +157,7 @@ impl Editor {
 
     /// Runs one of `editors/vscode/test/*.mjs` on a workspace.
     fn run(&self, name: &str, workspace: &Example, environment: &[(&str, &str)]) {
+        let _turn = wait_for_turn();
         let scratch = Example::empty();
         let output = |name| File::create(scratch.path(name)).unwrap();
         let package = format!("gantrycd-linux-x64-{}.vsix", env!("CARGO_PKG_VERSION"));
@@ -178,6 +180,14 @@ impl Editor {
         assert!(status.success(), "{name}: {status}\n{stdout}\n{stderr}");
         println!("{stdout}");
     }
+}
+
+/// At most two editors run at once. With more, VS Code can give up on its slow extension host.
+fn wait_for_turn() -> MutexGuard<'static, ()> {
+    static TURNS: [Mutex<()>; 2] = [const { Mutex::new(()) }; 2];
+    static STARTS: AtomicUsize = AtomicUsize::new(0);
+    let turn = &TURNS[STARTS.fetch_add(1, Ordering::Relaxed) % TURNS.len()];
+    turn.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn sources() -> PathBuf {
