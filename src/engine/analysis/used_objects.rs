@@ -157,16 +157,16 @@ impl Snapshot {
         for stack in stacks.map(|stack| stack.force()) {
             let ids = lost.ids.iter();
             for argument in ids.flat_map(|id| rows::id_arguments(stack, &self.registry, *id)) {
-                let (mention, stack_id) = (&argument.mention, stack.id);
+                let mention = &argument.mention;
                 let record = argument.row.and_then(|row| stack.record(row));
                 let (party, part): (RowOrStack, _) = match argument.row {
                     Some(row) => {
-                        let stack = stack_id;
+                        let stack = stack.id;
                         (RowRef { stack, row }.into(), mention.attribute.clone())
                     }
                     None => {
                         let part = format!("{}.{}", argument.address, mention.attribute);
-                        (stack_id.into(), part.into())
+                        (stack.id.into(), part.into())
                     }
                 };
                 let is_recorded =

@@ -68,6 +68,17 @@ pub(super) struct FactsChange {
     pub(super) new: Option<Arc<StackFacts>>,
 }
 
+impl FactsChange {
+    /// Adds the stack to a set if its new facts belong there, and otherwise removes it.
+    pub(super) fn update_set(&self, set: &mut OrdSet<StackId>, belongs: fn(&StackFacts) -> bool) {
+        if self.new.as_deref().is_some_and(belongs) {
+            set.insert(self.stack);
+        } else {
+            set.remove(&self.stack);
+        }
+    }
+}
+
 impl ClaimIndex {
     pub(crate) fn facts(&self, stack: StackId) -> &StackFacts {
         &self.stacks[&stack]

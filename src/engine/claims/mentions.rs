@@ -41,10 +41,7 @@ impl ClaimIndex {
             &SortedEntries::new(new.flat_map(id_entries).collect()),
         );
         for change in &changes {
-            match &change.new {
-                Some(facts) if !facts.ids.lost.is_empty() => self.losing_stacks.insert(facts.id),
-                _ => self.losing_stacks.remove(&change.stack),
-            };
+            change.update_set(&mut self.losing_stacks, |facts| !facts.ids.lost.is_empty());
         }
         !changes.is_empty()
     }
@@ -263,12 +260,7 @@ fn merge_uses(uses: impl Iterator<Item = IdUse>) -> Vec<IdUse> {
 
 /// A lost id sorts before its mentions.
 fn id_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
-    let entry = |row, id: IdHash, is_reader| ClaimEntry {
-        hash: id.into(),
-        is_reader,
-        stack: facts.id,
-        row,
-    };
+    let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let lost = facts.ids.lost.iter();
     let lost =
         lost.flat_map(move |lost| lost.ids.iter().map(move |id| entry(lost.row, *id, false)));

@@ -83,12 +83,9 @@ impl ClaimIndex {
         self.search_entries
             .replace(&SortedEntries::new(old), &SortedEntries::new(new));
         for change in changes {
-            match &change.new {
-                Some(facts) if !facts.searches.changed_rows.is_empty() => {
-                    self.stacks_leaving_searches.insert(facts.id)
-                }
-                _ => self.stacks_leaving_searches.remove(&change.stack),
-            };
+            change.update_set(&mut self.stacks_leaving_searches, |facts| {
+                !facts.searches.changed_rows.is_empty()
+            });
         }
         readers
     }
@@ -189,12 +186,7 @@ fn has_same_object(versions: [Option<&StackFacts>; 2], row: RowId) -> bool {
 
 /// Only objects that a search or a short id can name get an entry. They need an identity.
 fn search_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
-    let entry = |row, id: IdHash, is_reader| ClaimEntry {
-        hash: id.into(),
-        is_reader,
-        stack: facts.id,
-        row,
-    };
+    let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let owned = facts.ids.owned.ids.iter().filter(|(row, _)| {
         let object = facts.uses_of_row(*row).first();
         object.is_some_and(|it| ResourceType::find(&it.address.resource_type).is_found_by_id())

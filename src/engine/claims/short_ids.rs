@@ -36,12 +36,9 @@ impl ShortIds {
 impl ClaimIndex {
     pub(super) fn update_short_ids(&mut self, changes: &[FactsChange]) {
         for change in changes {
-            match &change.new {
-                Some(facts) if !facts.short_ids.named.is_empty() => {
-                    self.stacks_with_short_ids.insert(facts.id)
-                }
-                _ => self.stacks_with_short_ids.remove(&change.stack),
-            };
+            change.update_set(&mut self.stacks_with_short_ids, |facts| {
+                !facts.short_ids.named.is_empty()
+            });
         }
     }
 

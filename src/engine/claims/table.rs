@@ -9,7 +9,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
 
-use crate::identity::Realm;
+use crate::identity::{IdHash, Realm};
 use crate::inputs::project::{RowId, StackId};
 
 /// The number of leading bits of a hash that choose the shard.
@@ -25,6 +25,17 @@ pub(super) struct ClaimEntry {
     pub(super) is_reader: bool,
     pub(super) stack: StackId,
     pub(super) row: RowId,
+}
+
+impl ClaimEntry {
+    pub(super) fn for_id(stack: StackId, row: RowId, id: IdHash, is_reader: bool) -> Self {
+        Self {
+            hash: id.into(),
+            is_reader,
+            stack,
+            row,
+        }
+    }
 }
 
 /// The upper 32 bits hash the id. The lower 32 bits hash the realm and the type, because emulators
