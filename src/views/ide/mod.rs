@@ -9,6 +9,7 @@ mod github;
 mod hierarchy;
 mod hints;
 mod hover;
+mod key_cursor;
 mod lens;
 mod links;
 mod output_readers;

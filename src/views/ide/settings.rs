@@ -1,63 +1,20 @@
 //! Completion and hover in `gantrycd.hcl`, from the table of settings.
 
-use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{CHECK_CODES, Check};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::settings::Settings;
-use crate::inputs::settings::keys::{
-    CHECK_CODE, SettingsKey, SettingsKeys, SettingsLabel, SettingsSource, SettingsValue,
-};
-use crate::language::syntax::{CursorWord, ExpressionKind, WordKind};
+use crate::inputs::settings::keys::{CHECK_CODE, SettingsKeys, SettingsLabel, SettingsSource};
 use crate::views::report::markdown;
 
 use super::completion::{Completion, CompletionKind};
 use super::hover::{Hover, LinkBuilder};
+use super::key_cursor::{KeyCursor, SettingsPosition};
 
-/// What can be written at a cursor in the settings file.
-enum SettingsPosition {
-    /// A key of this section, which is inside this number of brackets.
-    Key(SettingsKeys, usize),
-    /// The value of this key.
-    Value(&'static SettingsKey),
-    /// The label of a block.
-    Label(SettingsLabel),
-}
-
-impl SettingsPosition {
-    /// Finds the position of a cursor, and the word that the cursor touches.
-    fn find(file: &ConfigFile, offset: u32) -> Option<(Self, CursorWord)> {
-        let cursor = file.syntax()?.cursor_context(offset)?;
-        let first_key = |keys: SettingsKeys, words: &[CursorWord]| {
-            keys.find(file.source().slice(words.first()?.span))
-        };
-        let mut keys = SettingsKeys::new(SettingsSource::File, CHECK_CODES);
-        for opened in &cursor.open_brackets {
-            let key = first_key(keys, &opened.words_before)?;
-            let has_equals = opened
-                .words_before
-                .iter()
-                .any(|word| word.kind == WordKind::Equals);
-            let takes_object = matches!(key.value, SettingsValue::Word(..));
-            if opened.bracket != b'{' || has_equals != takes_object {
-                return None;
-            }
-            keys = keys.within(key);
-        }
-        let position = match &cursor.words_before[..] {
-            _ if cursor.word.kind == WordKind::Other => return None,
-            [] => Self::Key(keys, cursor.open_brackets.len()),
-            words => {
-                let key = first_key(keys, words)?;
-                match (&words[1..], &key.value) {
-                    ([], SettingsValue::Block(Some(label), _)) => Self::Label(*label),
-                    ([equals], _) if equals.kind == WordKind::Equals => Self::Value(key),
-                    _ => return None,
-                }
-            }
-        };
-        Some((position, cursor.word))
-    }
+fn find_cursor(file: &ConfigFile, offset: u32) -> Option<(KeyCursor<'_>, SettingsPosition)> {
+    let cursor = KeyCursor::find(file, offset)?;
+    let position = cursor.position(SettingsKeys::new(SettingsSource::File, CHECK_CODES))?;
+    Some((cursor, position))
 }
 
 /// Explains the key or the value at a cursor.
@@ -68,22 +25,14 @@ pub(super) fn hover(
     offset: u32,
     link: LinkBuilder,
 ) -> Option<Hover> {
-    let (position, word) = SettingsPosition::find(file, offset)?;
-    let text = file.source().slice(word.span);
+    let (cursor, position) = find_cursor(file, offset)?;
     let markdown = match position {
-        SettingsPosition::Key(keys, _) => match keys.find(text)? {
-            key if key.name == CHECK_CODE => {
-                describe_check(snapshot, editor, Check::by_code(text)?, link)
-            }
-            key => key.about.to_owned(),
-        },
-        SettingsPosition::Value(key) => {
-            let word = key.value.words().iter().find(|word| word.name == text)?;
-            word.about.to_owned()
+        SettingsPosition::Key(keys) if keys.find(cursor.text())?.name == CHECK_CODE => {
+            describe_check(snapshot, editor, Check::by_code(cursor.text())?, link)
         }
-        SettingsPosition::Label(_) => return None,
+        _ => cursor.describe(position)?.to_owned(),
     };
-    let span = word.span;
+    let span = cursor.word.span;
     Some(Hover { markdown, span })
 }
 
@@ -118,86 +67,21 @@ fn describe_check(
 
 /// Completes keys, values and names of stacks.
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
-    let Some((position, word)) = SettingsPosition::find(file, offset) else {
+    let Some((cursor, position)) = find_cursor(file, offset) else {
         return Vec::new();
     };
-    let CursorWord { kind, mut span } = word;
-    let rest = file.source().text().get(offset as usize..);
-    if span.is_empty() && kind == WordKind::Name && rest.is_some_and(|it| it.starts_with('"')) {
-        return Vec::new();
-    }
-    // without a closing quote, the string goes on to the end of the line
-    if kind == WordKind::Text(false) {
-        span.end = offset;
-    }
-    let string = |choice, text: &str, about: &str| Completion {
-        new_text: kind.complete_string(text),
-        ..Completion::new(text, choice, about, span)
+    let SettingsPosition::Label(SettingsLabel::Stack) = position else {
+        return cursor.complete(position);
     };
-    match position {
-        SettingsPosition::Key(keys, depth) => {
-            let used = sibling_keys(file, offset, depth);
-            let free = keys
-                .iter()
-                .filter(|(name, _)| !used.iter().any(|other| other == name));
-            let completions = free.map(|(name, key)| {
-                let (choice, about) = match (&key.value, Check::by_code(name)) {
-                    (SettingsValue::Block(..), _) => (CompletionKind::Block, key.about),
-                    (_, Some(check)) => (CompletionKind::Key, check.description()),
-                    _ => (CompletionKind::Key, key.about),
-                };
-                Completion::new(name, choice, about, span)
-            });
-            completions.collect()
-        }
-        SettingsPosition::Value(key) => {
-            let words = key.value.words().iter();
-            words
-                .map(|word| string(CompletionKind::Value, word.name, word.about))
-                .collect()
-        }
-        SettingsPosition::Label(SettingsLabel::Stack) => {
-            let labels = file
-                .blocks()
-                .filter_map(|block| block.labels.first().copied());
-            let others = labels.filter(|label| label.span != word.span);
-            let used: Vec<_> = others.map(|label| label.text).collect();
-            let names = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
-            let free = names.filter(|name| !used.contains(name));
-            free.map(|name| string(CompletionKind::Stack, name, ""))
-                .collect()
-        }
-        SettingsPosition::Label(SettingsLabel::Name) => Vec::new(),
-    }
-}
-
-/// The names that are set in the section around a cursor, except the one at the cursor. `depth` is
-/// the number of brackets around it.
-fn sibling_keys(file: &ConfigFile, offset: u32, depth: usize) -> Vec<String> {
-    let block = file.block_at(offset).map(|block| file.body(block.id));
-    let body = block
-        .filter(|_| depth > 0)
-        .unwrap_or_else(|| file.top_level());
-    let mut names: Vec<(&str, Span)> = Vec::new();
-    if depth < 2 {
-        let attributes = body.attributes.iter();
-        names.extend(attributes.map(|attribute| (&*attribute.name.text, attribute.name.span)));
-    }
-    if depth == 0 {
-        let blocks = file.blocks().filter(|block| block.labels.is_empty());
-        names.extend(blocks.map(|block| (block.keyword, block.header)));
-    }
-    let value = body
-        .attributes
-        .iter()
-        .find(|attribute| attribute.value.span.touches(offset));
-    if let (2.., Some(ExpressionKind::Object(entries))) =
-        (depth, value.map(|attribute| &attribute.value.kind))
-    {
-        names.extend(entries.iter().filter_map(|entry| entry.key.literal()));
-    }
-    let others = names.into_iter().filter(|(_, span)| !span.touches(offset));
-    others.map(|(name, _)| name.to_owned()).collect()
+    let labels = file
+        .blocks()
+        .filter_map(|block| block.labels.first().copied());
+    let others = labels.filter(|label| !label.span.touches(offset));
+    let used: Vec<_> = others.map(|label| label.text).collect();
+    let names = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
+    let free = names.filter(|name| !used.contains(name));
+    free.map(|name| cursor.complete_text(name, CompletionKind::Stack, ""))
+        .collect()
 }
 
 #[cfg(test)]
@@ -364,6 +248,7 @@ mod tests {
             names("stack \"live/a\" {\n  tool = \"$0\"\n}\n"),
             ["tofu", "terraform"]
         );
+        assert_eq!(names("index {\n  hidden = $0\n}\n"), ["true", "false"]);
     }
 
     #[test]

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::text::Span;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::file::keys;
 use crate::inputs::github::names::stored_variable_name;
@@ -10,80 +9,17 @@ use crate::inputs::github::paths::{is_settings_file, is_workflow};
 use crate::inputs::github::repository::GithubRepository;
 use crate::inputs::github::scope::SettingScope;
 use crate::inputs::github::workflows::JobEnvironment;
-use crate::inputs::settings::keys::{SettingsKey, SettingsKeys, SettingsValue};
-use crate::language::syntax::{
-    CursorWord, KeyPath, LIST_ITEM, WordKind, yaml_key_path, yaml_string,
-};
-use crate::views::ide::completion::{Completion, CompletionKind, name_at};
+use crate::views::ide::completion::{Completion, CompletionKind};
+use crate::views::ide::key_cursor::{KeyCursor, SettingsPosition, word_at};
 
-/// A cursor in HCL or YAML.
-pub(super) struct KeyCursor<'a> {
-    pub(super) path: KeyPath<'a>,
-    pub(super) word: CursorWord,
-}
-
-impl<'a> KeyCursor<'a> {
-    pub(super) fn find(file: &'a ConfigFile, offset: u32) -> Option<Self> {
-        let source = file.source();
-        let Some(syntax) = file.syntax() else {
-            let span = word_at(source.text(), offset)?;
-            let before = source.slice(0..span.start);
-            let unquoted = before.strip_suffix(['"', '\'']);
-            let kind = unquoted.map_or(WordKind::Name, |_| WordKind::Text(true));
-            let path = yaml_key_path(unquoted.unwrap_or(before))?;
-            return (!before.ends_with([':'])).then_some(Self {
-                path,
-                word: CursorWord { kind, span },
-            });
-        };
-        let cursor = syntax.cursor_context(offset)?;
-        let first_word = |words: &[CursorWord]| Some(source.slice(words.first()?.span));
-        let mut keys = Vec::new();
-        for open in &cursor.open_brackets {
-            keys.extend(first_word(&open.words_before));
-            keys.extend((open.bracket == b'[').then_some(LIST_ITEM));
-        }
-        keys.extend(first_word(&cursor.words_before));
-        let innermost = cursor.open_brackets.last();
-        let is_value = match &cursor.words_before[..] {
-            [] if innermost.is_none_or(|open| open.bracket == b'{') => false,
-            [_, equals] if equals.kind == WordKind::Equals => true,
-            _ => return None,
-        };
-        let mut word = cursor.word;
-        // without a closing quote, the string goes on to the end of the line
-        if word.kind == WordKind::Text(false) {
-            word.span.end = offset;
-        }
-        Some(Self {
-            path: KeyPath { keys, is_value },
-            word,
-        })
-    }
-
-    /// The innermost key of a settings file around the cursor, and the keys within it.
-    pub(super) fn find_in_table(
-        &self,
-        file: &ConfigFile,
-    ) -> Option<(Option<&'static SettingsKey>, SettingsKeys)> {
-        let (mut innermost, mut keys) = (None, is_settings_file(&file.path).then(keys::keys)?);
-        for name in &self.path.keys {
-            let key = match (*name, keys.find("items")) {
-                // a section can be its list of items
-                (LIST_ITEM, Some(items)) => items,
-                (LIST_ITEM, None) => continue,
-                _ => keys.find(name)?,
-            };
-            (innermost, keys) = (Some(key), keys.within(key));
-        }
-        Some((innermost, keys))
-    }
-}
-
-/// The name that a cursor touches.
-fn word_at(text: &str, offset: u32) -> Option<Span> {
-    // a dash starts an item of a list
-    name_at(text, offset).filter(|name| !text[name.range().start..].starts_with('-'))
+/// A cursor in a settings file, and its position in the table of keys.
+pub(super) fn find_cursor(
+    file: &ConfigFile,
+    offset: u32,
+) -> Option<(KeyCursor<'_>, SettingsPosition)> {
+    let cursor = KeyCursor::find(file, offset).filter(|_| is_settings_file(&file.path))?;
+    let position = cursor.position(keys::keys())?;
+    Some((cursor, position))
 }
 
 pub(in crate::views::ide) fn complete(
@@ -145,7 +81,7 @@ fn complete_environment(
         repository,
         cached_scopes(repository),
     ));
-    Some(complete_texts(file, cursor.word, names))
+    Some(complete_texts(&cursor, names))
 }
 
 fn complete_setting(
@@ -153,46 +89,24 @@ fn complete_setting(
     file: &ConfigFile,
     offset: u32,
 ) -> Option<Vec<Completion>> {
-    let cursor = KeyCursor::find(file, offset)?;
-    let (key, keys) = cursor.find_in_table(file)?;
-    let span = cursor.word.span;
-    let Some(key) = key.filter(|_| cursor.path.is_value) else {
-        let completions = keys
-            .iter()
-            .map(|(name, key)| Completion::new(name, CompletionKind::Key, key.about, span));
-        return Some(completions.collect());
+    let (cursor, position) = find_cursor(file, offset)?;
+    if !matches!(position, SettingsPosition::Value(key) if key.name == "name") {
+        return Some(cursor.complete(position));
+    }
+    let workflows = repository.workflows.values();
+    let jobs = workflows.flat_map(|workflow| &workflow.jobs);
+    let names = if cursor.path.keys.contains(&"variables") {
+        let mut names = variable_names(repository, |_| true);
+        names.remove(&stored_variable_name(cursor.text()));
+        let used = jobs.flat_map(|job| &job.variables);
+        names.extend(used.map(|name| stored_variable_name(&name.text)));
+        names
+    } else {
+        let used = jobs.flat_map(|job| &job.environments);
+        let used = used.filter_map(JobEnvironment::scope);
+        undeclared_environments(repository, used.chain(cached_scopes(repository)))
     };
-    let jobs = repository
-        .workflows
-        .values()
-        .flat_map(|workflow| &workflow.jobs);
-    let texts = match (key.name, &key.value) {
-        ("name", _) if cursor.path.keys.contains(&"variables") => {
-            let mut names = variable_names(repository, |_| true);
-            names.remove(&stored_variable_name(file.source().slice(span)));
-            names.extend(
-                jobs.flat_map(|job| &job.variables)
-                    .map(|it| stored_variable_name(&it.text)),
-            );
-            names
-        }
-        ("name", _) => {
-            let used = jobs
-                .flat_map(|job| &job.environments)
-                .filter_map(JobEnvironment::scope);
-            undeclared_environments(repository, used.chain(cached_scopes(repository)))
-        }
-        (_, SettingsValue::Bool(_)) => {
-            let complete = |word| Completion::new(word, CompletionKind::Value, "", span);
-            return Some(["true", "false"].map(complete).into());
-        }
-        (_, value) => value
-            .words()
-            .iter()
-            .map(|word| word.name.to_owned())
-            .collect(),
-    };
-    Some(complete_texts(file, cursor.word, texts.into_iter()))
+    Some(complete_texts(&cursor, names.into_iter()))
 }
 
 /// The declared and the cached names in some scopes.
@@ -229,18 +143,7 @@ fn undeclared_environments(
         .collect()
 }
 
-/// Completions with the quotes that are still missing.
-fn complete_texts(
-    file: &ConfigFile,
-    word: CursorWord,
-    texts: impl Iterator<Item = String>,
-) -> Vec<Completion> {
-    let completions = texts.map(|text| Completion {
-        new_text: match (file.syntax(), word.kind) {
-            (None, WordKind::Name) => yaml_string(&text),
-            (_, kind) => kind.complete_string(&text),
-        },
-        ..Completion::new(&text, CompletionKind::Value, "", word.span)
-    });
+fn complete_texts(cursor: &KeyCursor, texts: impl Iterator<Item = String>) -> Vec<Completion> {
+    let completions = texts.map(|text| cursor.complete_text(&text, CompletionKind::Value, ""));
     completions.collect()
 }

@@ -9,7 +9,7 @@ use crate::inputs::github::workflows::{StackApply, TextPart};
 use crate::views::ide::{Hover, LinkBuilder};
 use crate::views::report::markdown;
 
-use super::completion::KeyCursor;
+use super::completion::find_cursor;
 use super::{GithubSymbol, find_mentions, intersect, resolve, symbols_at, uses};
 
 /// Longer values are cut.
@@ -58,10 +58,8 @@ pub(in crate::views::ide) fn hover(
 }
 
 fn describe_key(file: &ConfigFile, offset: u32) -> Option<Hover> {
-    let cursor = KeyCursor::find(file, offset).filter(|cursor| !cursor.path.is_value)?;
-    let (_, keys) = cursor.find_in_table(file)?;
-    let span = cursor.word.span;
-    let markdown = keys.find(file.source().slice(span))?.about.to_owned();
+    let (cursor, position) = find_cursor(file, offset)?;
+    let (markdown, span) = (cursor.describe(position)?.to_owned(), cursor.word.span);
     Some(Hover { markdown, span })
 }
 

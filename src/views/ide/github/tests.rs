@@ -135,7 +135,7 @@ fn keys_and_words_are_completed_in_half_typed_files() {
         ("yml\nvariables:\n  prune: $0", "true,false"),
         (
             "yml\nenvironments:\n- variables:\n  - name: A\n    va$0",
-            "name,value",
+            "value",
         ),
         (
             "yml\nenvironments:\n  items:\n    - deployment_branch_policy: { $0",

@@ -1,0 +1,211 @@
+//! A cursor among the keys of an HCL or YAML file. With a table of keys, it completes and explains
+//! keys and words, in `gantrycd.hcl` and in the settings for GitHub.
+
+use crate::base::text::Span;
+use crate::engine::checks::Check;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::settings::keys::{
+    CHECK_CODE, SettingsKey, SettingsKeys, SettingsLabel, SettingsValue,
+};
+use crate::inputs::settings::read_tree;
+use crate::language::syntax::{
+    CursorWord, Expression, KeyPath, LIST_ITEM, WordKind, yaml_key_path, yaml_string,
+};
+
+use super::completion::{Completion, CompletionKind, name_at};
+
+/// A cursor in HCL or YAML.
+pub(super) struct KeyCursor<'a> {
+    file: &'a ConfigFile,
+    offset: u32,
+    pub(super) path: KeyPath<'a>,
+    /// Whether the cursor follows the last key without `=`.
+    is_label: bool,
+    pub(super) word: CursorWord,
+}
+
+/// The part of a setting that a cursor is in.
+#[derive(Clone, Copy)]
+pub(super) enum SettingsPosition {
+    /// A key of this section.
+    Key(SettingsKeys),
+    /// The value of this key.
+    Value(&'static SettingsKey),
+    /// The label of a block.
+    Label(SettingsLabel),
+}
+
+impl<'a> KeyCursor<'a> {
+    pub(super) fn find(file: &'a ConfigFile, offset: u32) -> Option<Self> {
+        let Some(syntax) = file.syntax() else {
+            return Self::find_in_yaml(file, offset);
+        };
+        let cursor = syntax.cursor_context(offset)?;
+        let first_word = |words: &[CursorWord]| Some(file.source().slice(words.first()?.span));
+        let mut keys = Vec::new();
+        for open in &cursor.open_brackets {
+            keys.extend(first_word(&open.words_before));
+            keys.extend((open.bracket == b'[').then_some(LIST_ITEM));
+        }
+        keys.extend(first_word(&cursor.words_before));
+        let innermost = cursor.open_brackets.last();
+        let (is_value, is_label) = match &cursor.words_before[..] {
+            _ if cursor.word.kind == WordKind::Other => return None,
+            [] if innermost.is_none_or(|open| open.bracket == b'{') => (false, false),
+            [_] => (false, true),
+            [_, equals] if equals.kind == WordKind::Equals => (true, false),
+            _ => return None,
+        };
+        let mut word = cursor.word;
+        // Without a closing quote, the string goes on to the end of the line.
+        if word.kind == WordKind::Text(false) {
+            word.span.end = offset;
+        }
+        let rest = file.source().text().get(offset as usize..)?;
+        let is_before_string =
+            word.span.is_empty() && word.kind == WordKind::Name && rest.starts_with('"');
+        (!is_before_string).then_some(Self {
+            file,
+            offset,
+            path: KeyPath { keys, is_value },
+            is_label,
+            word,
+        })
+    }
+
+    fn find_in_yaml(file: &'a ConfigFile, offset: u32) -> Option<Self> {
+        let span = word_at(file.source().text(), offset)?;
+        let before = file.source().slice(0..span.start);
+        let unquoted = before.strip_suffix(['"', '\'']);
+        let kind = unquoted.map_or(WordKind::Name, |_| WordKind::Text(true));
+        let path = yaml_key_path(unquoted.unwrap_or(before))?;
+        (!before.ends_with(':')).then_some(Self {
+            file,
+            offset,
+            path,
+            is_label: false,
+            word: CursorWord { kind, span },
+        })
+    }
+
+    /// The word that the cursor touches.
+    pub(super) fn text(&self) -> &'a str {
+        self.file.source().slice(self.word.span)
+    }
+
+    /// Finds the cursor in a table. `keys` are those at the top level.
+    pub(super) fn position(&self, mut keys: SettingsKeys) -> Option<SettingsPosition> {
+        let mut innermost = None;
+        for name in &self.path.keys {
+            let key = match (*name, keys.find("items")) {
+                // A section can be its list of items.
+                (LIST_ITEM, Some(items)) => items,
+                (LIST_ITEM, None) => continue,
+                _ => keys.find(name)?,
+            };
+            (innermost, keys) = (Some(key), keys.within(key));
+        }
+        match innermost.map(|key| &key.value) {
+            _ if self.path.is_value => innermost.map(SettingsPosition::Value),
+            _ if !self.is_label => Some(SettingsPosition::Key(keys)),
+            Some(SettingsValue::Block(Some(label), _)) => Some(SettingsPosition::Label(*label)),
+            _ => None,
+        }
+    }
+
+    /// The documentation of the key or the word at the cursor.
+    pub(super) fn describe(&self, position: SettingsPosition) -> Option<&'static str> {
+        match position {
+            SettingsPosition::Key(keys) => Some(keys.find(self.text())?.about),
+            SettingsPosition::Value(key) => {
+                let mut words = key.value.words().iter();
+                Some(words.find(|word| word.name == self.text())?.about)
+            }
+            SettingsPosition::Label(_) => None,
+        }
+    }
+
+    /// Completes the keys and the values that the table lists.
+    pub(super) fn complete(&self, position: SettingsPosition) -> Vec<Completion> {
+        match position {
+            SettingsPosition::Key(keys) => self.complete_keys(keys),
+            SettingsPosition::Value(key) if matches!(key.value, SettingsValue::Bool(_)) => {
+                let complete = |it| Completion::new(it, CompletionKind::Value, "", self.word.span);
+                ["true", "false"].map(complete).into()
+            }
+            SettingsPosition::Value(key) => {
+                let words = key.value.words().iter();
+                let texts =
+                    words.map(|it| self.complete_text(it.name, CompletionKind::Value, it.about));
+                texts.collect()
+            }
+            SettingsPosition::Label(_) => Vec::new(),
+        }
+    }
+
+    /// A completion with the quotes that are still missing.
+    pub(super) fn complete_text(
+        &self,
+        text: &str,
+        kind: CompletionKind,
+        about: &str,
+    ) -> Completion {
+        Completion {
+            new_text: match (self.file.syntax(), self.word.kind) {
+                (None, WordKind::Name) => yaml_string(text),
+                (_, word_kind) => word_kind.complete_string(text),
+            },
+            ..Completion::new(text, kind, about, self.word.span)
+        }
+    }
+
+    /// The keys that the section around the cursor does not have yet.
+    fn complete_keys(&self, keys: SettingsKeys) -> Vec<Completion> {
+        let tree = read_tree(self.file);
+        let entries = self
+            .section_in(&tree)
+            .into_iter()
+            .flat_map(Expression::entries);
+        let names = entries.filter_map(|entry| entry.key.literal());
+        let others = names.filter(|(_, span)| !span.touches(self.offset));
+        let used: Vec<_> = others.map(|(name, _)| name).collect();
+        let free = keys.iter().filter(|(name, key)| {
+            matches!(key.value, SettingsValue::Block(Some(_), _)) || !used.contains(name)
+        });
+        let completions = free.map(|(name, key)| {
+            let kind = match key.value {
+                SettingsValue::Block(..) => CompletionKind::Block,
+                _ => CompletionKind::Key,
+            };
+            let check = Check::by_code(name).filter(|_| key.name == CHECK_CODE);
+            let about = check.map_or(key.about, |check| check.description());
+            Completion::new(name, kind, about, self.word.span)
+        });
+        completions.collect()
+    }
+
+    /// The block or the object around the cursor.
+    fn section_in<'t>(&self, tree: &'t Expression) -> Option<&'t Expression> {
+        self.path.keys.iter().try_fold(tree, |outer, name| {
+            if *name == LIST_ITEM {
+                return outer
+                    .elements()
+                    .iter()
+                    .rfind(|it| it.span.start < self.offset);
+            }
+            let mut entries = outer.entries().iter();
+            let entry = entries.rfind(|entry| entry.key.span().start < self.offset)?;
+            entry.key.literal().filter(|(key, _)| key == name)?;
+            // The label of a block is a key around an object with the span of the block.
+            let value = &entry.value;
+            let mut inner = value.entries().iter().map(|entry| &entry.value);
+            Some(inner.find(|body| body.span == value.span).unwrap_or(value))
+        })
+    }
+}
+
+/// The name that a cursor touches in YAML.
+pub(super) fn word_at(text: &str, offset: u32) -> Option<Span> {
+    // A dash starts an item of a list.
+    name_at(text, offset).filter(|name| !text[name.range().start..].starts_with('-'))
+}
