@@ -6,7 +6,8 @@ use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snip
 use serde_json::{Value, json};
 
 use crate::base::text::{Span, count_noun, escape_control_characters};
-use crate::inputs::github::file::{DeclarationProblem, FieldDiff, SettingsFile, SettingsFormat};
+use crate::inputs::github::file::{FieldDiff, SettingsFile, SettingsFormat, rejection_message};
+use crate::inputs::settings::SettingsProblem;
 use crate::network::github_sync::change::{ChangeAction, SettingChange};
 use crate::network::github_sync::kinds::KindId;
 use crate::network::github_sync::plan::{FailedChange, SettingsPlan};
@@ -172,7 +173,7 @@ pub(super) fn change_line(change: &SettingChange) -> String {
 }
 
 /// An error in the settings file, with its line.
-pub(super) fn problem_text(file: &SettingsFile, problem: &DeclarationProblem) -> String {
+pub(super) fn problem_text(file: &SettingsFile, problem: &SettingsProblem) -> String {
     let first = problem
         .first_declaration
         .map(|span| AnnotationKind::Context.span(span.range()));
@@ -180,7 +181,7 @@ pub(super) fn problem_text(file: &SettingsFile, problem: &DeclarationProblem) ->
         .annotation(AnnotationKind::Primary.span(problem.span.range()))
         .annotations(first.map(|first| first.label("the first declaration")));
     Renderer::styled().render(&[Level::ERROR
-        .primary_title(escape_control_characters(&problem.message()))
+        .primary_title(escape_control_characters(&rejection_message(problem)))
         .element(snippet)])
 }
 

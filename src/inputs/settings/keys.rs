@@ -6,10 +6,10 @@ use std::ops::RangeInclusive;
 use crate::base::text::join_with;
 use crate::identity::CLOUDS;
 
-use SettingsSource::{Editor, File};
+use SettingsSource::{Editor, File, Github};
 use SettingsValue::{
     Block, Bool, Environment, Globs, Number, Objects, Path, Section, StackFiles, Text, Texts,
-    Variables, Word,
+    TextsOrNulls, Variables, Word,
 };
 
 /// One setting, or a block of settings.
@@ -33,14 +33,26 @@ pub enum SettingsSource {
     File,
     /// The settings of an editor, as JSON.
     Editor,
+    /// `.github/settings.hcl` or `.github/settings.yml`, which have their own table.
+    Github,
+}
+
+impl std::fmt::Display for SettingsSource {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            File => "gantrycd.hcl",
+            Editor => "an editor's settings",
+            Github => "the settings for GitHub",
+        })
+    }
 }
 
 /// The type of a setting.
 pub enum SettingsValue {
     /// A block with these keys. With a label, there can be many of them.
     Block(Option<SettingsLabel>, &'static [SettingsKey]),
-    /// One of these words in quotes. If there are keys, also an object; the word alone sets the
-    /// first key.
+    /// One of these words in quotes. If there are keys, also an object. If the first key takes
+    /// the word too, the word alone sets that key.
     Word(&'static [SettingsWord], &'static [SettingsKey]),
     /// A list of globs of paths below the workspace root.
     Globs,
@@ -54,6 +66,8 @@ pub enum SettingsValue {
     Variables,
     /// An object of environment variables.
     Environment,
+    /// An object of names that the user chooses, with texts or `null`.
+    TextsOrNulls,
     /// `true` or `false`, with the default.
     Bool(bool),
     /// Text. Numbers and booleans count as written.
@@ -276,11 +290,11 @@ impl SettingsKeys {
         }
     }
 
-    /// The keys of a file other than `gantrycd.hcl`.
-    pub(crate) fn of_table(keys: &'static [SettingsKey]) -> Self {
+    /// The keys at the top level of the settings for GitHub.
+    pub(crate) fn for_github(keys: &'static [SettingsKey]) -> Self {
         Self {
             keys,
-            source: File,
+            source: Github,
             check_codes: &[],
         }
     }
@@ -316,10 +330,10 @@ impl SettingsKeys {
         })
     }
 
-    /// Whether the other source has this key.
-    pub(super) fn is_only_elsewhere(self, name: &str) -> bool {
-        let key = self.keys.iter().find(|key| key.name == name);
-        key.is_some_and(|key| key.only_in.is_some_and(|source| source != self.source))
+    /// The source that has this key, if it is not the source of this section.
+    pub(super) fn other_source(self, name: &str) -> Option<SettingsSource> {
+        let key = self.keys.iter().find(|key| key.name == name)?;
+        key.only_in.filter(|source| *source != self.source)
     }
 }
 
@@ -330,6 +344,17 @@ impl SettingsValue {
             Word(words, _) => words,
             _ => &[],
         }
+    }
+
+    pub(super) fn has_word(&self, name: &str) -> bool {
+        self.words().iter().any(|word| word.name == name)
+    }
+
+    pub(super) fn takes_object(&self) -> bool {
+        matches!(
+            self,
+            Block(..) | Word(_, [_, ..]) | Variables | Environment | TextsOrNulls
+        )
     }
 }
 
@@ -361,6 +386,7 @@ impl std::fmt::Display for SettingsValue {
             ),
             Variables => f.write_str("an object of names and constant values"),
             Environment => f.write_str("an object of names and texts"),
+            TextsOrNulls => f.write_str("an object of names and texts or `null`"),
             Bool(_) => f.write_str("true or false"),
             Text => f.write_str("text"),
             Texts => f.write_str("a list of texts"),

@@ -1,13 +1,16 @@
 //! Settings from `gantrycd.hcl` and from an editor.
 //!
-//! [`keys`] is the table of all settings. `hcl::edit` parses the file, the table decides which
-//! settings are valid, and serde turns these into [`Settings`]. A mistake is reported and ignored; the
-//! settings beside it count.
+//! [`keys`] is the table of all settings. The validator compares the syntax tree with it, and hcl-rs
+//! turns the valid values into [`Settings`]. A mistake is reported and ignored; the settings beside
+//! it count. The settings for GitHub have their own table, and use the same validator.
 
+mod constants;
 mod globs;
 pub mod keys;
+mod problem;
 mod read;
 mod stack_blocks;
+mod tree;
 mod validate;
 mod variables;
 
@@ -19,10 +22,13 @@ use serde::Deserialize;
 
 use crate::language::eval::{Location, ValueEntry};
 
+pub(crate) use constants::constant_text;
 pub use globs::Globs;
 pub(crate) use globs::{InvalidGlob, compile_glob};
+pub(crate) use problem::{SettingsFix, SettingsProblem};
 pub(crate) use stack_blocks::{StackBlocks, StackName, StackSettings, label_directory};
-pub(crate) use validate::{SettingsFix, SettingsProblem, find_unknown};
+pub(crate) use tree::read_tree;
+pub(crate) use validate::{SettingsMap, SettingsValidator};
 
 /// Settings of one source, or of both merged.
 #[derive(Clone, Default, Debug, Deserialize)]
@@ -51,14 +57,15 @@ pub struct Settings {
     pub(crate) file_variables: variables::FileVariables,
     /// The valid settings as they were read: the basis for merging.
     #[serde(skip)]
-    values: hcl::Value,
+    values: SettingsMap,
     /// By path, such as `checks.syntax.severity`. `None` for settings of an editor.
     #[serde(skip)]
     locations: HashMap<String, Option<Location>>,
 }
 
 impl Settings {
-    /// Where the file sets a key, such as `checks.syntax.severity`. `None` if an editor sets it.
+    /// Where the file sets a key, such as `checks.syntax.severity` or `stack.LABEL.tool`. `None` if
+    /// an editor sets it.
     pub fn location(&self, path: &str) -> Option<&Location> {
         self.locations.get(path)?.as_ref()
     }
@@ -92,11 +99,7 @@ impl Settings {
     }
 
     fn written_check(&self, code: &str) -> Option<&hcl::Value> {
-        self.values
-            .as_object()?
-            .get("checks")?
-            .as_object()?
-            .get(code)
+        self.values.get("checks")?.as_object()?.get(code)
     }
 
     /// Whether both settings lead to the same code lenses and inlay hints.

@@ -1,57 +1,20 @@
 //! Reads `gantrycd.hcl` and the settings of an editor.
 
-use hcl::edit::Ident;
-use hcl::edit::parser::parse_body;
-use hcl::edit::structure::{Attribute, Block, Body};
+use std::path::Path;
+
 use serde_json::Value as Json;
 
-use crate::base::text::Span;
 use crate::base::text::nearest::nearest;
+use crate::base::text::{Source, Span};
 use crate::inputs::config::ConfigFile;
-use crate::language::eval::json_to_value;
-use crate::language::syntax::{ChunkKind, HclFile};
+use crate::language::eval::{Location, json_to_value};
 
-use super::keys::{SettingsKeys, SettingsSource, SettingsValue};
-use super::validate::{SettingsProblem, SettingsValidator, merge_settings};
+use super::keys::{SettingsKeys, SettingsSource};
+use super::stack_blocks::check_stack_label;
+use super::tree::read_valid_items;
+use super::validate::merge_settings;
 use super::variables::FileVariables;
-use super::{Settings, StackName};
-
-/// Parses all blocks and attributes that have no syntax error. The others are replaced with spaces,
-/// so spans are those of the file. Reports blocks that only `hcl::edit` refuses.
-fn parse_valid_items(file: &ConfigFile) -> (Body, Vec<SettingsProblem>) {
-    let source = file.source();
-    let errors = file.syntax_errors();
-    // `hcl::edit` never gets text that our parser refuses: deep nesting could overflow its stack
-    if errors.is_empty()
-        && let Ok(body) = parse_body(source.text())
-    {
-        return (body, Vec::new());
-    }
-    let mut problems = Vec::new();
-    let mut valid = String::new();
-    for chunk in file.syntax().into_iter().flat_map(HclFile::chunks) {
-        let text = source.slice(chunk.span);
-        let mut starts = errors.iter().map(|error| error.span().start);
-        if !starts.any(|start| chunk.span.touches(start)) {
-            let Err(error) = parse_body(text) else {
-                valid += text;
-                continue;
-            };
-            if let ChunkKind::Block(_) = chunk.kind {
-                let at = error.location().offset().min(text.len());
-                let length = text[at..].chars().next().map_or(0, char::len_utf8);
-                let span = Span::new(at, at + length).shifted(chunk.span.start);
-                problems.push(SettingsProblem {
-                    label: Some(error.message().to_owned()),
-                    ..SettingsProblem::new(span, "Syntax error", "this block is ignored")
-                });
-            }
-        }
-        let blank = |byte| if byte == b'\n' { '\n' } else { ' ' };
-        valid.extend(text.bytes().map(blank));
-    }
-    (parse_body(&valid).unwrap_or_default(), problems)
-}
+use super::{Settings, SettingsMap, SettingsProblem, SettingsValidator, StackName};
 
 impl Settings {
     /// Reads the valid settings of `gantrycd.hcl`.
@@ -82,15 +45,18 @@ impl Settings {
         check_codes: &'static [&'static str],
         stacks: Option<&[StackName]>,
     ) -> (Self, Vec<SettingsProblem>) {
-        let (body, problems) = parse_valid_items(file);
-        let validator = SettingsValidator {
-            file: Some(file),
-            stacks,
-            problems,
-            ..SettingsValidator::default()
-        };
+        let body = read_valid_items(file);
         let keys = SettingsKeys::new(SettingsSource::File, check_codes);
-        Self::validate(validator, keys, &body)
+        let mut validator = SettingsValidator::new(file, SettingsSource::File);
+        let mut settings = Self::from_values(validator.read_body(keys, &body));
+        let locate = |(path, span): (String, Span)| (path, Some(Location::new(&file.path, span)));
+        settings.locations = validator.spans.into_iter().map(locate).collect();
+        let mut problems = validator.problems;
+        if let Some(stacks) = stacks {
+            let labels = validator.stack_labels.into_iter();
+            problems.extend(labels.filter_map(|it| check_stack_label(file.source(), it, stacks)));
+        }
+        (settings, problems)
     }
 
     /// Reads the settings of an editor. Also returns a sentence for each mistake in them.
@@ -98,28 +64,26 @@ impl Settings {
         json: &Json,
         check_codes: &'static [&'static str],
     ) -> (Self, Vec<String>) {
-        let keys = SettingsKeys::new(SettingsSource::Editor, check_codes);
-        let Some(body) = editor_body(json, Some(keys)) else {
+        // Neovim writes an empty object as `[]`.
+        if !json.is_object() && !json.as_array().is_some_and(Vec::is_empty) {
             let message = format!("The settings must be an object, not `{json}`.");
             return (Self::default(), vec![message]);
-        };
-        let (mut settings, problems) = Self::validate(SettingsValidator::default(), keys, &body);
+        }
+        // As in a file of variables, each property is an argument, and no string is a template.
+        let path = Path::new("editor.tfvars.json");
+        let file = ConfigFile::parse(path.into(), Source::new(&json.to_string()));
+        let body = file.top_level();
+        let keys = SettingsKeys::new(SettingsSource::Editor, check_codes);
+        let mut validator = SettingsValidator::new(&file, SettingsSource::Editor);
+        let mut settings = Self::from_values(validator.read_body(keys, &body));
+        settings.locations = validator.spans.into_keys().map(|it| (it, None)).collect();
         let variables = json.get("variables").map(json_to_value);
         settings.variables =
             variables.map_or_else(Default::default, |value| value.entries().into());
-        let messages = problems.into_iter().map(|problem| problem.message());
-        (settings, messages.collect())
-    }
-
-    fn validate(
-        mut validator: SettingsValidator,
-        keys: SettingsKeys,
-        body: &Body,
-    ) -> (Self, Vec<SettingsProblem>) {
-        let values = validator.read_body("", keys, body);
-        let mut settings = Self::from_values(values);
-        settings.locations = validator.locations;
-        (settings, validator.problems)
+        let errors = file.syntax_errors().iter();
+        let errors = errors.map(|error| format!("The settings are ignored: {error}."));
+        let messages = validator.problems.iter().map(SettingsProblem::message);
+        (settings, errors.chain(messages).collect())
     }
 
     /// Whether JSON from a client is meant for gantrycd: it has one of the keys, perhaps misspelt.
@@ -145,38 +109,14 @@ impl Settings {
     }
 
     /// Fills the typed settings from valid values.
-    fn from_values(values: hcl::Value) -> Self {
-        let settings = hcl::from_value(values.clone());
+    fn from_values(values: SettingsMap) -> Self {
+        let settings = hcl::from_value(hcl::Value::Object(values.clone()));
         debug_assert!(settings.is_ok(), "{settings:?}");
         let mut settings: Self = settings.unwrap_or_default();
         settings.states.stack_blocks = settings.stack.clone();
         settings.values = values;
         settings
     }
-}
-
-/// The JSON settings of an editor as HCL. `None` if they are not an object. `keys` tells which
-/// objects are blocks; within these there are no more blocks.
-fn editor_body(json: &Json, keys: Option<SettingsKeys>) -> Option<Body> {
-    let mut body = Body::new();
-    // Neovim writes an empty object as `[]`
-    if json.as_array().is_some_and(Vec::is_empty) {
-        return Some(body);
-    }
-    for (name, value) in json.as_object()? {
-        let ident = Ident::new_unchecked(name.as_str());
-        let key = keys.and_then(|keys| keys.find(name));
-        let is_block = key.is_some_and(|key| matches!(key.value, SettingsValue::Block(..)));
-        if is_block && let Some(inner) = editor_body(value, None) {
-            let mut block = Block::new(ident);
-            block.body = inner;
-            body.push(block);
-        } else {
-            let value = hcl::to_expression(value).ok()?;
-            body.push(Attribute::new(ident, value));
-        }
-    }
-    Some(body)
 }
 
 #[cfg(test)]
@@ -224,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_block_that_only_hcl_rs_refuses_is_reported() {
+    fn a_repeated_key_of_an_object_is_reported() {
         let text = "#- gantrycd.hcl\nchecks {\n  syntax = { severity = \"off\", severity = \"hint\" }\n}\n";
         let findings =
             crate::engine::checks::run(&Fixture::new(text).snapshot(), &Settings::default());
@@ -232,9 +172,23 @@ mod tests {
             panic!("{findings:#?}");
         };
         assert!(
-            finding.message().starts_with("Syntax error: "),
+            finding.message().starts_with("`severity` is set twice"),
             "{finding:#?}"
         );
+    }
+
+    #[test]
+    fn escapes_in_labels_and_texts_are_decoded() {
+        let text = r#"#- gantrycd.hcl
+environment = { A = "$${b} \u00e9\n" }
+stack "a\\[\u00e9" { tool = "tofu" }
+"#;
+        let snapshot = Fixture::new(text).snapshot();
+        let settings = snapshot.settings();
+        assert_eq!(settings.environment("a")["A"], "${b} é\n");
+        assert_eq!(settings.states.tool(named("a[é")), Some(Tool::Tofu));
+        assert!(settings.location("environment.A").is_some());
+        assert!(settings.location("stack.a\\[é.tool").is_some());
     }
 
     #[test]

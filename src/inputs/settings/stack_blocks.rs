@@ -4,7 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::{Globs, Tool};
+use crate::base::text::Source;
+use crate::language::syntax::Name;
+
+use super::problem::Quotes;
+use super::{Globs, SettingsProblem, Tool, compile_glob};
 
 /// The names by which a label can select a stack.
 #[derive(Clone, Copy)]
@@ -86,4 +90,31 @@ pub(crate) fn label_directory(name: &str) -> &str {
         Some((directory, rest)) if !rest.contains('/') => directory,
         _ => name,
     }
+}
+
+/// Reports a label that selects no stack. Any Terraform workspace of a known directory is valid,
+/// because not all of them have a cached state.
+pub(super) fn check_stack_label(
+    source: &Source,
+    label: &Name,
+    stacks: &[StackName],
+) -> Option<SettingsProblem> {
+    let name = &*label.text;
+    let exists = [name, label_directory(name)].into_iter().any(|pattern| {
+        let mut directories = stacks.iter().map(|stack| stack.directory);
+        directories.clone().any(|directory| directory == pattern)
+            || compile_glob(pattern).is_ok_and(|glob| directories.any(|it| glob.is_match(it)))
+    });
+    if exists {
+        return None;
+    }
+    let title = format!("No stack of this workspace is called \"{name}\"");
+    let mut problem = SettingsProblem::new(source, label.span, &title);
+    let names = stacks.iter().map(|stack| stack.full);
+    problem.suggest(source, name, names, Quotes::Present);
+    if let Some(fix) = &mut problem.fix {
+        // Names of stacks can be similar.
+        fix.is_safe = false;
+    }
+    Some(problem)
 }

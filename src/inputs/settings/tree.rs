@@ -1,57 +1,83 @@
-//! Turns the text of a settings file into one tree, which is the same for HCL and YAML.
+//! The content of a settings file as one syntax tree.
 
-use crate::base::text::Span;
+use std::sync::Arc;
+
+use crate::base::text::{Source, Span};
 use crate::inputs::config::ConfigFile;
 use crate::language::syntax::{
-    Body, EntryExpression, Expression, ExpressionKind, KeyExpression, Name,
+    Body, EntryExpression, Expression, ExpressionKind, HclFile, KeyExpression, Name, NestedBlock,
+    parse_expression,
 };
 
-use super::path::SettingPath;
+/// The attributes and blocks of an HCL file that have no syntax error.
+pub(super) fn read_valid_items(file: &ConfigFile) -> Body {
+    let errors = file.syntax_errors();
+    let chunks = file.syntax().into_iter().flat_map(HclFile::chunks);
+    let has_error = |span: &Span| errors.iter().any(|error| span.touches(error.span().start));
+    let broken: Vec<_> = chunks.map(|chunk| chunk.span).filter(has_error).collect();
+    let is_valid = |name: &Name| !broken.iter().any(|chunk| chunk.contains(name.span));
+    let mut body = Body::clone(&file.top_level());
+    body.attributes
+        .retain(|attribute| is_valid(&attribute.name));
+    let blocks = top_level_blocks(file).filter(|(block, _)| is_valid(&block.keyword));
+    body.blocks = blocks.map(|(block, _)| Arc::new(block)).collect();
+    body
+}
 
-/// The content of a file as one object. In HCL, a block is the same as an object, and a label is a
-/// key around it.
-pub(super) fn read_tree(file: &ConfigFile) -> Expression {
+/// The content of a file as one object, which is the same for HCL and YAML. In HCL, a block is the
+/// same as an object, and a label is a key around it.
+pub(crate) fn read_tree(file: &ConfigFile) -> Expression {
     if let Some(yaml) = file.yaml() {
         return yaml.clone();
     }
     let mut root = object_entries(&file.top_level());
-    for block in file.blocks() {
-        let name = |text: &str, span| Name {
-            text: text.into(),
-            span,
-        };
-        let start = block.header.range().start;
-        let keyword = name(block.keyword, Span::new(start, start + block.keyword.len()));
-        let labels = block
-            .labels
-            .iter()
-            .map(|label| name(label.text, label.span));
-        root.push(block_entry(
-            keyword,
-            labels.collect(),
-            block.span,
-            &file.body(block.id),
-        ));
-    }
+    root.extend(top_level_blocks(file).map(|(block, span)| block_entry(&block, span)));
     object(root, Span::new(0, file.source().text().len()))
 }
 
-fn block_entry(keyword: Name, labels: Vec<Name>, span: Span, body: &Body) -> EntryExpression {
-    let mut value = object(object_entries(body), span);
-    for label in labels.into_iter().rev() {
-        value = object(vec![entry(label, value)], span);
+/// The blocks of an HCL file, each with its whole span.
+fn top_level_blocks(file: &ConfigFile) -> impl Iterator<Item = (NestedBlock, Span)> {
+    let source = file.source();
+    let blocks = file.syntax().into_iter().flat_map(|syntax| {
+        let blocks = syntax.blocks();
+        blocks.map(move |(id, block)| (id, block, syntax.block_span(id)))
+    });
+    blocks.map(move |(id, block, span)| {
+        let labels = block.labels.iter();
+        let block = NestedBlock {
+            keyword: read_name(source, block.keyword),
+            labels: labels.map(|label| read_name(source, label.span)).collect(),
+            header: block.header,
+            body: Body::clone(&file.body(id)),
+        };
+        (block, span)
+    })
+}
+
+/// A word, or the decoded text between quotes.
+fn read_name(source: &Source, span: Span) -> Name {
+    let quoted = parse_expression(source, span);
+    let (text, span) = quoted.literal().unwrap_or((source.slice(span), span));
+    Name {
+        text: text.into(),
+        span,
     }
-    entry(keyword, value)
+}
+
+fn block_entry(block: &NestedBlock, span: Span) -> EntryExpression {
+    let mut value = object(object_entries(&block.body), span);
+    for label in block.labels.iter().rev() {
+        value = object(vec![entry(label.clone(), value)], span);
+    }
+    entry(block.keyword.clone(), value)
 }
 
 fn object_entries(body: &Body) -> Vec<EntryExpression> {
     let attributes = body.attributes.iter();
     let attributes =
         attributes.map(|attribute| entry(attribute.name.clone(), (*attribute.value).clone()));
-    let blocks = body.blocks.iter().map(|block| {
-        let (keyword, labels) = (block.keyword.clone(), block.labels.clone());
-        block_entry(keyword, labels, block.header, &block.body)
-    });
+    let blocks = body.blocks.iter();
+    let blocks = blocks.map(|block| block_entry(block, block.header));
     attributes.chain(blocks).collect()
 }
 
@@ -68,20 +94,4 @@ fn object(mut entries: Vec<EntryExpression>, span: Span) -> Expression {
         span,
         kind: ExpressionKind::Object(entries),
     }
-}
-
-/// The value at a written path. If it does not exist, the innermost value around it.
-pub(super) fn find<'t>(root: &'t Expression, written: &SettingPath) -> &'t Expression {
-    let mut value = root;
-    for part in written.parts() {
-        let inner = match part.parse::<usize>() {
-            Ok(index) => value.elements().get(index),
-            Err(_) => value.get(part),
-        };
-        match inner {
-            Some(inner) => value = inner,
-            None => break,
-        }
-    }
-    value
 }

@@ -4,10 +4,10 @@ use hcl::Value;
 
 use crate::base::text::{Source, Span};
 use crate::inputs::config::ConfigFile;
+use crate::inputs::settings::constant_text;
 use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
 
 use super::format::{MAX_WIDTH, SettingsFormat, indented_lines};
-use super::values::constant_text;
 
 /// A span and its new text.
 pub(super) type SpanEdit = (Span, String);

@@ -7,7 +7,7 @@ use crate::inputs::settings::keys::{SettingsKey, SettingsKeys, key, word};
 
 /// The keys at the top level.
 pub fn keys() -> SettingsKeys {
-    SettingsKeys::of_table(TABLE)
+    SettingsKeys::for_github(TABLE)
 }
 
 #[rustfmt::skip]

@@ -10,15 +10,14 @@ mod limits;
 mod other_tools;
 mod path;
 mod read;
-mod tree;
+mod syntax_errors;
 mod update;
-mod values;
 
 use std::sync::Arc;
 
-use crate::base::text::{Span, capitalize, end_sentence};
+use crate::base::text::{capitalize, end_sentence};
 use crate::inputs::config::ConfigFile;
-use crate::inputs::settings::SettingsFix;
+use crate::inputs::settings::SettingsProblem;
 use crate::language::eval::Location;
 use crate::language::syntax::Expression;
 
@@ -47,32 +46,15 @@ pub struct SettingsFile {
     /// here may be declared if the file [has errors](Self::has_errors).
     pub settings: RepositorySettings,
     /// The errors, in order.
-    pub problems: Vec<DeclarationProblem>,
+    pub problems: Vec<SettingsProblem>,
     tree: Expression,
     provenance: Provenance,
 }
 
-/// An error in a settings file.
-#[derive(Debug)]
-pub struct DeclarationProblem {
-    /// The text to underline.
-    pub span: Span,
-    /// The mistake, without a full stop.
-    pub(crate) title: String,
-    /// Tells the user what to do. Starts in lower case, and has no full stop.
-    pub(crate) help: String,
-    /// The first declaration of something that is declared twice.
-    pub(crate) first_declaration: Option<Span>,
-    /// The correction, if there is only one.
-    pub fix: Option<SettingsFix>,
-}
-
-impl DeclarationProblem {
-    /// The mistake, its consequence and the help, as sentences.
-    pub(crate) fn message(&self) -> String {
-        let help = end_sentence(capitalize(&self.help));
-        format!("{}, so `github apply` rejects the file. {help}", self.title)
-    }
+/// A mistake in a settings file, its consequence and the help, as sentences.
+pub(crate) fn rejection_message(problem: &SettingsProblem) -> String {
+    let (title, help) = (&problem.title, end_sentence(capitalize(&problem.details())));
+    format!("{title}, so `github apply` rejects the file. {help}")
 }
 
 impl SettingsFile {
@@ -85,7 +67,7 @@ impl SettingsFile {
     /// counts the items of [`Self::settings`], as in `environments.3.variables.0.name`. If the file
     /// does not have the setting, it is the object that would contain it.
     pub fn location(&self, path: &SettingPath) -> Location {
-        let value = tree::find(&self.tree, &self.provenance.resolve(path));
+        let value = self.provenance.resolve(path).find_in(&self.tree);
         Location::new(&self.file.path, value.text_span())
     }
 }

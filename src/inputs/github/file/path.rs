@@ -7,6 +7,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
+use crate::language::syntax::Expression;
+
 /// Keys and indexes, separated by dots.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct SettingPath(String);
@@ -31,6 +33,22 @@ impl SettingPath {
     /// The keys and indexes.
     pub fn parts(&self) -> impl Iterator<Item = &str> {
         self.0.split('.')
+    }
+
+    /// The value at this written path. If it does not exist, the innermost value around it.
+    pub(super) fn find_in<'t>(&self, root: &'t Expression) -> &'t Expression {
+        let mut value = root;
+        for part in self.parts() {
+            let inner = match part.parse::<usize>() {
+                Ok(index) => value.elements().get(index),
+                Err(_) => value.get(part),
+            };
+            match inner {
+                Some(inner) => value = inner,
+                None => break,
+            }
+        }
+        value
     }
 }
 

@@ -1,15 +1,17 @@
-//! Reads the tree of a settings file into [`RepositorySettings`], and reports what is wrong in it.
+//! Turns the valid values of a settings file into [`RepositorySettings`], and reports the
+//! declarations that GitHub does not accept.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use hcl::Value;
+
 use crate::base::text::Span;
-use crate::base::text::nearest::nearest;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::names::{environment_key, stored_variable_name};
-use crate::inputs::settings::SettingsFix;
-use crate::inputs::settings::keys::{SettingsKey, SettingsKeys};
-use crate::language::syntax::{Expression, ExpressionKind};
+use crate::inputs::settings::keys::SettingsSource;
+use crate::inputs::settings::{SettingsFix, SettingsProblem, SettingsValidator, read_tree};
+use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
 
 use super::edit::{SettingsEditor, has_alias};
 use super::limits::{
@@ -18,26 +20,27 @@ use super::limits::{
 };
 use super::other_tools::SHARED_SECTIONS;
 use super::path::{Provenance, SettingPath};
-use super::tree::{find, read_tree};
+use super::syntax_errors::{report_ignored_yaml, report_syntax_errors};
 use super::{
-    BranchPolicy, DeclarationProblem, Environment, RepositorySettings, Reviewer, SettingsFile,
-    SettingsSection, Variable, keys,
+    BranchPolicy, Environment, RepositorySettings, Reviewer, SettingsFile, SettingsSection,
+    Variable, keys,
 };
 
 impl SettingsFile {
     /// Reads what a file declares.
     pub fn read(file: &Arc<ConfigFile>) -> Self {
         let tree = read_tree(file);
+        let mut validator = SettingsValidator::new(file, SettingsSource::Github);
+        report_syntax_errors(file, &mut validator);
+        report_ignored_yaml(file, &mut validator);
         let mut reader = SettingsReader {
             file,
             tree: &tree,
             provenance: Provenance::default(),
-            problems: Vec::new(),
+            validator,
         };
-        reader.report_syntax_errors();
-        reader.report_ignored_yaml();
         let settings = reader.read_settings();
-        let (provenance, mut problems) = (reader.provenance, reader.problems);
+        let (provenance, mut problems) = (reader.provenance, reader.validator.problems);
         problems.sort_by_key(|problem| problem.span);
         Self {
             file: file.clone(),
@@ -49,39 +52,52 @@ impl SettingsFile {
     }
 }
 
-pub(super) struct SettingsReader<'a> {
-    pub(super) file: &'a ConfigFile,
+struct SettingsReader<'a> {
+    file: &'a ConfigFile,
     tree: &'a Expression,
     provenance: Provenance,
-    pub(super) problems: Vec<DeclarationProblem>,
+    validator: SettingsValidator<'a>,
 }
 
-/// The values of the known keys of an object.
-pub(super) struct ObjectValues<'a> {
-    object: &'a Expression,
-    keys: SettingsKeys,
-    values: Vec<(&'static SettingsKey, &'a Expression)>,
+/// A value that has the type of its key, with its syntax.
+#[derive(Clone, Copy)]
+struct ValidSetting<'a> {
+    value: &'a Value,
+    written: &'a Expression,
 }
 
-impl<'a> ObjectValues<'a> {
-    pub(super) fn get(&self, name: &str) -> Option<(&'static SettingsKey, &'a Expression)> {
-        let mut values = self.values.iter();
-        values.find(|(key, _)| key.name == name).copied()
+impl<'a> ValidSetting<'a> {
+    fn get(self, name: &str) -> Option<Self> {
+        Some(Self {
+            value: self.value.as_object()?.get(name)?,
+            written: self.written.get(name)?,
+        })
+    }
+
+    fn elements(self) -> impl Iterator<Item = ValidSetting<'a>> {
+        let values = self.value.as_array().into_iter().flatten();
+        let pairs = values.zip(self.written.elements());
+        pairs.map(|(value, written)| ValidSetting { value, written })
+    }
+
+    fn typed<T: serde::de::DeserializeOwned>(self, name: &str) -> Option<T> {
+        hcl::from_value(self.get(name)?.value.clone()).ok()
     }
 }
 
 impl<'a> SettingsReader<'a> {
     fn read_settings(&mut self) -> RepositorySettings {
-        // an empty YAML file
-        if matches!(self.tree.kind, ExpressionKind::Null) {
+        let (written, keys) = (self.tree, keys::keys());
+        let is_empty_yaml = matches!(written.kind, ExpressionKind::Null);
+        if is_empty_yaml || !self.validator.expect_object("The file", keys, written) {
             return RepositorySettings::default();
         }
-        let Some(root) = self.read_object("The file", self.tree, keys::keys()) else {
-            return RepositorySettings::default();
-        };
+        let own = Vec::from_iter(written.entries().iter().filter(|it| self.is_own_entry(it)));
+        let value = &Value::Object(self.validator.read_entries(keys, own));
+        let root = ValidSetting { value, written };
         let settings = RepositorySettings {
-            environments: self.read_section(&root, "environments", Self::read_environment),
-            variables: self.read_section(&root, "variables", Self::read_variable),
+            environments: self.read_section(root, "environments", Self::read_environment),
+            variables: self.read_section(root, "variables", Self::read_variable),
         };
         if let Some(section) = &settings.environments {
             let names = section.items.iter().map(|it| &*it.name);
@@ -95,38 +111,40 @@ impl<'a> SettingsReader<'a> {
         settings
     }
 
+    /// Whether an entry at the top level is not meant for another tool. Reports inheritance.
+    fn is_own_entry(&mut self, entry: &EntryExpression) -> bool {
+        let Some((name, span)) = self.file.yaml().and(entry.key.literal()) else {
+            return true;
+        };
+        if !matches!(name, "extends" | "_extends") {
+            return !SHARED_SECTIONS.contains(&name);
+        }
+        // The Probot app inherits with `_extends`. A file without our sections is only for that app.
+        let has_section = keys::keys()
+            .iter()
+            .any(|(own, _)| self.tree.get(own).is_some());
+        if name == "extends" || has_section {
+            let title = "gantrycd-ls does not read inherited settings";
+            self.report(span, title, "copy them into this file, and remove this key");
+        }
+        false
+    }
+
     /// Reads a list at the top level, or a block with `prune` and `items`.
     fn read_section<T>(
         &mut self,
-        root: &ObjectValues<'a>,
+        root: ValidSetting,
         name: &str,
-        read_item: impl Fn(&mut Self, &SettingPath, &ObjectValues<'a>) -> Option<T>,
+        read_item: impl Fn(&mut Self, &SettingPath, ValidSetting) -> Option<T>,
     ) -> Option<SettingsSection<T>> {
-        let (key, value) = root.get(name)?;
-        let path = SettingPath::new(name);
-        let section_keys = keys::keys().within(key);
-        let items_key = section_keys.find("items").expect("the table has it");
-        let item_keys = section_keys.within(items_key);
-        let read_items = |reader: &mut Self, list, written: &SettingPath| {
-            reader.read_items(&path, written, list, item_keys, &read_item)
+        let (section, path) = (root.get(name)?, SettingPath::new(name));
+        let (list, written) = match section.value {
+            Value::Array(_) => (section, path.clone()),
+            _ => (section.get("items")?, path.join("items")),
         };
-        if let ExpressionKind::Tuple(list) = &value.kind {
-            let items = read_items(self, list, &path);
-            return Some(SettingsSection {
-                prune: false,
-                items,
-            });
-        }
-        if !matches!(value.kind, ExpressionKind::Object(_)) {
-            self.report_type(key, value);
-            return None;
-        }
-        let section = self.read_object(name, value, section_keys)?;
-        let (key, list) = section.get("items")?;
-        let items = self.list(key, list)?;
         Some(SettingsSection {
-            prune: self.read_flag(&section, "prune").unwrap_or_default(),
-            items: read_items(self, items, &path.join("items")),
+            prune: section.typed("prune").unwrap_or_default(),
+            items: self.read_items(&path, &written, list, read_item),
         })
     }
 
@@ -135,16 +153,15 @@ impl<'a> SettingsReader<'a> {
         &mut self,
         path: &SettingPath,
         written: &SettingPath,
-        list: &'a [Expression],
-        keys: SettingsKeys,
-        read_item: impl Fn(&mut Self, &SettingPath, &ObjectValues<'a>) -> Option<T>,
+        list: ValidSetting,
+        read_item: impl Fn(&mut Self, &SettingPath, ValidSetting) -> Option<T>,
     ) -> Vec<T> {
         let mut items = Vec::new();
-        for (index, value) in list.iter().enumerate() {
+        let objects = list.elements().enumerate();
+        for (index, object) in objects.filter(|(_, object)| !object.value.is_null()) {
             let item_path = path.join(items.len());
             self.provenance.record(&item_path, &written.join(index));
-            let values = self.read_object("An item of this list", value, keys);
-            match values.and_then(|values| read_item(self, &item_path, &values)) {
+            match read_item(self, &item_path, object) {
                 Some(item) => items.push(item),
                 None => self.provenance.forget(&item_path),
             }
@@ -152,28 +169,24 @@ impl<'a> SettingsReader<'a> {
         items
     }
 
-    fn read_environment(
-        &mut self,
-        path: &SettingPath,
-        values: &ObjectValues<'a>,
-    ) -> Option<Environment> {
-        let name = self.read_valid_text(values, "name", environment_name_error);
+    fn read_environment(&mut self, path: &SettingPath, item: ValidSetting) -> Option<Environment> {
+        let name = self.read_valid_text(item, "name", environment_name_error);
         let environment = Environment {
-            wait_timer: self.read_number(values, "wait_timer"),
-            reviewers: self.read_reviewers(path, values),
-            prevent_self_review: self.read_flag(values, "prevent_self_review"),
-            can_admins_bypass: self.read_flag(values, "can_admins_bypass"),
-            deployment_branch_policy: self.read_branch_policy(values),
-            variables: self.read_environment_variables(path, values),
+            wait_timer: item.typed("wait_timer"),
+            reviewers: self.read_reviewers(path, item),
+            prevent_self_review: item.typed("prevent_self_review"),
+            can_admins_bypass: item.typed("can_admins_bypass"),
+            deployment_branch_policy: self.read_branch_policy(item),
+            variables: self.read_environment_variables(path, item),
             ..Environment::default()
         };
         if environment.prevent_self_review == Some(true)
-            && let Some((_, reviewers)) = values.get("reviewers")
-            && matches!(&reviewers.kind, ExpressionKind::Tuple(list) if list.is_empty())
-            && let Some((_, flag)) = values.get("prevent_self_review")
+            && let Some(reviewers) = item.get("reviewers")
+            && reviewers.written.elements().is_empty()
+            && let Some(flag) = item.written.get("prevent_self_review")
         {
-            let what = "`prevent_self_review` has no effect without reviewers";
-            self.report(flag.span, what, "add a reviewer, or set it to false");
+            let title = "`prevent_self_review` has no effect without reviewers";
+            self.report(flag.span, title, "add a reviewer, or set it to false");
         }
         name.map(|name| Environment {
             name,
@@ -184,19 +197,19 @@ impl<'a> SettingsReader<'a> {
     fn read_environment_variables(
         &mut self,
         path: &SettingPath,
-        values: &ObjectValues<'a>,
+        environment: ValidSetting,
     ) -> Option<Vec<Variable>> {
-        let (key, value) = values.get("variables")?;
-        if let Some(prune) = value.entry("prune") {
+        let written = environment.written.get("variables")?;
+        if let Some(prune) = written.entry("prune") {
+            // This explains the mistake better than the expected type does.
+            let problems = &mut self.validator.problems;
+            problems.retain(|problem| problem.span.start != written.span.start);
             let help = "set `environments.prune` instead";
             self.report(prune.key.span(), "`prune` is not allowed here", help);
-            return None;
         }
-        let list = self.list(key, value)?;
-        let path = path.join("variables");
+        let (list, path) = (environment.get("variables")?, path.join("variables"));
         let written = self.provenance.resolve(&path);
-        let keys = values.keys.within(key);
-        let variables = self.read_items(&path, &written, list, keys, Self::read_variable);
+        let variables = self.read_items(&path, &written, list, Self::read_variable);
         self.check_variables(&path, &variables, MAX_VARIABLES_OF_ENVIRONMENT);
         Some(variables)
     }
@@ -204,63 +217,51 @@ impl<'a> SettingsReader<'a> {
     fn read_reviewers(
         &mut self,
         path: &SettingPath,
-        values: &ObjectValues<'a>,
+        environment: ValidSetting,
     ) -> Option<Vec<Reviewer>> {
-        let (key, value) = values.get("reviewers")?;
-        let list = self.list(key, value)?;
-        if let Some(extra) = list.get(MAX_REVIEWERS) {
-            let what = format!("An environment can have at most {MAX_REVIEWERS} reviewers");
-            self.report(extra.span, &what, "remove some, or use a team");
+        let (list, path) = (environment.get("reviewers")?, path.join("reviewers"));
+        if let Some(extra) = list.written.elements().get(MAX_REVIEWERS) {
+            let title = format!("An environment can have at most {MAX_REVIEWERS} reviewers");
+            self.report(extra.span, &title, "remove some, or use a team");
         }
-        let path = path.join("reviewers");
         let written = self.provenance.resolve(&path);
-        let keys = values.keys.within(key);
-        let read = |reader: &mut Self, _: &SettingPath, values: &ObjectValues<'a>| {
-            let user = reader.read_text(values, "user").map(Reviewer::User);
-            let team = reader.read_text(values, "team").map(Reviewer::Team);
-            if values.get("user").is_some() == values.get("team").is_some() {
-                let what = "A reviewer is either a user or a team";
-                let help = "write one object for each, with only one of the keys `user` and `team`";
-                reader.report(values.object.span, what, help);
-                return None;
-            }
-            user.or(team)
-        };
-        Some(self.read_items(&path, &written, list, keys, read))
+        Some(self.read_items(&path, &written, list, Self::read_reviewer))
     }
 
-    fn read_branch_policy(&mut self, values: &ObjectValues<'a>) -> Option<BranchPolicy> {
-        let (key, value) = values.get("deployment_branch_policy")?;
-        match &value.kind {
-            ExpressionKind::Null if value.span.is_empty() => {
-                let span = values.object.entry(key.name)?.key.span();
+    fn read_reviewer(&mut self, _: &SettingPath, item: ValidSetting) -> Option<Reviewer> {
+        if item.written.get("user").is_some() == item.written.get("team").is_some() {
+            let title = "A reviewer is either a user or a team";
+            let help = "write one object for each, with only one of the keys `user` and `team`";
+            self.report(item.written.span, title, help);
+            return None;
+        }
+        let user = item.typed("user").map(Reviewer::User);
+        user.or_else(|| item.typed("team").map(Reviewer::Team))
+    }
+
+    fn read_branch_policy(&mut self, environment: ValidSetting) -> Option<BranchPolicy> {
+        const KEY: &str = "deployment_branch_policy";
+        let policy = environment.get(KEY)?;
+        match policy.value {
+            Value::Null if policy.written.span.is_empty() => {
+                let span = environment.written.entry(KEY)?.key.span();
                 let help =
                     "write `null` to allow all branches, or remove the key to keep the policy";
-                self.report(span, "`deployment_branch_policy` has no value", help);
+                self.report(span, &format!("`{KEY}` has no value"), help);
                 None
             }
-            ExpressionKind::Null => Some(BranchPolicy::Any),
-            ExpressionKind::Object(_) => {
-                let keys = values.keys.within(key);
-                let patterns = self.read_object(key.name, value, keys)?;
-                Some(BranchPolicy::Custom {
-                    branches: self.read_texts(&patterns, "branches"),
-                    tags: self.read_texts(&patterns, "tags"),
-                })
-            }
-            _ if value.literal().is_some_and(|(word, _)| word == "protected") => {
-                Some(BranchPolicy::Protected)
-            }
-            _ => {
-                self.report_type(key, value);
-                None
-            }
+            Value::Null => Some(BranchPolicy::Any),
+            Value::String(_) => Some(BranchPolicy::Protected),
+            _ => Some(BranchPolicy::Custom {
+                branches: policy.typed("branches"),
+                tags: policy.typed("tags"),
+            }),
         }
     }
 
-    fn read_variable(&mut self, _: &SettingPath, values: &ObjectValues<'a>) -> Option<Variable> {
-        let name = self.read_valid_text(values, "name", variable_name_error);
-        let value = self.read_valid_text(values, "value", variable_value_error);
+    fn read_variable(&mut self, _: &SettingPath, item: ValidSetting) -> Option<Variable> {
+        let name = self.read_valid_text(item, "name", variable_name_error);
+        let value = self.read_valid_text(item, "value", variable_value_error);
         Some(Variable {
             name: name?,
             value: value?,
@@ -269,15 +270,15 @@ impl<'a> SettingsReader<'a> {
 
     fn read_valid_text(
         &mut self,
-        values: &ObjectValues<'a>,
+        object: ValidSetting,
         name: &str,
         find_error: fn(&str) -> TextError,
     ) -> Option<String> {
-        let text = self.read_text(values, name)?;
-        let Some([what, help]) = find_error(&text) else {
+        let text: String = object.typed(name)?;
+        let Some([title, help]) = find_error(&text) else {
             return Some(text);
         };
-        self.report(values.get(name)?.1.text_span(), what, help);
+        self.report(object.written.get(name)?.text_span(), title, help);
         None
     }
 
@@ -287,15 +288,15 @@ impl<'a> SettingsReader<'a> {
         self.report_duplicates("Variable", path, names, stored_variable_name);
         if variables.len() > max {
             let span = self.span(&path.join(max).join("name"));
-            let what = format!("GitHub allows at most {max} variables here");
-            self.report(span, &what, "remove some of them");
+            let title = format!("GitHub allows at most {max} variables here");
+            self.report(span, &title, "remove some of them");
         }
     }
 
     /// Reports names that are declared twice. Names with the same `key` are the same.
     fn report_duplicates<'n>(
         &mut self,
-        what: &str,
+        kind: &str,
         path: &SettingPath,
         names: impl Iterator<Item = &'n str>,
         key: fn(&str) -> String,
@@ -306,8 +307,8 @@ impl<'a> SettingsReader<'a> {
             let (first_index, first_span) = *first.entry(key(name)).or_insert((index, span));
             if first_index != index {
                 let fix = self.removal_fix(&path.join(index));
-                let what = format!("{what} `{name}` is declared twice");
-                let problem = self.report(span, &what, "remove one declaration");
+                let title = format!("{kind} `{name}` is declared twice");
+                let problem = self.report(span, &title, "remove one declaration");
                 (problem.first_declaration, problem.fix) = (Some(first_span), fix);
             }
         }
@@ -315,7 +316,7 @@ impl<'a> SettingsReader<'a> {
 
     fn removal_fix(&self, item: &SettingPath) -> Option<SettingsFix> {
         let (list, index) = self.provenance.resolve(item).split_index()?;
-        let list = Some(find(self.tree, &list)).filter(|list| !has_alias(list))?;
+        let list = Some(list.find_in(self.tree)).filter(|list| !has_alias(list))?;
         let (span, new_text) = SettingsEditor::new(self.file).remove_item(list, index);
         Some(SettingsFix {
             title: "Remove this declaration".to_owned(),
@@ -325,107 +326,11 @@ impl<'a> SettingsReader<'a> {
         })
     }
 
-    /// Reads an object, and reports unknown, repeated and missing keys.
-    fn read_object(
-        &mut self,
-        what: &str,
-        value: &'a Expression,
-        keys: SettingsKeys,
-    ) -> Option<ObjectValues<'a>> {
-        let ExpressionKind::Object(entries) = &value.kind else {
-            if !self.has_syntax_error(value) {
-                let names: Vec<_> = keys.iter().map(|(name, _)| format!("`{name}`")).collect();
-                let what = format!("{what} must be an object");
-                let help = format!("its keys are {}", names.join(", "));
-                self.report(value.span, &what, &help);
-            }
-            return None;
-        };
-        let mut values: Vec<(&SettingsKey, &Expression)> = Vec::new();
-        let problem_count = self.problems.len();
-        for entry in entries {
-            let Some((name, span)) = entry.key.literal() else {
-                let help = "write the name";
-                self.report(entry.key.span(), "A key must be a constant name", help);
-                continue;
-            };
-            let Some(key) = keys.find(name) else {
-                self.report_unknown_key(keys, name, span, value);
-                continue;
-            };
-            if !values.iter().any(|(known, _)| known.name == key.name) {
-                values.push((key, &entry.value));
-            } else if !self.problems.iter().any(|problem| problem.span == span) {
-                self.report(
-                    span,
-                    &format!("`{name}` is set twice"),
-                    "remove one of them",
-                );
-            }
-        }
-        // a missing key may be misspelt, or in the text that could not be read
-        if self.problems.len() == problem_count && self.file.syntax_errors().is_empty() {
-            for (name, _) in keys.iter().filter(|(_, key)| key.is_required) {
-                if !values.iter().any(|(key, _)| key.name == name) {
-                    let help = if name == "items" {
-                        "add it. An empty list declares that there are none"
-                    } else {
-                        "add it"
-                    };
-                    self.report(value.span, &format!("`{name}` is missing here"), help);
-                }
-            }
-        }
-        Some(ObjectValues {
-            object: value,
-            keys,
-            values,
-        })
-    }
-
-    fn report_unknown_key(
-        &mut self,
-        keys: SettingsKeys,
-        name: &str,
-        span: Span,
-        object: &Expression,
-    ) {
-        let is_root_of_yaml = self.file.yaml().is_some() && keys.find("environments").is_some();
-        if is_root_of_yaml && SHARED_SECTIONS.contains(&name) {
-            return;
-        }
-        // The Probot app inherits with `_extends`. A file without our sections is only for that app.
-        if is_root_of_yaml
-            && name == "_extends"
-            && keys.iter().all(|(own, _)| object.get(own).is_none())
-        {
-            return;
-        }
-        if is_root_of_yaml && matches!(name, "extends" | "_extends") {
-            let what = "gantrycd-ls does not read inherited settings";
-            self.report(span, what, "copy them into this file, and remove this key");
-            return;
-        }
-        let free = keys.iter().map(|(known, _)| known);
-        let free = free.filter(|known| object.get(known).is_none());
-        let near = nearest(name, free);
-        let help = match &near {
-            Some(near) => format!("did you mean `{}`?", near.word),
-            None => {
-                let names: Vec<_> = keys.iter().map(|(name, _)| format!("`{name}`")).collect();
-                format!("the known keys are {}", names.join(", "))
-            }
-        };
-        let problem = self.report(span, &format!("There is no key `{name}` here"), &help);
-        problem.fix = near.filter(|near| near.is_only).map(|near| SettingsFix {
-            title: format!("Change `{name}` to `{}`", near.word),
-            span,
-            new_text: near.word.to_owned(),
-            is_safe: true,
-        });
+    fn report(&mut self, span: Span, title: &str, help: &str) -> &mut SettingsProblem {
+        self.validator.report_with_help(span, title, help)
     }
 
     fn span(&self, path: &SettingPath) -> Span {
-        find(self.tree, &self.provenance.resolve(path)).text_span()
+        self.provenance.resolve(path).find_in(self.tree).text_span()
     }
 }

@@ -11,13 +11,12 @@ use hcl::Value;
 use crate::base::text::{Source, Span};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::names::{environment_key, stored_variable_name};
+use crate::inputs::settings::{constant_text, read_tree};
 use crate::language::syntax::{EntryExpression, Expression, ExpressionKind};
 
 use super::edit::{SettingsEditor, SpanEdit, has_alias};
 use super::format::is_default;
-use super::tree::read_tree;
-use super::values::constant_text;
-use super::{SettingPath, SettingsFile};
+use super::{SettingPath, SettingsFile, rejection_message};
 
 /// Why a settings file cannot be updated.
 #[derive(Debug, thiserror::Error)]
@@ -55,7 +54,7 @@ impl SettingsFile {
             let tree = read_tree(&file);
             let Some((path, edit)) = finder.in_object(&root, &tree, exported) else {
                 return match Self::read(&file).problems.first() {
-                    Some(problem) => Err(UpdateError::InvalidResult(problem.message())),
+                    Some(problem) => Err(UpdateError::InvalidResult(rejection_message(problem))),
                     None => Ok(text),
                 };
             };

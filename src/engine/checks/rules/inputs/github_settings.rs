@@ -33,10 +33,11 @@ use std::sync::Arc;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, RelatedLocation, Severity, no_fixes};
-use crate::inputs::github::file::{DeclarationProblem, is_for_other_tool};
+use crate::inputs::github::file::is_for_other_tool;
 use crate::inputs::github::repository::GithubRepository;
 use crate::inputs::github::scope::SettingScope;
 use crate::inputs::github::workflows::{JobEnvironment, Workflow};
+use crate::inputs::settings::SettingsProblem;
 use crate::language::eval::Location;
 
 pub(crate) const CHECK: Check = Check {
@@ -69,12 +70,12 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Vec<Finding>> {
     Some(errors.chain(check_total_size(repository)).collect())
 }
 
-fn error(path: &Arc<Path>, problem: &DeclarationProblem) -> Finding {
+fn error(path: &Arc<Path>, problem: &SettingsProblem) -> Finding {
     let first = |span| RelatedLocation::new("the first declaration", Location::new(path, span));
     let mut finding = CHECK
         .finding(Location::new(path, problem.span), &problem.title)
         .with_label("`github apply` rejects the file")
-        .with_help(&problem.help)
+        .with_help(problem.details())
         .with_fix(problem.fix.clone().map(|fix| Fix::in_settings(path, fix)));
     finding.related.extend(problem.first_declaration.map(first));
     finding

@@ -267,7 +267,7 @@ stack "" {}
       ^^ workspace-file: `stack` needs a name in quotes.
 states {
   external "a" {}
-  ^^^^^^^^^^^^ workspace-file: `external "a"` has no `path`. Note: it is ignored.
+  ^^^^^^^^^^^^ workspace-file: `path` is missing here. Note: the block is ignored.
   external "b" {
     path = "b/**"
   }

@@ -146,7 +146,7 @@ environments {
   prune = true
 }
 labels = []
-^^^^^^ github-settings: There is no key `labels`
+^^^^^^ github-settings: There is no setting `labels`
 #- .github/settings.yml
 variables: []
 ^^^^^^^^^^^^^ github-settings: The repository has two settings files: `github apply` rejects both.
