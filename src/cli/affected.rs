@@ -25,6 +25,7 @@ use crate::views::setup::{OutsideFile, Proposal};
 use super::OutputFormat;
 use super::plans::PlanOptions;
 use super::refresh::DirectoryArgs;
+use super::since::RevisionLookup;
 
 /// Arguments of `affected`.
 #[derive(clap::Args)]
@@ -32,6 +33,10 @@ pub(super) struct AffectedArgs {
     /// Files that were changed, added or deleted. A directory stands for all files in it
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
+    /// Also take the files that git shows as changed since the merge base with this commit or branch,
+    /// and list the stacks that were deleted
+    #[arg(long, value_name = "REV")]
+    since: Option<String>,
     /// Print the stacks in the order of their applies, one wave on each line. Exit with 1 if no
     /// order is safe
     #[arg(long)]
@@ -47,12 +52,21 @@ pub(super) struct AffectedArgs {
 
 pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let current = super::resolve(&arguments.workspace.directory)?;
-    let snapshot = arguments.plans.load_workspace(&current)?.snapshot;
+    let since = (arguments.since.as_ref()).map(|name| RevisionLookup::start(&current, name));
+    let mut loaded = arguments.plans.load_workspace(&current)?;
     let files = arguments
         .files
         .iter()
         .map(|file| resolve_directories(&current.join(file)));
     let mut files: BTreeSet<_> = files.collect();
+    let mut deleted = Vec::new();
+    if let Some(since) = since {
+        let change = since.finish()?;
+        let older = change.analyse_older(&mut loaded);
+        deleted.extend(older.revision.deleted_stacks().map(StackId::name));
+        files.extend(change.git.files.into_keys());
+    }
+    let snapshot = loaded.snapshot;
     if files.iter().any(|path| path.is_dir()) {
         let mut all = list_all_files(&snapshot.root, snapshot.settings());
         all.retain(|file| file.ancestors().any(|it| files.contains(it)));
@@ -64,8 +78,10 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .map(|it| (it, used_files(&snapshot, it, &files)));
     let uses: Vec<_> = uses.filter(|(_, used)| !used.is_empty()).collect();
     let used: BTreeSet<_> = uses.iter().flat_map(|(_, used)| used).copied().collect();
+    // A file that was deleted together with its directory cannot change a stack that still exists.
     let outside = files
         .iter()
+        .filter(|path| arguments.since.is_none() || path.parent().is_some_and(Path::exists))
         .filter_map(|path| Some((path, OutsideFile::recognise(&snapshot, path)?)));
     let outside: Vec<_> = outside.collect();
     let unused = outside.iter().filter(|(path, _)| !used.contains(path));
@@ -79,9 +95,10 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     match arguments.format {
         OutputFormat::Text if arguments.order => super::print(&render_waves(&order))?,
         OutputFormat::Text => {
-            let lines = stacks
-                .clone()
-                .map(|stack| escape_control_characters(&stack.name) + "\n");
+            let mut names = Vec::from_iter(stacks.clone().map(|stack| &*stack.name));
+            names.extend(deleted.iter().copied());
+            names.sort_unstable();
+            let lines = names.iter().map(|it| escape_control_characters(it) + "\n");
             super::print(&String::from_iter(lines))?;
         }
         OutputFormat::Json => {
@@ -94,10 +111,16 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
             super::print_json(&json!({
                 "version": FORMAT_VERSION,
                 "stacks": Vec::from_iter(stacks),
+                "deleted_stacks": deleted,
                 "unused_files": Vec::from_iter(unused.iter().map(|(path, _)| path)),
                 "order_cycles": Vec::from_iter(order.cycles.iter().map(names)),
             }))?;
         }
+    }
+    for name in deleted {
+        super::print_message(format!(
+            "note: {name} was deleted, so no apply destroys its resources"
+        ));
     }
     // These files may change a stack that is not listed.
     for (path, kind) in unused {

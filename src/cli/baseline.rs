@@ -1,6 +1,7 @@
 //! Baselines: the known findings, so that `check` reports only new ones.
 
 mod fingerprint;
+mod older_findings;
 mod parties;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,11 +12,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::files;
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Finding, MAX_RELATED, Severity};
+use crate::engine::checks::{Finding, MAX_RELATED};
 use crate::engine::claims::{ConflictSubject, Harm};
 
 use fingerprint::FingerprintForm;
 pub(super) use fingerprint::{fingerprints, with_harm};
+pub(super) use older_findings::OlderFindings;
 use parties::AcceptedParties;
 
 const VERSION: u32 = 2;
@@ -37,13 +39,17 @@ pub(super) struct Baseline {
 
 impl Baseline {
     pub(super) fn new(snapshot: &Snapshot, findings: &[Finding]) -> Self {
+        let mut conflicts = AcceptedParties::default();
+        (findings.iter()).for_each(|finding| conflicts.add(snapshot, finding, &|stack| stack));
+        Self::with_parties(snapshot, findings, conflicts)
+    }
+
+    fn with_parties(snapshot: &Snapshot, findings: &[Finding], conflicts: AcceptedParties) -> Self {
         let fingerprints = fingerprints(snapshot, findings);
         let harm = fingerprints
             .iter()
             .zip(findings)
             .filter_map(|(fingerprint, finding)| Some((fingerprint.clone(), finding.harm()?)));
-        let mut conflicts = AcceptedParties::default();
-        findings.iter().for_each(|it| conflicts.add(snapshot, it));
         Self {
             version: VERSION,
             harm: harm.collect(),
@@ -80,20 +86,26 @@ impl Baseline {
     /// Removes the findings that the baseline accepts. Returns whether one of them may have victims
     /// that are new, because the baseline is too old to tell.
     pub(super) fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) -> bool {
-        let forms = FingerprintForm::ALL.map(|form| form.fingerprints(snapshot, findings));
-        let (mut position, mut is_uncertain) = (0, false);
+        let (mut known, mut is_uncertain) =
+            (self.find_known(snapshot, findings).into_iter(), false);
         findings.retain(|finding| {
-            let mut fingerprints = forms.iter().map(|form| &form[position]);
-            let conflicts = self.conflicts.as_ref();
-            let is_known = conflicts
-                .and_then(|conflicts| conflicts.accepts(snapshot, finding))
-                .unwrap_or_else(|| fingerprints.any(|it| self.accepts(it, finding.harm())));
-            is_uncertain |= is_known && conflicts.is_none() && has_unhashed_victims(finding);
-            position += 1;
-            // A finding in the baseline must not let an apply pass in the wrong order.
-            !is_known || finding.is_about_order() && finding.severity == Severity::Error
+            let is_known = known.next() == Some(true);
+            is_uncertain |= is_known && self.conflicts.is_none() && has_unhashed_victims(finding);
+            !is_known || finding.stops_apply()
         });
         is_uncertain
+    }
+
+    /// Whether the baseline accepts each finding.
+    pub(super) fn find_known(&self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<bool> {
+        let forms = FingerprintForm::ALL.map(|form| form.fingerprints(snapshot, findings));
+        let known = findings.iter().enumerate().map(|(position, finding)| {
+            let mut fingerprints = forms.iter().map(|form| &form[position]);
+            (self.conflicts.as_ref())
+                .and_then(|conflicts| conflicts.accepts(snapshot, finding))
+                .unwrap_or_else(|| fingerprints.any(|it| self.accepts(it, finding.harm())))
+        });
+        known.collect()
     }
 
     /// Whether the finding is known, and its harm is not new.

@@ -5,12 +5,13 @@ mod selection;
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use clap::builder::PossibleValuesParser;
 use clap::{ColorChoice, ValueEnum};
 
 use crate::base::text::count_noun;
+use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{self, Finding, Severity};
 
 use super::baseline::Baseline;
@@ -19,6 +20,7 @@ use super::index::requirements::{require_known_stack, require_published_serials}
 use super::output::{self, CheckFormat, CheckReport, OutputOptions, ProblemCounts, ReportFile};
 use super::plans::PlanOptions;
 use super::required_states::{require_inventories, require_states};
+use super::since::RevisionLookup;
 use super::{LoadedWorkspace, apply};
 use selection::PathSelection;
 pub(super) use selection::is_in_paths;
@@ -61,6 +63,10 @@ pub(super) struct CheckArgs {
     /// Report only problems that are not in this baseline
     #[arg(long, value_name = "FILE")]
     baseline: Option<PathBuf>,
+    /// Report only problems that are new since the merge base with this commit or branch. For a stack
+    /// without a state, its configuration there stands in for the state
+    #[arg(long, value_name = "REV", conflicts_with_all = ["fix", "write_baseline"])]
+    since: Option<String>,
     /// Write all problems of the workspace to a baseline instead of reporting them
     #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "fix", "plan"])]
     write_baseline: Option<PathBuf>,
@@ -125,11 +131,19 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         .map(Baseline::read)
         .transpose()?;
     let selection = Cell::new(SelectionResult::default());
-    let find = |read: &LoadedWorkspace| {
-        let (findings, result) = arguments.select_findings(read, &parts, baseline.as_ref());
+    let select = |read: &LoadedWorkspace, findings| {
+        let snapshot = read.checked_snapshot();
+        let (findings, result) =
+            arguments.select_findings(snapshot, findings, &parts, baseline.as_ref());
         selection.set(result);
         findings
     };
+    let find = |read: &LoadedWorkspace| {
+        let mut findings = read.find_all();
+        (findings.iter_mut()).for_each(|it| arguments.require_order(&read.snapshot, it));
+        select(read, findings)
+    };
+    let since = (arguments.since.as_ref()).map(|name| RevisionLookup::start(&parts[0], name));
     let index = IndexLookup::start(arguments.require_index)?;
     let mut read = arguments.plans.load_workspace(&arguments.paths[0])?;
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
@@ -154,7 +168,16 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     if let Some(index) = index {
         index.add_to(&mut read, |stack| is_checked(stack, &parts))?;
     }
-    let findings = findings.unwrap_or_else(|| find(&read));
+    let change = since.map(RevisionLookup::finish).transpose()?;
+    let start_of_checks = Instant::now();
+    let findings = match change {
+        Some(change) => {
+            let current = read.snapshot.clone();
+            let new = change.review(&mut read, |it| arguments.require_order(&current, it));
+            select(&read, new)
+        }
+        None => findings.unwrap_or_else(|| find(&read)),
+    };
     let selection = selection.get();
     if selection.may_hide_victims {
         super::print_message(
@@ -162,7 +185,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
              known harm. Write it again with --write-baseline",
         );
     }
-    read.stats.add_phase("checks", selection.duration);
+    read.stats.add_phase("checks", start_of_checks.elapsed());
     let start_of_output = Instant::now();
     arguments.write_reports(&CheckReport::new(&read, &findings, selection.outside_paths))?;
     read.stats
@@ -213,25 +236,23 @@ struct SelectionResult {
     outside_paths: ProblemCounts,
     /// See [`Baseline::remove_known`].
     may_hide_victims: bool,
-    duration: Duration,
 }
 
 impl CheckArgs {
-    /// Runs the checks, and returns the findings to report.
+    fn require_order(&self, snapshot: &Snapshot, finding: &mut Finding) {
+        if self.before_apply {
+            finding.require_order(|stack| snapshot.stacks.lazy(stack).given_plan().is_some());
+        }
+    }
+
+    /// Returns the findings to report.
     fn select_findings(
         &self,
-        read: &LoadedWorkspace,
+        snapshot: &Snapshot,
+        mut findings: Vec<Finding>,
         paths: &[PathBuf],
         baseline: Option<&Baseline>,
     ) -> (Vec<Finding>, SelectionResult) {
-        let (start, snapshot) = (Instant::now(), &read.snapshot);
-        let mut findings = read.find_all();
-        if self.before_apply {
-            let has_plan = |stack| snapshot.stacks.lazy(stack).given_plan().is_some();
-            findings
-                .iter_mut()
-                .for_each(|it| it.require_order(has_plan));
-        }
         let may_hide_victims = baseline.is_some_and(|it| it.remove_known(snapshot, &mut findings));
         findings.retain(|finding| {
             let matches = |code: &String| code == finding.code;
@@ -243,7 +264,6 @@ impl CheckArgs {
         let result = SelectionResult {
             outside_paths: ProblemCounts::without_reported(outside, &findings),
             may_hide_victims,
-            duration: start.elapsed(),
         };
         (findings, result)
     }

@@ -14,6 +14,7 @@ use crate::inputs::settings::Settings;
 use super::index::lookup::IndexSummary;
 use super::index::requirements::OutdatedState;
 use super::progress::with_progress_bar;
+use super::since::Review;
 use super::stats::Stats;
 
 pub(super) struct LoadedWorkspace {
@@ -29,6 +30,8 @@ pub(super) struct LoadedWorkspace {
     pub(super) index: IndexSummary,
     /// The states that are older than their versions in the organization index.
     pub(super) outdated_states: Vec<OutdatedState>,
+    /// Only after `check --since`.
+    pub(super) review: Option<Review>,
 }
 
 /// Dropping it saves the cache.
@@ -59,6 +62,7 @@ impl LoadedWorkspace {
             analyzer,
             index: IndexSummary::OFF,
             outdated_states: Vec::new(),
+            review: None,
         }
     }
 
@@ -76,9 +80,14 @@ impl LoadedWorkspace {
         findings
     }
 
+    /// The snapshot to which the reported findings refer.
+    pub(super) fn checked_snapshot(&self) -> &Snapshot {
+        (self.review.as_ref()).map_or(&self.snapshot, |review| &review.snapshot)
+    }
+
     pub(super) fn finding_cache(&self) -> Option<FindingCache<'_>> {
         let cache = &self.cache.as_ref()?.cache;
-        FindingCache::new(cache, &self.snapshot, &Settings::default())
+        FindingCache::new(cache, self.checked_snapshot(), &Settings::default())
     }
 }
 

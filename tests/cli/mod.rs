@@ -36,6 +36,7 @@ mod repository;
 #[cfg(target_os = "linux")]
 mod security;
 mod shown_uses;
+mod since;
 mod terragrunt;
 mod wrong_states;
 

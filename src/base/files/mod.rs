@@ -4,6 +4,7 @@
 //! Writing replaces a file completely or not at all.
 
 mod json_document;
+mod overlay;
 mod paths;
 mod stamp;
 mod write;
@@ -17,6 +18,7 @@ use serde::de::DeserializeOwned;
 use crate::base::text::{FileEncoding, to_utf8};
 
 pub(crate) use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
+pub(crate) use overlay::{FileVersion, Overlay};
 pub use paths::relative;
 pub(crate) use paths::{clean_path, file_name, normalize};
 pub(crate) use stamp::FileStamp;

@@ -9,11 +9,15 @@ use serde::{Deserialize, Serialize};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
 use crate::engine::claims::{Conflict, Harm, RowOrStack};
+use crate::inputs::project::StackId;
 
 use super::fingerprint::hash_parts;
 
 /// The accepted harm, by the hash of a party.
 type HarmsByParty = BTreeMap<String, BTreeSet<Harm>>;
+
+/// Gives a stack the id under which it is looked up later.
+type Rename<'a> = &'a dyn Fn(StackId) -> StackId;
 
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct AcceptedParties {
@@ -22,12 +26,15 @@ pub(super) struct AcceptedParties {
 }
 
 impl AcceptedParties {
-    pub(super) fn add(&mut self, snapshot: &Snapshot, finding: &Finding) {
+    pub(super) fn add(&mut self, snapshot: &Snapshot, finding: &Finding, rename: Rename) {
         let Some(conflict) = tracked_conflict(finding) else {
             return;
         };
         let lists = [&mut self.causes, &mut self.victims];
-        for (accepted, hashes) in lists.into_iter().zip(hashes(snapshot, finding, conflict)) {
+        for (accepted, hashes) in lists
+            .into_iter()
+            .zip(hashes(snapshot, finding, conflict, rename))
+        {
             for hash in hashes {
                 accepted.entry(hash).or_default().extend(conflict.harm);
             }
@@ -37,7 +44,7 @@ impl AcceptedParties {
     /// Whether each party of a finding is known with this harm. `None` if the finding has no harm.
     pub(super) fn accepts(&self, snapshot: &Snapshot, finding: &Finding) -> Option<bool> {
         let conflict = tracked_conflict(finding)?;
-        let [causes, victims] = hashes(snapshot, finding, conflict);
+        let [causes, victims] = hashes(snapshot, finding, conflict, &|stack| stack);
         let is_known = |accepted: &HarmsByParty, hash: &String| match conflict.harm {
             Some(harm) if !conflict.is_mutual() => {
                 accepted.get(hash).is_some_and(|it| it.contains(&harm))
@@ -56,13 +63,18 @@ impl AcceptedParties {
     }
 }
 
-fn tracked_conflict(finding: &Finding) -> Option<&Conflict> {
+pub(super) fn tracked_conflict(finding: &Finding) -> Option<&Conflict> {
     let conflict = finding.conflict.as_deref()?;
     (finding.harm().is_some() || conflict.is_about_managed_object()).then_some(conflict)
 }
 
 /// The hashes of the causes and of the victims, without those for which another finding answers.
-fn hashes(snapshot: &Snapshot, finding: &Finding, conflict: &Conflict) -> [Vec<String>; 2] {
+fn hashes(
+    snapshot: &Snapshot,
+    finding: &Finding,
+    conflict: &Conflict,
+    rename: Rename,
+) -> [Vec<String>; 2] {
     // The code of a shared object changes when the states gain or lose its id.
     let kind = if conflict.is_about_managed_object() {
         "object"
@@ -71,11 +83,14 @@ fn hashes(snapshot: &Snapshot, finding: &Finding, conflict: &Conflict) -> [Vec<S
     };
     // A stack can read many objects and outputs.
     let read = match conflict.harm {
-        Some(Harm::Breaks) => [finding.stack_name(), finding.address.as_deref()],
+        Some(Harm::Breaks) => [
+            finding.stack().map(|it| rename(it).name()),
+            finding.address.as_deref(),
+        ],
         _ => [None; 2],
     };
     let hash = |party: RowOrStack, part: Option<&str>| {
-        let (stack, address) = identify(snapshot, party);
+        let (stack, address) = identify(snapshot, party, rename);
         let parts = [Some(kind), Some(&stack), address.as_deref(), part];
         hash_parts(parts.into_iter().chain(read).map(Option::unwrap_or_default))
     };
@@ -94,9 +109,9 @@ fn hashes(snapshot: &Snapshot, finding: &Finding, conflict: &Conflict) -> [Vec<S
 }
 
 /// The stack and the address of a party, as they stay across commits.
-fn identify(snapshot: &Snapshot, party: RowOrStack) -> (String, Option<String>) {
+fn identify(snapshot: &Snapshot, party: RowOrStack, rename: Rename) -> (String, Option<String>) {
     let Some(row) = party.row() else {
-        return (party.stack.to_string(), None);
+        return (rename(party.stack).to_string(), None);
     };
     match snapshot.row_elsewhere(row) {
         Some(published) => (
@@ -107,7 +122,7 @@ fn identify(snapshot: &Snapshot, party: RowOrStack) -> (String, Option<String>) 
             // The facts have most addresses, so a cached stack needs no plan.
             let address = snapshot.claims.address(row);
             let address = address.unwrap_or_else(|| snapshot.address(row));
-            (party.stack.to_string(), Some(address.to_string()))
+            (rename(party.stack).to_string(), Some(address.to_string()))
         }
     }
 }

@@ -16,7 +16,7 @@ use crate::views::report::{ApplyOrder, OutputSyntax, escape_output, markdown};
 use super::finding_group::{FindingGroup, group_for_reading};
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
-use super::summary::{describe_outside_paths, summary_line};
+use super::summary::{describe_omitted, summary_line};
 
 /// GitHub refuses a comment of more than 65,536 characters. The rest is for the text of a bot.
 const MAX_BYTES: usize = 60_000;
@@ -85,6 +85,7 @@ fn headline(report: &CheckReport, harms: &Harms, problems: &[FindingGroup]) -> S
         (0, 0) if !report.summary.outside_paths.is_empty() => {
             "no problems in the checked paths".to_owned()
         }
+        (0, 0) if report.summary.since.is_some() => "no new problems".to_owned(),
         (0, 0) => "no problems found".to_owned(),
         (0, count) => count_noun(count, "problem"),
         (count, _) => format!("the next apply harms {}", count_noun(count, "stack")),
@@ -204,7 +205,7 @@ impl SummaryPage<'_> {
             lines.push("Other repositories: the organization index did not answer.".to_owned());
         }
         lines.extend(find_notes(snapshot).iter().map(|note| self.prose(note)));
-        lines.extend(describe_outside_paths(self.report).map(|note| self.prose(&note)));
+        lines.extend(describe_omitted(self.report).map(|note| self.prose(&note)));
         let items = lines.iter().map(|line| format!("- {line}\n"));
         section("### Not compared\n\n", items, MAX_SECTION_BYTES)
     }

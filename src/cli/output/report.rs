@@ -5,6 +5,7 @@ use serde::Serialize;
 use crate::cli::LoadedWorkspace;
 use crate::cli::index::lookup::IndexSummary;
 use crate::cli::plans::remove_sensitive_fixes;
+use crate::cli::since::SinceSummary;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, Fix, list_fixes};
 use crate::views::setup::{Advisor, CoverageReport};
@@ -30,7 +31,7 @@ impl<'a> CheckReport<'a> {
         let problems = group_findings(findings);
         Self {
             workspace,
-            snapshot: &workspace.snapshot,
+            snapshot: workspace.checked_snapshot(),
             findings,
             summary: CheckSummary::new(
                 workspace,
@@ -68,6 +69,8 @@ pub(super) struct CheckSummary {
     pub(super) warnings: usize,
     #[serde(skip_serializing_if = "ProblemCounts::is_empty")]
     pub(super) outside_paths: ProblemCounts,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) since: Option<SinceSummary>,
     pub(super) coverage: CoverageReport,
     pub(super) index: IndexSummary,
 }
@@ -94,6 +97,7 @@ impl CheckSummary {
             errors: problems.errors,
             warnings: problems.warnings,
             outside_paths,
+            since: read.review.as_ref().map(|review| review.summary.clone()),
             coverage: CoverageReport::new(&Advisor::new(&read.snapshot)),
             index: read.index,
         }

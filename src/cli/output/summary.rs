@@ -9,8 +9,8 @@ use super::report::CheckReport;
 pub(super) fn render(report: &CheckReport, problems: &[FindingGroup]) -> String {
     let lines = report.summary.coverage.summary_lines().into_iter();
     let gaps = lines.map(|line| format!("  {}\n", escape_control_characters(&line)));
-    let outside = describe_outside_paths(report).map(|note| note + "\n");
-    summary_line(report, problems) + &String::from_iter(gaps.chain(outside))
+    let omitted = describe_omitted(report).map(|note| note + "\n");
+    summary_line(report, problems) + &String::from_iter(gaps.chain(omitted))
 }
 
 pub(super) fn summary_line(report: &CheckReport, problems: &[FindingGroup]) -> String {
@@ -30,7 +30,20 @@ pub(super) fn summary_line(report: &CheckReport, problems: &[FindingGroup]) -> S
     )
 }
 
-pub(super) fn describe_outside_paths(report: &CheckReport) -> Option<String> {
+/// One note for each reason why problems are left out.
+pub(super) fn describe_omitted(report: &CheckReport) -> impl Iterator<Item = String> {
+    let since = report.summary.since.iter();
+    let older = since.filter(|it| !it.older.is_empty()).map(|since| {
+        let revision = escape_control_characters(&since.revision);
+        format!(
+            "Already in {revision}: {}. To see them, run `gantrycd-ls check` without --since.",
+            since.older
+        )
+    });
+    older.chain(describe_outside_paths(report))
+}
+
+fn describe_outside_paths(report: &CheckReport) -> Option<String> {
     let problems = &report.summary.outside_paths;
     (!problems.is_empty()).then(|| {
         format!(

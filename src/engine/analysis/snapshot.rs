@@ -29,6 +29,7 @@ use crate::language::syntax::BlockId;
 use super::deleted_blocks::DeletedBlocks;
 use super::elsewhere::Elsewhere;
 use super::outputs::SharedOutputs;
+use super::revision::Revision;
 use super::units::UnitIndex;
 
 /// Cheap to clone. Paths are slow to compare, so it has no order.
@@ -53,6 +54,8 @@ pub struct Snapshot {
     pub stacks: Stacks,
     pub(crate) claims: ClaimIndex,
     pub(super) elsewhere: Option<Arc<Elsewhere>>,
+    /// The older revision that counts as applied.
+    pub(crate) revision: Option<Arc<Revision>>,
     pub(super) files: PathMap<Arc<ConfigFile>>,
     pub(super) deleted_blocks: DeletedBlocks,
     /// The data files of all stacks.
@@ -504,10 +507,10 @@ impl Snapshot {
         }
     }
 
-    /// The start of the state file that contains a row. A published state has no file.
+    /// The start of the state file that contains a row. A published or assumed state has no file.
     pub(crate) fn state_location(&self, row: RowRef) -> Option<Location> {
         let stack = self.stack(row);
-        if stack.published.is_some() && stack.plan.is_none() {
+        if stack.published.is_some() && stack.plan.is_none() || stack.assumed.is_some() {
             return stack.backend_location();
         }
         Some(Location::new(

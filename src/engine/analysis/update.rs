@@ -88,7 +88,7 @@ impl Analyzer {
         cache.update_registry(workspace);
         let module_changes = cache.update_modules(&changes);
         let stacks = cache.discover_stacks(workspace, &changes, &module_changes);
-        let facts = cache.plan_stacks(workspace, stacks);
+        let facts = cache.plan_stacks(workspace, &changes, stacks);
         if changes.units || !previous.has_same_ids(&cache.snapshot.stacks) || cache.is_new {
             let units = Arc::new(UnitIndex::new(workspace, &cache.snapshot.stacks));
             changes
@@ -207,6 +207,7 @@ impl AnalysisCache {
                 stacks: Stacks::default(),
                 claims: ClaimIndex::default(),
                 elsewhere: None,
+                revision: None,
                 files: Default::default(),
                 deleted_blocks: Default::default(),
                 data_files: Arc::default(),
@@ -356,8 +357,7 @@ impl AnalysisCache {
             || was_partial
         {
             self.update_terragrunt_modules(workspace);
-            let reuse_trees = !module_changes.is_set_changed && !changes.manifests;
-            return self.rediscover_stacks(workspace, reuse_trees);
+            return self.rediscover_stacks(workspace, changes, module_changes);
         }
         self.find_changed_stacks(workspace, changes, &module_changes.directories)
     }
@@ -393,7 +393,8 @@ impl AnalysisCache {
                 let may_have_other_inputs = affects_variables
                     && (may_change_variables(changes, stack)
                         || github.passes_any(&stack.directory, &changes.files))
-                    || with_changed_file.contains(&stack.id);
+                    || with_changed_file.contains(&stack.id)
+                    || changes.stacks.contains(&stack.id);
                 if !may_have_other_inputs {
                     return StackUpdate::Unchanged(stack.clone());
                 }
@@ -423,10 +424,17 @@ impl AnalysisCache {
         }
     }
 
-    fn rediscover_stacks(&self, workspace: &Workspace, reuse_trees: bool) -> Vec<StackUpdate> {
+    fn rediscover_stacks(
+        &self,
+        workspace: &Workspace,
+        changes: &PendingChanges,
+        module_changes: &ModuleChanges,
+    ) -> Vec<StackUpdate> {
         let mut trees = StackTrees::new(workspace, &self.modules);
-        for stack in self.snapshot.stacks.iter_lazy().filter(|_| reuse_trees) {
-            trees.reuse_if_current(stack);
+        for stack in (self.snapshot.stacks.iter_lazy()).filter(|_| !changes.manifests) {
+            if !module_changes.is_set_changed || !trees.may_gain_module(stack) {
+                trees.reuse_if_current(stack);
+            }
         }
         let mut stacks = discover::discover(workspace, &self.modules);
         if self.is_partial {
@@ -450,6 +458,7 @@ impl AnalysisCache {
             StackUpdate::Unchanged(stack) => ResolvedStack::Unchanged(stack),
             StackUpdate::Recompute(stack, tree) => {
                 let input = self.snapshot.sources.resolve(workspace, stack, tree);
+                let input = input.with_assumptions(workspace);
                 ResolvedStack::Changed(input.with_computed_calls(workspace, &self.modules).into())
             }
         };
@@ -486,6 +495,7 @@ impl AnalysisCache {
     fn plan_stacks(
         &mut self,
         workspace: &Workspace,
+        changes: &PendingChanges,
         stacks: Vec<StackUpdate>,
     ) -> Vec<Arc<StackFacts>> {
         let mut stacks = self.resolve_inputs(workspace, stacks);
@@ -502,13 +512,16 @@ impl AnalysisCache {
                 ResolvedStack::Changed(input) => *input,
             };
             let (states, previous) = (&snapshot.outputs.states, snapshot.stacks.get_lazy(input.id));
+            let previous = previous.filter(|_| !changes.stacks.contains(&input.id));
             if let Some(previous) = previous {
+                input.overlay = previous.overlay.clone();
                 input.readable_states = states.select(&previous.outline.read_states);
                 if previous.has_same_inputs(&input) {
                     return (Arc::clone(previous), None);
                 }
             }
             input.readable_states = states.clone();
+            input.overlay = workspace.overlay.clone();
             let plan = |input: StackInput| {
                 let before = previous.and_then(|it| it.if_planned());
                 plan_stack(input, &snapshot.registry, before.map(|it| &**it))

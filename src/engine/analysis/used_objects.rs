@@ -97,6 +97,8 @@ impl Snapshot {
             };
             let is_gone = (self.stacks.get_lazy(row.stack))
                 .is_some_and(|stack| stack.orphaned_copy().is_some());
+            let is_edited = (self.revision.as_ref()).is_some_and(|it| it.is_edited(row.stack))
+                && self.stacks.lazy(row.stack).plan.is_none();
             user.doubt = match self.find_future_use(row, used, &mut user) {
                 FutureUse::Echo => continue,
                 FutureUse::Ends => {
@@ -110,6 +112,7 @@ impl Snapshot {
                     Some(HarmDoubt::Weak(WeakUse::Permission))
                 }
                 FutureUse::Ignored => Some(HarmDoubt::Weak(WeakUse::IgnoredChanges)),
+                FutureUse::MayStay(_) if is_edited => Some(HarmDoubt::Weak(WeakUse::Edited)),
                 FutureUse::MayStay(doubt) => Some(HarmDoubt::Use(doubt)),
                 FutureUse::Stays => None,
             };

@@ -257,6 +257,9 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
         WeakUse::IgnoredChanges => {
             format!("`ignore_changes` covers the argument in {stack}, so its state may be outdated")
         }
+        WeakUse::Edited => {
+            format!("this change edits {stack} too, which may end the use: check its plan")
+        }
         WeakUse::NoDirectory => return None,
     })
 }

@@ -4,6 +4,7 @@
 //! checks, and update their findings after an edit.
 
 mod allow;
+mod assumptions;
 mod conflict;
 mod finding;
 mod finding_cache;

@@ -86,6 +86,8 @@ pub(crate) enum WeakUse {
     IgnoredChanges,
     /// Only a cached state is left of the stack.
     NoDirectory,
+    /// The argument is unknown, and the change under review edits its stack too.
+    Edited,
 }
 
 impl Victim {

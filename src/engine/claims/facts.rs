@@ -291,7 +291,8 @@ fn state_reads(stack: &Stack) -> impl Iterator<Item = StateRead> {
         let is_own_state = stack.state_address.as_ref() == Some(&read.address);
         let row = read.row.filter(|_| !is_own_state)?;
         // Only a state can show that the data source is new.
-        let is_recorded = stack.state.is_none() || stack.record(row).is_some();
+        let has_state = stack.state.is_some() && stack.assumed.is_none();
+        let is_recorded = !has_state || stack.record(row).is_some();
         let is_planned = stack.rows[row].change.identity_after != IdentityAfter::Gone;
         Some(StateRead {
             row,

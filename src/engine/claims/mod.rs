@@ -28,6 +28,7 @@ mod state_owners;
 mod stored_uses;
 mod table;
 mod timing;
+mod users;
 
 pub(crate) use conflict::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
 pub(crate) use dependencies::StackDependency;

@@ -1,5 +1,6 @@
 //! Plans each row of a stack.
 
+mod assumptions;
 mod declarations;
 mod existing_resources;
 mod future_uses;
@@ -218,6 +219,7 @@ impl<'a> Planner<'a> {
         let imported = self.plan_imports(&mut plan);
         let without_identity = self.plan_new_instances(&imported, reusable, &mut plan);
         self.plan_overlaps(without_identity, reusable, &mut plan);
+        self.drop_unassumed_removals(&mut plan);
         plan.servers = find_servers(self.tree, self.evaluations, &plan.rows);
         plan
     }

@@ -1,6 +1,8 @@
 //! Answers queries that evaluate the configuration of a planned stack again.
 
-use crate::identity::{Address, IdHash, IdentityRegistry};
+use std::collections::BTreeSet;
+
+use crate::identity::{Address, IdHash, IdentityRegistry, StateRow};
 use crate::inputs::project::{ReadableStates, ResourceId, RowId};
 use crate::language::eval::{Location, Value};
 
@@ -32,6 +34,20 @@ pub(crate) fn declared_config(
     address: &Address,
 ) -> Option<ResourceConfig> {
     with_planner(stack, registry, |mut it| it.declared_config(address))?
+}
+
+/// The rows that the state has after the first apply of some new resources.
+pub(crate) fn assume_rows(
+    stack: &Stack,
+    registry: &IdentityRegistry,
+    rows: &BTreeSet<RowId>,
+) -> Vec<StateRow> {
+    with_planner(stack, registry, |mut it| it.assume_rows(stack, rows)).unwrap_or_default()
+}
+
+/// Whether the state shows that a root variable has its default.
+pub(crate) fn is_default_in_use(stack: &Stack, registry: &IdentityRegistry, name: &str) -> bool {
+    with_planner(stack, registry, |it| it.is_default_in_use(stack, name)) == Some(true)
 }
 
 /// The state that each instance of a data source reads. The address is `None` for unknown instances.

@@ -7,12 +7,12 @@ mod loading;
 mod states;
 mod variables;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::base::cache::Cache;
-use crate::base::files::{file_name, is_companion, is_encrypted};
+use crate::base::files::{Overlay, file_name, is_companion, is_encrypted};
 use crate::base::text::Source;
 use crate::identity::IdentityRegistry;
 use crate::inputs::config::ConfigFile;
@@ -49,6 +49,7 @@ pub(crate) use loading::schemas::{
     LockedProvider, ResourceTypeSchema, SCHEMA_VERSION, TagSupport, locked_providers,
 };
 pub(crate) use loading::unread::UnreadPath;
+pub(crate) use states::assumptions::{AssumedState, Assumptions};
 pub(crate) use states::given_plans::GivenPlan;
 pub(crate) use states::plan_fit::PlanMisfit;
 pub(crate) use states::published_states::PublishedRows;
@@ -116,6 +117,9 @@ pub struct Workspace {
     external_files: ExternalFiles,
     plans: Vec<Arc<GivenPlan>>,
     published_states: BTreeMap<Box<str>, Arc<PublishedState>>,
+    /// The files of an older revision, while that is analysed.
+    pub(crate) overlay: Overlay,
+    assumptions: HashMap<StackId, Assumptions>,
     /// Values of root variables from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
     progress: Arc<Progress>,
@@ -207,6 +211,8 @@ impl Workspace {
             external_files: ExternalFiles::default(),
             plans: Vec::new(),
             published_states: BTreeMap::new(),
+            overlay: Overlay::default(),
+            assumptions: HashMap::new(),
             editor_variables: Arc::default(),
             progress,
             cache: None,

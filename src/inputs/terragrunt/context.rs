@@ -10,7 +10,7 @@ use std::sync::Arc;
 use dashmap::DashMap;
 use rustc_hash::FxBuildHasher;
 
-use crate::base::files::{self, file_name, is_encrypted, relative};
+use crate::base::files::{file_name, is_encrypted, relative};
 use crate::base::limits::Limit;
 use crate::base::text::Source;
 use crate::inputs::config::{ConfigFile, Module};
@@ -233,7 +233,8 @@ impl<'a> UnitContext<'a> {
             PathKind::File(stamp) => {
                 let length = usize::try_from(stamp.length).unwrap_or(usize::MAX);
                 let is_allowed = self.budget.check(Limit::FileSize, length);
-                let bytes = is_allowed.then(|| files::read(&entry.path).ok())??;
+                let bytes =
+                    is_allowed.then(|| self.shared.files.overlay.read(&entry.path).ok())??;
                 (!is_encrypted(&bytes)).then(|| bytes.into())
             }
             _ => None,

@@ -11,7 +11,7 @@ use dashmap::DashMap;
 use rustc_hash::FxBuildHasher;
 
 use crate::base::cache::{Cache, Digest, DigestBuilder};
-use crate::base::files::FileStamp;
+use crate::base::files::{FileStamp, Overlay};
 use crate::inputs::config::ConfigFile;
 
 /// A file that the workspace has loaded, with the text of an editor if it is open.
@@ -46,6 +46,7 @@ pub(super) struct FileCache {
     /// By directory. Paths are slow to hash and to compare, so the keys are their bytes.
     tracked: imbl::GenericHashMap<Arc<OsStr>, Arc<Vec<TrackedFile>>, FxBuildHasher, SharedPointer>,
     entries: DashMap<OsString, Arc<PathEntry>, FxBuildHasher>,
+    pub(super) overlay: Overlay,
 }
 
 type SharedPointer = imbl::shared_ptr::DefaultSharedPtr;
@@ -99,6 +100,7 @@ impl FileCache {
         Self {
             tracked: self.tracked.clone(),
             entries: DashMap::default(),
+            overlay: self.overlay.clone(),
         }
     }
 
@@ -141,6 +143,16 @@ impl FileCache {
         });
     }
 
+    /// Marks the entries that the last or the new overlay affects.
+    pub(super) fn use_overlay(&mut self, overlay: &Overlay) {
+        let previous = mem::replace(&mut self.overlay, overlay.clone());
+        for path in previous.paths().chain(overlay.paths()) {
+            if let Some((_, entry)) = self.entries.remove(path.as_os_str()) {
+                entry.is_outdated.store(true, Relaxed);
+            }
+        }
+    }
+
     /// The entry of a normalized path.
     pub(super) fn entry(&self, path: &Path) -> Arc<PathEntry> {
         if let Some(known) = self.entries.get(path.as_os_str()) {
@@ -161,6 +173,9 @@ impl FileCache {
         let kind = match (file, self.tracked.get(path.as_os_str())) {
             (Some(file), _) => PathKind::TrackedFile(file.content.clone()),
             (None, Some(files)) => PathKind::TrackedDirectory(files.clone()),
+            (None, None) if self.overlay.has_version(path) => {
+                (self.overlay.stamp(path)).map_or(PathKind::Missing, PathKind::File)
+            }
             (None, None) => match fs::metadata(path) {
                 Ok(it) if it.is_dir() => PathKind::Directory(FileStamp::from_metadata(it)),
                 Ok(it) => PathKind::File(FileStamp::from_metadata(it)),

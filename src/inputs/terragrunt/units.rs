@@ -8,7 +8,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::base::files::file_name;
+use crate::base::files::{Overlay, file_name};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::paths::find_repository_root;
 use crate::inputs::settings::Settings;
@@ -102,6 +102,11 @@ impl Units {
     /// Looks for changes in the files that the workspace does not track.
     pub(crate) fn reload(&mut self) {
         self.files.reload();
+    }
+
+    /// Reads the files that the workspace does not track through an overlay.
+    pub(crate) fn use_overlay(&mut self, overlay: &Overlay) {
+        self.files.use_overlay(overlay);
     }
 
     /// Evaluates the units whose files or environment changed. Returns whether there were any.

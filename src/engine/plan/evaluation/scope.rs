@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{self, clean_path, is_encrypted};
+use crate::base::files::{clean_path, is_encrypted};
 use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
 use crate::identity::{InstanceKey, Mode};
@@ -110,7 +110,7 @@ impl Scope for EvaluationScope<'_> {
         if !self.evaluation.budget().check(Limit::FileSize, size) {
             return None;
         }
-        let bytes = files::read(&path).ok()?;
+        let bytes = self.evaluation.stack.overlay.read(&path).ok()?;
         (!is_encrypted(&bytes)).then(|| bytes.into())
     }
 
@@ -153,6 +153,7 @@ impl Scope for EvaluationScope<'_> {
                 self.evaluation.depend_on(entry.path());
             }
         }
+        (self.evaluation.stack.overlay).correct_names(&start, depth, &mut files);
         Some(files)
     }
 
@@ -183,8 +184,8 @@ impl Evaluation<'_> {
             return None;
         }
         self.depend_on(&path);
-        let metadata = std::fs::metadata(&path).ok().filter(|it| it.is_file())?;
-        Some((path, usize::try_from(metadata.len()).unwrap_or(usize::MAX)))
+        let stamp = self.stack.overlay.stamp(&path)?;
+        Some((path, usize::try_from(stamp.length).unwrap_or(usize::MAX)))
     }
 
     /// The absolute form of a path. A file beside `terragrunt.hcl` replaces that of the source.
@@ -196,7 +197,11 @@ impl Evaluation<'_> {
         };
         let beside = unit.directory.join(path);
         self.depend_on(&beside);
-        if beside.is_file() { beside } else { in_module }
+        if self.stack.overlay.is_file(&beside) {
+            beside
+        } else {
+            in_module
+        }
     }
 
     /// Records that results depend on a file or a directory.

@@ -50,7 +50,11 @@ impl<'a> StackConfiguration<'a> {
         read_argument(self.evaluations.without_defaults, address, path)
     }
 
-    pub(super) fn argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
+    pub(in crate::engine::plan) fn argument<'v>(
+        &self,
+        address: &Address,
+        path: &str,
+    ) -> KeyValues<'v> {
         self.prove(are_known, |evaluation| {
             read_argument(evaluation, address, path)
         })

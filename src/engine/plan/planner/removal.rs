@@ -123,7 +123,7 @@ impl Planner<'_> {
         Some(true)
     }
 
-    fn lifecycle_flag(&self, id: ResourceId, flag: (&str, bool)) -> Option<bool> {
+    pub(super) fn lifecycle_flag(&self, id: ResourceId, flag: (&str, bool)) -> Option<bool> {
         let instance = self.evaluation.any_instance(id.module_node);
         let resource = Some(self.resource(id)).filter(|it| it.is_complete())?;
         self.evaluation.lifecycle_flag(instance, resource, flag)

@@ -90,6 +90,7 @@ impl<'a> FoundStack<'a> {
             plan: None,
             rejected_plan: None,
             published: None,
+            assumed: None,
         }
     }
 }

@@ -19,7 +19,7 @@ impl Workspace {
 
 impl StackInput {
     /// Leaves out the tool, the settings, and the files and states that expressions read. `None` if
-    /// the stack has a real plan or rows from the index, or if a file is too new.
+    /// the stack has a real plan or rows that stand in for a state, or if a file is too new.
     pub(crate) fn digest(&self, cache: &Cache) -> Option<Digest> {
         let Self {
             definition,
@@ -32,6 +32,7 @@ impl StackInput {
             readable_states: _,
             root,
             tool_setting,
+            overlay: _,
         } = self;
         let schemas = schemas
             .iter()
@@ -70,6 +71,7 @@ impl StackDefinition {
             plan: None,
             rejected_plan: _,
             published: None,
+            assumed: None,
         } = self
         else {
             return None;

@@ -8,7 +8,7 @@ use crate::inputs::github::inputs::{AppliedStack, SiblingStacks};
 use crate::inputs::project::states::given_plans::AttachedPlan;
 use crate::inputs::project::states::plan_fit::RejectedPlan;
 use crate::inputs::project::states::published_states::PublishedState;
-use crate::inputs::project::{StackId, StackOrigin};
+use crate::inputs::project::{AssumedState, StackId, StackOrigin};
 use crate::inputs::settings::{Settings, StackName, Tool};
 use crate::inputs::state::State;
 use crate::inputs::terragrunt::Unit;
@@ -48,6 +48,8 @@ pub struct StackDefinition {
     pub(crate) rejected_plan: Option<RejectedPlan>,
     /// The rows from the organization index that stand in for a missing state.
     pub(crate) published: Option<Arc<PublishedState>>,
+    /// The rows from an older revision that stand in for a missing state.
+    pub(crate) assumed: Option<Arc<AssumedState>>,
 }
 
 impl StackDefinition {

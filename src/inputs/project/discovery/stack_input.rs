@@ -4,6 +4,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::base::files::Overlay;
 use crate::base::text::Span;
 use crate::identity::Address;
 use crate::inputs::config::{BackendConfig, MergedBlock, Module};
@@ -44,6 +45,8 @@ pub struct StackInput {
     pub(crate) root: Arc<Path>,
     /// The tool that `gantrycd.hcl` sets for the stack.
     pub(crate) tool_setting: Option<Tool>,
+    /// The versions of the files that its expressions read.
+    pub(crate) overlay: Overlay,
 }
 
 /// The fields of the definition can be used like those of the input.
@@ -110,13 +113,14 @@ impl StackInput {
     /// The Terraform workspace, if it is certain. A state of a remote backend may belong to any
     /// workspace, and HCP Terraform has no workspace called `default`.
     pub(crate) fn known_workspace(&self) -> Option<&str> {
+        let has_state = self.state.is_some() && self.assumed.is_none();
         let is_known = match &self.backend {
             Some(backend) if backend.is_local() => true,
             Some(backend) if backend.is_cloud() => {
-                self.state.is_some() && &*self.workspace != DEFAULT_WORKSPACE
+                has_state && &*self.workspace != DEFAULT_WORKSPACE
             }
-            Some(_) => self.state.is_some(),
-            None => self.state.is_some() || self.has_all_files(),
+            Some(_) => has_state,
+            None => has_state || self.has_all_files(),
         };
         is_known.then_some(&*self.workspace)
     }

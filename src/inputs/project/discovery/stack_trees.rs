@@ -40,6 +40,20 @@ impl<'a> StackTrees<'a> {
         self.trees.extend(tree_key(stack).zip(stack.tree.clone()));
     }
 
+    /// Whether a module that is new in the workspace may belong to the tree of an earlier stack.
+    pub(crate) fn may_gain_module(&self, stack: &StackInput) -> bool {
+        let Some(tree) = &stack.tree else {
+            return false;
+        };
+        let may_be_installed = self.workspace.manifest(&stack.directory).is_some();
+        tree.nodes().iter_enumerated().any(|(id, node)| {
+            let calls = node.module.calls.names();
+            let mut unread = calls.filter(|name| tree.child(id, name).is_none());
+            !node.module.computed_sources().is_empty()
+                || unread.any(|name| may_be_installed || !tree.is_remote_call(id, name))
+        })
+    }
+
     /// Reuses the tree of an earlier stack if it was built from the current modules.
     pub(crate) fn reuse_if_current(&mut self, stack: &StackInput) {
         let unit = self.workspace.unit(&stack.directory);

@@ -9,7 +9,7 @@ use ignore::{DirEntry, WalkBuilder, WalkState};
 use parking_lot::Mutex;
 use rayon::prelude::*;
 
-use crate::base::files;
+use crate::base::files::{self, Overlay};
 use crate::inputs::config::is_configuration;
 use crate::inputs::settings::Settings;
 use crate::inputs::state::may_be_show_output;
@@ -128,7 +128,12 @@ impl Listing {
         listing
             .directories
             .extend(Some(root.join(".gantrycd")).filter(|it| it.is_dir()));
-        listing.passed_files = PassedFiles::find(root, layout, &configured, &with_backend_files);
+        listing.passed_files = PassedFiles::find(
+            (root, &Overlay::default()),
+            layout,
+            &configured,
+            &with_backend_files,
+        );
         listing
             .config_files
             .extend(listing.passed_files.paths.iter().cloned());
@@ -317,6 +322,13 @@ pub(crate) fn is_walked(below: &Path) -> bool {
             .is_none_or(|part| part == "modules" || part == "environment"),
         Some(_) => false,
     }
+}
+
+/// Whether a path is in a directory without the user's own files.
+pub(super) fn is_skipped(path: &Path) -> bool {
+    SKIPPED_DIRECTORIES
+        .iter()
+        .any(|skipped| path.iter().any(|name| name == *skipped))
 }
 
 /// Whether an entry is a file or a link to one. A broken link counts as a file that cannot be read.

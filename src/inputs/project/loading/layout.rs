@@ -1,11 +1,10 @@
 //! The settings that decide which files are read: `exclude`, `backend_files` and `var_files`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::{normalize, relative};
+use crate::base::files::{Overlay, normalize, relative};
 use crate::inputs::config::Module;
 use crate::inputs::project::Workspace;
 use crate::inputs::project::discovery::stack_origin::StackOrigin;
@@ -94,7 +93,7 @@ impl PassedFiles {
     /// Finds the files of all directories with configuration. Only `with_default_files` have a
     /// `.tfbackend` file, so the others need not be listed again.
     pub(crate) fn find(
-        root: &Path,
+        files_at @ (root, _): (&Path, &Overlay),
         layout: &WorkspaceLayout,
         directories: &BTreeSet<PathBuf>,
         with_default_files: &BTreeSet<PathBuf>,
@@ -104,7 +103,7 @@ impl PassedFiles {
             let name = relative(root, directory);
             for pattern in layout.backend_patterns(&name) {
                 if pattern != DEFAULT_BACKEND_FILES || with_default_files.contains(directory) {
-                    let names = files.add_matches(root, directory, pattern);
+                    let names = files.add_matches(files_at, directory, pattern);
                     files
                         .backend_names
                         .entry(directory.clone())
@@ -114,15 +113,20 @@ impl PassedFiles {
             }
             let blocks = layout.stack_blocks.for_directory(&name);
             for pattern in blocks.filter_map(|it| it.var_files.as_ref()).flatten() {
-                files.add_matches(root, directory, pattern);
+                files.add_matches(files_at, directory, pattern);
             }
         }
         files
     }
 
     /// Adds the files of the workspace that match a pattern. Returns the texts that `*` matches.
-    fn add_matches(&mut self, root: &Path, directory: &Path, pattern: &str) -> Vec<String> {
-        let matches = find_pattern_matches(root, directory, pattern);
+    fn add_matches(
+        &mut self,
+        files_at: (&Path, &Overlay),
+        directory: &Path,
+        pattern: &str,
+    ) -> Vec<String> {
+        let matches = find_matches_in(files_at, directory, pattern);
         *self.has_match.entry(pattern.to_owned()).or_default() |= !matches.is_empty();
         self.paths.extend(matches.values().cloned());
         matches
@@ -195,28 +199,33 @@ pub(crate) fn find_pattern_matches(
     directory: &Path,
     pattern: &str,
 ) -> BTreeMap<String, PathBuf> {
+    find_matches_in((root, &Overlay::default()), directory, pattern)
+}
+
+fn find_matches_in(
+    (root, overlay): (&Path, &Overlay),
+    directory: &Path,
+    pattern: &str,
+) -> BTreeMap<String, PathBuf> {
     let names = match pattern.split_once('*') {
-        Some((before, after)) => find_names(directory, before, after),
+        Some((before, after)) => find_names(overlay, directory, before, after),
         None => vec![String::new()],
     };
     let paths = names.into_iter().filter_map(|name| {
         let path = resolve_pattern(directory, pattern, &name);
-        (path.starts_with(root) && path.is_file()).then_some((name, path))
+        (path.starts_with(root) && overlay.is_file(&path)).then_some((name, path))
     });
     paths.collect()
 }
 
 /// The texts that can stand between two parts of a path, by the entries of one directory.
-fn find_names(directory: &Path, before: &str, after: &str) -> Vec<String> {
+fn find_names(overlay: &Overlay, directory: &Path, before: &str, after: &str) -> Vec<String> {
     let (parent, prefix) = before.rsplit_once('/').unwrap_or(("", before));
     let (suffix, _) = after.split_once('/').unwrap_or((after, ""));
-    let entries = fs::read_dir(directory.join(parent))
-        .into_iter()
-        .flatten()
-        .flatten();
-    let entries = entries.filter(|entry| !crate::base::files::is_companion(&entry.path()));
+    let entries = overlay.list(&directory.join(parent)).into_iter();
+    let entries = entries.filter(|entry| !crate::base::files::is_companion(entry));
     let names = entries.filter_map(|entry| {
-        let file_name = entry.file_name().into_string().ok()?;
+        let file_name = entry.file_name()?.to_str()?;
         Some(
             file_name
                 .strip_prefix(prefix)?

@@ -1,6 +1,7 @@
 //! Reads one file of a workspace. A file that cannot be read leaves a message and does not affect
 //! others.
 
+use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -17,11 +18,20 @@ pub(super) fn load_config_file(
     stamp: Option<FileStamp>,
     old: &TrackedConfigFile,
 ) -> TrackedConfigFile {
+    parse_config_file(path, files::read_stamped(path, stamp), stamp, old)
+}
+
+pub(super) fn parse_config_file(
+    path: &Arc<Path>,
+    bytes: io::Result<Vec<u8>>,
+    stamp: Option<FileStamp>,
+    old: &TrackedConfigFile,
+) -> TrackedConfigFile {
     let mut read = TrackedConfigFile {
         stamp,
         ..TrackedConfigFile::default()
     };
-    match files::read_stamped(path, stamp) {
+    match bytes {
         Err(error) => read.problem = Some(error.to_string()),
         Ok(bytes) if is_encrypted(&bytes) => read.is_encrypted = true,
         Ok(bytes) => match decode(path, &bytes) {

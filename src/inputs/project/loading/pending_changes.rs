@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::inputs::config::ConfigFile;
-use crate::inputs::project::is_same_arc;
+use crate::inputs::project::{StackId, is_same_arc};
 
 /// The inputs that changed since the last snapshot.
 #[derive(PartialEq, Default, Debug)]
@@ -28,6 +28,10 @@ pub(crate) struct PendingChanges {
     pub(crate) editor_variables: bool,
     /// The organization index has other stacks.
     pub(crate) other_stacks: bool,
+    /// Units may have read a file that an overlay hides or reveals.
+    pub(crate) overlay: bool,
+    /// Stacks that must be planned again, even if their inputs seem equal.
+    pub(crate) stacks: BTreeSet<StackId>,
 }
 
 impl PendingChanges {

@@ -73,6 +73,7 @@ impl StackDefinition {
             .as_ref()
             .map_or(&self.state, |plan| &plan.stored)
             .as_ref()
+            .filter(|_| self.assumed.is_none())
     }
 }
 
@@ -145,6 +146,10 @@ pub(crate) fn attach_plans(workspace: &Workspace, stacks: &mut [StackDefinition]
             file: given.prior_state.clone(),
             modified: None,
         });
+        if !workspace.overlay.is_empty() {
+            // An older revision has the same state, but another next apply.
+            continue;
+        }
         stack.plan = Some(AttachedPlan {
             given: given.clone(),
             stored,

@@ -111,6 +111,7 @@ pub(crate) struct OtherClaim {
 impl StateIdentity {
     pub(crate) fn new(stack: &StackInput, address: Option<StateAddress>) -> Self {
         let state = stack.stored_state().or(stack.state.as_ref());
+        let state = state.filter(|_| stack.assumed.is_none());
         let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
         let mut seen = FxHashSet::default();
         let modules = nodes.filter(|node| seen.insert(Arc::as_ptr(&node.module)));
@@ -126,7 +127,7 @@ impl StateIdentity {
             may_have_partial_backend: stack.may_have_partial_backend(),
             file: state.map(|state| state.path.clone()),
             lineage: state.and_then(|state| state.file.lineage.clone()),
-            is_applied: stack.records().len() > 0 || stack.plan.is_some(),
+            is_applied: state.is_some() && stack.records().len() > 0 || stack.plan.is_some(),
             modules: modules.collect(),
             origin: stack.origin.clone(),
         }

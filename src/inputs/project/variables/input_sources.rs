@@ -95,6 +95,7 @@ impl InputSources {
             readable_states: ReadableStates::default(),
             root: workspace.root.clone(),
             tool_setting: stack.tool_setting(settings),
+            overlay: workspace.overlay.clone(),
             definition: stack,
             backend,
             tree,

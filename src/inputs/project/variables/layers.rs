@@ -59,6 +59,8 @@ pub(crate) struct InputVariables {
     certain_parts: BTreeMap<Box<str>, Value>,
     /// Variables whose `values` read the outputs of Terragrunt's dependencies.
     from_outputs: BTreeSet<Box<str>>,
+    /// Variables whose default is certain, if they have no value here.
+    used_defaults: BTreeSet<Box<str>>,
 }
 
 impl InputVariables {
@@ -138,11 +140,24 @@ impl InputVariables {
             &self.overridable,
             &self.certain_parts,
             &self.from_outputs,
+            &self.used_defaults,
         ))
     }
 
     pub(crate) fn has_overridable_values(&self) -> bool {
         !self.overridable.is_empty()
+    }
+
+    /// Records that the user passes no other values for some variables than those known here.
+    pub(crate) fn confirm_defaults(&mut self, names: &BTreeSet<Box<str>>) {
+        self.used_defaults.clone_from(names);
+    }
+
+    /// The same with an unknown value for one variable.
+    pub(crate) fn with_unknown(&self, name: &str) -> Self {
+        let mut inputs = self.clone();
+        inputs.add_layer(VariableLayer::Unknown(vec![name.into()]));
+        inputs
     }
 
     /// The same without defaults. A recorded tag may come from an environment variable that
@@ -151,6 +166,7 @@ impl InputVariables {
         let names = root.variables.names();
         let unset = names.filter(|name| !self.values.contains_key(*name));
         let uncertain = unset
+            .filter(|name| !self.used_defaults.contains(*name))
             .map(Box::from)
             .chain(self.overridable.clone())
             .collect();

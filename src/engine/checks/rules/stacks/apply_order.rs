@@ -140,6 +140,11 @@ impl Finding {
         self.code == CHECK.code
     }
 
+    /// Whether it keeps an apply from running in the wrong order. Such a finding is never accepted.
+    pub(crate) fn stops_apply(&self) -> bool {
+        self.is_about_order() && self.severity == Severity::Error
+    }
+
     /// Makes a finding about the order an error if one of its stacks is about to be applied.
     pub(crate) fn require_order(&mut self, is_applied: impl Fn(StackId) -> bool) {
         if self.is_about_order() && self.parties.iter().any(|party| is_applied(party.stack)) {

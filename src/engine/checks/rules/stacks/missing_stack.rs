@@ -10,9 +10,9 @@
 //! - A `terraform_remote_state` or `tfe_outputs` block reads an address that no stack has any more. The
 //!   reader gets outdated outputs, or fails once the old state is deleted.
 //!
-//! The second case needs proof that a stack had the address: a state that `refresh` has stored. So a
-//! state of another repository is never reported. The finding ends when `refresh` replaces or deletes
-//! that copy.
+//! The second case needs proof that a stack had the address: a state that `refresh` has stored, or the
+//! older revision of [`check --since`](../since.md). So a state of another repository is never
+//! reported. The finding ends when `refresh` replaces or deletes that copy.
 //!
 //! It is only information if the reader's state exists and is empty, as after `destroy`.
 //!
@@ -51,7 +51,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
 use crate::engine::claims::{RowOrStack, RowRef};
 use crate::engine::plan::{IdentityAfter, LazyStack};
-use crate::inputs::project::StateAddress;
+use crate::inputs::project::{StackId, StateAddress};
 use crate::inputs::terragrunt::DeclaredDependency;
 use crate::language::eval::Location;
 
@@ -77,14 +77,47 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     for address in addresses {
         if let StateAddress::Unit(directory) = address {
             findings.extend(unit_findings(snapshot, address, directory));
-        } else if let Some(stored) = address.to_stored(&snapshot.root)
-            && let Some(former) = former_owners.get(&*stored.digest)
+        } else if let Some(former) = FormerOwner::find(snapshot, address, &former_owners)
             && !has_other_owner(snapshot, address)
         {
-            findings.extend(state_findings(snapshot, address, former));
+            findings.extend(state_findings(snapshot, address, &former));
         }
     }
     merge_by_location(snapshot, findings)
+}
+
+/// The stack that had a state address.
+struct FormerOwner<'a> {
+    stack: StackId,
+    /// The stack today. `None` if its configuration is gone.
+    successor: Option<StackId>,
+    /// The revision that shows the address. `None` if a stored state does.
+    revision: Option<&'a str>,
+}
+
+impl<'a> FormerOwner<'a> {
+    /// `stored` are the stacks with an abandoned state, by the digest of its address.
+    fn find(
+        snapshot: &'a Snapshot,
+        address: &StateAddress,
+        stored: &FxHashMap<&str, &LazyStack>,
+    ) -> Option<Self> {
+        let digest = address.to_stored(&snapshot.root).map(|it| it.digest);
+        if let Some(stack) = digest.and_then(|digest| stored.get(&*digest)) {
+            return Some(Self {
+                stack: stack.id,
+                successor: stack.former_address().map(|_| stack.id),
+                revision: None,
+            });
+        }
+        let revision = snapshot.revision.as_ref()?;
+        let stack = revision.former_owner(address)?;
+        Some(Self {
+            stack,
+            successor: revision.successor(stack),
+            revision: Some(&*revision.name),
+        })
+    }
 }
 
 fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) -> Vec<Finding> {
@@ -126,12 +159,16 @@ fn has_other_owner(snapshot: &Snapshot, address: &StateAddress) -> bool {
     })
 }
 
-fn state_findings(snapshot: &Snapshot, address: &StateAddress, former: &LazyStack) -> Vec<Finding> {
-    let (owner, name) = (former.id, address.describe(&snapshot.root));
-    let (label, help) = match former.former_address() {
-        Some(_) => (
+fn state_findings(
+    snapshot: &Snapshot,
+    address: &StateAddress,
+    former: &FormerOwner,
+) -> Vec<Finding> {
+    let (owner, name) = (former.stack, address.describe(&snapshot.root));
+    let (label, help) = match former.successor {
+        Some(successor) => (
             format!("{owner} had the state {name}, but its backend has changed"),
-            format!("read the new address of {owner}, or restore its backend"),
+            format!("read the new address of {successor}, or restore its backend"),
         ),
         None => (
             format!("{owner} had the state {name}, but its configuration is gone"),
@@ -152,8 +189,14 @@ fn state_findings(snapshot: &Snapshot, address: &StateAddress, former: &LazyStac
             .with_row(snapshot, row)
             .with_label(&label)
             .with_note("its outputs become outdated, and the plan fails once that state is deleted")
+            .with_notes(
+                former
+                    .revision
+                    .map(|it| format!("this holds if {it} was applied")),
+            )
             .with_help(&help);
-        finding.further_sources.push(owner);
+        let stored = former.revision.is_none().then_some(owner);
+        finding.further_sources.extend(stored);
         Some(finding)
     });
     findings.collect()

@@ -1,0 +1,148 @@
+//! Other versions of some files, which hide those on disk.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fmt, fs, io};
+
+use super::{FileStamp, normalize, relative};
+
+/// A longer chain of links counts as a cycle.
+const MAX_LINKS: usize = 8;
+
+/// The version of one file in an [`Overlay`].
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum FileVersion {
+    Missing,
+    Content(Arc<[u8]>),
+    /// A symbolic link, with its absolute target.
+    Link(PathBuf),
+}
+
+/// The file system, with other versions of some files. The default hides no file. Cheap to clone.
+#[derive(Clone, Default)]
+pub(crate) struct Overlay(Option<Arc<BTreeMap<PathBuf, FileVersion>>>);
+
+/// The source of the content of a path.
+enum FileSource<'a> {
+    Disk(&'a Path),
+    Memory(&'a [u8]),
+    Missing,
+}
+
+impl Overlay {
+    /// The paths must be absolute and normalized.
+    pub(crate) fn new(files: BTreeMap<PathBuf, FileVersion>) -> Self {
+        Self((!files.is_empty()).then(|| files.into()))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_none()
+    }
+
+    /// The paths whose version differs from that on disk.
+    pub(crate) fn paths(&self) -> impl Iterator<Item = &Path> {
+        let paths = self.0.iter().flat_map(|files| files.keys());
+        paths.map(PathBuf::as_path)
+    }
+
+    /// Whether it has another version of the file at a normalized path.
+    pub(crate) fn has_version(&self, path: &Path) -> bool {
+        (self.0.as_ref()).is_some_and(|files| files.contains_key(path))
+    }
+
+    /// Whether it has another version of a file, or of a file below a directory.
+    pub(crate) fn affects(&self, path: &Path) -> bool {
+        !self.is_empty() && self.versions_below(&normalize(path)).next().is_some()
+    }
+
+    /// The stamp of a regular file. A cache never trusts that of another version.
+    pub(crate) fn stamp(&self, path: &Path) -> Option<FileStamp> {
+        match self.locate(path) {
+            FileSource::Disk(path) => FileStamp::from_path(path),
+            FileSource::Memory(bytes) => Some(FileStamp {
+                modified: None,
+                length: bytes.len() as u64,
+                inode: None,
+            }),
+            FileSource::Missing => None,
+        }
+    }
+
+    pub(crate) fn is_file(&self, path: &Path) -> bool {
+        self.stamp(path).is_some()
+    }
+
+    /// Reads the bytes of a regular file.
+    pub(crate) fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
+        match self.locate(path) {
+            FileSource::Disk(path) => super::read(path),
+            FileSource::Memory(bytes) => Ok(bytes.to_vec()),
+            FileSource::Missing => Err(io::ErrorKind::NotFound.into()),
+        }
+    }
+
+    /// The entries of a directory. They can include files that this overlay removes.
+    pub(crate) fn list(&self, directory: &Path) -> BTreeSet<PathBuf> {
+        let on_disk = fs::read_dir(directory).into_iter().flatten().flatten();
+        let directory = normalize(directory);
+        let own = self.versions_below(&directory).filter_map(|(path, _)| {
+            Some(directory.join(path.strip_prefix(&directory).ok()?.iter().next()?))
+        });
+        let on_disk = on_disk.map(|entry| directory.join(entry.file_name()));
+        on_disk.chain(own).collect()
+    }
+
+    /// Corrects the relative names of the files on disk, down to a depth below a directory.
+    pub(crate) fn correct_names(&self, directory: &Path, depth: usize, names: &mut Vec<String>) {
+        let directory = normalize(directory);
+        for (path, version) in self.versions_below(&directory) {
+            let name = relative(&directory, path);
+            names.retain(|other| *other != *name);
+            if *version != FileVersion::Missing && name.split('/').count() <= depth {
+                names.push(name.into());
+            }
+        }
+    }
+
+    /// The versions of a normalized path and of all paths below it.
+    fn versions_below<'a>(
+        &'a self,
+        path: &'a Path,
+    ) -> impl Iterator<Item = (&'a PathBuf, &'a FileVersion)> {
+        let range = (Bound::Included(path), Bound::Unbounded);
+        let files = self.0.iter();
+        let following = files.flat_map(move |files| files.range::<Path, _>(range));
+        following.take_while(move |(other, _)| other.starts_with(path))
+    }
+
+    fn locate<'a>(&'a self, mut path: &'a Path) -> FileSource<'a> {
+        let Some(files) = &self.0 else {
+            return FileSource::Disk(path);
+        };
+        for _ in 0..MAX_LINKS {
+            match files.get(&normalize(path)) {
+                None => return FileSource::Disk(path),
+                Some(FileVersion::Content(bytes)) => return FileSource::Memory(bytes),
+                Some(FileVersion::Missing) => break,
+                Some(FileVersion::Link(target)) => path = target,
+            }
+        }
+        FileSource::Missing
+    }
+}
+
+/// Does not compare contents: an overlay that is built again is another one.
+impl PartialEq for Overlay {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.as_ref().map(Arc::as_ptr) == other.0.as_ref().map(Arc::as_ptr)
+    }
+}
+
+/// Files can contain secrets, so only their paths are printed.
+impl fmt::Debug for Overlay {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.paths()).finish()
+    }
+}

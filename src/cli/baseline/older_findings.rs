@@ -1,0 +1,97 @@
+//! The findings of an older revision. Unlike a baseline, they are recognised after a file or a stack
+//! has moved.
+
+use std::collections::{HashMap, HashSet};
+use std::path::Path;
+
+use crate::base::text::with_unix_line_ends;
+use crate::engine::analysis::{OlderSnapshot, Snapshot};
+use crate::engine::checks::Finding;
+
+use super::parties::{AcceptedParties, tracked_conflict};
+use super::{Baseline, fingerprints};
+
+pub(in crate::cli) struct OlderFindings<'a> {
+    snapshot: &'a Snapshot,
+    findings: Vec<Finding>,
+    /// The same findings, with today's names of their stacks.
+    baseline: Baseline,
+}
+
+/// The parts of a fingerprint that a move leaves as they are: the code, the underlined text, and
+/// either the file or the address.
+#[derive(PartialEq, Eq, Hash)]
+struct MoveKey<'a> {
+    code: &'static str,
+    text: String,
+    path: Option<&'a Path>,
+    address: Option<&'a str>,
+}
+
+impl<'a> MoveKey<'a> {
+    fn both(snapshot: &Snapshot, finding: &'a Finding) -> [Self; 2] {
+        let source = snapshot.source(&finding.location.path);
+        let text = with_unix_line_ends(source.map_or("", |it| it.slice(finding.location.span)));
+        let key = |path, address| Self {
+            code: finding.code,
+            text: text.to_string(),
+            path,
+            address,
+        };
+        [
+            key(Some(&*finding.location.path), None),
+            key(None, finding.address.as_deref()),
+        ]
+    }
+}
+
+impl<'a> OlderFindings<'a> {
+    pub(in crate::cli) fn new(older: &'a OlderSnapshot, findings: Vec<Finding>) -> Self {
+        let snapshot = &older.snapshot;
+        let rename = |stack| older.revision.successor(stack).unwrap_or(stack);
+        let mut parties = AcceptedParties::default();
+        (findings.iter()).for_each(|finding| parties.add(snapshot, finding, &rename));
+        Self {
+            snapshot,
+            baseline: Baseline::with_parties(snapshot, &findings, parties),
+            findings,
+        }
+    }
+
+    /// Whether the older revision has each finding.
+    pub(in crate::cli) fn find_known(
+        &self,
+        snapshot: &Snapshot,
+        findings: &[Finding],
+    ) -> Vec<bool> {
+        let mut is_known = self.baseline.find_known(snapshot, findings);
+        let current: HashSet<_> = fingerprints(snapshot, findings).into_iter().collect();
+        let older = self.findings.iter();
+        let older = older.zip(fingerprints(self.snapshot, &self.findings));
+        let gone = older.filter(|(_, fingerprint)| !current.contains(fingerprint));
+        // Each finding that is gone can stand for one new finding.
+        let mut gone = Vec::from_iter(gone.map(|(finding, _)| Some(finding)));
+        let mut by_key: HashMap<_, Vec<usize>> = HashMap::new();
+        for (position, finding) in gone.iter().copied().flatten().enumerate() {
+            for key in MoveKey::both(self.snapshot, finding) {
+                by_key.entry(key).or_default().push(position);
+            }
+        }
+        for (finding, is_known) in findings.iter().zip(&mut is_known) {
+            // The parties decide about a finding with harm.
+            if *is_known || tracked_conflict(finding).is_some() {
+                continue;
+            }
+            let keys = MoveKey::both(snapshot, finding);
+            let mut positions = keys.iter().filter_map(|key| by_key.get(key)).flatten();
+            let covers = |old: &Finding| {
+                old.severity >= finding.severity
+                    && (finding.conflict.is_none() || old.parties.len() >= finding.parties.len())
+            };
+            if let Some(&position) = positions.find(|it| gone[**it].is_some_and(covers)) {
+                (gone[position], *is_known) = (None, true);
+            }
+        }
+        is_known
+    }
+}

@@ -1,0 +1,315 @@
+//! Asks `git` for the files that differ from an older commit. It only reads, and uses no network.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::{fs, thread};
+
+use crate::base::files::{self, FileVersion, normalize};
+use crate::base::limits::Limit;
+use crate::base::text::with_unix_line_ends;
+use crate::inputs::project::is_module_file;
+use crate::network::fetch::find_program;
+use crate::network::organization_index::SECRET_VARIABLES;
+
+const LINK_MODE: &str = "120000";
+const SUBMODULE_MODE: &str = "160000";
+const ABSENT_MODE: &str = "000000";
+
+/// Hooks of git set these for one repository.
+const REPOSITORY_VARIABLES: [&str; 3] = ["GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE"];
+
+/// The difference between a commit and the working tree, with the files that git does not track yet.
+pub(super) struct GitChange {
+    /// The merge base.
+    pub(super) commit: String,
+    /// The older version of each file that differs.
+    pub(super) files: BTreeMap<PathBuf, FileVersion>,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum GitError {
+    #[error("--since needs `git`, which is not on the path")]
+    NotInstalled,
+    #[error("--since cannot run `git`: {0}")]
+    Io(#[from] io::Error),
+    #[error("--since needs `git {command}`, which failed: {message}")]
+    Failed { command: String, message: String },
+    #[error("this clone has no commit {revision}. Fetch it with `{command}`")]
+    UnknownRevision { revision: String, command: String },
+    #[error(
+        "this clone is shallow, and lacks the commit that HEAD and {0} have in common. Fetch it \
+         with `git fetch --unshallow`"
+    )]
+    Shallow(String),
+    #[error(
+        "HEAD and {0} have no commit in common. Pass the branch that the change is merged into"
+    )]
+    Unrelated(String),
+    #[error(
+        "the submodule {path} lacks its older commit. Fetch it with `git -C {path} fetch origin {commit}`"
+    )]
+    MissingSubmoduleCommit { path: String, commit: String },
+    #[error(
+        "this clone is partial, and lacks files of the commit {0}. Fetch them with `git diff --stat {0}`"
+    )]
+    MissingFiles(String),
+}
+
+impl GitChange {
+    /// Compares the repository around a directory with the merge base of `HEAD` and `revision`.
+    pub(super) fn read(directory: &Path, revision: &str) -> Result<Self, GitError> {
+        let mut git = Repository {
+            program: find_program("git").ok_or(GitError::NotInstalled)?,
+            root: directory.to_owned(),
+        };
+        git.root = normalize(&directory.join(git.read_line(&["rev-parse", "--show-cdup"])?));
+        let commit = git.find_merge_base(revision)?;
+        let files = git.read_older_files(Some(&commit))?;
+        Ok(Self { commit, files })
+    }
+}
+
+struct Repository {
+    program: PathBuf,
+    root: PathBuf,
+}
+
+/// A file of the older commit that may differ.
+struct OlderBlob {
+    path: PathBuf,
+    id: String,
+    is_link: bool,
+}
+
+impl Repository {
+    fn find_merge_base(&self, revision: &str) -> Result<String, GitError> {
+        let Some(commit) = self.resolve(revision) else {
+            return Err(GitError::UnknownRevision {
+                revision: revision.to_owned(),
+                command: self.suggest_fetch(revision),
+            });
+        };
+        self.read_line(&["merge-base", &commit, "HEAD"])
+            .map_err(|_| {
+                if self.is_shallow() {
+                    GitError::Shallow(revision.to_owned())
+                } else {
+                    GitError::Unrelated(revision.to_owned())
+                }
+            })
+    }
+
+    fn resolve(&self, revision: &str) -> Option<String> {
+        let commit = format!("{revision}^{{commit}}");
+        let id = self.read_line(&["rev-parse", "--verify", "--quiet", &commit]);
+        id.ok().filter(|id| is_hexadecimal(id))
+    }
+
+    fn is_shallow(&self) -> bool {
+        let answer = self.read_line(&["rev-parse", "--is-shallow-repository"]);
+        answer.is_ok_and(|it| it == "true")
+    }
+
+    /// The command that fetches a revision, and the history up to it.
+    fn suggest_fetch(&self, revision: &str) -> String {
+        let name = revision.split(['^', '~']).next().unwrap_or(revision);
+        let remotes = self.read_line(&["remote"]).unwrap_or_default();
+        let first = remotes.lines().min_by_key(|remote| *remote != "origin");
+        let first = first.unwrap_or("origin");
+        let source = match name.split_once('/') {
+            _ if self.resolve(name).is_some() => first.to_owned(),
+            Some((remote, branch)) if remotes.lines().chain([first]).any(|it| it == remote) => {
+                format!("{remote} {branch}:refs/remotes/{name}")
+            }
+            _ if name.len() >= 40 && is_hexadecimal(name) => format!("{first} {name}"),
+            // A server knows only whole ids.
+            _ if name.len() >= 7 && is_hexadecimal(name) => first.to_owned(),
+            _ => format!("{first} {name}:{name}"),
+        };
+        let depth = if self.is_shallow() {
+            " --unshallow"
+        } else {
+            ""
+        };
+        format!("git fetch{depth} {source}")
+    }
+
+    /// Without a commit, all files are new.
+    fn read_older_files(
+        &self,
+        commit: Option<&str>,
+    ) -> Result<BTreeMap<PathBuf, FileVersion>, GitError> {
+        let mut files = BTreeMap::new();
+        let mut listing = vec!["ls-files", "-z", "--others", "--exclude-standard"];
+        listing.extend(commit.is_none().then_some("--cached"));
+        // A name with a slash at its end is another repository.
+        let untracked = self.read_text(&listing)?;
+        let untracked = untracked.split_terminator('\0');
+        for name in untracked.filter(|name| !name.ends_with('/')) {
+            files.insert(self.root.join(name), FileVersion::Missing);
+        }
+        let Some(commit) = commit else {
+            return Ok(files);
+        };
+        // Unlike `diff`, this command never writes the index.
+        let diff = self.read_text(&["diff-index", "-z", "--raw", "--no-renames", commit, "--"])?;
+        let (mut fields, mut blobs) = (diff.split_terminator('\0'), Vec::new());
+        while let Some((entry, name)) = fields.next().zip(fields.next()) {
+            let entry = Vec::from_iter(entry.trim_start_matches(':').split(' '));
+            let ([old_mode, new_mode, id, ..], path) = (&entry[..], self.root.join(name)) else {
+                continue;
+            };
+            match (*old_mode, *new_mode) {
+                (SUBMODULE_MODE, _) => files.extend(self.read_submodule(name, Some(id))?),
+                (_, SUBMODULE_MODE) => files.extend(self.read_submodule(name, None)?),
+                (ABSENT_MODE, _) => _ = files.insert(path, FileVersion::Missing),
+                // A sparse checkout leaves the file out.
+                (_, mode) if mode != ABSENT_MODE && path.symlink_metadata().is_err() => {}
+                (mode, _) => blobs.push(OlderBlob {
+                    path,
+                    id: (*id).to_owned(),
+                    is_link: mode == LINK_MODE,
+                }),
+            }
+        }
+        let missing = || GitError::MissingFiles(commit.to_owned());
+        self.read_blobs(&blobs, &mut files)?.ok_or_else(missing)?;
+        Ok(files)
+    }
+
+    fn read_submodule(
+        &self,
+        name: &str,
+        commit: Option<&str>,
+    ) -> Result<BTreeMap<PathBuf, FileVersion>, GitError> {
+        let submodule = Self {
+            program: self.program.clone(),
+            root: self.root.join(name),
+        };
+        match commit {
+            _ if !submodule.root.join(".git").exists() => Ok(BTreeMap::new()),
+            Some(commit) if submodule.resolve(commit).is_none() => {
+                Err(GitError::MissingSubmoduleCommit {
+                    path: name.to_owned(),
+                    commit: commit.to_owned(),
+                })
+            }
+            _ => submodule.read_older_files(commit),
+        }
+    }
+
+    /// Adds the blobs that differ from their files. `None` if the clone lacks one.
+    fn read_blobs(
+        &self,
+        blobs: &[OlderBlob],
+        files: &mut BTreeMap<PathBuf, FileVersion>,
+    ) -> io::Result<Option<()>> {
+        if blobs.is_empty() {
+            return Ok(Some(()));
+        }
+        let mut command = self.command(&["cat-file", "--batch", "--buffer"]);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut child = command.stderr(Stdio::null()).spawn()?;
+        let pipes = child.stdin.take().zip(child.stdout.take());
+        let (mut input, output) = pipes.ok_or(io::ErrorKind::BrokenPipe)?;
+        let ids = String::from_iter(blobs.iter().flat_map(|blob| [&blob.id, "\n"]));
+        let result = thread::scope(|scope| {
+            // If git ends early, its answers show that.
+            scope.spawn(move || input.write_all(ids.as_bytes()));
+            let mut output = BufReader::new(output);
+            for blob in blobs {
+                let Some(version) = blob.read_version(&mut output)? else {
+                    return Ok(None);
+                };
+                if is_on_disk(&blob.path, &version) {
+                    files.remove(&blob.path);
+                } else {
+                    files.insert(blob.path.clone(), version);
+                }
+            }
+            Ok(Some(()))
+        });
+        child.wait()?;
+        result
+    }
+
+    fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(&self.program);
+        // The monitor is a program that keeps running.
+        command.args(["-c", "core.fsmonitor=false"]).args(arguments);
+        for name in SECRET_VARIABLES.into_iter().chain(REPOSITORY_VARIABLES) {
+            command.env_remove(name);
+        }
+        // A partial clone would download the objects that it lacks.
+        command.env("GIT_ALLOW_PROTOCOL", "");
+        command.env("GIT_OPTIONAL_LOCKS", "0");
+        command.current_dir(&self.root).stdin(Stdio::null());
+        command
+    }
+
+    fn read_text(&self, arguments: &[&str]) -> Result<String, GitError> {
+        let output = self.command(arguments).output()?;
+        if output.status.success() {
+            return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
+        }
+        let message = String::from_utf8_lossy(&output.stderr);
+        Err(GitError::Failed {
+            command: arguments[0].to_owned(),
+            message: Vec::from_iter(message.split_whitespace()).join(" "),
+        })
+    }
+
+    fn read_line(&self, arguments: &[&str]) -> Result<String, GitError> {
+        Ok(self.read_text(arguments)?.trim_end().to_owned())
+    }
+}
+
+impl OlderBlob {
+    /// Reads one answer of `cat-file --batch`. `None` if git lacks the blob.
+    fn read_version(&self, output: &mut impl BufRead) -> io::Result<Option<FileVersion>> {
+        let mut header = String::new();
+        output.read_line(&mut header)?;
+        let size = header.split_whitespace().nth(2);
+        let Some(size) = size.and_then(|size| size.parse::<u64>().ok()) else {
+            return Ok(None);
+        };
+        let (mut content, mut bytes) = (output.by_ref().take(size), Vec::new());
+        let is_read = size <= Limit::FileSize.maximum() as u64 || is_module_file(&self.path);
+        if is_read {
+            content.read_to_end(&mut bytes)?;
+        } else {
+            io::copy(&mut content, &mut io::sink())?;
+        }
+        // A line end follows the content.
+        output.read_exact(&mut [0])?;
+        Ok(Some(if !is_read {
+            // The value of a missing file is unknown, like that of a large one.
+            FileVersion::Missing
+        } else if self.is_link {
+            let target = self.path.with_file_name(&*String::from_utf8_lossy(&bytes));
+            FileVersion::Link(normalize(&target))
+        } else {
+            FileVersion::Content(bytes.into())
+        }))
+    }
+}
+
+/// Git also lists a file of which only the time or the line ends have changed.
+fn is_on_disk(path: &Path, version: &FileVersion) -> bool {
+    match version {
+        FileVersion::Missing => false,
+        FileVersion::Link(old) => {
+            fs::read_link(path).is_ok_and(|new| normalize(&path.with_file_name(new)) == *old)
+        }
+        FileVersion::Content(old) => files::read(path).is_ok_and(|new| {
+            let texts = str::from_utf8(old).ok().zip(str::from_utf8(&new).ok());
+            **old == *new || texts.is_some_and(|(old, new)| old == with_unix_line_ends(new))
+        }),
+    }
+}
+
+fn is_hexadecimal(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+}

@@ -1,0 +1,155 @@
+//! The option `--since REV`: compares the workspace with the commit at which a change began.
+
+use std::collections::HashSet;
+use std::path::Path;
+use std::thread::{self, JoinHandle};
+
+use serde::Serialize;
+
+use crate::engine::analysis::{OlderSnapshot, Snapshot, SnapshotDiff};
+use crate::engine::checks::{self, Finding, Findings};
+use crate::engine::claims::Timing;
+use crate::inputs::project::WORKSPACE_FILE;
+use crate::inputs::settings::Settings;
+
+use super::LoadedWorkspace;
+use super::baseline::{Baseline, OlderFindings};
+use super::git::{GitChange, GitError};
+use super::output::ProblemCounts;
+
+/// A question to git, which runs while the command reads the workspace.
+pub(super) struct RevisionLookup {
+    name: String,
+    change: JoinHandle<Result<GitChange, GitError>>,
+}
+
+/// The change since a revision.
+pub(super) struct ChangeSince {
+    /// The revision as the user has named it.
+    name: String,
+    pub(super) git: GitChange,
+}
+
+/// The comparison with a revision, as JSON output has it.
+#[derive(Clone, Serialize)]
+pub(super) struct SinceSummary {
+    pub(super) revision: String,
+    /// The merge base.
+    commit: String,
+    /// The problems that are left out, because the merge base has them too.
+    pub(super) older: ProblemCounts,
+}
+
+/// The result of `check --since`.
+pub(super) struct Review {
+    /// The workspace with its assumptions. The findings refer to it, but it must never be asked which
+    /// stacks have a state.
+    pub(super) snapshot: Snapshot,
+    pub(super) summary: SinceSummary,
+}
+
+impl RevisionLookup {
+    /// `path` is absolute, and in the workspace.
+    pub(super) fn start(path: &Path, name: &str) -> Self {
+        let (root, revision) = (super::workspace_root(path), name.to_owned());
+        Self {
+            name: name.to_owned(),
+            change: thread::spawn(move || GitChange::read(&root, &revision)),
+        }
+    }
+
+    pub(super) fn finish(self) -> Result<ChangeSince, String> {
+        let change = self.change.join();
+        let change = change.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        Ok(ChangeSince {
+            name: self.name,
+            git: change.map_err(|error| error.to_string())?,
+        })
+    }
+}
+
+impl ChangeSince {
+    /// Analyses the workspace as it was at the merge base. `loaded.snapshot` stays the current one.
+    pub(super) fn analyse_older(&self, loaded: &mut LoadedWorkspace) -> OlderSnapshot {
+        let overlay = loaded.workspace.build_overlay(self.git.files.clone());
+        (loaded.analyzer).analyse_revision(&mut loaded.workspace, &self.name, overlay)
+    }
+
+    /// Returns the findings that the change introduces, and stores their snapshot in `loaded.review`.
+    /// `prepare` can change the severity of a finding before it is compared.
+    pub(super) fn review(
+        self,
+        loaded: &mut LoadedWorkspace,
+        prepare: impl Fn(&mut Finding),
+    ) -> Vec<Finding> {
+        let cache = loaded.finding_cache();
+        let mut all = Findings::with_cache(&loaded.snapshot, &Settings::default(), cache.as_ref());
+        let proven = Baseline::new(&loaded.snapshot, &list_findings(&all, &loaded.snapshot));
+
+        let older = self.analyse_older(loaded);
+        let mut known = update_findings(&mut all, &older.snapshot, &older.diff);
+        known.retain(|finding| self.is_from_revision(&older, finding));
+        let known = OlderFindings::new(&older, known);
+
+        let (snapshot, diff) = (loaded.analyzer).assume_applied(&mut loaded.workspace, &older);
+        let mut findings = update_findings(&mut all, &snapshot, &diff);
+        let mut is_proven = proven.find_known(&snapshot, &findings).into_iter();
+        findings.retain_mut(|it| is_proven.next() == Some(true) || it.limit_to_revision(&snapshot));
+        findings.iter_mut().for_each(prepare);
+
+        let mut is_known = known.find_known(&snapshot, &findings).into_iter();
+        let is_old = |finding: &mut Finding| {
+            is_known.next() == Some(true)
+                && !finding.stops_apply()
+                && !is_harm_of_plan(&snapshot, finding)
+        };
+        let old = Vec::from_iter(findings.extract_if(.., is_old));
+        loaded.review = Some(Review {
+            snapshot,
+            summary: SinceSummary {
+                revision: self.name,
+                commit: self.git.commit,
+                older: ProblemCounts::without_reported(old, &findings),
+            },
+        });
+        findings
+    }
+
+    /// The older snapshot has today's states, and mostly today's settings. So some of its findings
+    /// come from the change.
+    fn is_from_revision(&self, older: &OlderSnapshot, finding: &Finding) -> bool {
+        let path = &*finding.location.path;
+        if *path == older.snapshot.root.join(WORKSPACE_FILE) {
+            return !self.git.files.contains_key(path);
+        }
+        let conflict = finding.conflict.iter().flat_map(|it| it.parties());
+        let parties = conflict.chain(finding.parties.iter().copied());
+        let mut rows = parties.filter_map(|party| party.row());
+        older.diff.stacks.is_empty() || !rows.any(|row| older.is_applied_later(row))
+    }
+}
+
+fn update_findings(all: &mut Findings, snapshot: &Snapshot, diff: &SnapshotDiff) -> Vec<Finding> {
+    all.update_single_stack(snapshot, diff, &Settings::default());
+    all.update_cross_stack(snapshot);
+    list_findings(all, snapshot)
+}
+
+fn list_findings(all: &Findings, snapshot: &Snapshot) -> Vec<Finding> {
+    let mut findings = Vec::from_iter(all.by_file().all().cloned());
+    checks::dedup_symlinks(snapshot, &mut findings);
+    findings
+}
+
+/// Whether a real plan does the harm. Stacks that already overwrite each other do so without it.
+fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
+    let Some(conflict) = finding.conflict.as_ref().filter(|it| it.harm.is_some()) else {
+        return false;
+    };
+    let new = conflict.victims.iter().filter(|victim| victim.is_new);
+    let parties = conflict.causes.iter().chain(new.map(|it| &it.party));
+    let stacks: HashSet<_> = parties.map(|party| party.stack).collect();
+    let mut stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
+    (!conflict.is_mutual() || conflict.timing == Timing::AfterApply)
+        && stacks.any(|stack| stack.plan.is_some())
+}

@@ -1,0 +1,171 @@
+//! Compares the workspace with an older revision of itself.
+//!
+//! The older revision is analysed like an edit, so only the stacks that differ are planned again.
+//! The way back is a second edit. It gives some stacks [assumptions](assumptions) in place of a state.
+
+mod assumptions;
+mod successors;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::base::files::Overlay;
+use crate::engine::claims::RowRef;
+use crate::engine::plan::LazyStack;
+use crate::inputs::project::{StackId, StackInput, StateAddress, Workspace};
+
+use super::{Analyzer, Snapshot, SnapshotDiff};
+use successors::{find_successors, has_configuration};
+
+/// The differences between the stacks of an older revision and those of the workspace.
+pub(crate) struct Revision {
+    /// The revision as the user has named it.
+    pub(crate) name: Box<str>,
+    /// Today's id of each older stack that may differ. `None` if it was deleted.
+    successors: BTreeMap<StackId, Option<StackId>>,
+    /// The stacks whose configuration or variables have changed, by today's id.
+    edited: BTreeSet<StackId>,
+    /// The state addresses that stacks have certainly given up, each with the older id.
+    abandoned_states: BTreeMap<StateAddress, StackId>,
+}
+
+/// The workspace with the files of an older revision.
+pub(crate) struct OlderSnapshot {
+    pub(crate) snapshot: Snapshot,
+    pub(crate) diff: SnapshotDiff,
+    pub(crate) revision: Arc<Revision>,
+    current: Snapshot,
+}
+
+impl Analyzer {
+    /// Analyses the workspace with the older versions of some files.
+    pub(crate) fn analyse_revision(
+        &mut self,
+        workspace: &mut Workspace,
+        name: &str,
+        overlay: Overlay,
+    ) -> OlderSnapshot {
+        let (current, _) = self.update(workspace);
+        let stacks = current.stacks.iter_lazy();
+        let readers = stacks.filter(|stack| reads_changed_file(stack, &overlay));
+        let readers = readers.map(|stack| stack.id);
+        workspace.pending_changes.stacks.extend(readers);
+        workspace.use_overlay(overlay);
+        let (snapshot, diff) = self.update(workspace);
+        let revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
+        OlderSnapshot {
+            snapshot,
+            diff,
+            revision: revision.into(),
+            current,
+        }
+    }
+
+    /// Returns to the files on disk, and assumes that the older revision was applied.
+    pub(crate) fn assume_applied(
+        &mut self,
+        workspace: &mut Workspace,
+        older: &OlderSnapshot,
+    ) -> (Snapshot, SnapshotDiff) {
+        workspace.pending_changes.stacks.extend(&older.diff.stacks);
+        workspace.use_overlay(Overlay::default());
+        workspace.set_assumptions(older.find_assumptions());
+        let (mut snapshot, mut diff) = self.update(workspace);
+        snapshot.revision = Some(older.revision.clone());
+        // The harm of a loss depends on the revision.
+        let losses = snapshot.claims.losses();
+        diff.shared
+            .extend(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
+        (snapshot, diff)
+    }
+}
+
+impl Revision {
+    fn new(
+        name: &str,
+        [older, current]: [&Snapshot; 2],
+        diff: &SnapshotDiff,
+        overlay: &Overlay,
+    ) -> Self {
+        let successors = find_successors([older, current], &diff.stacks);
+        let (mut edited, mut abandoned_states) = (BTreeSet::new(), BTreeMap::new());
+        for (&id, &successor) in &successors {
+            let old = older.stacks.lazy(id);
+            let new = successor.map(|id| current.stacks.lazy(id));
+            edited.extend(
+                new.filter(|it| is_edited([old, it], overlay))
+                    .map(|it| it.id),
+            );
+            let is_other = |address: &StateAddress| {
+                new.is_none_or(|new| new.find_state_address().is_some_and(|it| it != *address))
+            };
+            let address = old.find_state_address().filter(is_other);
+            abandoned_states.extend(address.map(|address| (address, id)));
+        }
+        Self {
+            name: name.into(),
+            successors,
+            edited,
+            abandoned_states,
+        }
+    }
+
+    /// Today's id of an older stack. `None` if it was deleted.
+    pub(crate) fn successor(&self, older: StackId) -> Option<StackId> {
+        self.successors.get(&older).copied().unwrap_or(Some(older))
+    }
+
+    /// The older stacks that have no successor.
+    pub(crate) fn deleted_stacks(&self) -> impl Iterator<Item = StackId> {
+        let successors = self.successors.iter();
+        successors.filter_map(|(id, successor)| successor.is_none().then_some(*id))
+    }
+
+    pub(crate) fn is_edited(&self, stack: StackId) -> bool {
+        self.edited.contains(&stack)
+    }
+
+    /// The older stack that had a state address, and has certainly given it up.
+    pub(crate) fn former_owner(&self, address: &StateAddress) -> Option<StackId> {
+        self.abandoned_states.get(address).copied()
+    }
+}
+
+impl OlderSnapshot {
+    /// Whether the change adds the block of a recorded row. The user has then applied the change
+    /// already, and the row does not belong to the older revision.
+    pub(crate) fn is_applied_later(&self, row: RowRef) -> bool {
+        let stacks = [&self.snapshot, &self.current].map(|it| it.stacks.get_lazy(row.stack));
+        let [Some(old), Some(new)] = stacks else {
+            return false;
+        };
+        let has_block = |stack: &LazyStack| stack.force().rows[row.row].resource_id.is_some();
+        // A local state moves with its directory.
+        let mut successors = self.revision.successors.values();
+        let is_moved = !has_configuration(old) && successors.any(|it| *it == Some(row.stack));
+        self.diff.stacks.contains(&row.stack)
+            && !is_moved
+            && old.has_same_state(new)
+            && old.record(row.row).is_some()
+            && !has_block(old)
+            && has_block(new)
+    }
+}
+
+/// A stack that the cache left unplanned reads no files.
+fn reads_changed_file(stack: &LazyStack, overlay: &Overlay) -> bool {
+    let planned = stack.if_planned().into_iter();
+    let mut paths = planned.flat_map(|stack| stack.footprint.files.keys());
+    paths.any(|path| overlay.affects(path))
+}
+
+fn is_edited([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
+    let modules = |stack: &StackInput| {
+        let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
+        Vec::from_iter(nodes.map(|node| node.module.digest()))
+    };
+    old.unit != new.unit
+        || old.input_variables != new.input_variables
+        || modules(old) != modules(new)
+        || reads_changed_file(new, overlay)
+}

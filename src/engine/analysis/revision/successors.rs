@@ -1,0 +1,124 @@
+//! Recognises a stack of an older revision in the workspace, also if its directory has moved.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::BuildHasher as _;
+
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+use crate::engine::analysis::Snapshot;
+use crate::inputs::project::{StackId, StackInput, StateAddress};
+
+/// A state alone is the same in both revisions, so it shows nothing about either.
+pub(super) fn has_configuration(stack: &StackInput) -> bool {
+    stack.tree.is_some()
+}
+
+/// Today's id of each older stack among `changed`. `None` if it was deleted.
+pub(super) fn find_successors(
+    snapshots: [&Snapshot; 2],
+    changed: &BTreeSet<StackId>,
+) -> BTreeMap<StackId, Option<StackId>> {
+    let [older, current] = snapshots.map(|snapshot| {
+        let stacks = changed
+            .iter()
+            .filter_map(|id| snapshot.stacks.get_lazy(*id));
+        let stacks = stacks.filter(|stack| has_configuration(stack));
+        Vec::from_iter(stacks.map(|stack| Candidate {
+            stack,
+            address: stack.find_state_address(),
+        }))
+    });
+    let mut pairs = StackPairs {
+        older,
+        current,
+        successors: BTreeMap::new(),
+    };
+    pairs.join_equal(|it| Some((it.stack.id, it.address.clone())));
+    pairs.join_equal(|it| it.address.clone());
+    pairs.join_equal(|it| Some(it.stack.id));
+    pairs.join_similar();
+    let deleted = pairs.older.iter().map(|it| (it.stack.id, None));
+    pairs.successors.extend(deleted);
+    pairs.successors
+}
+
+struct Candidate<'a> {
+    stack: &'a StackInput,
+    address: Option<StateAddress>,
+}
+
+/// The stacks of both revisions that have no partner yet, and the pairs so far.
+struct StackPairs<'a> {
+    older: Vec<Candidate<'a>>,
+    current: Vec<Candidate<'a>>,
+    successors: BTreeMap<StackId, Option<StackId>>,
+}
+
+impl StackPairs<'_> {
+    fn join_equal<Key: Ord>(&mut self, key: impl Fn(&Candidate) -> Option<Key>) {
+        let current = self.current.iter().rev();
+        let current = current.filter_map(|new| Some((key(new)?, new.stack.id)));
+        let mut by_key = BTreeMap::from_iter(current);
+        let pairs = self.older.iter();
+        let pairs = pairs.filter_map(|old| Some((old.stack.id, by_key.remove(&key(old)?)?)));
+        self.join(pairs.collect());
+    }
+
+    /// Joins the stacks that share at least half of their content, the most similar ones first.
+    fn join_similar(&mut self) {
+        let mut owners: FxHashMap<u64, Vec<usize>> = FxHashMap::default();
+        let contents = Vec::from_iter(self.current.iter().map(|it| hash_content(it.stack)));
+        for (position, content) in contents.iter().enumerate() {
+            (content.iter()).for_each(|part| owners.entry(*part).or_default().push(position));
+        }
+        let mut pairs = Vec::new();
+        for old in self.older.iter().map(|it| it.stack) {
+            let (content, mut shared) = (hash_content(old), vec![0; contents.len()]);
+            let positions = content.iter().filter_map(|part| owners.get(part));
+            positions.flatten().for_each(|at| shared[*at] += 1);
+            for (position, count) in shared.into_iter().enumerate() {
+                let new = self.current[position].stack;
+                let percent = 100 * count / content.len().max(contents[position].len()).max(1);
+                if percent >= 50 && old.origin.suffix() == new.origin.suffix() {
+                    pairs.push(((percent, count_common_names(old, new)), old.id, new.id));
+                }
+            }
+        }
+        pairs.sort_by_key(|(similarity, ..)| std::cmp::Reverse(*similarity));
+        self.join(pairs.into_iter().map(|(_, old, new)| (old, new)).collect());
+    }
+
+    /// Skips each pair with a stack that has a partner already.
+    fn join(&mut self, pairs: Vec<(StackId, StackId)>) {
+        let mut taken = BTreeSet::new();
+        for (old, new) in pairs {
+            if !self.successors.contains_key(&old) && taken.insert(new) {
+                self.successors.insert(old, Some(new));
+            }
+        }
+        (self.older).retain(|old| !self.successors.contains_key(&old.stack.id));
+        self.current.retain(|new| !taken.contains(&new.stack.id));
+    }
+}
+
+/// The hashes of the names that a root module declares, and of the source of a unit.
+fn hash_content(stack: &StackInput) -> BTreeSet<u64> {
+    let mut parts = BTreeSet::new();
+    if let Some(module) = stack.module() {
+        let resources = module.resources().iter();
+        parts.extend(resources.map(|block| FxBuildHasher.hash_one(block.base().resource())));
+        let names = module.calls.names().chain(module.outputs.names());
+        parts.extend(names.map(|name| FxBuildHasher.hash_one(name)));
+    }
+    if let Some(unit) = stack.unit.as_ref().filter(|_| parts.is_empty()) {
+        parts.insert(FxBuildHasher.hash_one(&unit.source));
+    }
+    parts
+}
+
+/// The number of directory names that the paths of both stacks have.
+fn count_common_names(old: &StackInput, new: &StackInput) -> usize {
+    let names = old.base_name().split('/');
+    let common = names.filter(|name| new.base_name().split('/').any(|other| other == *name));
+    common.count()
+}

@@ -1,0 +1,35 @@
+//! Lists the rows and data sources that use an object or a key, whether or not they are harmed.
+
+use crate::engine::plan::NewRead;
+use crate::identity::IdHash;
+use crate::identity::overlap::OverlapKey;
+use crate::inputs::project::StackId;
+
+use super::{ClaimIndex, ObjectKey, RowRef};
+
+impl ClaimIndex {
+    /// The rows that manage or read an object.
+    pub(crate) fn rows_with_object(&self, key: &ObjectKey) -> Vec<RowRef> {
+        let uses = self.object_uses(key);
+        let managers = uses.managers.iter().map(|manager| manager.row());
+        let readers = uses.readers.iter().map(|reader| reader.row());
+        managers.chain(readers).collect()
+    }
+
+    /// The rows that have a role in a slot, a list or a parent.
+    pub(crate) fn rows_with_key(&self, key: OverlapKey) -> impl Iterator<Item = RowRef> {
+        self.key_users(key).map(|user| user.row())
+    }
+
+    /// Whether any row mentions an id.
+    pub(crate) fn is_mentioned(&self, id: IdHash) -> bool {
+        let mut entries = self.id_entries.with_hash(id.into()).iter();
+        entries.any(|entry| entry.is_reader)
+    }
+
+    /// The data sources that ask for an object which they have not read before.
+    pub(crate) fn new_reads(&self) -> impl Iterator<Item = (StackId, &NewRead)> {
+        self.all_facts()
+            .flat_map(|facts| facts.new_reads.iter().map(|read| (facts.id, read)))
+    }
+}

@@ -1,0 +1,148 @@
+//! Finds out what holds after the apply of a configuration: the rows in its state, and the defaults
+//! that it uses.
+
+use std::collections::BTreeSet;
+
+use index_vec::IndexVec;
+
+use crate::engine::plan::evaluation::Evaluation;
+use crate::engine::plan::model::{ResolvedRow, Stack, StackPlan, TagMention};
+use crate::engine::plan::overlaps::StackConfiguration;
+use crate::engine::plan::tag_support::takes_tags;
+use crate::identity::overlap::OverlapType;
+use crate::identity::{Address, Identity, Mode, ProviderRules, RowAttributes, SENSITIVE, StateRow};
+use crate::inputs::project::RowId;
+
+use super::Planner;
+use super::ids::{NameProof, find_id_change, has_other_id};
+use super::lookup_names::is_instantiated;
+
+impl Planner<'_> {
+    /// The rows that the apply of new resources writes. It leaves out those that are not certain.
+    pub(crate) fn assume_rows(&mut self, stack: &Stack, rows: &BTreeSet<RowId>) -> Vec<StateRow> {
+        let no_rows = IndexVec::new();
+        let mentions_gantrycd = self.tag_mention == TagMention::InCode;
+        let configuration =
+            StackConfiguration::new(self.stack, &no_rows, self.evaluations, mentions_gantrycd);
+        let rows = rows.iter().map(|row| &stack.rows[*row]);
+        let assumed = rows.filter_map(|row| {
+            let mut assumed = self.assume_row(row)?;
+            add_key_attributes(&configuration, &row.address, &mut assumed.attributes);
+            Some(assumed)
+        });
+        assumed.collect()
+    }
+
+    fn assume_row(&mut self, row: &ResolvedRow) -> Option<StateRow> {
+        let (address, id) = (&row.address, row.resource_id?);
+        if address.mode == Mode::Data || !self.is_certainly_created(address) {
+            return None;
+        }
+        let configured = self.reader.resource_config(id, address, None);
+        let source = configured.provider.source.as_deref()?;
+        let attributes = RowAttributes {
+            survives_destroy: self.may_survive_destroy(address)?,
+            ..self.predict_attributes(address).unwrap_or_default()
+        };
+        let mut assumed = StateRow {
+            skip_destroy: !self.lifecycle_flag(id, ("destroy", true))?,
+            ..StateRow::new(address.clone(), source.into(), attributes)
+        };
+        if takes_tags(self.stack, &address.resource_type, source) != Some(false)
+            && let Ok((own, all)) = configured.planned_tags(None)
+        {
+            assumed = assumed.with_tags(own, all);
+        }
+        let is_ignored = self.stack.is_ignored(Some(id));
+        let claim = self.registry.claim(&assumed, is_ignored).ok();
+        let object = |claim: &Identity| (claim.id.clone(), claim.realm.clone());
+        (claim.as_ref().map(object) == row.planned_claim().map(object)).then_some(assumed)
+    }
+
+    /// Whether an argument may make the provider keep the object.
+    fn may_survive_destroy(&self, address: &Address) -> Option<bool> {
+        let resource = self.evaluation.resource_at(address)?;
+        let arguments = ProviderRules::for_type(&address.resource_type).keeping_arguments;
+        Some(arguments.iter().any(|(name, keeping)| {
+            let value = self.evaluation.argument(&resource, name);
+            !value.is_null()
+                && value
+                    .to_visible_text()
+                    .is_none_or(|text| *text == **keeping)
+        }))
+    }
+
+    /// An assumed row takes its placement from today's providers, which can give it a key that it
+    /// never had.
+    pub(super) fn drop_unassumed_removals(&self, plan: &mut StackPlan) {
+        if let Some(assumed) = &self.stack.assumed {
+            let uses = &mut plan.overlap_uses;
+            uses.retain(|used| !used.is_removal() || assumed.keys.contains(&used.key));
+        }
+    }
+
+    /// Whether the state shows that a root variable has its default: a name or an instance depends
+    /// on the variable, and all those agree with the default.
+    pub(crate) fn is_default_in_use(&self, stack: &Stack, variable: &str) -> bool {
+        let inputs = &self.stack.input_variables;
+        if inputs.input(variable).is_some() {
+            return false;
+        }
+        let inputs = inputs.with_unknown(variable);
+        let without = Evaluation::new(self.tree, &inputs, self.stack);
+        let mut is_confirmed = false;
+        for (id, row) in stack.rows.iter_enumerated() {
+            let record = stack.record(id).map(|record| &record.row);
+            let with_default = compare_row(self.evaluation, &row.address, record);
+            if compare_row(&without, &row.address, record).is_none() {
+                match with_default {
+                    Some(false) => return false,
+                    Some(true) => is_confirmed = true,
+                    None => {}
+                }
+            }
+        }
+        is_confirmed
+    }
+}
+
+/// Whether the configuration and the state agree on the existence and the name of a resource. `None`
+/// if it is unknown.
+fn compare_row(
+    evaluation: &Evaluation,
+    address: &Address,
+    record: Option<&StateRow>,
+) -> Option<bool> {
+    let instance = evaluation.resource_at(address)?;
+    if address.mode == Mode::Data || !is_instantiated(evaluation, &instance) {
+        return None;
+    }
+    match record {
+        Some(row) if !has_other_id(evaluation, row) => {
+            let change = find_id_change(evaluation, row, NameProof::KnownValues, || Some(instance));
+            change.is_none().then_some(true)
+        }
+        _ => Some(false),
+    }
+}
+
+/// Adds the arguments in the keys of slots, lists and parents. An unknown one is hidden, like a secret.
+fn add_key_attributes(
+    configuration: &StackConfiguration,
+    address: &Address,
+    attributes: &mut RowAttributes,
+) {
+    let Some(known) = OverlapType::find(&address.resource_type) else {
+        return;
+    };
+    for path in known.stored_attributes(Mode::Managed) {
+        if path == "arn" || attributes.text(path).is_some() {
+            continue;
+        }
+        let values = configuration.argument(address, path);
+        let texts = values.iter().map(|it| it.as_deref().unwrap_or(SENSITIVE));
+        if let Some(stored) = known.stored_text(path, texts) {
+            attributes.others.insert(path, &stored);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! Switches a workspace to other versions of some files, and back. No other file is read again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use rayon::prelude::*;
+
+use crate::base::files::{FileVersion, Overlay, file_name};
+use crate::inputs::project::{TrackedConfigFile, WORKSPACE_FILE, Workspace};
+use crate::inputs::terragrunt::is_entry_file;
+
+use super::disk::is_skipped;
+use super::layout::{PassedFiles, WorkspaceLayout};
+use super::load::parse_config_file;
+use super::paths::{is_editable, is_module_file};
+
+impl Workspace {
+    /// Builds the overlay with the older versions of the user's files. States, installed modules and
+    /// `.gantrycd` stay as they are.
+    pub(crate) fn build_overlay(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Overlay {
+        files.retain(|path, _| {
+            let below = path.strip_prefix(&self.root).unwrap_or(path);
+            is_editable(path) && !is_skipped(below)
+        });
+        // New settings only reveal more of both versions. But they may no longer name a directory
+        // that was moved.
+        let settings = self.root.join(WORKSPACE_FILE);
+        let is_gone = |path: &PathBuf| path.parent().is_some_and(|it| !it.exists());
+        if files.get(&settings) == Some(&FileVersion::Missing) || !files.keys().any(is_gone) {
+            files.remove(&settings);
+        }
+        for (link, target) in &self.listing.symlinks {
+            if files.contains_key(target) && !files.contains_key(link) {
+                files.insert(link.clone(), FileVersion::Link(target.clone()));
+            }
+        }
+        Overlay::new(files)
+    }
+
+    /// Reads the files of an overlay in place of those on disk. An empty one returns to the disk.
+    pub(crate) fn use_overlay(&mut self, overlay: Overlay) {
+        let previous = std::mem::replace(&mut self.overlay, overlay);
+        let paths = previous.paths().chain(self.overlay.paths());
+        let mut paths = BTreeSet::from_iter(paths.map(Path::to_path_buf));
+        // A plan describes only the files on disk.
+        self.pending_changes.states_or_listing |= !self.plans.is_empty();
+        self.listing.uses_terragrunt |= paths.iter().any(|it| is_entry_file(file_name(it)));
+        if let Some(settings) = paths.take(&self.root.join(WORKSPACE_FILE)) {
+            self.load_from_overlay(&BTreeSet::from([settings]));
+            self.update_settings();
+            let layout = WorkspaceLayout::new(self.settings());
+            self.pending_changes.layout |= layout != self.layout;
+            self.layout = layout;
+        }
+        let may_change_passed_files = paths.iter().any(|path| {
+            previous.is_file(path) != self.overlay.is_file(path)
+                && (is_module_file(path) || self.layout.may_be_passed(file_name(path)))
+        });
+        self.load_from_overlay(&paths);
+        if may_change_passed_files || self.pending_changes.layout {
+            self.update_passed_files(&paths);
+        }
+        if self.listing.uses_terragrunt {
+            self.use_overlay_in_units();
+        }
+    }
+
+    fn load_from_overlay(&mut self, paths: &BTreeSet<PathBuf>) {
+        let load = |path: &PathBuf| {
+            let path: Arc<Path> = path.as_path().into();
+            let stamp = self.overlay.stamp(&path);
+            let file = stamp.filter(|_| self.is_config_file(&path)).map(|stamp| {
+                let bytes = self.overlay.read(&path);
+                parse_config_file(&path, bytes, Some(stamp), &TrackedConfigFile::default())
+            });
+            (path, file)
+        };
+        let files: Vec<_> = paths.par_iter().map(load).collect();
+        for (path, file) in files {
+            let is_changed = match file {
+                Some(file) => {
+                    self.config_files.insert(path.clone(), file);
+                    true
+                }
+                None => self.config_files.remove(&path).is_some(),
+            };
+            if is_changed {
+                self.pending_changes.files.insert(path);
+            }
+        }
+    }
+
+    /// Finds the backend files and `var_files` again. `changed` are the paths with another version.
+    fn update_passed_files(&mut self, changed: &BTreeSet<PathBuf>) {
+        let modules = self.config_files.keys().filter(|it| is_module_file(it));
+        let mut directories = Vec::from_iter(modules.filter_map(|it| it.parent()));
+        directories.dedup_by_key(|it| it.as_os_str());
+        directories.retain(|it| is_editable(it));
+        let known = self.listing.passed_files.paths.iter().chain(changed);
+        let with_backend_files = known.filter_map(|it| it.parent());
+        let passed = PassedFiles::find(
+            (&self.root, &self.overlay),
+            &self.layout,
+            &directories.into_iter().map(Into::into).collect(),
+            &with_backend_files.map(Into::into).collect(),
+        );
+        if passed != self.listing.passed_files {
+            let previous = std::mem::replace(&mut self.listing.passed_files, passed);
+            let current = &self.listing.passed_files.paths;
+            self.load_from_overlay(&(&previous.paths ^ current));
+            self.pending_changes.layout = true;
+        }
+    }
+
+    fn use_overlay_in_units(&mut self) {
+        if self.units.is_none() {
+            self.evaluate_units();
+        }
+        if let Some(units) = &mut self.units {
+            units.use_overlay(&self.overlay);
+        }
+        // Only an update shows whether a unit has read one of the files.
+        self.pending_changes.overlay = true;
+    }
+}

@@ -1,0 +1,81 @@
+//! The facts about a stack that hold if an older revision of its configuration was applied.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+
+use crate::identity::overlap::OverlapKey;
+use crate::inputs::project::{StackId, StackInput, StackState, Workspace};
+use crate::inputs::state::{RecordedRow, State, StateFormat};
+
+/// The assumptions about one stack.
+#[derive(Default)]
+pub(crate) struct Assumptions {
+    /// Only for a stack without a state.
+    pub(crate) state: Option<Arc<AssumedState>>,
+    /// The root variables that get no other value than their default.
+    pub(crate) used_defaults: BTreeSet<Box<str>>,
+}
+
+/// Stands in for a missing state. It has only the rows that the change concerns, and never counts as
+/// a stored state.
+#[derive(Debug)]
+pub(crate) struct AssumedState {
+    file: Arc<State>,
+    /// The slots, lists and parents of its rows.
+    pub(crate) keys: BTreeSet<OverlapKey>,
+}
+
+impl PartialEq for AssumedState {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
+impl AssumedState {
+    /// `outputs` are sorted, and `None` if they are unknown.
+    pub(crate) fn new(
+        rows: Vec<RecordedRow>,
+        keys: BTreeSet<OverlapKey>,
+        outputs: Option<Box<[ArcStr]>>,
+    ) -> Self {
+        let file = State {
+            outputs,
+            ..State::new(StateFormat::Inventory, rows)
+        };
+        Self {
+            file: file.into(),
+            keys,
+        }
+    }
+}
+
+impl Workspace {
+    pub(crate) fn set_assumptions(&mut self, assumptions: HashMap<StackId, Assumptions>) {
+        self.pending_changes.stacks.extend(assumptions.keys());
+        self.assumptions = assumptions;
+    }
+}
+
+impl StackInput {
+    /// The completeness stays that of a stack without these assumptions.
+    pub(crate) fn with_assumptions(mut self, workspace: &Workspace) -> Self {
+        let Some(assumptions) = workspace.assumptions.get(&self.id) else {
+            return self;
+        };
+        let variables = Arc::make_mut(&mut self.input_variables);
+        variables.confirm_defaults(&assumptions.used_defaults);
+        if let Some(assumed) = &assumptions.state {
+            let stack = Arc::make_mut(&mut self.definition);
+            stack.state = Some(StackState {
+                // No file has this path.
+                path: (self.root.join(".gantrycd/assumed").join(&*stack.name)).into(),
+                file: assumed.file.clone(),
+                modified: None,
+            });
+            stack.assumed = Some(assumed.clone());
+        }
+        self
+    }
+}

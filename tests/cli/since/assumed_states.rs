@@ -1,0 +1,216 @@
+//! The configuration at the older revision stands in for a missing state.
+
+use super::*;
+
+const BREAKS: [&str; 1] = ["warning breaks-reader events"];
+const OUTPUT: &str = "output \"id\" {\n  value = 1\n}\n";
+
+fn with_reader(events: &str) -> Repository {
+    Repository::new(&[("events", events), ("orders", READER), ("other", BUCKET)])
+}
+
+#[test]
+fn a_deleted_or_renamed_topic_breaks_its_reader() {
+    let renamed = TOPIC.replace("= \"sales\"", "= \"orders\"");
+    for content in ["", &renamed, &TOPIC.replace("{\n", "{\n  count = 0\n")] {
+        let repository = with_reader(TOPIC);
+        repository.write("events/main.tf", content);
+        assert_eq!(repository.findings(""), NOTHING);
+        assert_eq!(repository.new_findings(), BREAKS, "{content}");
+        let text = repository.run("check --since=main").out;
+        assert!(text.contains("a topic that orders reads"), "{text}");
+        assert!(text.contains("if main was applied"), "{text}");
+    }
+}
+
+#[test]
+fn changes_that_keep_the_topic_are_quiet() {
+    let other_address = TOPIC.replace("\"sales\" {", "\"new\" {");
+    let moved = "moved {\n  from = aws_sns_topic.sales\n  to = aws_sns_topic.new\n}\n";
+    let forgotten =
+        "removed {\n  from = aws_sns_topic.sales\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    let repository = with_reader(TOPIC);
+    for content in [
+        &other_address,
+        &(other_address.clone() + moved),
+        forgotten,
+        &TOPIC.replace("= \"sales\"", "= data.external.name.result"),
+    ] {
+        repository.write("events/main.tf", content);
+        assert_eq!(repository.new_findings(), NOTHING, "{content}");
+    }
+
+    repository.write("events/main.tf", TOPIC);
+    repository.rename("events/main.tf", "events/topics.tf");
+    repository.rename("events", "live/events");
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.remove("live/events/topics.tf");
+    assert_eq!(
+        repository.new_findings(),
+        ["warning breaks-reader live/events"]
+    );
+    repository.write("orders/main.tf", "");
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn a_reader_in_another_account_or_region_is_not_harmed() {
+    for (old, new) in [("111122223333", "444455556666"), ("eu-west-1", "us-east-1")] {
+        let repository = with_reader(TOPIC);
+        repository.edit("orders/setup.tf", old, new);
+        repository.commit();
+        repository.write("events/main.tf", "");
+        assert_eq!(repository.new_findings(), NOTHING);
+    }
+}
+
+#[test]
+fn the_older_version_of_each_input_counts() {
+    let with_name = |name: &str| TOPIC.replace("= \"sales\"", &format!("= {name}"));
+    let variable = with_name("var.name") + "variable \"name\" {}\n";
+    let call = "module \"topic\" {\n  source = \"../modules/topic\"\n}\n".to_owned();
+    let from_file = with_name("yamldecode(file(\"${path.module}/names.yaml\")).topic");
+    let from_listing = with_name("one(fileset(\"${path.module}/topics\", \"*\"))");
+    let default = "variable \"name\" {\n  default = \"sales\"\n}\n";
+    for (content, file, text) in [
+        (&variable, "events/terraform.tfvars", "name = \"sales\"\n"),
+        (&with_name("var.name"), "events/variables.tf", default),
+        (&call, "modules/topic/main.tf", TOPIC),
+        (&from_file, "events/names.yaml", "topic: sales\n"),
+        (&from_listing, "events/topics/sales", ""),
+    ] {
+        let repository = with_reader(content);
+        repository.write(file, text);
+        repository.commit();
+        repository.remove(file);
+        let text = text
+            .replace("sales\"\n", "orders\"\n")
+            .replace(": sales", ": orders");
+        repository.write(&file.replace("sales", "orders"), text);
+        assert_eq!(repository.new_findings(), BREAKS, "{file}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_link_has_the_older_text_of_its_target() {
+    let repository = with_reader("");
+    repository.write("shared/topic.txt", TOPIC);
+    std::os::unix::fs::symlink("../shared/topic.txt", repository.path("events/topic.tf")).unwrap();
+    repository.commit();
+    repository.write("shared/topic.txt", "");
+    assert_eq!(repository.new_findings(), BREAKS);
+    repository.write("shared/topic.txt", TOPIC);
+    repository.remove("events/topic.tf");
+    assert_eq!(repository.new_findings(), BREAKS);
+}
+
+#[test]
+fn a_unit_has_the_older_version_of_its_files() {
+    let module = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let repository = with_reader(&module);
+    let unit = "inputs = yamldecode(file(\"names.yaml\"))\n";
+    repository.write("events/terragrunt.hcl", unit);
+    repository.write("events/names.yaml", "name: sales\n");
+    repository.commit();
+    repository.write("events/names.yaml", "name: orders\n");
+    assert_eq!(repository.new_findings(), BREAKS);
+}
+
+#[test]
+fn other_kinds_of_harm_need_no_state_either() {
+    let policy = "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"shop-logs\"\n}\n";
+    let alarm = format!(
+        "resource \"aws_cloudwatch_metric_alarm\" \"a\" {{\n  alarm_actions = [\"{TOPIC_ARN}\"]\n}}\n"
+    );
+    for (owner, user, expected) in [
+        (TOPIC, TOPIC, "warning duplicate-identity events"),
+        (BUCKET, policy, "warning destroys-parent events"),
+        (TOPIC, &alarm, "warning breaks-reader events"),
+        (
+            OUTPUT,
+            &remote_state("events"),
+            "warning breaks-reader events",
+        ),
+    ] {
+        let repository = Repository::new(&[("events", owner), ("user", user)]);
+        repository.write("events/main.tf", "");
+        let new = repository.new_findings();
+        assert_eq!(new.first().map(|it| &**it), Some(expected), "{new:?}");
+    }
+}
+
+#[test]
+fn a_finding_that_needs_no_assumption_stays_an_error() {
+    let other = TOPIC.replace("= \"sales\"", "= \"orders\"");
+    let repository = Repository::new(&[("events", TOPIC), ("orders", READER), ("other", &other)]);
+    repository.write("events/main.tf", other);
+    let new = repository.new_findings();
+    assert!(new.contains(&BREAKS[0].to_owned()), "{new:?}");
+    assert!(
+        new.iter()
+            .any(|it| it.starts_with("error duplicate-identity")),
+        "{new:?}"
+    );
+}
+
+#[test]
+fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
+    let repository = Repository::new(&[("net", OUTPUT), ("web", &remote_state("net"))]);
+    repository.rename("net", "live/net");
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.edit("live/net/setup.tf", "key    = \"net\"", "");
+    assert_eq!(repository.new_findings(), NOTHING);
+
+    repository.add_stack("live/net", OUTPUT);
+    let text = repository.run("check --since=main").out;
+    assert!(text.contains("read the new address of live/net"), "{text}");
+    repository.delete_directory("live");
+    assert_eq!(repository.findings(""), NOTHING);
+    assert_eq!(repository.new_findings(), ["warning missing-stack web"]);
+    let text = repository.run("check --since=main").out;
+    assert!(text.contains("if main was applied"), "{text}");
+}
+
+#[test]
+fn assumed_rows_are_no_state() {
+    let repository = with_reader(TOPIC);
+    repository.write("events/main.tf", "");
+    let summary = |options: &str| {
+        let mut report = json(&repository.run(&format!("check --format=json{options}")));
+        let mut summary = report["summary"].take();
+        (summary["since"], summary["warnings"]) = (Value::Null, Value::Null);
+        summary
+    };
+    assert_eq!(summary(" --since=HEAD"), summary(""));
+    let required = repository.run("check --since=HEAD --require-states");
+    assert_eq!(required.code, Some(2));
+    assert!(
+        required.err.contains("events has no readable state"),
+        "{required:?}"
+    );
+
+    let cache = tempfile::tempdir().unwrap();
+    for (arguments, code) in [(&["check", "--since=HEAD"][..], 1), (&["check"], 0)].repeat(2) {
+        let mut command = crate::cli::binary(repository.root(), arguments);
+        command.env_remove("GANTRYCD_LS_NO_CACHE");
+        let output = command
+            .env("XDG_CACHE_HOME", cache.path())
+            .output()
+            .unwrap();
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+    }
+}
+
+#[test]
+fn a_real_state_wins() {
+    let repository = with_reader(TOPIC);
+    repository.write("events/main.tf", "");
+    repository.import_state("events", &[]);
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.import_state(
+        "events --force",
+        &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))],
+    );
+    assert_eq!(repository.new_findings(), BREAKS);
+}

@@ -1,0 +1,100 @@
+//! The use of git: clones that lack something, submodules, and no writes.
+
+use super::*;
+
+fn clone(origin: &Repository, options: &str) -> Repository {
+    let clone = Repository(Example::empty());
+    clone.git(&format!(
+        "clone {options} file://{} .",
+        origin.root().display()
+    ));
+    clone
+}
+
+/// A branch that deletes a topic, which another stack reads.
+fn with_harmful_branch() -> Repository {
+    let origin = Repository::new(&[("events", TOPIC), ("orders", READER)]);
+    origin.git("checkout -b change");
+    origin.write("events/main.tf", "");
+    origin.commit();
+    origin.git("config uploadpack.allowFilter true");
+    origin
+}
+
+#[test]
+fn the_command_in_the_error_fetches_what_the_clone_lacks() {
+    let origin = with_harmful_branch();
+    let commit = origin.git("rev-parse main");
+    for (options, revision) in [
+        ("--depth=1", "origin/main"),
+        ("--depth=1", "main"),
+        ("--depth=1", "HEAD^"),
+        ("--depth=1", commit.trim()),
+        ("--depth=1 --no-single-branch", "origin/main"),
+        ("--filter=blob:none", "origin/main"),
+    ] {
+        let clone = clone(&origin, options);
+        let failed = clone.run(&format!("check --since={revision}"));
+        assert_eq!((failed.code, &*failed.out), (Some(2), ""), "{failed:?}");
+        let command = failed.err.split("with `git ").nth(1).unwrap();
+        clone.git(command.split('`').next().unwrap());
+        let findings = clone.findings(&format!("--since={revision}"));
+        assert_eq!(findings, ["warning breaks-reader events"], "{failed:?}");
+    }
+}
+
+#[test]
+fn a_revision_is_never_an_option_and_needs_a_repository() {
+    let repository = with_harmful_branch();
+    for revision in ["--output=written", "--all", "main..change", ""] {
+        let failed = repository.run(&format!("check --since={revision}"));
+        assert_eq!(failed.code, Some(2), "{failed:?}");
+    }
+    assert!(!repository.path("written").exists());
+    repository.delete_directory(".git");
+    repository.write(".git", "");
+    let failed = repository.run("affected --since=main");
+    assert_eq!(failed.code, Some(2));
+    assert!(failed.err.contains("--since needs `git"), "{failed:?}");
+}
+
+#[test]
+fn nothing_is_written_and_line_ends_are_no_change() {
+    let repository = with_harmful_branch();
+    repository.write("orders/main.tf", READER.replace('\n', "\r\n"));
+    let read_index = || fs::read(repository.path(".git/index")).unwrap();
+    let before = read_index();
+    assert_eq!(repository.run("check --since=main").code, Some(1));
+    assert_eq!(repository.run("affected --since=main").out, "events\n");
+    assert_eq!(read_index(), before);
+    assert_eq!(
+        repository.git("status --short --ignored").trim(),
+        "M orders/main.tf"
+    );
+}
+
+#[test]
+fn the_workspace_can_be_a_part_of_the_repository() {
+    let repository = Repository::new(&[("live/events", TOPIC), ("live/orders", READER)]);
+    repository.write("live/gantrycd.hcl", "");
+    repository.write("live/events/main.tf", "");
+    let findings = repository.findings("--since=HEAD live/events");
+    assert_eq!(findings, ["warning breaks-reader events"]);
+}
+
+#[test]
+fn a_submodule_has_its_older_commit() {
+    let modules = Repository::new(&[]);
+    modules.write("topic/main.tf", TOPIC);
+    modules.commit();
+    let call = "module \"topic\" {\n  source = \"../modules/topic\"\n}\n";
+    let repository = Repository::new(&[("events", call), ("orders", READER)]);
+    let source = modules.root().display();
+    repository.git(&format!(
+        "-c protocol.file.allow=always submodule add {source} modules"
+    ));
+    repository.commit();
+    repository.write("modules/topic/main.tf", "");
+    repository.git("-C modules commit --all --message=change");
+    assert_eq!(repository.new_findings(), ["warning breaks-reader events"]);
+}

@@ -1,0 +1,196 @@
+//! `check --since` reports the findings of a change, and no older ones.
+
+use super::*;
+
+const BARE_NULL: &str = r#"resource "aws_sqs_queue" "jobs" {
+  tags = { "gantrycd:resource-identity" = null }
+}
+"#;
+
+/// Has a duplicate, a missing output, a wrong tag and a syntax error.
+fn with_old_findings() -> Repository {
+    let repository = Repository::new(&[("a", BUCKET), ("b", BUCKET), ("c", &remote_state("a"))]);
+    repository.write("b/queue.tf", BARE_NULL);
+    repository.add_stack("d", "locals {\n  a = = 1\n}\n");
+    repository.commit();
+    assert!(repository.findings("").len() >= 4);
+    repository
+}
+
+#[test]
+fn older_findings_are_counted_and_not_shown() {
+    let repository = with_old_findings();
+    repository.write("a/more.tf", TOPIC);
+    let checked = repository.run("check --since=main");
+    assert_eq!(checked.code, Some(0), "{checked:?}");
+    assert!(
+        checked.out.contains("Already in main: 1 error, 3 warnings"),
+        "{checked:?}"
+    );
+    let report = json(&repository.run("check --since=main --format=json"));
+    let since = &report["summary"]["since"];
+    assert_eq!(since["commit"], repository.git("rev-parse HEAD").trim());
+    assert_eq!(since["older"]["errors"], 1);
+}
+
+#[test]
+fn a_further_copy_of_an_old_finding_is_new() {
+    let repository = with_old_findings();
+    repository.write("a/queue.tf", BARE_NULL);
+    repository.add_stack("e", &remote_state("a"));
+    let expected = ["warning bare-null a", "warning missing-output e"];
+    assert_eq!(repository.new_findings(), expected);
+    repository.add_stack("f", BUCKET);
+    let new = repository.new_findings();
+    assert!(
+        new.contains(&"error duplicate-identity f".to_owned()),
+        "{new:?}"
+    );
+}
+
+#[test]
+fn moved_files_and_stacks_keep_their_findings_old() {
+    let repository = with_old_findings();
+    repository.rename("b/queue.tf", "b/jobs.tf");
+    assert_eq!(repository.new_findings(), NOTHING);
+    for name in ["a", "c", "d"] {
+        repository.rename(name, &format!("live/{name}"));
+        assert_eq!(repository.new_findings(), NOTHING, "{name}");
+    }
+    repository.rename("b", "live/z");
+    repository.edit("live/z/setup.tf", "\"b\"", "\"z\"");
+    repository.commit();
+    assert_eq!(repository.findings("--since=HEAD^"), NOTHING);
+}
+
+#[test]
+fn the_merge_base_counts_and_not_the_tip() {
+    let repository = Repository::new(&[("a", BUCKET), ("reader", READER)]);
+    repository.git("branch change");
+    repository.add_stack("events", TOPIC);
+    repository.add_stack("b", BUCKET);
+    repository.commit();
+    repository.git("checkout change");
+    assert_eq!(repository.findings("--since=main"), NOTHING);
+    repository.add_stack("b", BUCKET);
+    assert_eq!(repository.run("check --since=main").code, Some(1));
+}
+
+#[test]
+fn a_stack_that_was_applied_before_its_merge_is_new() {
+    let repository = Repository::new(&[("a", BUCKET)]);
+    repository.add_stack("b", BUCKET);
+    let row = [(
+        "aws_s3_bucket.logs",
+        json!({ "arn": "arn:aws:s3:::shop-logs" }),
+    )];
+    repository.import_state("a", &row);
+    repository.import_state("b", &row);
+    assert_eq!(repository.new_findings(), repository.findings(""));
+    assert_eq!(repository.new_findings().len(), 2);
+    repository.commit();
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn new_settings_make_no_finding_new_except_their_own() {
+    let bucket =
+        "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" {\n  bucket = var.name\n}\n";
+    let repository = Repository::new(&[("a", BUCKET), ("b", bucket)]);
+    let settings = "stack \"b\" {\n  variables = { name = \"shop-logs\" }\n}\n";
+    repository.write("gantrycd.hcl", settings);
+    assert_ne!(repository.findings(""), NOTHING);
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.commit();
+
+    repository.rename("b", "c");
+    repository.edit("gantrycd.hcl", "\"b\"", "\"c\"");
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.commit();
+
+    repository.write("gantrycd.hcl", "exclud = []\n");
+    let new = repository.new_findings();
+    assert!(
+        matches!(&new[..], [only] if only.ends_with("workspace-file")),
+        "{new:?}"
+    );
+}
+
+#[test]
+fn the_harm_of_a_plan_is_never_old() {
+    let repository = Repository::new(&[("events", ""), ("orders", READER)]);
+    let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("events", &[("aws_sns_topic.sales", attributes.clone())]);
+    repository.import_state(
+        "orders",
+        &[("data.aws_sns_topic.sales", attributes.clone())],
+    );
+    let resource = json!({
+        "address": "aws_sns_topic.sales", "mode": "managed", "type": "aws_sns_topic",
+        "name": "sales", "provider_name": "registry.terraform.io/hashicorp/aws",
+    });
+    let (mut prior, mut change) = (resource.clone(), resource);
+    prior["values"] = attributes.clone();
+    change["change"] = json!({ "actions": ["delete"], "before": attributes, "after": null });
+    let plan = json!({
+        "format_version": "1.2", "planned_values": {}, "resource_changes": [change],
+        "prior_state": { "values": { "root_module": { "resources": [prior] } } },
+    });
+    repository.write("plan.out", plan.to_string());
+    repository.write("events/more.tf", BUCKET);
+
+    assert_eq!(repository.new_findings(), NOTHING);
+    let with_plan = repository.findings("--since=HEAD --plan=events=plan.out");
+    assert_eq!(with_plan, ["error breaks-reader events"]);
+}
+
+#[test]
+fn an_unknown_argument_is_only_information_if_its_stack_is_edited_too() {
+    let alarm = "variable \"topics\" {}\n\
+                 resource \"aws_cloudwatch_metric_alarm\" \"a\" {\n  alarm_actions = var.topics\n}\n";
+    let repository = Repository::new(&[("events", TOPIC), ("web", alarm)]);
+    repository.import_state(
+        "events",
+        &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))],
+    );
+    let attributes = json!({ "alarm_actions": [TOPIC_ARN] });
+    repository.import_state("web", &[("aws_cloudwatch_metric_alarm.a", attributes)]);
+    repository.write("events/main.tf", "");
+    assert_eq!(repository.new_findings(), ["warning breaks-reader events"]);
+
+    repository.edit("web/main.tf", "topics", "other_topics");
+    assert_eq!(repository.findings(""), ["warning breaks-reader events"]);
+    assert_eq!(
+        repository.new_findings(),
+        ["information breaks-reader events"]
+    );
+}
+
+#[test]
+fn an_edited_default_counts_if_the_state_agrees_with_the_old_one() {
+    let named = "variable \"name\" {\n  default = \"OLD\"\n}\n\
+                 resource \"aws_sns_topic\" \"sales\" {\n  name = var.name\n}\n";
+    let counted = "variable \"on\" {\n  default = OLD\n}\n\
+                   resource \"aws_sns_topic\" \"sales\" {\n  count = var.on ? 1 : 0\n  name = \"sales\"\n}\n";
+    for (content, key, [old, new], is_predicted) in [
+        (named, "", ["sales", "orders"], true),
+        (named, "", ["overridden", "orders"], false),
+        (counted, "[0]", ["true", "false"], true),
+        (counted, "[0]", ["false", "(false)"], false),
+    ] {
+        let stacks = [
+            ("events", &*content.replace("OLD", old)),
+            ("orders", READER),
+        ];
+        let repository = Repository::new(&stacks);
+        let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
+        let address = format!("aws_sns_topic.sales{key}");
+        repository.import_state("events", &[(&address, attributes.clone())]);
+        repository.import_state("orders", &[("data.aws_sns_topic.sales", attributes)]);
+        repository.write("events/main.tf", content.replace("OLD", new));
+
+        assert_eq!(repository.findings(""), NOTHING);
+        let expected = Vec::from_iter(is_predicted.then_some("error breaks-reader events"));
+        assert_eq!(repository.new_findings(), expected, "{old}");
+    }
+}
