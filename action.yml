@@ -24,6 +24,8 @@ inputs:
     default: "false"
   baseline:
     description: A file of `check --write-baseline`. Only new findings and new harm are reported
+  since:
+    description: A commit or branch, such as HEAD^ in a pull request. Only new findings and new harm are reported, also for stacks without a state
   paths:
     description: Reports only problems in these paths, one on each line
   fail-on:
@@ -74,6 +76,7 @@ runs:
         INPUT_PLANS: ${{ inputs.plans }}
         INPUT_BEFORE_APPLY: ${{ inputs.before-apply }}
         INPUT_BASELINE: ${{ inputs.baseline }}
+        INPUT_SINCE: ${{ inputs.since }}
         INPUT_PATHS: ${{ inputs.paths }}
         INPUT_FAIL_ON: ${{ inputs.fail-on }}
         INPUT_SARIF: ${{ inputs.sarif }}

@@ -97,7 +97,11 @@ impl Repository {
                  output \"queue\" {{ value = data.terraform_remote_state.web.outputs.queue }}\n"
             ),
         );
-        files.write(".git/HEAD", "ref: refs/heads/main\n");
+        let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
+        let script = format!(
+            "git init -q && git add -A && {commit} && git update-ref refs/remotes/origin/main HEAD && {commit}"
+        );
+        assert_eq!(Job::new(&files).run_script(&json!({ "run": script })), 0);
         Some(Self {
             files,
             _states: states,
@@ -152,6 +156,18 @@ fn the_workflows_without_plans_fail_for_a_deleted_block() {
 }
 
 #[test]
+fn the_action_needs_no_state_with_since() {
+    let Some(Repository { files, .. }) = Repository::new() else {
+        return;
+    };
+    files.write("live/web/main.tf", "");
+    let mut job = Job::new(&files);
+    let code = job.run_action(&json!({ "since": "HEAD^" }));
+    assert_gate(&job, code, false);
+    assert!(job.summary().contains("was applied"), "{}", job.summary());
+}
+
+#[test]
 fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
     let Some(Repository { files, _states }) = Repository::new() else {
         return;
@@ -196,6 +212,8 @@ fn the_job_for_gitlab_fails_only_for_a_harmful_plan() {
     let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
     for keep in [true, false] {
         let mut job = repository.job_with_binary(keep);
+        let base = "CI_MERGE_REQUEST_DIFF_BASE_SHA".to_owned();
+        job.environment.insert(base, "origin/main".to_owned());
         let code = job.run_script(&json!({ "run": script, "env": recipe["variables"] }));
         assert_gate(&job, code, keep);
         let report = repository
@@ -217,8 +235,7 @@ fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
             _ => text(&step["run"]),
         };
         let file = format!("{workspace}.json");
-        let variables =
-            json!({ "WORKSPACE": workspace, "TF_WORKSPACE": workspace, "SHOWFILE": file });
+        let variables = json!({ "WORKSPACE": workspace, "TF_WORKSPACE": workspace, "SHOWFILE": file, "BASE_BRANCH_NAME": "main" });
         json!({ "run": script, "working-directory": directory, "env": variables })
     };
     items(&stage["steps"]).iter().map(to_step).collect()
