@@ -19,6 +19,7 @@ mod string_literal;
 mod string_text;
 mod yaml;
 mod yaml_cursor;
+mod yaml_spaces;
 
 use smallvec::SmallVec;
 

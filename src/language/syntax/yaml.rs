@@ -14,6 +14,7 @@ use super::SyntaxError;
 use super::expression::{
     EntryExpression, Expression, ExpressionKind, KeyExpression, Name, Template, unreadable,
 };
+use super::yaml_spaces::SpacedYaml;
 
 /// Deeper levels are unreadable.
 const MAX_DEPTH: usize = Limit::Nesting.maximum();
@@ -21,20 +22,50 @@ const MAX_DEPTH: usize = Limit::Nesting.maximum();
 /// Reads a YAML text. Strings are literal: they have no templates of HCL. Keys are names without
 /// quotes. An empty text is `null`. The merge key `<<` is replaced by the entries that it names.
 pub fn parse_yaml(source: &Source) -> (Expression, Option<SyntaxError>) {
-    let reader = YamlReader {
-        merge_keys: Some(HashSet::new()),
-        ..YamlReader::new(source.text())
-    };
-    read_document(reader, source.text())
+    read_leniently(source.text(), Some(HashSet::new()))
 }
 
 /// The same, but `<<` stays a key. `yamldecode` has other rules for it than the standard.
 pub(crate) fn parse_yaml_without_merging(source: &Source) -> (Expression, Option<SyntaxError>) {
-    read_document(YamlReader::new(source.text()), source.text())
+    read_leniently(source.text(), None)
 }
 
-fn read_document(mut reader: YamlReader, text: &str) -> (Expression, Option<SyntaxError>) {
-    for event in Parser::new_from_str(text) {
+/// Also reads a text that only lacks spaces, as Terraform does.
+fn read_leniently(
+    text: &str,
+    merge_keys: Option<HashSet<u32>>,
+) -> (Expression, Option<SyntaxError>) {
+    let read = |spaced: Option<&SpacedYaml>| {
+        let reader = YamlReader {
+            merge_keys: merge_keys.clone(),
+            ..YamlReader::new(text, spaced)
+        };
+        read_document(reader, text, spaced.map_or(text, |it| &it.text))
+    };
+    let strict = read(None);
+    let Some(spaced) = strict.1.and_then(|_| SpacedYaml::new(text)) else {
+        return strict;
+    };
+    let lenient = read(Some(&spaced));
+    // A quote that the user has not closed yet ends at the next quote, in any line.
+    let is_changed = |error: SyntaxError| {
+        let mut lines = spaced.changed_lines.iter();
+        lines.any(|line| line.touches(error.span().start))
+    };
+    if lenient.1.is_some_and(is_changed) {
+        strict
+    } else {
+        lenient
+    }
+}
+
+/// `input` is `text`, perhaps with further spaces.
+fn read_document(
+    mut reader: YamlReader,
+    text: &str,
+    input: &str,
+) -> (Expression, Option<SyntaxError>) {
+    for event in Parser::new_from_str(input) {
         match event {
             Ok((Event::DocumentEnd, _)) => break,
             Ok((event, span)) => {
@@ -130,14 +161,15 @@ pub enum IgnoredYaml {
 /// The first part that [`parse_yaml`] ignores, and the span from there to the end of the text.
 pub fn find_ignored_yaml(source: &Source) -> Option<(IgnoredYaml, Span)> {
     let text = source.text();
+    let spaced = SpacedYaml::new(text);
     let rest = |marker: Marker| {
         Span::new(
-            YamlReader::new(text).byte_offset(marker.index()),
+            YamlReader::new(text, spaced.as_ref()).byte_offset(marker.index()),
             text.len(),
         )
     };
     let mut document_end = None;
-    for event in Parser::new_from_str(text) {
+    for event in Parser::new_from_str(spaced.as_ref().map_or(text, |it| &it.text)) {
         match (event, document_end) {
             (Ok((Event::DocumentStart(_), _)) | Err(_), Some(end)) => {
                 return Some((IgnoredYaml::Document, rest(end)));
@@ -172,7 +204,7 @@ enum CollectionKind {
 }
 
 struct YamlReader {
-    /// The byte offset of each character, unless all characters are ASCII.
+    /// The byte offset of each character that the parser gets. `None` if it equals the index.
     byte_offsets: Option<Vec<u32>>,
     length: usize,
     open: Vec<OpenCollection>,
@@ -190,10 +222,13 @@ struct YamlReader {
 }
 
 impl YamlReader {
-    fn new(text: &str) -> Self {
+    fn new(text: &str, spaced: Option<&SpacedYaml>) -> Self {
         let offsets = || text.char_indices().map(|(at, _)| at as u32).collect();
         Self {
-            byte_offsets: (!text.is_ascii()).then(offsets),
+            byte_offsets: match spaced {
+                Some(spaced) => Some(spaced.byte_offsets.clone()),
+                None => (!text.is_ascii()).then(offsets),
+            },
             length: text.len(),
             open: Vec::new(),
             skipped_depth: 0,
