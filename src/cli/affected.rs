@@ -1,7 +1,7 @@
 //! `affected`: prints the stacks that a change of some files can affect.
 
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -170,6 +170,7 @@ pub(super) fn invocation_json(snapshot: &Snapshot, stack: &Stack) -> Value {
         "directory": relative(&stack.directory),
         "workspace": stack.workspace,
         "backend_files": Vec::from_iter(stack.backend_files.iter().map(relative)),
+        "backend_config": BTreeMap::from_iter(stack.known_backend_arguments()),
         "var_files": Vec::from_iter(stack.var_files.iter().flatten().map(relative)),
     })
 }

@@ -148,7 +148,7 @@ fn affected_prints_a_matrix_and_the_files_that_it_cannot_assign() {
     let affected = |file| json(&run(workspace.root(), &["affected", "--format=json", file]));
     let stack = json!({
         "name": "a@prod", "directory": "a", "workspace": "default",
-        "backend_files": ["a/prod.tfbackend"], "var_files": [], "wave": 1,
+        "backend_files": ["a/prod.tfbackend"], "backend_config": {}, "var_files": [], "wave": 1,
     });
     assert_eq!(
         affected("a/main.tf"),

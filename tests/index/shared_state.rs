@@ -120,3 +120,17 @@ fn a_stack_that_has_moved_is_no_copy_once_its_old_name_is_gone() {
         assert_eq!(titles(&index.check(&new, &[])), NO_FINDINGS);
     }
 }
+
+#[test]
+fn the_settings_can_give_the_address() {
+    let Some(index) = Index::new() else { return };
+    let (_, copy) = original_and_copy(&index);
+    let backend = "terraform {\n  backend \"s3\" {}\n}\n".to_owned();
+    copy.write("live/web/main.tf", backend + &topic("resource", "search"));
+    for (key, expected) in [("{directory}", &[DESTROYS][..]), ("copy/{directory}", &[])] {
+        let arguments = format!("{{ bucket = \"states\", key = \"{key}\" }}");
+        let settings = format!("stack \"live/*\" {{ backend_config = {arguments} }}\n");
+        copy.write("gantrycd.hcl", settings);
+        assert_eq!(titles(&index.check(&copy, &[])), expected);
+    }
+}

@@ -97,8 +97,8 @@ fn refreshed_states_are_used_immediately() {
             "{it}"
         );
     }
-    let reason = "c: not initialised: run `tofu init` in c, or set `backend_files` in gantrycd.hcl: \
-                  Error: Backend initialization \
+    let reason = "c: not initialised: run `tofu init` in c, or set `backend_files` or \
+                  `backend_config` in gantrycd.hcl: Error: Backend initialization \
                   required, please run \"tofu init\"";
     let summary = "2 of 3 stacks refreshed, 1 failed (1 not initialised)";
     assert_eq!(

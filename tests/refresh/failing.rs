@@ -42,8 +42,8 @@ fn each_error_has_its_message_and_affects_one_stack() {
         ),
         (
             "uninitialised",
-            "not initialised: run `tofu init` in uninitialised, or set `backend_files` in \
-             gantrycd.hcl: Error: Backend initialization \
+            "not initialised: run `tofu init` in uninitialised, or set `backend_files` or \
+             `backend_config` in gantrycd.hcl: Error: Backend initialization \
              required, please run \"tofu init\"",
         ),
     ];

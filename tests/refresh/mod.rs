@@ -2,6 +2,7 @@
 
 #![cfg(unix)]
 
+mod backend_config;
 mod cloud_workspaces;
 mod creating_backends;
 #[cfg(target_os = "linux")] // other systems ignore `SSL_CERT_FILE`

@@ -80,6 +80,11 @@ impl BackendConfig {
         }
     }
 
+    /// Adds an argument, as `init -backend-config=NAME=VALUE` does. `None` is an unknown value.
+    pub(crate) fn add_argument(&mut self, name: &str, value: Option<&str>) {
+        self.arguments.insert(name.into(), value.map(Json::from));
+    }
+
     pub(crate) fn has_unknown_arguments(&self) -> bool {
         self.arguments.values().any(Option::is_none)
     }

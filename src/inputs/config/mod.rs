@@ -6,6 +6,7 @@
 mod address_index;
 mod allow_comment;
 mod backend;
+mod backend_arguments;
 mod block;
 mod block_outline;
 mod body_cache;
@@ -27,6 +28,7 @@ mod variable;
 pub(crate) use address_index::AddressIndex;
 pub(crate) use allow_comment::{ALLOW, AllowComment};
 pub(crate) use backend::{Backend, BackendConfig};
+pub(crate) use backend_arguments::{accepting_backends, backend_argument_names, is_backend_secret};
 pub(crate) use block::{BlockHeader, BlockRef};
 pub(crate) use computed_source::{ComputedSource, SourceEnds};
 pub use file::ConfigFile;

@@ -8,8 +8,8 @@ use crate::identity::CLOUDS;
 
 use SettingsSource::{Editor, File, Github};
 use SettingsValue::{
-    Block, Bool, Environment, Globs, Number, Objects, Path, Section, StackFiles, Text, Texts,
-    TextsOrNulls, Variables, Word,
+    BackendConfig, Block, Bool, Environment, EnvironmentNames, Globs, Number, Objects, Path,
+    Section, StackFiles, Text, Texts, TextsOrNulls, Variables, Word,
 };
 
 /// One setting, or a block of settings.
@@ -68,6 +68,10 @@ pub enum SettingsValue {
     Environment,
     /// An object of names that the user chooses, with texts or `null`.
     TextsOrNulls,
+    /// An object of the arguments of a backend, with placeholders in their texts.
+    BackendConfig,
+    /// A list of names for `DIRECTORY@NAME`.
+    EnvironmentNames,
     /// `true` or `false`, with the default.
     Bool(bool),
     /// Text. Numbers and booleans count as written.
@@ -201,6 +205,13 @@ static TABLE: &[SettingsKey] = &[
             key("backend_files", "The files that you pass to `init` with `-backend-config`, \
                 relative to the directory in the label. Each name that `*` matches is a stack \
                 `DIRECTORY@NAME`. Later files win. The default is `[\"*.tfbackend\"]`.", StackFiles),
+            key("backend_config", "The arguments that you pass to `init` with \
+                `-backend-config=NAME=VALUE`, without secrets. They win over backend files. A text \
+                can have `{directory}`, steps of it such as `{directory:2}`, `{directory:-1}` and \
+                `{directory:2..}`, and `{environment}`. All blocks that match a stack count, \
+                argument by argument. `null` removes an argument.", BackendConfig),
+            key("backend_environments", "The names that `{environment}` in `backend_config` stands \
+                for. Each is a stack `DIRECTORY@NAME`.", EnvironmentNames),
             key("var_files", "The files that you pass with `-var-file`, relative to the directory \
                 of the stack. `*` stands for the `NAME` of `DIRECTORY@NAME`. Later files win.",
                 StackFiles),
@@ -353,7 +364,7 @@ impl SettingsValue {
     pub(super) fn takes_object(&self) -> bool {
         matches!(
             self,
-            Block(..) | Word(_, [_, ..]) | Variables | Environment | TextsOrNulls
+            Block(..) | Word(_, [_, ..]) | Variables | Environment | TextsOrNulls | BackendConfig
         )
     }
 }
@@ -387,6 +398,8 @@ impl std::fmt::Display for SettingsValue {
             Variables => f.write_str("an object of names and constant values"),
             Environment => f.write_str("an object of names and texts"),
             TextsOrNulls => f.write_str("an object of names and texts or `null`"),
+            BackendConfig => f.write_str("an object of arguments and texts or `null`"),
+            EnvironmentNames => f.write_str("a list of names, as in `[\"dev\", \"prod\"]`"),
             Bool(_) => f.write_str("true or false"),
             Text => f.write_str("text"),
             Texts => f.write_str("a list of texts"),

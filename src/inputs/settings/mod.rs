@@ -4,9 +4,11 @@
 //! turns the valid values into [`Settings`]. A mistake is reported and ignored; the settings beside
 //! it count. The settings for GitHub have their own table, and use the same validator.
 
+mod backend_config;
 mod constants;
 mod globs;
 pub mod keys;
+mod placeholders;
 mod problem;
 mod read;
 mod stack_blocks;
@@ -22,9 +24,11 @@ use serde::Deserialize;
 
 use crate::language::eval::{Location, ValueEntry};
 
+pub(crate) use backend_config::{PassedArguments, is_environment_name};
 pub(crate) use constants::constant_text;
 pub use globs::Globs;
 pub(crate) use globs::{InvalidGlob, compile_glob};
+pub(crate) use placeholders::{ENVIRONMENT_PLACEHOLDER, fill_placeholders};
 pub(crate) use problem::{SettingsFix, SettingsProblem};
 pub(crate) use stack_blocks::{StackBlocks, StackName, StackSettings, label_directory};
 pub(crate) use tree::read_tree;

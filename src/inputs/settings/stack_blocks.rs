@@ -40,6 +40,9 @@ pub struct StackSettings {
     pub(super) environment: BTreeMap<String, String>,
     /// The files for `-backend-config`, relative to the stack's directory.
     pub(crate) backend_files: Option<Vec<String>>,
+    /// The texts for `-backend-config=NAME=VALUE`. `None` removes that of an earlier block.
+    pub(super) backend_config: BTreeMap<String, Option<String>>,
+    pub(super) backend_environments: Option<Vec<String>>,
     /// The files for `-var-file`, relative to the stack's directory.
     pub(crate) var_files: Option<Vec<String>>,
 }
@@ -54,6 +57,13 @@ impl From<hcl::Map<String, StackSettings>> for StackBlocks {
             ..block
         });
         Self(blocks.collect())
+    }
+}
+
+impl StackSettings {
+    /// Whether the label is a name, or a glob that matches it.
+    pub(super) fn matches(&self, name: &str) -> bool {
+        self.label == name || self.names.is_match(name)
     }
 }
 

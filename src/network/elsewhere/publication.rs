@@ -9,6 +9,7 @@ use crate::engine::claims::{IndexSubject, RecordedId, RecordedUse, RowRef};
 use crate::engine::plan::{FutureUse, Stack, rows};
 use crate::identity::{MentionKind, ResourceType, StateRow};
 use crate::inputs::project::StackDefinition;
+use crate::inputs::project::WORKSPACE_FILE;
 use crate::inputs::published::{
     IndexKey, IndexUsage, PublishedLifecycle, PublishedObject, RowDetails,
 };
@@ -178,7 +179,10 @@ fn backend_file_row(
     stack: &Stack,
     stack_key: IndexKey,
 ) -> Option<RowToPublish> {
-    let mut files = stack.backend_files.iter();
+    let settings = stack.root.join(WORKSPACE_FILE);
+    let settings = (!stack.backend_arguments.is_empty() || stack.backend_files.is_empty())
+        .then_some(&*settings);
+    let mut files = stack.backend_files.iter().map(|it| &**it).chain(settings);
     let is_in_git = stack.origin.is_backend_file() && files.all(|it| checkout.is_tracked(it));
     is_in_git.then(|| RowToPublish {
         key: stack_key,

@@ -28,7 +28,7 @@ pub(super) struct CopiedFile {
     pub(super) is_backend_file: bool,
 }
 
-/// The backend block, OpenTofu's `encryption` block and the backend files of a stack. `None` if
+/// The backend block, OpenTofu's `encryption` block and the options for `init` of a stack. `None` if
 /// they work only in the stack's directory.
 pub(super) fn copy_backend(snapshot: &Snapshot, stack: &Stack) -> Option<Vec<CopiedFile>> {
     let copier = |file| BlockCopier {
@@ -64,7 +64,36 @@ pub(super) fn copy_backend(snapshot: &Snapshot, stack: &Stack) -> Option<Vec<Cop
         let file = snapshot.file(path)?;
         add(".tfbackend", file, copier(file).copy_backend_file());
     }
+    if !stack.backend_arguments.is_empty() {
+        files.push(CopiedFile {
+            name: format!("{:03}.tfbackend", files.len()),
+            text: copy_arguments(stack)?,
+            is_backend_file: true,
+        });
+    }
     Some(files)
+}
+
+/// The arguments of `backend_config` as a backend file. `None` if one is unknown.
+fn copy_arguments(stack: &Stack) -> Option<String> {
+    let lines = stack.backend_arguments.iter().map(|(name, value)| {
+        let value = value.as_deref()?;
+        let path = absolute_path(&stack.directory, name, value);
+        Some(format!(
+            "{name} = {}\n",
+            path.unwrap_or_else(|| string_literal(value))
+        ))
+    });
+    lines.collect()
+}
+
+/// A literal of the absolute path, if the value of an argument names a file.
+fn absolute_path(directory: &Path, name: &str, value: &str) -> Option<String> {
+    let takes_path = FILE_ARGUMENTS.iter().any(|ending| name.ends_with(ending));
+    let path = directory.join(value);
+    // Some of these arguments also accept the content of the file.
+    (takes_path && !value.is_empty() && path.exists())
+        .then(|| string_literal(&path.to_string_lossy()))
 }
 
 struct BlockCopier<'a> {
@@ -146,17 +175,11 @@ impl BlockCopier<'_> {
                     .flat_map(|(name, value)| self.absolute_paths(name, value))
                     .collect()
             }
-            _ if FILE_ARGUMENTS.iter().any(|ending| name.ends_with(ending)) => {
-                // Some of these arguments also accept the content of the file.
-                let literal = value.literal().filter(|(text, _)| !text.is_empty());
-                let path = literal
-                    .map(|(text, _)| self.directory.join(text))
-                    .filter(|it| it.exists());
-                Vec::from_iter(
-                    path.map(|path| (value.span, string_literal(&path.to_string_lossy()))),
-                )
+            _ => {
+                let literal = value.literal();
+                let path = literal.and_then(|(text, _)| absolute_path(self.directory, name, text));
+                Vec::from_iter(path.map(|path| (value.span, path)))
             }
-            _ => Vec::new(),
         }
     }
 }

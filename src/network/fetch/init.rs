@@ -98,10 +98,16 @@ pub(super) async fn initialise(
 }
 
 /// Whether the tool may run in a stack's directory, which can be initialised with the backend file
-/// of another stack.
+/// of another stack, or with other arguments than those of the settings.
 pub(super) fn owns_directory(stack: &Stack) -> bool {
     let is_own = |backend| is_initialised_with(&stack.directory, backend) == Some(true);
-    !stack.origin.is_backend_file() || stack.backend.as_deref().is_some_and(is_own)
+    if stack.origin.is_backend_file() {
+        return stack.backend.as_deref().is_some_and(is_own);
+    }
+    stack.known_backend_arguments().all(|(name, value)| {
+        let record = recorded_backend(&stack.directory);
+        record.is_none_or(|record| is_same_value(&record["config"][name], &value.into()))
+    })
 }
 
 /// A copy of the backend, if the files of the repository say where the state is.
@@ -114,7 +120,7 @@ fn copy_if_complete(context: &FetchContext, target: &FetchTarget) -> Option<Vec<
     let workspaces = backend.arguments.get("workspaces").and_then(Option::as_ref);
     let needs_selection = backend.is_cloud() && workspaces.is_none_or(|it| it["name"].is_null());
     // The user passed more arguments to `init`.
-    let is_partial = stack.backend_files.is_empty()
+    let is_partial = !stack.has_backend_options()
         && is_initialised_with(&stack.directory, backend) == Some(false);
     (!needs_selection && !is_partial).then(|| copy_backend(&context.snapshot, stack))?
 }
@@ -196,11 +202,19 @@ pub(super) fn not_initialised_message(
     if let Some(path) = stack.backend_files.last() {
         message += &format!(" with the backend file {}", snapshot.relative(path));
     }
+    if !stack.backend_arguments.is_empty() {
+        let word = if stack.backend_files.is_empty() {
+            "with"
+        } else {
+            "and"
+        };
+        message += &format!(" {word} the arguments of `backend_config`");
+    }
     if copy_if_complete(context, target).is_some() {
         message +=
             ", or use `gantrycd-ls refresh --init`, which creates the state if it is missing";
     } else if stack.backend.as_deref().is_some_and(lacks_location) {
-        message += ", or set `backend_files` in gantrycd.hcl";
+        message += ", or set `backend_files` or `backend_config` in gantrycd.hcl";
     }
     message
 }

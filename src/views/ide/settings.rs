@@ -180,6 +180,8 @@ mod tests {
             [
                 "tool",
                 "backend_files",
+                "backend_config",
+                "backend_environments",
                 "var_files",
                 "variables",
                 "environment"
@@ -187,7 +189,14 @@ mod tests {
         );
         assert_eq!(
             names("stack \"live/a\" {\n  tool = \"tofu\"\n  $0\n}\n"),
-            ["backend_files", "var_files", "variables", "environment"]
+            [
+                "backend_files",
+                "backend_config",
+                "backend_environments",
+                "var_files",
+                "variables",
+                "environment"
+            ]
         );
         assert_eq!(
             chosen("checks {\n  syn$0 = \"off\"\n}\n", "syntax"),

@@ -5,19 +5,20 @@ use std::io;
 use std::path::Path;
 
 use crate::base::text::Source;
-use crate::inputs::github::workflows::{passed_files, split_commands};
+use crate::engine::analysis::Snapshot;
+use crate::inputs::github::workflows::{BackendOptions, option_values, split_commands};
 use crate::inputs::project::{DEFAULT_WORKSPACE, normalize};
 use crate::inputs::settings::Tool;
 use crate::language::syntax::{Expression, parse_yaml};
 
 use super::Proposal;
-use super::pipelines::PipelineRun;
+use super::pipelines::{PipelineRun, select_arguments};
 
 const FILE_NAME: &str = "atlantis.yaml";
 
 /// One run for each project. A file that cannot be read becomes a question.
-pub(super) fn read_runs(root: &Path, proposal: &mut Proposal) -> Vec<PipelineRun> {
-    let path = root.join(FILE_NAME);
+pub(super) fn read_runs(snapshot: &Snapshot, proposal: &mut Proposal) -> Vec<PipelineRun> {
+    let path = snapshot.root.join(FILE_NAME);
     if !path.exists() {
         return Vec::new();
     }
@@ -29,7 +30,7 @@ pub(super) fn read_runs(root: &Path, proposal: &mut Proposal) -> Vec<PipelineRun
                 .unwrap_or_default();
             projects
                 .iter()
-                .filter_map(|it| read_project(root, &settings, it))
+                .filter_map(|it| read_project(snapshot, &settings, it))
                 .collect()
         }
         Err(reason) => {
@@ -54,14 +55,21 @@ fn text<'a>(object: &'a Expression, key: &str) -> Option<&'a str> {
     Some(object.get(key)?.literal()?.0)
 }
 
-fn read_project(root: &Path, settings: &Expression, project: &Expression) -> Option<PipelineRun> {
+fn read_project(
+    snapshot: &Snapshot,
+    settings: &Expression,
+    project: &Expression,
+) -> Option<PipelineRun> {
+    let root = &snapshot.root;
     let directory = normalize(&root.join(text(project, "dir")?));
     let workspace = text(project, "workspace").unwrap_or(DEFAULT_WORKSPACE);
     let workflow = text(project, "workflow").unwrap_or("default");
     let steps = settings
         .get("workflows")
         .and_then(|it| it.get(workflow)?.get("plan")?.get("steps"));
+    let relative = snapshot.relative(&directory);
     let variables = [
+        ("REPO_REL_DIR", &*relative),
         ("WORKSPACE", workspace),
         ("PROJECT_NAME", text(project, "name").unwrap_or_default()),
     ];
@@ -73,9 +81,10 @@ fn read_project(root: &Path, settings: &Expression, project: &Expression) -> Opt
         .flat_map(|it| split_commands(&substitute(it, variables)))
         .flatten()
         .collect();
-    let files = |option| passed_files(&words, option).map(|it| normalize(&directory.join(it)));
+    let absolute = |file: &str| normalize(&directory.join(file));
+    let options = BackendOptions::read(&words);
 
-    let mut var_files: Vec<_> = files("var-file").collect();
+    let mut var_files: Vec<_> = option_values(&words, "var-file").map(absolute).collect();
     // The built-in step passes this file last.
     let is_plan = |step: &Expression| {
         step.get("plan").is_some() || step.literal().is_some_and(|it| it.0 == "plan")
@@ -90,7 +99,8 @@ fn read_project(root: &Path, settings: &Expression, project: &Expression) -> Opt
     Some(PipelineRun {
         source: root.join(FILE_NAME),
         workspace: workspace.to_owned(),
-        backend_files: files("backend-config").collect(),
+        backend_files: options.files.iter().map(|it| absolute(it)).collect(),
+        arguments: select_arguments(snapshot, &directory, &options, ""),
         var_files,
         tool: match text(project, "terraform_distribution") {
             Some("opentofu") => Some(Tool::Tofu),
@@ -115,7 +125,7 @@ fn to_script(step: &Expression) -> Option<String> {
     Some(Vec::from_iter(arguments).join(" "))
 }
 
-fn substitute(script: String, variables: [(&str, &str); 2]) -> String {
+fn substitute(script: String, variables: [(&str, &str); 3]) -> String {
     variables.into_iter().fold(script, |script, (name, value)| {
         script
             .replace(&format!("${{{name}}}"), value)

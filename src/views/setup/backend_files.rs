@@ -10,10 +10,12 @@ use crate::base::text::join_names;
 use crate::inputs::project::{
     DEFAULT_WORKSPACE, find_pattern_matches, locating_arguments, normalize,
 };
+use crate::inputs::settings::PassedArguments;
 use crate::views::report::describe_gap;
 
 use super::FileQuestion;
 use super::file_pattern::{is_literal, path_from, steps, wildcard_patterns, words};
+use super::pipelines::PipelineRun;
 use super::repository::{Repository, StackDirectory, ValueFile};
 
 /// A variable file can have only arguments of a backend. These words in its path tell them apart.
@@ -26,6 +28,8 @@ pub(super) struct BackendChoice {
     pub(super) new_patterns: Vec<String>,
     /// The files of each environment. The only stack of a directory has an empty name.
     pub(super) environments: BTreeMap<String, Vec<PathBuf>>,
+    /// The arguments that pipelines pass to each environment.
+    pub(super) arguments: BTreeMap<String, PassedArguments>,
 }
 
 /// Files of which each stack of a directory gets one.
@@ -93,11 +97,32 @@ impl FileSet {
 }
 
 impl BackendChoice {
+    pub(super) fn has_named_environments(&self) -> bool {
+        self.environments.keys().any(|name| !name.is_empty())
+    }
+
+    /// The `NAME` of the stack that a run applies. Empty for the directory's own stack.
+    pub(super) fn stack_name<'a>(&'a self, run: &'a PipelineRun) -> Option<&'a str> {
+        let is_default = run.workspace == DEFAULT_WORKSPACE;
+        if !self.has_named_environments() {
+            return Some(if is_default { "" } else { &run.workspace });
+        }
+        let mut fitting = self.environments.iter().filter(|(name, files)| {
+            is_default
+                && files.iter().all(|it| run.backend_files.contains(it))
+                && self
+                    .arguments
+                    .get(*name)
+                    .is_none_or(|it| *it == run.arguments)
+        });
+        fitting.next().map(|(name, _)| name.as_str())
+    }
+
     fn from_settings(directory: &StackDirectory) -> Self {
         let stacks = directory
             .stacks
             .iter()
-            .filter(|it| !it.backend_files.is_empty());
+            .filter(|it| it.has_backend_options());
         let environments = stacks.map(|stack| {
             let name = stack
                 .origin
@@ -107,8 +132,8 @@ impl BackendChoice {
             (name.unwrap_or_default().to_owned(), files.collect())
         });
         Self {
-            new_patterns: Vec::new(),
             environments: environments.collect(),
+            ..Self::default()
         }
     }
 
@@ -168,8 +193,17 @@ fn find_file_sets(
         directory,
         kind: &backend.kind,
     };
-    let is_missing =
-        |name: &&str| !backend.arguments.contains_key(*name) || backend.text(name) == Some("");
+    let is_passed = |name: &str| {
+        directory
+            .runs_with_arguments()
+            .any(|it| it.arguments.contains_key(name))
+    };
+    let is_missing = |name: &&str| {
+        (!backend.arguments.contains_key(*name) || backend.text(name) == Some(""))
+            && !is_passed(name)
+    };
+    let has_runs = directory.runs_with_arguments().next().is_some();
+    let gets_new_arguments = has_runs && !directory.has_backend_arguments();
     let missing: Vec<_> = locating_arguments(&backend.kind)
         .iter()
         .copied()
@@ -179,15 +213,15 @@ fn find_file_sets(
         Vec::new()
     } else if let Some(sets) = search.follow_pipelines()? {
         sets
-    } else if missing.is_empty() {
+    } else if missing.is_empty() && !has_runs && !directory.has_backend_arguments() {
         search.find_overrides()?
     } else {
         search.find_arguments(missing)?
     };
     match directory.stack.address_gap() {
-        Some(gap) if sets.is_empty() && !backend.is_cloud() => Err(FileQuestion::NoBackendFile(
-            describe_gap("The backend", &gap),
-        )),
+        Some(gap) if sets.is_empty() && !backend.is_cloud() && !gets_new_arguments => Err(
+            FileQuestion::NoBackendFile(describe_gap("The backend", &gap)),
+        ),
         _ => Ok(sets),
     }
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::inputs::project::relative;
 
-const SEPARATORS: [char; 4] = ['/', '.', '-', '_'];
+pub(super) const SEPARATORS: [char; 4] = ['/', '.', '-', '_'];
 
 /// The path from a directory to a file, with `/`.
 pub(super) fn path_from(directory: &Path, file: &Path) -> String {

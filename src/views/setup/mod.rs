@@ -1,13 +1,14 @@
 //! Finds the settings that a repository needs, and the next step for each stack without a state.
 //!
-//! Users pass backend files and variable files on the command line, so the analysis cannot see them.
+//! Users pass backend arguments and variable files on the command line, so the analysis cannot see them.
 //! A [`Proposal`] guesses them from pipelines and from the files themselves. The analysis never uses
 //! a guess: `init` writes it into `gantrycd.hcl`, where the user can review it.
 
 mod atlantis;
-mod backend_arguments;
+mod backend_config;
 mod backend_files;
 mod coverage_report;
+mod directory_placeholders;
 mod file_pattern;
 mod generators;
 mod labels;
@@ -31,8 +32,10 @@ pub(crate) use next_step::{Advisor, NextStep, environment_advice};
 pub(crate) use outside_files::OutsideFile;
 pub(crate) use settings_edit::SettingsEdit;
 
+use backend_config::ArgumentTexts;
 use backend_files::BackendChoice;
 use coverage_report::Remedy;
+use directory_placeholders::add_directory_placeholders;
 use repository::{Repository, StackDirectory};
 
 /// The settings that `init` adds, and the questions that it leaves to the user.
@@ -58,10 +61,12 @@ struct StackSelector {
 struct NewSettings {
     tool: Option<&'static str>,
     backend_files: Vec<String>,
+    backend_config: ArgumentTexts,
+    backend_environments: Vec<String>,
     var_files: Vec<String>,
 }
 
-/// A choice of files that only the user can make.
+/// A choice that only the user can make.
 #[derive(Clone, Debug, thiserror::Error)]
 enum FileQuestion {
     #[error(
@@ -69,8 +74,8 @@ enum FileQuestion {
     )]
     MixedBackendFiles(String),
     #[error(
-        "{0}, and no backend file fits. Set `backend_files`, initialise the directory yourself, or \
-         use `import-state`"
+        "{0}, and no backend file fits. Set `backend_config` or `backend_files`, initialise the \
+         directory yourself, or use `import-state`"
     )]
     NoBackendFile(String),
     #[error(
@@ -78,6 +83,15 @@ enum FileQuestion {
          Use `import-state`"
     )]
     BackendFilesWithWorkspaces,
+    #[error(
+        "A pipeline passes a secret or computed value for {0}. Set it in `backend_config`, without a login"
+    )]
+    ComputedArguments(String),
+    #[error(
+        "Pipelines pass different backend arguments, and no word in them names the environments. \
+         Set `backend_config` in a block `DIRECTORY@NAME` for each"
+    )]
+    UnnamedEnvironments,
     #[error("It is not clear which stacks get these variable files: {0}. Set `var_files`")]
     UnassignedVariableFiles(String),
     #[error(
@@ -94,11 +108,12 @@ impl Proposal {
         let choices = backend_files::choose(&repository);
         for (directory, choice) in repository.directories.iter().zip(choices) {
             proposal.add_tool(directory);
-            match choice {
-                Ok(backend) => proposal.add_files(&repository, directory, backend),
-                Err(question) => proposal.ask(question, &directory.name),
+            let added = choice.and_then(|it| proposal.add_options(&repository, directory, it));
+            if let Err(question) = added {
+                proposal.ask(question, &directory.name);
             }
         }
+        add_directory_placeholders(&mut proposal.settings);
         proposal.keep_environment_blocks(snapshot);
         proposal
     }
@@ -110,34 +125,46 @@ impl Proposal {
             let backend = stack.backend.as_ref().filter(|it| it.takes_files());
             backend.is_some()
                 && stack.unit.is_none()
-                && stack.backend_files.is_empty()
+                && !stack.has_backend_options()
                 && (stack.find_state_address().is_none() || stack.may_have_partial_backend())
         });
         let proposal = has_gap.then(|| Self::new(snapshot))?;
         (proposal.completed_count() > 0).then_some(proposal)
     }
 
-    /// The number of directories that get backend files.
+    /// The number of directories that get backend files or arguments.
     fn completed_count(&self) -> usize {
-        self.settings
-            .values()
-            .filter(|it| !it.backend_files.is_empty())
-            .count()
+        let completed = self
+            .settings
+            .iter()
+            .filter(|(it, new)| it.suffix.is_empty() && new.completes_backend());
+        completed.count()
+    }
+
+    /// The options that the settings lack, and their key.
+    fn missing_options(&self) -> (&'static str, &'static str) {
+        if self.settings.values().all(|it| it.backend_files.is_empty()) {
+            ("backend arguments", "backend_config")
+        } else {
+            ("backend files", "backend_files")
+        }
     }
 
     /// Recommends `init`.
     fn remedy(&self) -> Remedy {
         let directories = count_noun(self.completed_count(), "directory");
         let command = "gantrycd-ls init";
-        let text = format!("run `{command}` to add the backend files of {directories}");
+        let (options, _) = self.missing_options();
+        let text = format!("run `{command}` to add the {options} of {directories}");
         Remedy::advise(text).with_command(command)
     }
 
     /// Two sentences that recommend `init`.
     pub(crate) fn recommendation(&self) -> String {
         let directories = count_noun(self.completed_count(), "directory");
+        let (options, key) = self.missing_options();
         format!(
-            "The backend files of {directories} are not in `backend_files`, so stacks and their \
+            "The {options} of {directories} are not in `{key}`, so stacks and their \
              states are missing. Run `gantrycd-ls init` to add them to gantrycd.hcl."
         )
     }
@@ -171,7 +198,7 @@ impl Proposal {
 
     fn completes(&self, directory: &str) -> bool {
         let settings = self.settings.get(&StackSelector::new(directory, ""));
-        settings.is_some_and(|it| !it.backend_files.is_empty())
+        settings.is_some_and(NewSettings::completes_backend)
     }
 
     fn add_tool(&mut self, directory: &StackDirectory) {
@@ -182,6 +209,31 @@ impl Proposal {
         {
             self.entry(directory, "").tool = Some(Tool::as_str(*tool));
         }
+    }
+
+    /// Adds the options of `init` and `apply`.
+    fn add_options(
+        &mut self,
+        repository: &Repository,
+        directory: &StackDirectory,
+        mut backend: BackendChoice,
+    ) -> Result<(), FileQuestion> {
+        let arguments = backend_config::choose(repository, directory, &mut backend)?;
+        self.add_files(repository, directory, backend);
+        if !arguments.environments.is_empty() {
+            self.entry(directory, "").backend_environments = arguments.environments;
+        }
+        let own = self.settings.get(&StackSelector::new(&directory.name, ""));
+        let var_files = own.map(|it| it.var_files.clone()).unwrap_or_default();
+        for (suffix, texts) in arguments.by_suffix {
+            let settings = self.entry(directory, &suffix);
+            settings.backend_config = texts;
+            // The block of an environment hides that of its directory.
+            if settings.var_files.is_empty() {
+                settings.var_files.clone_from(&var_files);
+            }
+        }
+        arguments.question.map_or(Ok(()), Err)
     }
 
     fn add_files(
@@ -218,6 +270,14 @@ impl Proposal {
             .entry(question.to_string())
             .or_default()
             .insert(subject.to_owned());
+    }
+}
+
+impl NewSettings {
+    fn completes_backend(&self) -> bool {
+        !(self.backend_files.is_empty()
+            && self.backend_config.is_empty()
+            && self.backend_environments.is_empty())
     }
 }
 

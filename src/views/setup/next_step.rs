@@ -8,7 +8,7 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::plan::LazyStack;
 use crate::inputs::config::BackendConfig;
 use crate::inputs::project::{
-    DEFAULT_WORKSPACE, StackId, StackInput, WORKSPACE_FILE, WrittenStates,
+    AddressGap, DEFAULT_WORKSPACE, StackId, StackInput, WORKSPACE_FILE, WrittenStates,
 };
 use crate::inputs::settings::{Settings, StateSettings};
 use crate::inputs::terragrunt::UnitGap;
@@ -23,7 +23,7 @@ const IMPORT_ADVICE: &str =
 /// The step that gives a stack a current state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum NextStep {
-    /// `init` finds the backend files.
+    /// `init` finds the backend files or arguments.
     Init,
     Refresh,
     /// The stack may have states only in other Terraform workspaces.
@@ -132,6 +132,11 @@ impl<'a> Advisor<'a> {
                 "the files of {name} are not read, so {IMPORT_ADVICE}"
             ))
             .with_command("gantrycd-ls import-state STACK FILE")
+        } else if stacks().any(|stack| lacks_arguments(stack)) {
+            let text = format!(
+                "describe the options `-backend-config` with `backend_config` in {WORKSPACE_FILE}. `gantrycd-ls status` lists the missing arguments"
+            );
+            Remedy::advise(text).with_command("gantrycd-ls status")
         } else {
             Remedy::advise("`gantrycd-ls status` says why").with_command("gantrycd-ls status")
         }
@@ -156,6 +161,13 @@ pub(crate) fn environment_advice<'a>(
     (!names.is_empty()).then(|| {
         format!("give the units the values of {list} with `environment` in {WORKSPACE_FILE}")
     })
+}
+
+/// Whether `backend_config` can complete the backend.
+fn lacks_arguments(stack: &StackInput) -> bool {
+    stack.unit.is_none()
+        && stack.backend.as_ref().is_some_and(|it| it.takes_files())
+        && matches!(stack.address_gap(), Some(AddressGap::Arguments { .. }))
 }
 
 fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {
@@ -218,7 +230,7 @@ impl NextStep {
             }
             (Self::Refresh, _) => "it was not fetched".to_owned(),
             (Self::Init | Self::Import, Some(gap)) => gap,
-            (Self::Init, None) => "its backend files are not in `backend_files`".to_owned(),
+            (Self::Init, None) => "gantrycd.hcl lacks its options `-backend-config`".to_owned(),
             (Self::Import, None) => {
                 "it has no remote backend and no readable state file".to_owned()
             }

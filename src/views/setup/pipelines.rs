@@ -1,14 +1,28 @@
-//! The files that Atlantis and the workflows of GitHub pass to each directory.
+//! The files and arguments that Atlantis and the workflows of GitHub pass to each directory.
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
 use crate::engine::analysis::Snapshot;
-use crate::inputs::github::workflows::{SelectedWorkspace, StackApply};
-use crate::inputs::project::{DEFAULT_WORKSPACE, normalize};
-use crate::inputs::settings::Tool;
+use crate::inputs::config::is_backend_secret;
+use crate::inputs::github::workflows::{
+    BackendOption, BackendOptions, COMPUTED_STEPS, SelectedWorkspace, StackApply,
+};
+use crate::inputs::project::{DEFAULT_WORKSPACE, locating_arguments, normalize, relative};
+use crate::inputs::settings::{PassedArguments, Tool};
 
+use super::repository::ValueFile;
 use super::{Proposal, atlantis};
+
+/// The arguments that decide the address of a state. Those for the login of a pipeline would not
+/// work on another machine.
+const ADDRESS_ARGUMENTS: &str = "address bucket config_context config_context_cluster conn_str \
+    container_name datacenter domain endpoint endpoints environment host hostname key metadata_host \
+    namespace organization path prefix schema_name secret_suffix storage_account_name \
+    storage_custom_endpoint table_name workspace_key_prefix";
+
+/// `refresh` needs these to reach a state. An unknown one is left out.
+const ACCESS_ARGUMENTS: &str = "region resource_group_name subscription_id use_azuread_auth";
 
 /// One way in which a pipeline applies a directory. Paths are absolute.
 pub(super) struct PipelineRun {
@@ -17,6 +31,8 @@ pub(super) struct PipelineRun {
     pub(super) directory: PathBuf,
     pub(super) workspace: String,
     pub(super) backend_files: Vec<PathBuf>,
+    /// The backend arguments for `gantrycd.hcl`. A secret counts as unknown.
+    pub(super) arguments: PassedArguments,
     pub(super) var_files: Vec<PathBuf>,
     pub(super) tool: Option<Tool>,
 }
@@ -27,7 +43,7 @@ pub(super) fn find_runs(
     proposal: &mut Proposal,
 ) -> BTreeMap<PathBuf, Vec<PipelineRun>> {
     let mut by_directory: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    let runs = atlantis::read_runs(&snapshot.root, proposal);
+    let runs = atlantis::read_runs(snapshot, proposal);
     for run in runs.into_iter().chain(workflow_runs(snapshot)) {
         let mut files = run.backend_files.iter().chain(&run.var_files);
         if files.all(|it| it.starts_with(&snapshot.root) && it.is_file()) {
@@ -46,31 +62,119 @@ pub(super) fn find_runs(
 fn workflow_runs(snapshot: &Snapshot) -> Vec<PipelineRun> {
     let mut runs = Vec::new();
     for repository in snapshot.github().iter() {
-        let absolute = |path: &PathBuf| normalize(&repository.root.join(path));
         for (source, workflow) in &repository.workflows {
-            runs.extend(workflow.applies.iter().filter_map(|apply| {
-                Some(PipelineRun {
-                    source: source.to_path_buf(),
-                    directory: absolute(&apply.directory),
-                    workspace: known_workspace(apply)?.to_owned(),
-                    backend_files: apply.backend_files.iter().map(absolute).collect(),
-                    var_files: apply.variable_files.iter().map(absolute).collect(),
-                    tool: None,
-                })
-            }));
+            for apply in &workflow.applies {
+                runs.extend(step_runs(snapshot, &repository.root, source, apply));
+            }
         }
     }
+    runs.retain(|run| {
+        !(run.backend_files.is_empty() && run.arguments.is_empty() && run.var_files.is_empty())
+    });
     runs
 }
 
-/// `None` if the stack of a step is unknown, or if it gets no file.
-fn known_workspace(apply: &StackApply) -> Option<&str> {
-    if apply.may_be_below || apply.backend_files.is_empty() && apply.variable_files.is_empty() {
-        return None;
+/// The runs of one step. `root` is that of its repository.
+fn step_runs(
+    snapshot: &Snapshot,
+    root: &Path,
+    source: &Path,
+    apply: &StackApply,
+) -> Vec<PipelineRun> {
+    let workspace = match &apply.workspace {
+        SelectedWorkspace::Unselected => DEFAULT_WORKSPACE,
+        SelectedWorkspace::Named(name) => name,
+        SelectedWorkspace::Unknown => return Vec::new(),
+    };
+    let absolute = |path: &Path| normalize(&root.join(path));
+    let options = &apply.backend_options;
+    let directories = if apply.may_be_below {
+        find_computed_directories(snapshot, root, options)
+    } else {
+        vec![(absolute(&apply.directory), String::new())]
+    };
+    let runs = directories.into_iter().map(|(directory, steps)| {
+        // After `cd`, the step has a second directory, in which it probably does not run.
+        let expected = options.directory.as_ref().map(|it| absolute(Path::new(it)));
+        let is_certain = apply.is_directory_known || apply.may_be_below;
+        let arguments = (is_certain || expected.as_ref() == Some(&directory))
+            .then(|| select_arguments(snapshot, &directory, options, &steps));
+        let files = options
+            .known_files()
+            .map(|file| file.replace(COMPUTED_STEPS, &steps));
+        let files = files.map(|file| normalize(&directory.join(file)));
+        PipelineRun {
+            source: source.to_owned(),
+            workspace: workspace.to_owned(),
+            backend_files: files.filter(|file| file.starts_with(root)).collect(),
+            arguments: arguments.unwrap_or_default(),
+            var_files: apply.variable_files.iter().map(|it| absolute(it)).collect(),
+            tool: None,
+            directory,
+        }
+    });
+    runs.collect()
+}
+
+/// The directories that a step with a computed directory may apply, each with the computed steps.
+/// These steps must be in the argument that tells states apart, and the block must lack it.
+fn find_computed_directories(
+    snapshot: &Snapshot,
+    root: &Path,
+    options: &BackendOptions,
+) -> Vec<(PathBuf, String)> {
+    let pattern = options.directory.as_deref().unwrap_or_default();
+    let Some((start, end)) = pattern.split_once(COMPUTED_STEPS) else {
+        return Vec::new();
+    };
+    let has_steps = |option: &&BackendOption| {
+        option
+            .value
+            .as_ref()
+            .is_some_and(|it| it.contains(COMPUTED_STEPS))
+    };
+    let directories = snapshot.stacks.iter_lazy().filter_map(|stack| {
+        let backend = &stack.module()?.backend()?.config;
+        let name = *locating_arguments(&backend.kind).last()?;
+        options
+            .arguments
+            .iter()
+            .filter(has_steps)
+            .find(|it| it.name == name)?;
+        let path = relative(root, &stack.directory);
+        let steps = path.strip_prefix(start)?.strip_suffix(end)?;
+        let is_open = !backend.arguments.contains_key(name) || backend.text(name) == Some("");
+        (is_open && stack.directory.starts_with(root))
+            .then(|| (stack.directory.to_path_buf(), steps.to_owned()))
+    });
+    Vec::from_iter(BTreeSet::from_iter(directories))
+}
+
+/// The arguments of a call that belong into the settings. `steps` are the computed steps of its
+/// directory.
+pub(super) fn select_arguments(
+    snapshot: &Snapshot,
+    directory: &Path,
+    options: &BackendOptions,
+    steps: &str,
+) -> PassedArguments {
+    let mut arguments = PassedArguments::new();
+    for option in &options.arguments {
+        let name = option.name.as_str();
+        let is_in = |list: &str| list.split(' ').any(|it| it == name);
+        let later = options.files[option.earlier_files..].iter();
+        let mut later =
+            later.filter_map(|it| ValueFile::read(snapshot, &normalize(&directory.join(it))));
+        let value = option
+            .value
+            .as_ref()
+            .map(|it| it.replace(COMPUTED_STEPS, steps));
+        let value =
+            value.filter(|it| !it.contains(['{', '}', '*']) && !is_backend_secret(name, it));
+        let is_needed = is_in(ADDRESS_ARGUMENTS) || is_in(ACCESS_ARGUMENTS) && value.is_some();
+        if is_needed && !later.any(|file| file.names.contains(name)) {
+            arguments.insert(name.to_owned(), value);
+        }
     }
-    match &apply.workspace {
-        SelectedWorkspace::Unselected => Some(DEFAULT_WORKSPACE),
-        SelectedWorkspace::Named(name) => Some(name),
-        SelectedWorkspace::Unknown => None,
-    }
+    arguments
 }

@@ -7,7 +7,7 @@ use rayon::prelude::*;
 
 use crate::base::text::Source;
 use crate::engine::analysis::Snapshot;
-use crate::inputs::config::{ConfigFile, Module};
+use crate::inputs::config::{ConfigFile, Module, accepting_backends};
 use crate::inputs::project::{
     StackInput, is_module_file, is_variables_file, list_all_files, locating_arguments,
 };
@@ -15,7 +15,6 @@ use crate::inputs::settings::StackSettings;
 use crate::language::eval::constant;
 
 use super::Proposal;
-use super::backend_arguments::accepting_backends;
 use super::file_pattern::words;
 use super::pipelines::{PipelineRun, find_runs};
 
@@ -149,6 +148,25 @@ impl StackDirectory<'_> {
     /// The `stack` block that the settings have for the directory.
     pub(super) fn block<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a StackSettings> {
         snapshot.settings().stack.find(&[&self.name])
+    }
+
+    /// Whether the settings have `backend_config` for the directory.
+    pub(super) fn has_backend_arguments(&self) -> bool {
+        self.stacks
+            .iter()
+            .any(|it| !it.backend_arguments.is_empty())
+    }
+
+    /// The runs that pass arguments to a backend that accepts them.
+    pub(super) fn runs_with_arguments(&self) -> impl Iterator<Item = &PipelineRun> {
+        let is_accepted = self
+            .stack
+            .backend
+            .as_ref()
+            .is_some_and(|it| it.takes_files());
+        self.runs
+            .iter()
+            .filter(move |run| is_accepted && !run.arguments.is_empty())
     }
 
     /// The last step of its path.

@@ -53,7 +53,9 @@ impl Proposal {
                 .lines(&BTreeSet::new());
             let question = format!(
                 "A new block would hide one whose label is a glob with `@`. Add these keys yourself: {}",
-                lines.join(", ")
+                Vec::from_iter(lines.iter().map(|it| it.trim()))
+                    .join(", ")
+                    .replace("{,", "{")
             );
             self.ask(question, &selector.directory);
         }
@@ -115,7 +117,13 @@ impl Proposal {
     ) -> BTreeMap<BlockContent<'a>, BTreeSet<&'a str>> {
         let mut groups: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
         for (selector, settings) in &self.settings {
-            let old = snapshot.settings().stack.find(&[&selector.label()]);
+            let (blocks, label) = (&snapshot.settings().stack, selector.label());
+            // An environment also uses the block of its directory.
+            let old = if settings.backend_config.is_empty() {
+                blocks.find(&[&label])
+            } else {
+                blocks.find(&[&label, &selector.directory])
+            };
             let content = BlockContent {
                 suffix: &selector.suffix,
                 old_label: old.map(|it| it.label.as_str()),
@@ -235,9 +243,10 @@ impl BlockEditor<'_> {
         for (content, wanted) in groups {
             later.retain(|it| !wanted.contains(it));
             let is_harmless = |directory: &str| {
-                later.contains(directory)
+                // A later block hides an earlier one, except for the arguments and environments.
+                later.contains(directory) && !content.settings.has_merged_keys()
                     || incomplete.contains(directory) && self.has_no_effect(content, directory)
-                    || !content.settings.backend_files.is_empty() && unused.contains(directory)
+                    || content.settings.completes_backend() && unused.contains(directory)
             };
             let label = |directories: &str| format!("{directories}{}", content.suffix);
             for (glob, count) in index.cover(wanted, is_harmless, |it| taken.contains(&label(it))) {
@@ -252,7 +261,7 @@ impl BlockEditor<'_> {
     fn incomplete_directories(&self) -> HashSet<&str> {
         let stacks = self.snapshot.stacks.plan_all();
         let incomplete =
-            stacks.filter(|it| it.backend_files.is_empty() && it.address_gap().is_some());
+            stacks.filter(|it| !it.has_backend_options() && it.address_gap().is_some());
         let blocks = &self.snapshot.settings().stack;
         let names = incomplete.map(|it| it.base_name());
         names
@@ -269,11 +278,12 @@ impl BlockEditor<'_> {
         };
         content.old_label.is_none()
             && settings.tool.is_none()
+            && !settings.has_merged_keys()
             && settings.var_files.is_empty()
             && settings.backend_files.iter().all(is_unused)
     }
 
-    /// The modules that no stack uses. A block without `backend_files` would turn them into stacks.
+    /// The modules that no stack uses. A block that completes no backend would turn them into stacks.
     fn unused_modules(&self) -> BTreeSet<Box<str>> {
         let snapshot = self.snapshot;
         let paths = snapshot
@@ -288,6 +298,11 @@ impl BlockEditor<'_> {
 }
 
 impl NewSettings {
+    /// Whether it has keys that count from all blocks that match a stack.
+    fn has_merged_keys(&self) -> bool {
+        !self.backend_config.is_empty() || !self.backend_environments.is_empty()
+    }
+
     /// A line for each key that the block does not have yet, aligned as by `fmt`.
     fn lines(&self, old_keys: &BTreeSet<Box<str>>) -> Vec<String> {
         let list = |paths: &[String]| {
@@ -297,6 +312,7 @@ impl NewSettings {
         let values = [
             ("tool", self.tool.map(string_literal)),
             ("backend_files", list(&self.backend_files)),
+            ("backend_environments", list(&self.backend_environments)),
             ("var_files", list(&self.var_files)),
         ];
         let values = values
@@ -305,10 +321,26 @@ impl NewSettings {
         let values: Vec<_> = values
             .filter_map(|(key, value)| Some((key, value?)))
             .collect();
-        let width = values.iter().map(|(key, _)| key.len()).max().unwrap_or(0);
-        values
-            .iter()
-            .map(|(key, value)| format!("{key:width$} = {value}"))
-            .collect()
+        let mut lines = align(&values);
+        if !self.backend_config.is_empty() && !old_keys.contains("backend_config") {
+            let arguments = self.backend_config.iter();
+            let arguments = arguments.map(|(name, text)| (name.as_str(), string_literal(text)));
+            lines.push("backend_config = {".to_owned());
+            lines.extend(
+                align(&Vec::from_iter(arguments))
+                    .iter()
+                    .map(|it| format!("  {it}")),
+            );
+            lines.push("}".to_owned());
+        }
+        lines
     }
+}
+
+fn align(values: &[(&str, String)]) -> Vec<String> {
+    let width = values.iter().map(|(key, _)| key.len()).max().unwrap_or(0);
+    let lines = values
+        .iter()
+        .map(|(key, value)| format!("{key:width$} = {value}"));
+    lines.collect()
 }

@@ -36,7 +36,7 @@ fn workspace(files: &str) -> String {
 /// Compares the blocks, each on one line and without quotes, and the starts of the questions. A second
 /// run must add nothing, and the settings must have no mistake. Returns their text.
 #[track_caller]
-fn check(files: &str, expected: &[&str]) -> String {
+pub(super) fn check(files: &str, expected: &[&str]) -> String {
     let fixture = Fixture::new(&workspace(files));
     let snapshot = fixture.snapshot();
     let proposal = Proposal::new(&snapshot);
@@ -374,5 +374,28 @@ jobs:
             "net@dev { var_files = [small.tfvars] }",
             "net@prod { var_files = [large.tfvars] }",
         ],
+    );
+}
+
+#[test]
+fn a_complete_backend_gets_variable_files_too() {
+    check(
+        "live/account/ key\nlive/review/ bucket key var.bucket\nlive/tfvars/backends/live.tfvars: bucket",
+        &[
+            "live/review { var_files = [../tfvars/backends/live.tfvars] }",
+            "live/account { backend_files = [../tfvars/backends/live.tfvars] }",
+        ],
+    );
+    check(
+        "prod/net/ bucket key var.size\nvalues/prod.tfvars: size\nvalues/dev.tfvars: size",
+        &["prod/net { var_files = [../../values/prod.tfvars] }"],
+    );
+    check(
+        "net/ bucket key var.size\nnet/small.tfvars: size\nnet/large.tfvars: size",
+        &["net? It is not clear which stacks get these variable files: large.tfvars, small.tfvars"],
+    );
+    check(
+        "net/ bucket key var.size\nnet/terraform.tfvars: size\nother.tfvars: name",
+        &[],
     );
 }

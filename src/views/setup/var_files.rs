@@ -1,4 +1,4 @@
-//! Pairs the backend files of a directory with the variable files of the same environment.
+//! Chooses the variable files of each directory, and pairs them with its environments.
 //!
 //! With `var_files`, the analysis trusts the values. So a directory gets the setting only if each
 //! variable file that may reach it has a clear role.
@@ -7,12 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use crate::base::text::join_names;
-use crate::inputs::project::{DEFAULT_WORKSPACE, find_pattern_matches, is_loaded_automatically};
+use crate::inputs::project::{find_pattern_matches, is_loaded_automatically};
 
 use super::FileQuestion;
 use super::backend_files::BackendChoice;
 use super::file_pattern::{is_literal, path_from, steps, with_wildcard};
-use super::pipelines::PipelineRun;
 use super::repository::{Repository, StackDirectory, ValueFile};
 
 /// A variable file with one of these names is for all environments.
@@ -39,11 +38,17 @@ pub(super) fn choose(
         Ok(VarFileLists::new())
     } else if directory.runs.iter().any(|run| !run.var_files.is_empty()) {
         search.follow_pipelines()
-    } else if backend.environments.is_empty() {
+    } else if backend.environments.is_empty() && !may_get_files(directory) {
         Ok(VarFileLists::new())
     } else {
         Ok([(String::new(), search.find_by_name()?)].into())
     }
+}
+
+/// Whether a directory without options for `init` is a stack whose pipeline is not known.
+fn may_get_files(directory: &StackDirectory) -> bool {
+    let stack = directory.stack;
+    directory.runs.is_empty() && (stack.backend.is_some() || stack.state.is_some())
 }
 
 /// The role of a variable file. Later roles win over earlier ones at the same home.
@@ -65,6 +70,7 @@ impl VariableSearch<'_> {
         for run in &self.directory.runs {
             let files: Vec<_> = run.var_files.iter().map(|it| self.path_to(it)).collect();
             let known = self
+                .backend
                 .stack_name(run)
                 .map(|it| by_name.entry(it).or_insert_with(|| files.clone()));
             if known.is_none_or(|known| *known != files) || !files.iter().all(|it| is_literal(it)) {
@@ -80,7 +86,7 @@ impl VariableSearch<'_> {
             )
         };
         let patterns: BTreeSet<_> = by_name.iter().map(generalise).collect();
-        let has_backend_files = self.backend.environments.keys().any(|it| !it.is_empty());
+        let has_backend_files = self.backend.has_named_environments();
         match patterns.first() {
             Some(files) if patterns.len() == 1 && (has_backend_files || by_name.len() > 1) => {
                 lists.insert(
@@ -95,23 +101,6 @@ impl VariableSearch<'_> {
             ),
         }
         Ok(lists)
-    }
-
-    /// The `NAME` of the stack that a run applies. Empty for the directory's own stack.
-    fn stack_name<'a>(&'a self, run: &'a PipelineRun) -> Option<&'a str> {
-        let environments = &self.backend.environments;
-        if environments.keys().all(String::is_empty) {
-            return Some(if run.workspace == DEFAULT_WORKSPACE {
-                ""
-            } else {
-                &run.workspace
-            });
-        }
-        let mut fitting = environments.iter().filter(|(_, files)| {
-            files.iter().all(|it| run.backend_files.contains(it))
-                && run.workspace == DEFAULT_WORKSPACE
-        });
-        fitting.next().map(|(name, _)| name.as_str())
     }
 
     fn find_by_name(&self) -> Result<Vec<String>, FileQuestion> {

@@ -11,6 +11,7 @@ use crate::base::limits::Limit;
 use crate::base::text::{Source, without_hash_comments};
 use crate::language::syntax::Expression;
 
+use super::backend_options::{BackendOptions, read_init_options};
 use super::directory::{CommandDirectory, StepCheckout, join};
 use super::environment_variables::{EarlierSteps, EnvironmentVariables};
 use super::matrix::{MatrixRun, matrix_runs};
@@ -43,8 +44,8 @@ struct JobCalls {
     applies: Vec<StackCall>,
     /// The calls of `workspace select`, in order.
     workspaces: Vec<(CommandDirectory, SelectedWorkspace)>,
-    /// The backend files of the last `init` in each directory.
-    backend_files: BTreeMap<PathBuf, Vec<PathBuf>>,
+    /// The options of the last `init` in each directory that has any.
+    backend_options: BTreeMap<PathBuf, BackendOptions>,
     /// The `.tfvars` files that the job or its scripts may have created.
     generated_files: BTreeSet<UnknownSource>,
 }
@@ -203,13 +204,25 @@ impl<'a> JobRun<'a> {
             effects.variables.may_set_any |= ENV_FILE.is_match(&code);
             calls.generated_files.extend(&earlier.generated_files);
             calls.generated_files.extend(&effects.generated_files);
+            let mut init_options = None;
             for call in find_terraform_calls(&script) {
+                let options = matches!(call.command, TerraformCommand::Init(_)).then(|| {
+                    let directory = self.written_directory(step);
+                    let read = || read_init_options(run, directory, &variables).into_iter();
+                    init_options.get_or_insert_with(read).next()
+                });
+                let options = options.flatten().filter(|options| !options.is_empty());
                 let directories = self
                     .working_directory(step, &variables)
                     .into_iter()
                     .flat_map(|start| start.after_changes(&call.directory_changes))
                     .filter_map(|directory| directory.enter(&call.directory));
                 for directory in directories.filter_map(|it| it.in_repository(&checkouts)) {
+                    if let Some(options) = &options {
+                        calls
+                            .backend_options
+                            .insert(directory.path.clone(), options.clone());
+                    }
                     self.add_call(&call, directory, step, &variables, &mut calls);
                 }
             }
@@ -249,14 +262,7 @@ impl<'a> JobRun<'a> {
                 calls.workspaces.push((directory, workspace));
                 return;
             }
-            TerraformCommand::Init(files) => {
-                let files = files
-                    .iter()
-                    .filter_map(|it| join(&directory.path, it))
-                    .collect();
-                calls.backend_files.insert(directory.path, files);
-                return;
-            }
+            TerraformCommand::Init(_) => return,
             TerraformCommand::Plan(options, file) => (options, Some(file), &mut calls.plans),
             TerraformCommand::Apply(options, file) => (options, file, &mut calls.applies),
         };
@@ -271,8 +277,8 @@ impl<'a> JobRun<'a> {
             (None, None) => SelectedWorkspace::Unselected,
         };
         let mut stack = StackApply {
-            backend_files: calls
-                .backend_files
+            backend_options: calls
+                .backend_options
                 .get(&directory.path)
                 .cloned()
                 .unwrap_or_default(),
@@ -299,14 +305,18 @@ impl<'a> JobRun<'a> {
         step: &Expression,
         variables: &EnvironmentVariables,
     ) -> Option<CommandDirectory> {
-        let of_defaults =
-            |parent: &'a Expression| parent.get("defaults")?.get("run")?.get("working-directory");
-        let directory = step
-            .get("working-directory")
-            .or_else(|| of_defaults(self.job))
-            .or_else(|| of_defaults(self.workflow));
+        let directory = self.written_directory(step);
         let path = directory.map(|path| to_script(&evaluate(path, self.source, variables)));
         CommandDirectory::default().enter(&path.unwrap_or_default())
+    }
+
+    /// The `working-directory` of a step, its job or its workflow.
+    fn written_directory<'b>(&'b self, step: &'b Expression) -> Option<&'b Expression> {
+        let of_defaults =
+            |parent: &'b Expression| parent.get("defaults")?.get("run")?.get("working-directory");
+        step.get("working-directory")
+            .or_else(|| of_defaults(self.job))
+            .or_else(|| of_defaults(self.workflow))
     }
 
     /// The checkout of a step, unless it puts this repository into the usual directory.
@@ -367,7 +377,7 @@ fn add_inputs(stack: &mut StackApply, options: InputOptions, variables: &Environ
 }
 
 /// The text with [`UNKNOWN`] for each expression that is not known.
-fn to_script(text: &WorkflowText) -> String {
+pub(super) fn to_script(text: &WorkflowText) -> String {
     let mut script = String::new();
     for part in &text.parts {
         match part {

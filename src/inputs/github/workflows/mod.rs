@@ -3,6 +3,7 @@
 //! Only what the workflow file says literally is known. Scripts and actions of the repository can
 //! only make values unknown. Other actions and reusable workflows are not read.
 
+mod backend_options;
 mod directory;
 mod environment_variables;
 mod job;
@@ -25,10 +26,11 @@ use crate::inputs::config::ConfigFile;
 
 use super::scope::SettingScope;
 
+pub(crate) use backend_options::{BackendOption, BackendOptions, COMPUTED_STEPS};
 pub(crate) use mentions::MentionedInputs;
 pub(crate) use references::JobReferences;
 pub use shell::split_commands;
-pub(crate) use terraform_call::passed_files;
+pub(crate) use terraform_call::option_values;
 pub(crate) use text::{TextPart, WorkflowText};
 
 use scripts::{ScriptFiles, ScriptReader};
@@ -67,8 +69,8 @@ pub struct StackApply {
     pub(crate) overridden: BTreeSet<String>,
     /// Files of `-var-file`, relative to the root of the repository. They override the inputs.
     pub(crate) variable_files: Vec<PathBuf>,
-    /// The backend files of the last `init` in the directory, relative to the same root.
-    pub(crate) backend_files: Vec<PathBuf>,
+    /// The options of the last `init` in the directory that has any.
+    pub(crate) backend_options: BackendOptions,
     /// Whether the values of `inputs` may differ when the workflow runs.
     pub(crate) may_have_other_inputs: bool,
     pub(crate) unknown_sources: BTreeSet<UnknownSource>,

@@ -57,7 +57,7 @@ pub(super) enum TerraformCommand {
     Apply(InputOptions, Option<String>),
     /// `plan -out=FILE`
     Plan(InputOptions, String),
-    /// `init`, with its backend files. It has at least one.
+    /// `init`, with its arguments.
     Init(Vec<String>),
     /// `workspace select NAME` or `workspace new NAME`.
     SelectWorkspace(String),
@@ -136,11 +136,7 @@ fn read_call(
     let (command, arguments) = arguments.split_first()?;
     let command = match &**command {
         "apply" | "plan" => read_plan_or_apply(command, arguments, options.clone())?,
-        "init" => {
-            let files =
-                Vec::from_iter(passed_files(arguments, "backend-config").map(str::to_owned));
-            (!files.is_empty()).then_some(TerraformCommand::Init(files))?
-        }
+        "init" => TerraformCommand::Init(arguments.to_vec()),
         "workspace" => {
             let (action, arguments) = arguments.split_first()?;
             let mut names = arguments.iter().filter(|word| !word.starts_with('-'));
@@ -158,13 +154,12 @@ fn read_call(
     })
 }
 
-/// The files that the words of a command pass with an option, such as `var-file`. The option
-/// `backend-config` also takes `NAME=value`, which is no file.
-pub(crate) fn passed_files<'a>(
+/// The values that the words of a command pass with an option, such as `var-file`.
+pub(crate) fn option_values<'a>(
     words: &'a [String],
     option: &'a str,
 ) -> impl Iterator<Item = &'a str> {
-    let values = words.iter().enumerate().filter_map(move |(at, word)| {
+    words.iter().enumerate().filter_map(move |(at, word)| {
         match word
             .strip_prefix('-')?
             .trim_start_matches('-')
@@ -173,8 +168,7 @@ pub(crate) fn passed_files<'a>(
             "" => Some(words.get(at + 1)?.as_str()),
             rest => rest.strip_prefix('='),
         }
-    });
-    values.filter(|value| !value.contains('='))
+    })
 }
 
 /// `None` if the call destroys the stack, or plans without a plan file.
@@ -238,7 +232,7 @@ mod tests {
                 TerraformCommand::Plan(options, file) => {
                     format!("plan {file:?} {}", describe(&options))
                 }
-                TerraformCommand::Init(files) => format!("init {}", files.join(" ")),
+                TerraformCommand::Init(words) => format!("init {}", words.join(" ")),
                 TerraformCommand::SelectWorkspace(name) => format!("workspace {name}"),
             };
             let text = format!("{}: {text}", call.directory);
@@ -259,7 +253,7 @@ mod tests {
         for script in [
             "tofu apply",
             "terraform apply -auto-approve -input=false",
-            "terraform init && terraform apply --auto-approve | tee log",
+            "terraform validate && terraform apply --auto-approve | tee log",
             "set -e\nterraform apply \\\n  -lock-timeout 5m \\\n  -no-color",
             "if ! terraform apply; then exit 1; fi",
             "TF_LOG=debug terraform apply -target aws_vpc.v -parallelism=3",
@@ -269,6 +263,10 @@ mod tests {
         assert_eq!(
             calls("terraform -chdir=live/web apply"),
             [r#"live/web: apply """#]
+        );
+        assert_eq!(
+            calls("tofu init -upgrade && tofu apply"),
+            [": init -upgrade", r#": apply """#]
         );
         assert_eq!(calls("tofu -chdir=\"$DIR\" apply"), [r#"?: apply """#]);
     }

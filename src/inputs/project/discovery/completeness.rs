@@ -138,7 +138,7 @@ fn find_overriding_inputs(
         None
     } else if backend.is_some_and(|it| is_configured_elsewhere(stack, it))
         // `var_files` can lack a file that git ignores.
-        || !stack.backend_files.is_empty() && variables.unset_names(module).next().is_some()
+        || stack.has_backend_options() && variables.unset_names(module).next().is_some()
     {
         Some(InputsGap::ConfiguredElsewhere)
     } else {
@@ -150,7 +150,7 @@ fn find_overriding_inputs(
 
 fn is_configured_elsewhere(stack: &StackDefinition, backend: &BackendConfig) -> bool {
     backend.is_cloud()
-        || !stack.backend_files.is_empty() && stack.var_files.is_none()
+        || stack.has_backend_options() && stack.var_files.is_none()
         || stack.unit.is_none()
             && StateAddress::new(backend, DEFAULT_WORKSPACE, &stack.directory).is_none()
 }

@@ -78,6 +78,9 @@ impl<'a> FoundStack<'a> {
             backend_files: in_directory
                 .map(|it| it.backend_files.for_stack(&origin))
                 .unwrap_or_default(),
+            backend_arguments: in_directory
+                .map(|it| it.backend_files.arguments(&workspace.layout, &origin))
+                .unwrap_or_default(),
             var_files: in_directory
                 .and_then(|_| workspace.layout.var_files(&origin, &self.directory)),
             siblings: in_directory.map_or(SiblingStacks::None, |it| it.siblings(&origin)),

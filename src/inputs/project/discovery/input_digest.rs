@@ -62,6 +62,7 @@ impl StackDefinition {
             root_module,
             unit,
             backend_files,
+            backend_arguments,
             var_files,
             siblings,
             state,
@@ -78,7 +79,13 @@ impl StackDefinition {
         };
         let mut builder = DigestBuilder::default();
         builder.add((id, origin, name, workspace, directory, root_module));
-        builder.add((backend_files, var_files, siblings, unreadable));
+        builder.add((
+            backend_files,
+            backend_arguments,
+            var_files,
+            siblings,
+            unreadable,
+        ));
         builder.add((unit.is_some(), state.is_some(), absent_state.is_some()));
         if let Some(unit) = unit {
             builder.add(unit.digest(cache)?);

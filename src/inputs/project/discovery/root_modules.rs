@@ -90,8 +90,8 @@ impl<'a> RootModules<'a> {
         }
         let name = relative(root, &module.directory);
         let block = layout.stack_blocks.find(&[&name]);
-        // A glob for backend files says nothing about a directory without a backend.
-        let block = block.filter(|it| *it.label == *name || it.backend_files.is_none());
+        // A glob that completes backends says nothing about a directory without a backend.
+        let block = block.filter(|it| *it.label == *name || !it.completes_backend());
         let may_be_source = module.missing_files == Some(MissingFiles::Terragrunt);
         let may_be_applied = (!self.uses_backends || evidence.has_provider && !may_be_source)
             && !self.is_shared(&module.directory)

@@ -9,7 +9,7 @@ use crate::inputs::project::states::given_plans::AttachedPlan;
 use crate::inputs::project::states::plan_fit::RejectedPlan;
 use crate::inputs::project::states::published_states::PublishedState;
 use crate::inputs::project::{AssumedState, StackId, StackOrigin};
-use crate::inputs::settings::{Settings, StackName, Tool};
+use crate::inputs::settings::{PassedArguments, Settings, StackName, Tool};
 use crate::inputs::state::State;
 use crate::inputs::terragrunt::Unit;
 
@@ -30,6 +30,8 @@ pub struct StackDefinition {
     pub(crate) unit: Option<Arc<Unit>>,
     /// The files that complete the backend block. Later files win.
     pub(crate) backend_files: Box<[Arc<Path>]>,
+    /// The arguments of `backend_config`. They win over the files.
+    pub(crate) backend_arguments: PassedArguments,
     /// The files that the user passes with `-var-file`. `None` without the setting `var_files`.
     pub(crate) var_files: Option<Box<[Arc<Path>]>>,
     /// The other stacks of its directory.
@@ -102,6 +104,17 @@ impl StackDefinition {
             workspace: &self.workspace,
             siblings: self.siblings,
         }
+    }
+
+    /// Whether the settings or a backend file complete its backend block.
+    pub(crate) fn has_backend_options(&self) -> bool {
+        !self.backend_files.is_empty() || !self.backend_arguments.is_empty()
+    }
+
+    /// The arguments of `backend_config` that have a value.
+    pub(crate) fn known_backend_arguments(&self) -> impl Iterator<Item = (&str, &str)> {
+        let arguments = self.backend_arguments.iter();
+        arguments.filter_map(|(name, value)| Some((name.as_str(), value.as_deref()?)))
     }
 
     /// Whether the user passes a file to this stack, with `-backend-config` or `-var-file`.

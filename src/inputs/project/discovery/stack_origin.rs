@@ -16,7 +16,8 @@ pub(crate) enum StackOrigin {
     Directory(Box<str>),
     /// Another Terraform workspace: `DIRECTORY@NAME`.
     Workspace { directory: Box<str>, name: Box<str> },
-    /// One of the backend files of a directory: `DIRECTORY@NAME`.
+    /// One of the backend files of a directory, or one of its `backend_environments`:
+    /// `DIRECTORY@NAME`.
     BackendFile { directory: Box<str>, name: Box<str> },
     /// A state file that belongs to no directory: its path without the extension.
     StateOnly(Box<str>),

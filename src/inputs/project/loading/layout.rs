@@ -8,7 +8,7 @@ use crate::base::files::{Overlay, normalize, relative};
 use crate::inputs::config::Module;
 use crate::inputs::project::Workspace;
 use crate::inputs::project::discovery::stack_origin::StackOrigin;
-use crate::inputs::settings::{Globs, Settings, StackBlocks};
+use crate::inputs::settings::{Globs, PassedArguments, Settings, StackBlocks};
 
 /// The backend files of a directory without the setting `backend_files`.
 const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";
@@ -147,6 +147,8 @@ impl PassedFiles {
 /// The backend files of a root module.
 #[derive(Default)]
 pub(crate) struct BackendFiles {
+    /// Whether `init` accepts `-backend-config` for the module.
+    is_accepted: bool,
     /// The files without `*`, for the directory's own stack and its Terraform workspaces.
     common: Box<[Arc<Path>]>,
     /// All files of each stack `DIRECTORY@NAME`, by name.
@@ -160,12 +162,11 @@ impl BackendFiles {
         let is_plain = workspace.unit(directory).is_none();
         let backend = module.backend().filter(|_| is_plain).map(|it| &it.config);
         let backend = backend.filter(|config| config.takes_files());
-        let Some((backend, names)) = backend.zip(passed.backend_names.get(directory)) else {
+        let Some(backend) = backend else {
             return Self::default();
         };
-        let patterns = workspace
-            .layout
-            .backend_patterns(&relative(&workspace.root, directory));
+        let (layout, base) = (&workspace.layout, relative(&workspace.root, directory));
+        let patterns = layout.backend_patterns(&base);
         let files = |name: &str| {
             let paths = patterns.iter().filter_map(|pattern| {
                 let path = resolve_pattern(directory, pattern, name);
@@ -174,6 +175,10 @@ impl BackendFiles {
             paths.collect()
         };
         let type_suffix = format!(".{}", backend.kind);
+        let no_names = BTreeSet::new();
+        let names = passed.backend_names.get(directory).unwrap_or(&no_names);
+        let listed = layout.stack_blocks.backend_environments(&base).into_iter();
+        let listed = listed.map(|name| (name.to_owned(), files(name)));
         let by_name = names.iter().map(|name| {
             let short = name
                 .strip_suffix(&type_suffix)
@@ -181,14 +186,30 @@ impl BackendFiles {
             (short.unwrap_or(name).to_owned(), files(name))
         });
         Self {
+            is_accepted: true,
             common: files(""),
-            by_name: by_name.collect(),
+            by_name: listed.chain(by_name).collect(),
         }
     }
 
     pub(crate) fn for_stack(&self, origin: &StackOrigin) -> Box<[Arc<Path>]> {
         let own = origin.suffix().and_then(|name| self.by_name.get(name));
         own.unwrap_or(&self.common).clone()
+    }
+
+    /// The arguments that a stack gets after its files.
+    pub(crate) fn arguments(
+        &self,
+        layout: &WorkspaceLayout,
+        origin: &StackOrigin,
+    ) -> PassedArguments {
+        let Some(directory) = origin.directory().filter(|_| self.is_accepted) else {
+            return PassedArguments::new();
+        };
+        let environment = origin.suffix().filter(|_| origin.is_backend_file());
+        layout
+            .stack_blocks
+            .backend_arguments(directory, environment)
     }
 }
 

@@ -22,7 +22,7 @@ pub(crate) struct StateSelection {
     workspaces: BTreeSet<Box<str>>,
     /// Whether a workflow may select a Terraform workspace that is not known.
     has_unknown_workspace: bool,
-    /// Whether a workflow may replace an argument that locates the state.
+    /// Whether a workflow may replace an argument that locates the state, and the settings lack it.
     is_overridden: bool,
 }
 
@@ -48,7 +48,9 @@ impl StateSelection {
         let mut arguments = backend
             .into_iter()
             .flat_map(|it| locating_arguments(&it.kind));
-        selection.is_overridden = arguments.any(|name| github.may_pass_to_backend(name));
+        selection.is_overridden = arguments.any(|name| {
+            github.may_pass_to_backend(name) && !stack.backend_arguments.contains_key(*name)
+        });
         for selected in github.selected_workspaces(&stack.directory) {
             match selected {
                 SelectedWorkspace::Named(name) => _ = selection.workspaces.insert(name.into()),

@@ -102,7 +102,7 @@ impl InputSources {
         }
     }
 
-    /// The backend of a stack, with the arguments of its backend files.
+    /// The backend of a stack, with the arguments of its backend files and of the settings.
     fn backend(&self, stack: &StackDefinition, root: &Module) -> Option<Arc<BackendConfig>> {
         if let Some(unit) = &stack.unit
             && !is_same_arc(unit.backend.as_ref(), root.backend().map(|it| &it.config))
@@ -112,6 +112,9 @@ impl InputSources {
         let mut config = self.evaluate_backend(stack, root)?;
         for path in &stack.backend_files {
             Arc::make_mut(&mut config).add_file(self.passed_files.get(path).map(|it| &**it));
+        }
+        for (name, value) in &stack.backend_arguments {
+            Arc::make_mut(&mut config).add_argument(name, value.as_deref());
         }
         Some(config)
     }

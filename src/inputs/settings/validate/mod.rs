@@ -1,6 +1,7 @@
 //! Checks settings against a table of keys: those of `gantrycd.hcl`, of an editor, and for GitHub.
 //! Reports the mistakes, and returns the valid values. This file checks keys and blocks.
 
+mod backend;
 mod values;
 
 use std::collections::{HashMap, HashSet};

@@ -7,15 +7,15 @@ use hcl::Value;
 use crate::inputs::settings::constants::{constant_text, find_unknown};
 use crate::inputs::settings::globs::{is_below_root, parse_glob};
 use crate::inputs::settings::keys::SettingsValue::{
-    Block, Bool, Environment, Globs, Number, Objects, Path, Section, StackFiles, Text, Texts,
-    TextsOrNulls, Variables, Word,
+    BackendConfig, Block, Bool, Environment, EnvironmentNames, Globs, Number, Objects, Path,
+    Section, StackFiles, Text, Texts, TextsOrNulls, Variables, Word,
 };
 use crate::inputs::settings::keys::{SettingsKey, SettingsKeys, SettingsSource};
 use crate::inputs::settings::problem::{Quotes, SettingsFix};
 use crate::language::eval::{ValueData, constant};
 use crate::language::syntax::{Expression, ExpressionKind};
 
-use super::{ItemContent, KeyHolder, SettingsValidator, key_names};
+use super::{ItemContent, KeyHolder, SettingsItem, SettingsValidator, key_names};
 
 impl<'a> SettingsValidator<'a> {
     /// Returns a value if it is valid and sets something. `keys` are the keys within `key`.
@@ -90,6 +90,13 @@ impl<'a> SettingsValidator<'a> {
                     _ => this.read_text(name, key, text),
                 }))
             }
+            (BackendConfig, ExpressionKind::Object(_)) => {
+                Some(self.read_backend_arguments(key, value)?)
+            }
+            (EnvironmentNames, ExpressionKind::Tuple(names)) => {
+                let read = |name| self.read_environment_name(key, name);
+                Some(names.iter().filter_map(read).collect())
+            }
             (Variables, ExpressionKind::Object(_)) => {
                 self.check_variables(value);
                 return None;
@@ -153,11 +160,11 @@ impl<'a> SettingsValidator<'a> {
         is_object
     }
 
-    /// Reads an object whose keys the user chooses. `read` gets each name with its value.
-    fn read_map(
+    /// Reads an object whose keys the user chooses. `read` gets each entry with its value.
+    pub(super) fn read_map(
         &mut self,
         object: &'a Expression,
-        read: impl Fn(&mut Self, &'a str, &'a Expression) -> Option<Value>,
+        read: impl Fn(&mut Self, SettingsItem<'a>, &'a Expression) -> Option<Value>,
     ) -> Value {
         let mut seen = HashSet::new();
         let mut entries = Vec::new();
@@ -165,7 +172,7 @@ impl<'a> SettingsValidator<'a> {
             if !seen.insert(item.name) {
                 self.report_repeated_key(&item);
             } else if let ItemContent::Value(written) = item.content
-                && let Some(value) = read(self, item.name, written)
+                && let Some(value) = read(self, item, written)
             {
                 self.path.push(item.name);
                 self.record_span(written);
@@ -176,7 +183,12 @@ impl<'a> SettingsValidator<'a> {
         Value::from_iter(entries)
     }
 
-    fn read_text(&mut self, name: &str, key: &SettingsKey, value: &Expression) -> Option<Value> {
+    pub(super) fn read_text(
+        &mut self,
+        name: &str,
+        key: &SettingsKey,
+        value: &Expression,
+    ) -> Option<Value> {
         if let Some(text) = constant_text(value, self.file) {
             return Some(Value::from(text));
         }

@@ -35,8 +35,8 @@ impl BackendArguments {
             return Err(DirectError::unsupported("its backend cannot be read"));
         }
         let mut backend = backend.clone();
-        // With backend files, the directory may be initialised for another stack.
-        if stack.backend_files.is_empty()
+        // With options for `init`, the directory may be initialised for another stack.
+        if !stack.has_backend_options()
             && let Some(record) = recorded_backend(&stack.directory)
             && record["type"] == *backend.kind
         {

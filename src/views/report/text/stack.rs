@@ -44,6 +44,9 @@ impl ReportPrinter<'_> {
         self.write_field("workspace", &stack.workspace);
         self.write_field("backend", &describe_backend(stack));
         self.write_options("-backend-config", &stack.backend_files);
+        for (name, value) in stack.known_backend_arguments() {
+            self.write_field("option", &format!("-backend-config={name}={value}"));
+        }
         if let Some(files) = &stack.var_files {
             self.write_options("-var-file", files);
         }

@@ -11,7 +11,7 @@
 //! - They are in two git worktrees, or at the same path in two clones.
 //! - Their known states have different lineages.
 //! - The backend is partial, or a workflow passes an argument such as `key` with `-backend-config`.
-//!   List your backend files in `backend_files` to have them compared.
+//!   Set `backend_files` or `backend_config` to have such stacks compared.
 //! - `.terraform/environment` or workflows select different Terraform workspaces.
 //! - A directory seems to be made for workspaces, and no state shows that `default` is in use.
 //!   Signs are `terraform.workspace`, `workspace_key_prefix`, and a workflow that may select one.
@@ -166,8 +166,11 @@ fn locate_address(stack: &Stack) -> Option<Location> {
 
 fn describe_backend_files(snapshot: &Snapshot, stack: &Stack) -> Vec<String> {
     let paths = stack.backend_files.iter().map(|it| snapshot.relative(it));
+    let setting =
+        (!stack.backend_arguments.is_empty()).then(|| "`backend_config` in gantrycd.hcl".into());
     paths
-        .map(|path| format!("{path} completes the backend"))
+        .chain(setting)
+        .map(|source| format!("{source} completes the backend"))
         .collect()
 }
 
@@ -180,6 +183,11 @@ fn describe_remedy(stack: &Stack) -> String {
     let argument = argument.unwrap_or(&"path");
     let change = match stack.unit {
         Some(_) => format!("give the newer unit its own `{argument}`"),
+        None if stack.backend_arguments.contains_key(*argument) => {
+            format!(
+                "give the newer directory its own `{argument}` in the pipeline and in `backend_config`"
+            )
+        }
         None => format!("change `{argument}` in the newer directory"),
     };
     format!("{change}, and initialise it again without migrating the state")

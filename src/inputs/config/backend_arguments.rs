@@ -2,6 +2,10 @@
 //!
 //! `init` refuses a backend file with any other argument, which tells it from a variable file.
 
+use std::collections::BTreeSet;
+
+use crate::base::text::secrets::is_secret_name;
+
 /// The type of a backend, and its arguments.
 const ARGUMENTS: &[(&str, &str)] = &[
     (
@@ -79,7 +83,7 @@ const ARGUMENTS: &[(&str, &str)] = &[
 ];
 
 /// The types of the backends that accept all these arguments.
-pub(super) fn accepting_backends<'a>(
+pub(crate) fn accepting_backends<'a>(
     names: impl Iterator<Item = &'a str> + Clone,
 ) -> impl Iterator<Item = &'static str> {
     let accepts = move |arguments: &str| {
@@ -91,4 +95,79 @@ pub(super) fn accepting_backends<'a>(
         .iter()
         .filter(move |(_, arguments)| accepts(arguments));
     backends.map(|(kind, _)| *kind)
+}
+
+/// The arguments of all backends.
+pub(crate) fn backend_argument_names() -> BTreeSet<&'static str> {
+    let names = ARGUMENTS.iter().flat_map(|(_, names)| names.split(' '));
+    names.collect()
+}
+
+/// Whether an argument is a credential or a key, or has one in its text.
+pub(crate) fn is_backend_secret(name: &str, value: &str) -> bool {
+    const PUBLIC: &[&str] = &[
+        "auth",
+        "conn_str",
+        "kms_encryption_key",
+        "secret_suffix",
+        "skip_credentials_validation",
+        "use_azuread_auth",
+    ];
+    const SECRET: &[&str] = &["client_key", "customer_provided_key", "sse_customer_key"];
+    let is_path = ["_file", "_path", "_dir"]
+        .iter()
+        .any(|it| name.ends_with(it));
+    SECRET.contains(&name)
+        || is_secret_name(name) && !is_path && !PUBLIC.contains(&name)
+        || has_login(value)
+}
+
+/// Whether a URL or a connection string may have a password or a token.
+fn has_login(text: &str) -> bool {
+    let is_web = text.starts_with("http");
+    let user = text
+        .split_once("://")
+        .and_then(|(_, rest)| rest.rsplit_once('@'));
+    let mut parts = text.split(['?', '&', ' ']);
+    // A web server can take a token as the name of a user, or in a parameter with any name.
+    user.is_some_and(|(user, _)| is_web || user.contains(':'))
+        || is_web && text.contains('?')
+        || text.contains('=') && parts.any(|part| !part.contains('/') && is_secret_name(part))
+        || text.contains("password=")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credentials_are_recognised_by_name_and_by_value() {
+        for (name, value) in [
+            ("access_key", "x"),
+            ("client_key", "x"),
+            ("credentials", "{}"),
+            ("http_auth", "a:b"),
+            ("sas_token", "x"),
+            ("address", "https://token@states.example/a"),
+            ("address", "https://states.example/a?sig=x"),
+            ("conn_str", "postgres://me:a/b@db.example/states"),
+            ("conn_str", "postgres://db.example/states?password=a/b"),
+            ("conn_str", "host=db.example password = x"),
+        ] {
+            assert!(is_backend_secret(name, value), "{name} = {value}");
+        }
+        for (name, value) in [
+            ("key", "secrets/terraform.tfstate"),
+            ("key", "team=secrets/terraform.tfstate"),
+            ("secret_suffix", "app"),
+            ("shared_credentials_file", "~/.aws/ci"),
+            ("address", "https://states.example/tokens"),
+            (
+                "conn_str",
+                "postgres://me@db.example/states?sslmode=disable",
+            ),
+        ] {
+            assert!(!is_backend_secret(name, value), "{name} = {value}");
+        }
+    }
 }

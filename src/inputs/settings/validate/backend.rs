@@ -1,0 +1,79 @@
+//! Checks the values of `backend_config` and `backend_environments`.
+
+use hcl::Value;
+
+use crate::inputs::config::{backend_argument_names, is_backend_secret};
+use crate::inputs::settings::is_environment_name;
+use crate::inputs::settings::keys::SettingsKey;
+use crate::inputs::settings::placeholders::find_invalid_placeholder;
+use crate::inputs::settings::problem::Quotes;
+use crate::language::syntax::{Expression, ExpressionKind};
+
+use super::{SettingsItem, SettingsValidator};
+
+impl<'a> SettingsValidator<'a> {
+    /// One mistake disables all arguments, because the others could name the state of another stack.
+    pub(super) fn read_backend_arguments(
+        &mut self,
+        key: &SettingsKey,
+        object: &'a Expression,
+    ) -> Option<Value> {
+        let old_count = self.problems.len();
+        let arguments = self.read_map(object, |this, item, value| {
+            this.read_argument(key, item, value)
+        });
+        for problem in &mut self.problems[old_count..] {
+            problem.consequence = "`backend_config` of this block is ignored";
+        }
+        (self.problems.len() == old_count).then_some(arguments)
+    }
+
+    fn read_argument(
+        &mut self,
+        key: &SettingsKey,
+        item: SettingsItem,
+        written: &Expression,
+    ) -> Option<Value> {
+        let (name, known, source) = (item.name, backend_argument_names(), self.file.source());
+        if !known.contains(name) {
+            self.report(item.span, &format!("No backend has the argument `{name}`"))
+                .suggest(source, name, known, Quotes::None);
+            return None;
+        }
+        if matches!(written.kind, ExpressionKind::Null) {
+            return Some(Value::Null);
+        }
+        let value = self.read_text(name, key, written)?;
+        let text = value.as_str()?;
+        if is_backend_secret(name, text) {
+            let help = "remove it, and give it to Terraform in an environment variable";
+            self.report_with_help(item.span, &format!("`{name}` has a secret"), help);
+            return None;
+        }
+        if let Some(invalid) = find_invalid_placeholder(text) {
+            let title = format!("`{invalid}` is no placeholder");
+            let help = "write `{directory}`, `{environment}`, or steps as in `{directory:2}`, \
+                        `{directory:-1}` and `{directory:2..3}`";
+            self.report_with_help(written.text_span(), &title, help);
+            return None;
+        }
+        Some(value)
+    }
+
+    /// Reads an element of `backend_environments`.
+    pub(super) fn read_environment_name(
+        &mut self,
+        key: &SettingsKey,
+        written: &Expression,
+    ) -> Option<Value> {
+        let value = self.read_text(key.name, key, written)?;
+        let name = value.as_str()?;
+        if !is_environment_name(name) {
+            let title = format!("\"{name}\" is not a name of an environment");
+            let help = "use letters and digits, with `-`, `_` or `.` between them";
+            self.report_with_help(written.text_span(), &title, help);
+            return None;
+        }
+        Some(value)
+    }
+}
