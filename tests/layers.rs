@@ -18,6 +18,7 @@ const LAYERS: &[&str] = &[
     "inputs/state",
     "inputs/published",
     "inputs/config",
+    "inputs/packages",
     "inputs/settings",
     "inputs/github",
     "inputs/terragrunt",

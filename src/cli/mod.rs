@@ -77,7 +77,7 @@ enum Command {
     /// Draw the dependency graph of the stacks, with duplicates. Exit code: 0 done, 1 no such stack, 2
     /// could not run
     Graph(graph::GraphArgs),
-    /// Fetch remote states with your own login. Exit code: 0 done, 1 a stack failed,
+    /// Fetch remote states or modules with your own login. Exit code: 0 done, 1 a download failed,
     /// 2 could not run
     Refresh(refresh::RefreshArgs),
     /// Import a state file for a stack

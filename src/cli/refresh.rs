@@ -1,5 +1,7 @@
 //! `refresh` and `import-state`: download and import states.
 
+mod modules;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -11,7 +13,7 @@ use crate::base::text::{count_noun, escape_control_characters};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::Settings;
 use crate::network::fetch::{
-    self, FetchOutcome, FetchProgress, FetchRun, FetchSummary, StackFilter, TargetSelection,
+    self, CancelToken, FetchOutcome, FetchProgress, FetchRun, StackFilter, TargetSelection,
     WorkspaceFilter,
 };
 use crate::views::setup::{Advisor, NextStep, Proposal};
@@ -21,7 +23,10 @@ use super::stack_argument::possible_names;
 
 /// Arguments of `refresh`.
 #[derive(clap::Args)]
-#[command(group(ArgGroup::new("which").required(true).args(["stacks", "all", "changed"])))]
+#[command(group(ArgGroup::new("which").args(["stacks", "all", "changed"])))]
+#[command(group(
+    ArgGroup::new("what").required(true).multiple(true).args(["stacks", "all", "changed", "modules"])
+))]
 pub(super) struct RefreshArgs {
     /// Names of stacks as `status` prints them, globs, or directories: `network@blue`, `live/*`, `.`
     #[arg(value_name = "STACK|PATH")]
@@ -32,6 +37,10 @@ pub(super) struct RefreshArgs {
     /// Like --all, but only stacks without a cached state, or with configuration that is newer than it
     #[arg(long)]
     changed: bool,
+    /// Download the remote modules of all stacks, or of the named ones. This fetches no state,
+    /// except with --all or --changed
+    #[arg(long)]
+    modules: bool,
     /// The Terraform workspace of each stack. Default: the workspaces that have a cached state
     #[arg(long = "workspace", value_name = "NAME")]
     workspaces: Vec<String>,
@@ -39,7 +48,8 @@ pub(super) struct RefreshArgs {
     #[arg(long, conflicts_with = "workspaces")]
     all_workspaces: bool,
     /// Replace a cached state even if it is newer or has another lineage, or if the backend has no
-    /// state. For a named stack whose directory is gone, delete the cached state
+    /// state. For a named stack whose directory is gone, delete the cached state. With --modules,
+    /// also download the pinned versions that are stored
     #[arg(long)]
     force: bool,
     /// Also run `init` for uninitialised stacks that cannot be read without a write. Their
@@ -72,15 +82,47 @@ pub(super) struct ImportStateArgs {
     workspace: DirectoryArgs,
 }
 
-/// Downloads states. The exit code is 1 if one of them fails.
+/// How a part of `refresh` ended. The worst part decides the exit code.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum RefreshEnd {
+    Done = 0,
+    Failed = 1,
+    /// Its value is the code of a shell for SIGINT.
+    Cancelled = 130,
+}
+
+impl RefreshEnd {
+    fn new(is_cancelled: bool, has_failure: bool) -> Self {
+        if is_cancelled {
+            Self::Cancelled
+        } else if has_failure {
+            Self::Failed
+        } else {
+            Self::Done
+        }
+    }
+}
+
+/// Downloads states, and then modules: a copy of a branch must not be older than the state.
 pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
     let snapshot = super::load_workspace(&arguments.workspace.directory)?.snapshot;
+    let mut end = RefreshEnd::Done;
+    if !arguments.modules || arguments.all || arguments.changed {
+        end = refresh_states(arguments, snapshot.clone())?;
+    }
+    if arguments.modules && end != RefreshEnd::Cancelled {
+        end = end.max(modules::refresh_modules(arguments, snapshot)?);
+    }
+    Ok(ExitCode::from(end as u8))
+}
+
+fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<RefreshEnd, String> {
     let settings = Settings::merged(&snapshot, &Settings::default()).states;
     let mut names = arguments.stacks.clone();
     if arguments.force && !names.is_empty() {
         names = delete_orphaned_copies(&snapshot, names)?;
         if names.is_empty() {
-            return Ok(ExitCode::SUCCESS);
+            return Ok(RefreshEnd::Done);
         }
     }
     let which = if names.is_empty() {
@@ -118,7 +160,7 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
         if let Some(advice) = Advisor::new(&snapshot).describe_missing_states() {
             super::print_message(format!("note: {advice}"));
         }
-        return Ok(ExitCode::SUCCESS);
+        return Ok(RefreshEnd::Done);
     }
     if let Some(proposal) = Proposal::if_helpful(&snapshot) {
         super::print_message(format!("note: {}", proposal.recommendation()));
@@ -129,22 +171,21 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
         settings,
         force: arguments.force,
         always_init: arguments.init,
-        cancel: fetch::CancelToken::default(),
+        cancel: CancelToken::default(),
     };
-    let summary = run_until_interrupted(refresh)?;
+    let bar = progress::new_bar("Refreshing [{bar:40}] {pos} of {len} stacks");
+    let summary = run_until_interrupted(
+        refresh.cancel.clone(),
+        refresh.run(|event| show_progress(&bar, &event)),
+    )?;
     for result in &summary.results {
         if let Some(note) = &result.note {
             super::print_message(format!("note: {}: {note}", result.name));
         }
     }
     super::print(&format!("{summary}\n"))?;
-    Ok(if summary.is_cancelled() {
-        ExitCode::from(130) // the code of a shell for SIGINT
-    } else if summary.failures().next().is_some() {
-        ExitCode::from(1)
-    } else {
-        ExitCode::SUCCESS
-    })
+    let has_failure = summary.failures().next().is_some();
+    Ok(RefreshEnd::new(summary.is_cancelled(), has_failure))
 }
 
 /// Deletes the cached states of the named stacks whose directories are gone. Returns the other
@@ -184,16 +225,17 @@ pub(super) fn resolve_argument(snapshot: &Snapshot, current: &Path, argument: &s
 }
 
 /// Runs until it is done or interrupted. An interrupt also ends the tools that it started.
-fn run_until_interrupted(refresh: FetchRun) -> Result<FetchSummary, String> {
+fn run_until_interrupted<T>(
+    cancel: CancelToken,
+    work: impl Future<Output = T>,
+) -> Result<T, String> {
     let runtime = tokio::runtime::Runtime::new().map_err(|it| it.to_string())?;
-    let cancel = refresh.cancel.clone();
-    let bar = progress::new_bar("Refreshing [{bar:40}] {pos} of {len} stacks");
     runtime.block_on(async {
         tokio::spawn(async move {
             interrupted().await;
             cancel.cancel();
         });
-        Ok(refresh.run(|event| show_progress(&bar, &event)).await)
+        Ok(work.await)
     })
 }
 

@@ -2,6 +2,7 @@
 
 pub mod config;
 pub mod github;
+pub(crate) mod packages;
 pub mod project;
 pub mod published;
 pub mod settings;

@@ -1,9 +1,10 @@
-//! Fetches states for the editor: by command, after a save, or regularly.
+//! Fetches states and modules for the editor: by command, after a save, or regularly.
 //!
 //! Only one fetch runs at a time. If the editor does not trust the workspace, no program runs in
 //! it. All programs end with the server.
 
 mod request;
+mod summary;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -19,7 +20,8 @@ use tower_lsp::ls_types::{MessageType, ProgressToken};
 
 use crate::inputs::settings::Settings;
 use crate::network::fetch::{
-    CancelToken, FetchOutcome, FetchProgress, FetchRun, FetchSummary, stack_states_json,
+    CancelToken, FetchOutcome, FetchProgress, FetchRun, FetchSummary, PackageRun, PackageSummary,
+    find_package_requests, stack_states_json,
 };
 
 use super::command_error::CommandError;
@@ -27,8 +29,9 @@ use super::file_watcher::FileChanges;
 use super::notice::show_notice;
 use super::session::Session;
 use request::{FetchRequest, WorkspaceTargets};
+use summary::RefreshSummary;
 
-/// Fetches states. Its argument is `{ "stacks": [NAME…] | "all" | "changed", "workspaces": [NAME…]
+/// Fetches states and modules. Its argument is `{ "stacks": [NAME…] | "all" | "changed", "workspaces": [NAME…]
 /// | "all", "force": true }`. All members are optional.
 pub(super) const REFRESH_COMMAND: &str = "gantrycd.refresh";
 
@@ -129,7 +132,7 @@ pub(super) async fn execute_refresh(
         let targets = request.targets(&*session.view().await)?;
         let summary = fetch(&session, targets, request.force, &cancel, token).await;
         session.show_summary(&summary).await;
-        Ok(summary_json(&summary))
+        Ok(summary.to_json())
     });
     task.await?
 }
@@ -145,39 +148,27 @@ pub(super) async fn execute_status(session: Arc<Session>) -> Value {
     json!({ "version": 1, "stacks": stacks.collect::<Vec<_>>() })
 }
 
-fn summary_json(summary: &FetchSummary) -> Value {
-    let failed = summary.failures().map(|(stack, failure)| {
-        json!({ "stack": stack, "kind": failure.kind.as_str(), "message": failure.to_string() })
-    });
-    json!({
-        "summary": summary.to_string(),
-        "refreshed": summary.fetched_count(),
-        "failed": failed.collect::<Vec<_>>(),
-        "cancelled": summary.is_cancelled(),
-    })
-}
-
-/// Fetches states, shows the progress, and reloads the states that were written.
+/// Fetches states and then modules, shows the progress, and reloads the files that were written.
 async fn fetch(
     session: &Arc<Session>,
     workspace_targets: Vec<WorkspaceTargets>,
     force: bool,
     cancel: &CancelToken,
     client_token: Option<ProgressToken>,
-) -> FetchSummary {
+) -> RefreshSummary {
     let is_own_token = client_token.is_none();
     let token = client_token.unwrap_or_else(next_token);
     let _running = RunningFetch::new(&session.state_fetcher, token.clone(), cancel);
     let counts = watch::Sender::new((0, 0));
     let progress = show_progress(session.clone(), token, is_own_token, counts.subscribe());
     let progress_task = tokio::spawn(progress);
-    let mut results = Vec::new();
-    for (snapshot, targets, settings) in workspace_targets {
+    let (mut results, mut modules) = (Vec::new(), PackageSummary::default());
+    for workspace in workspace_targets {
         let (done, total) = *counts.borrow();
         let run = FetchRun {
-            snapshot,
-            targets,
-            settings: settings.states,
+            snapshot: workspace.snapshot.clone(),
+            targets: workspace.states,
+            settings: workspace.settings.clone(),
             force,
             always_init: false,
             cancel: cancel.clone(),
@@ -186,9 +177,17 @@ async fn fetch(
             counts.send_replace((done + progress.done, total + progress.total));
         };
         results.extend(run.run(report).await.results);
+        let run = PackageRun {
+            snapshot: workspace.snapshot,
+            requests: workspace.modules,
+            settings: workspace.settings,
+            force,
+            cancel: cancel.clone(),
+        };
+        modules.results.extend(run.run(|_, _| {}).await.results);
     }
     drop(counts);
-    let mut written = Vec::new();
+    let mut written = Vec::from_iter(modules.written_files().cloned());
     for result in &results {
         if let FetchOutcome::Fetched { path, .. } = &result.outcome {
             written.push(path.clone());
@@ -197,7 +196,10 @@ async fn fetch(
     }
     session.add_file_changes(FileChanges::from_paths(written));
     _ = progress_task.await;
-    FetchSummary { results }
+    RefreshSummary {
+        states: FetchSummary { results },
+        modules,
+    }
 }
 
 fn next_token() -> ProgressToken {
@@ -243,7 +245,7 @@ async fn show_progress(
 
 impl Session {
     /// Shows the summary and the first failure of a fetch, and logs all failures.
-    async fn show_summary(&self, summary: &FetchSummary) {
+    async fn show_summary(&self, summary: &RefreshSummary) {
         self.log_failures(summary);
         let mut failures = summary.failures();
         let (kind, first) = match failures.next() {
@@ -257,11 +259,11 @@ impl Session {
         show_notice(&self.client, kind, &message).await;
     }
 
-    fn log_failures(&self, summary: &FetchSummary) {
+    fn log_failures(&self, summary: &RefreshSummary) {
         let failures = summary
             .failures()
             .map(|(stack, failure)| format!("\n{stack}: {failure}"));
-        let notes = summary.results.iter().filter_map(|result| {
+        let notes = summary.states.results.iter().filter_map(|result| {
             let note = result.note.as_ref()?;
             Some(format!("\n{}: {note}", result.name))
         });
@@ -271,7 +273,7 @@ impl Session {
         }
     }
 
-    /// Fetches the states of the stacks that use a saved file, if the user has enabled that.
+    /// Fetches the states and modules of the stacks that use a saved file, if the user has enabled that.
     pub(super) fn fetch_after_save(self: &Arc<Self>, path: &Path) {
         let is_enabled = self.view.borrow().editor_settings.states.refresh_on_save;
         if !is_enabled || !self.state_fetcher.is_trusted() {
@@ -291,23 +293,32 @@ impl Session {
         let Ok(mut workspace_targets) = FetchRequest::all().targets(&view) else {
             return;
         };
-        for (snapshot, targets, _) in &mut workspace_targets {
+        for workspace in &mut workspace_targets {
+            let snapshot = &workspace.snapshot;
             let files = saved_files.iter().filter_map(|path| snapshot.file(path));
             let stacks = files.flat_map(|file| snapshot.stacks_of(file));
             let directories: BTreeSet<_> = stacks
                 .map(|index| snapshot.stacks.lazy(index).directory.clone())
                 .collect();
-            targets.retain(|target| directories.contains(&target.directory));
+            (workspace.states).retain(|target| directories.contains(&target.directory));
+            let names = Vec::from_iter(
+                directories
+                    .iter()
+                    .map(|it| it.to_string_lossy().into_owned()),
+            );
+            let modules = find_package_requests(snapshot, &workspace.settings, &names);
+            workspace.modules = modules
+                .ok()
+                .filter(|_| !names.is_empty())
+                .unwrap_or_default();
         }
         self.fetch_in_background(workspace_targets).await;
     }
 
     /// Fetches states without a message for the user. Failures are only logged.
     async fn fetch_in_background(self: &Arc<Self>, workspace_targets: Vec<WorkspaceTargets>) {
-        if workspace_targets
-            .iter()
-            .any(|(_, targets, _)| !targets.is_empty())
-        {
+        let has_work = |it: &WorkspaceTargets| !it.states.is_empty() || !it.modules.is_empty();
+        if workspace_targets.iter().any(has_work) {
             let cancel = self.state_fetcher.shutdown.child_token();
             let summary = fetch(self, workspace_targets, false, &cancel, None).await;
             self.log_failures(&summary);

@@ -57,7 +57,8 @@ fn reasons(workspace: &Example) -> Vec<String> {
 fn all_outputs_print_one_value() {
     let workspace = fresh_clone();
     let output = |arguments: &[&str]| run(workspace.root(), arguments);
-    let modules = "2 are in 2 modules that are not installed (a and b): run `tofu get` there";
+    let modules =
+        "2 are in 2 modules that are not installed (a and b): run `gantrycd-ls refresh --modules`";
     let states =
         "More may be in 2 stacks without a state (a and b): run `gantrycd-ls refresh --all`";
     assert_eq!(
@@ -69,7 +70,7 @@ fn all_outputs_print_one_value() {
     );
     let expected = json!({ "compared": 1, "total": 3, "gaps": [
         { "reason": "module-not-installed", "resources": 2, "stacks": 2, "stack_names": ["a", "b"],
-          "command": "tofu get", "message": modules },
+          "command": "gantrycd-ls refresh --modules", "message": modules },
         { "reason": "no-state", "resources": 0, "stacks": 2, "stack_names": ["a", "b"],
           "command": "gantrycd-ls refresh --all", "message": states },
     ]});
@@ -124,7 +125,10 @@ fn no_problems_needs_everything_compared() {
         "## gantrycd-ls: no findings, but not everything was compared"
     );
     let status = json(&run(workspace.root(), &["status", "--format", "json"]));
-    assert_eq!(status["stacks"][1]["next_step"]["command"], "tofu get");
+    assert_eq!(
+        status["stacks"][1]["next_step"]["command"],
+        "gantrycd-ls refresh --modules"
+    );
     let explained = run(workspace.root(), &["explain", "b/module.x.aws_s3_bucket.y"]).out;
     assert!(
         explained.contains("compared   no, because its module is not installed"),

@@ -75,7 +75,9 @@ fn check_and_status_say_what_is_unknown() {
     let workspace = workspace();
     let text = run(workspace.root(), &["check"]).out;
     assert!(
-        text.contains("1 module that is not installed (prod/vpc): run `terragrunt init`"),
+        text.contains(
+            "1 module that is not installed (prod/vpc): run `gantrycd-ls refresh --modules`"
+        ),
         "{text}"
     );
     assert!(
@@ -86,7 +88,7 @@ fn check_and_status_say_what_is_unknown() {
     let counts = ["stacks", "units_not_predicted", "unread_stack_files"].map(|it| &summary[it]);
     assert_eq!(counts, [3, 1, 1]);
     let status = run(workspace.root(), &["status"]).out;
-    let is_explained = |line: &str| line.contains("`terragrunt init`");
+    let is_explained = |line: &str| line.contains("`gantrycd-ls refresh --modules`");
     assert_eq!(
         Vec::from_iter(status.lines().map(is_explained)),
         [false, false, true],

@@ -13,6 +13,7 @@ mod fresh_clone;
 mod importing;
 mod many;
 pub mod mock;
+mod modules;
 mod never_applied;
 mod postgres;
 mod reach;

@@ -17,6 +17,7 @@ use crate::engine::plan::{
 use crate::identity::{Address, Identity, IdentityRegistry, Realm, Trace};
 use crate::inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
 use crate::inputs::github::repository::GithubRepositories;
+use crate::inputs::packages::PackageStore;
 use crate::inputs::project::{
     InputSources, MissingContent, ModuleNode, NodeId, ResourceId, StackId, StateAddress,
     UnreadPath, is_editable, relative,
@@ -70,6 +71,7 @@ pub struct Snapshot {
     pub(crate) unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
     pub(super) missing_content: Arc<MissingContent>,
     pub(super) units: Arc<UnitIndex>,
+    pub(crate) packages: Arc<PackageStore>,
     /// See [`Self::is_skipped`].
     pub(super) skipped_files: Arc<BTreeSet<Arc<Path>>>,
 }
@@ -181,6 +183,7 @@ impl Snapshot {
     pub fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
         let file = self.files.get(path);
         file.or_else(|| self.units.file(path))
+            .or_else(|| self.packages.file(path))
     }
 
     /// The path of an unreadable workspace file, and the reason.

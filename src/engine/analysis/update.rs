@@ -84,6 +84,7 @@ impl Analyzer {
         }
 
         let previous = cache.snapshot.stacks.clone();
+        cache.snapshot.packages = workspace.packages.clone();
         cache.load_changed_files(workspace, &changes);
         cache.update_registry(workspace);
         let module_changes = cache.update_modules(&changes);
@@ -219,6 +220,7 @@ impl AnalysisCache {
                 missing_content: Arc::default(),
                 skipped_files: Arc::default(),
                 units: Arc::default(),
+                packages: Arc::default(),
             },
             modules: HashMap::new(),
             files_by_module: FxHashMap::default(),
@@ -383,7 +385,10 @@ impl AnalysisCache {
         let mut trees = StackTrees::new(workspace, &self.modules);
         let stacks = self.snapshot.stacks.iter_lazy().map(|stack| {
             if let Some(old) = stack.unit.as_ref().filter(|_| changes.units)
-                && let Some(unit) = workspace.unit(&stack.directory).filter(|it| *it != old)
+                && let Some(unit) = workspace
+                    .unit(&stack.directory)
+                    .map(|it| stack.view_unit(it))
+                && unit != old
             {
                 let definition = Arc::new(stack.with_unit(unit));
                 let tree = trees.get(&definition);
@@ -459,7 +464,8 @@ impl AnalysisCache {
             StackUpdate::Recompute(stack, tree) => {
                 let input = self.snapshot.sources.resolve(workspace, stack, tree);
                 let input = input.with_assumptions(workspace);
-                ResolvedStack::Changed(input.with_computed_calls(workspace, &self.modules).into())
+                let input = input.with_computed_calls(workspace, &self.modules);
+                ResolvedStack::Changed(input.with_old_copies_outdated().into())
             }
         };
         if stacks.iter().filter(is_recomputed).count() < 2 {

@@ -10,7 +10,7 @@ use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::{Address, IdentityRegistry, Mode, NoIdentity, ProviderRules, Support};
-use crate::inputs::config::{ConfigFile, Module};
+use crate::inputs::config::{ConfigFile, MissingFiles, Module};
 use crate::inputs::project::{
     ModuleTree, NodeId, ResourceId, RowId, StackOrigin, is_editable, relative,
 };
@@ -145,9 +145,17 @@ impl StackCoverage {
         let mut seen = FxHashSet::default();
         let modules = tree.current_nodes().map(|(_, node)| &node.module);
         let modules = modules.filter(|module| seen.insert(Arc::as_ptr(module)));
-        for file in modules.flat_map(|module| find_broken_files(module)) {
-            let gap = self.gap(GapReason::UnreadableFile);
-            gap.add_cause(&relative(&stack.root, &file.path));
+        for module in modules {
+            let mut paths = Vec::from_iter(find_broken_files(module).map(|file| &file.path));
+            // The workspace lists only the unreadable files of the user.
+            let lacks_file = module.missing_files == Some(MissingFiles::Unreadable);
+            if lacks_file && paths.is_empty() && !is_editable(&module.directory) {
+                paths.push(&module.directory);
+            }
+            for path in paths {
+                let gap = self.gap(GapReason::UnreadableFile);
+                gap.add_cause(&relative(&stack.root, path));
+            }
         }
     }
 }

@@ -20,6 +20,7 @@ mod references;
 mod remote_outputs;
 mod scope;
 mod stack_limits;
+mod stored_paths;
 mod unknown_references;
 
 use std::cell::{Cell, RefCell};

@@ -18,6 +18,7 @@ use crate::identity::IdentityRegistry;
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::cache::GithubCache;
 use crate::inputs::github::paths::{find_repository_root, is_github_file, is_workflow};
+use crate::inputs::packages::PackageStore;
 use crate::inputs::state::{Problem, State};
 use crate::inputs::terragrunt::{Units, may_be_terragrunt_file};
 use crate::language::eval::ValueEntry;
@@ -27,7 +28,7 @@ pub(crate) use crate::base::files::{FileStamp, normalize};
 pub(crate) use discovery::completeness::Completeness;
 pub(crate) use discovery::discover;
 pub(crate) use discovery::module_sources::{
-    SourcePattern, is_local, local_directories, source_patterns,
+    SourcePattern, is_local, is_path, local_directories, source_patterns,
 };
 pub(crate) use discovery::root_modules::RootEvidence;
 pub(crate) use discovery::stack_definition::{StackDefinition, StackState, UnreadableState};
@@ -110,6 +111,7 @@ pub struct Workspace {
     /// State files that `local` backends name.
     local_backend_files: BTreeSet<PathBuf>,
     pub(crate) manifests: BTreeMap<PathBuf, (Option<FileStamp>, Arc<Manifest>)>,
+    pub(crate) packages: Arc<PackageStore>,
     pub(crate) schemas: SchemaCache,
     pub(crate) github_cache: Option<Arc<GithubCache>>,
     /// `None` until the workspace has a file of Terragrunt.
@@ -205,6 +207,7 @@ impl Workspace {
             first_modules: None,
             local_backend_files: BTreeSet::new(),
             manifests: BTreeMap::new(),
+            packages: Arc::default(),
             schemas: SchemaCache::default(),
             github_cache: None,
             units: None,

@@ -11,7 +11,7 @@ use super::root_module::RootFiles;
 use super::sections::{LabeledBlock, field, may_mention};
 
 /// An option of `plan` or `apply` that sets variables.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum VariableArgument {
     File(Arc<ConfigFile>),
     /// `-var NAME=TEXT`

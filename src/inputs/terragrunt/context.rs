@@ -14,6 +14,7 @@ use crate::base::files::{file_name, is_encrypted, relative};
 use crate::base::limits::Limit;
 use crate::base::text::Source;
 use crate::inputs::config::{ConfigFile, Module};
+use crate::inputs::packages::PackageStore;
 use crate::inputs::settings::Settings;
 use crate::language::eval::{Budget, Value};
 
@@ -165,6 +166,10 @@ impl<'a> UnitContext<'a> {
 
     pub(super) fn gap(&self) -> Option<UnitGap> {
         self.gap.get()
+    }
+
+    pub(super) fn packages(&self) -> &PackageStore {
+        &self.shared.files.packages
     }
 
     pub(super) fn take_reads(&self) -> Reads {

@@ -12,7 +12,7 @@ use super::file::UNIT_FILES;
 use super::sections::{LabeledBlock, Sections, field, may_be_true, may_mention};
 
 /// A `dependency` block, or an entry of `dependencies.paths`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct DeclaredDependency {
     /// The directory of the other unit.
     pub(crate) directory: Arc<Path>,

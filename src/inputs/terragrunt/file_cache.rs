@@ -13,6 +13,7 @@ use rustc_hash::FxBuildHasher;
 use crate::base::cache::{Cache, Digest, DigestBuilder};
 use crate::base::files::{FileStamp, Overlay};
 use crate::inputs::config::ConfigFile;
+use crate::inputs::packages::PackageStore;
 
 /// A file that the workspace has loaded, with the text of an editor if it is open.
 #[derive(Clone, Debug)]
@@ -47,6 +48,7 @@ pub(super) struct FileCache {
     tracked: imbl::GenericHashMap<Arc<OsStr>, Arc<Vec<TrackedFile>>, FxBuildHasher, SharedPointer>,
     entries: DashMap<OsString, Arc<PathEntry>, FxBuildHasher>,
     pub(super) overlay: Overlay,
+    pub(super) packages: Arc<PackageStore>,
 }
 
 type SharedPointer = imbl::shared_ptr::DefaultSharedPtr;
@@ -101,6 +103,7 @@ impl FileCache {
             tracked: self.tracked.clone(),
             entries: DashMap::default(),
             overlay: self.overlay.clone(),
+            packages: self.packages.clone(),
         }
     }
 

@@ -12,11 +12,13 @@ use crate::base::limits::Limit;
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, thiserror::Error,
 )]
 pub(crate) enum UnitGap {
-    #[error("the remote module is not downloaded; `terragrunt init` does it")]
+    #[error("the remote module is not downloaded; `gantrycd-ls refresh --modules` does it")]
     NotDownloaded,
     #[error("`download_dir` or `TG_DOWNLOAD_DIR` is unknown, or outside of the repository")]
     UnknownDownloadDirectory,
-    #[error("the downloaded module is another version; `terragrunt init` updates it")]
+    #[error(
+        "the downloaded module may be another version; `gantrycd-ls refresh --modules` updates it"
+    )]
     OutdatedDownload,
     #[error("`source` is unknown")]
     UnknownSource,

@@ -4,12 +4,14 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use crate::base::files::file_name;
 use crate::base::limits::Limit;
 use crate::inputs::config::{
     ConfigFile, MissingFiles, Module, is_configuration, is_variables_file,
 };
+use crate::inputs::packages::RemoteSource;
 use crate::language::eval::{TextPiece, Value};
 
 use super::context::UnitContext;
@@ -43,6 +45,9 @@ pub(super) struct RootFiles {
     pub(super) generated: Vec<Arc<GeneratedFile>>,
     /// The directory that a local `source` names.
     pub(super) local_source: Option<Arc<Path>>,
+    pub(super) remote_source: Option<RemoteSource>,
+    /// The time of the download, for a stored copy of a branch or of a range of versions.
+    pub(super) current_at: Option<SystemTime>,
     /// Whether a person wrote a resource or a module call beside `terragrunt.hcl`.
     pub(super) has_own_code: bool,
 }
@@ -70,6 +75,8 @@ impl RootFiles {
             by_name: BTreeMap::new(),
             generated: Vec::new(),
             local_source: None,
+            remote_source: None,
+            current_at: None,
             has_own_code: beside.iter().any(is_own_code),
         };
         if let Some(source) = &sections.source
@@ -106,12 +113,12 @@ impl RootFiles {
         let source = source.as_text().filter(|_| !is_replaced);
         let source = source.ok_or(UnitGap::UnknownSource)?;
         let (directory, files) = match SourceAddress::parse(source, context.directory) {
-            SourceAddress::Remote { subfolder, query } => find_download(
-                context,
-                sections.download_directory.as_ref(),
-                subfolder,
-                query,
-            )?,
+            SourceAddress::Remote { subfolder, query } => {
+                self.remote_source = Some(RemoteSource::from_unit(source, context.directory));
+                let directory = sections.download_directory.as_ref();
+                find_download(context, directory, subfolder, query)
+                    .or_else(|gap| self.find_stored(context).ok_or(gap))?
+            }
             SourceAddress::Local(path) => {
                 let entry = context
                     .entry(&path)
@@ -124,6 +131,15 @@ impl RootFiles {
         self.directory = directory;
         self.add_all(files);
         Ok(())
+    }
+
+    /// The directory and the files of the remote source in a stored package.
+    fn find_stored(&mut self, context: &UnitContext) -> Option<(Arc<Path>, Vec<TrackedFile>)> {
+        let copy = context.packages().find(self.remote_source.as_ref()?)?;
+        self.current_at = copy.current_at;
+        let files = copy.directory.files().iter().cloned();
+        let files = files.map(|(path, content)| TrackedFile { path, content });
+        Some((copy.directory.path.clone(), files.collect()))
     }
 
     /// Applies the `generate` argument of `remote_state`. Its file has only the backend.
@@ -279,7 +295,7 @@ impl RootFiles {
             let files = files.clone().cloned().collect();
             Arc::new(Module::new(self.directory.clone(), files, missing_files))
         };
-        if self.local_source.is_none() {
+        if self.local_source.is_none() && self.remote_source.is_none() {
             return build();
         }
         let addresses = files.clone().map(|file| Arc::as_ptr(file).addr()).collect();

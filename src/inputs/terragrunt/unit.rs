@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
+use std::time::SystemTime;
 
 use crate::base::cache::{Cache, Digest};
 use crate::base::files::file_name;
 use crate::base::text::{Source, Span};
-use crate::inputs::config::{BackendConfig, ConfigFile, Module};
+use crate::inputs::config::{BackendConfig, ConfigFile, MissingFiles, Module};
+use crate::inputs::packages::RemoteSource;
 use crate::language::eval::{Location, Value};
 
 use super::arguments::{VariableArgument, find_environment, find_variable_arguments};
@@ -26,7 +28,7 @@ use super::sections::Sections;
 
 /// The evaluated configuration of a unit. A unit equals only itself: it is reused until a file that
 /// it reads changes.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Unit {
     /// The directory in which the user runs Terragrunt. That of a stack file's unit may not exist.
     pub(crate) directory: Arc<Path>,
@@ -43,6 +45,11 @@ pub(crate) struct Unit {
     pub(crate) has_unknown_source: bool,
     /// The directory that a local `source` names.
     pub(crate) local_source: Option<Arc<Path>>,
+    pub(crate) remote_source: Option<Box<RemoteSource>>,
+    /// The time of the download, for a stored copy of a branch or of a range of versions.
+    pub(crate) current_at: Option<SystemTime>,
+    /// The result of [`Self::with_outdated_download`].
+    outdated: OnceLock<Arc<Self>>,
     pub(crate) backend: Option<Arc<BackendConfig>>,
     /// An object, which may be known only in part.
     pub(crate) inputs: Value,
@@ -209,6 +216,9 @@ impl Unit {
             template: files.own_directory,
             generated: files.generated,
             local_source: files.local_source,
+            remote_source: files.remote_source.map(Box::new),
+            current_at: files.current_at,
+            outdated: OnceLock::new(),
             code,
             unknown_variables: Box::default(),
             data_files: BTreeMap::new(),
@@ -216,6 +226,18 @@ impl Unit {
             broken_files: Box::default(),
             reads: Box::default(),
         }
+    }
+
+    /// The same unit, whose real root module may have other blocks than the downloaded one.
+    pub(crate) fn with_outdated_download(&self) -> &Arc<Self> {
+        self.outdated.get_or_init(|| {
+            let (directory, files) = (self.module.directory.clone(), self.module.files.clone());
+            Arc::new(Self {
+                module: Module::new(directory, files, Some(MissingFiles::Terragrunt)).into(),
+                gap: Some(UnitGap::OutdatedDownload),
+                ..self.clone()
+            })
+        })
     }
 
     /// The paths that its evaluation has looked at, also those where nothing was.

@@ -11,6 +11,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::base::files::{Overlay, file_name};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::github::paths::find_repository_root;
+use crate::inputs::packages::PackageStore;
 use crate::inputs::settings::Settings;
 use crate::language::eval::Location;
 
@@ -97,6 +98,14 @@ impl Units {
             }
         }
         self.files.track(path, file);
+    }
+
+    /// Sets the stored packages. If they are new, the next update evaluates all units.
+    pub(crate) fn use_packages(&mut self, packages: &Arc<PackageStore>) {
+        if !Arc::ptr_eq(&self.files.packages, packages) {
+            self.files.packages = packages.clone();
+            self.entry_files.values_mut().for_each(|file| *file = None);
+        }
     }
 
     /// Looks for changes in the files that the workspace does not track.

@@ -4,11 +4,12 @@ use serde::Deserialize as _;
 use serde_json::Value;
 
 use crate::engine::analysis::Snapshot;
-use crate::inputs::settings::Settings;
+use crate::inputs::settings::{Settings, StateSettings};
 use crate::lsp::command_error::CommandError;
 use crate::lsp::view::AnalysisView;
 use crate::network::fetch::{
-    FetchTarget, StackFilter, TargetSelection, WorkspaceFilter, select_targets,
+    FetchTarget, PackageRequest, StackFilter, TargetSelection, WorkspaceFilter,
+    find_package_requests, select_targets,
 };
 
 pub(super) struct FetchRequest {
@@ -18,8 +19,13 @@ pub(super) struct FetchRequest {
     pub(super) force: bool,
 }
 
-/// The selected stacks of one workspace, and its settings.
-pub(super) type WorkspaceTargets = (Snapshot, Vec<FetchTarget>, Settings);
+/// The states and modules of the selected stacks of one workspace.
+pub(super) struct WorkspaceTargets {
+    pub(super) snapshot: Snapshot,
+    pub(super) settings: StateSettings,
+    pub(super) states: Vec<FetchTarget>,
+    pub(super) modules: Vec<PackageRequest>,
+}
 
 impl FetchRequest {
     pub(super) fn all() -> Self {
@@ -52,6 +58,16 @@ impl FetchRequest {
         })
     }
 
+    fn find_modules(&self, snapshot: &Snapshot, settings: &StateSettings) -> Vec<PackageRequest> {
+        let find = |names: &[String]| find_package_requests(snapshot, settings, names);
+        let selections = match &self.stacks {
+            StackFilter::Named(names) => Vec::from_iter(names.chunks(1).map(find)),
+            StackFilter::All | StackFilter::Changed => vec![find(&[])],
+        };
+        // A name can have a Terraform workspace that is no stack yet.
+        selections.into_iter().flatten().flatten().collect()
+    }
+
     /// The selected stacks of each workspace. Workspaces without a named stack are left out.
     ///
     /// # Errors
@@ -74,7 +90,12 @@ impl FetchRequest {
                 workspaces: self.workspaces.clone().unwrap_or(default),
             };
             match select_targets(snapshot, &settings.states, &selection) {
-                Ok(targets) => workspace_targets.push((snapshot.clone(), targets, settings)),
+                Ok(states) => workspace_targets.push(WorkspaceTargets {
+                    snapshot: snapshot.clone(),
+                    modules: self.find_modules(snapshot, &settings.states),
+                    settings: settings.states,
+                    states,
+                }),
                 Err(error) => last_error = Some(error),
             }
         }

@@ -17,13 +17,16 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::network::organization_index::SECRET_VARIABLES;
 
 use super::CancelToken;
+use super::pull::FailureKind;
 
 /// All commands that are ever run. None of them changes an existing state. Only Terragrunt
-/// installs anything.
+/// installs anything in the workspace.
 #[derive(Debug)]
 pub(super) enum ToolCommand {
     /// Initialises the backend in a temporary directory, with these backend files.
     Init(Vec<String>),
+    /// Downloads the modules of a temporary directory.
+    Get,
     /// Prints the state.
     State,
     /// Lists the Terraform workspaces.
@@ -44,6 +47,7 @@ impl ToolCommand {
         let arguments: &[&str] = match self {
             // without `-plugin-dir`, it would download the providers that the state names
             ToolCommand::Init(_) => &["init", "-input=false", "-plugin-dir=.", "-no-color"],
+            ToolCommand::Get => &["get", "-no-color"],
             ToolCommand::State => &["state", "pull", "-no-color"],
             ToolCommand::Workspaces => &["workspace", "list", "-no-color"],
             ToolCommand::Schemas => &["providers", "schema", "-json", "-no-color"],
@@ -56,10 +60,25 @@ impl ToolCommand {
                 command.args(files.iter().map(|file| format!("-backend-config={file}")));
             }
             ToolCommand::AzureToken(options) => _ = command.args(options),
+            ToolCommand::Get => {
+                // No user could answer a prompt for a password.
+                command.env("GIT_TERMINAL_PROMPT", "0");
+                for name in REPOSITORY_VARIABLES {
+                    command.env_remove(name);
+                }
+            }
             _ => {}
         }
     }
 }
+
+/// Git sets these for its hooks. They would make a download work in the user's repository.
+const REPOSITORY_VARIABLES: [&str; 4] = [
+    "GIT_COMMON_DIR",
+    "GIT_DIR",
+    "GIT_INDEX_FILE",
+    "GIT_WORK_TREE",
+];
 
 /// How many bytes are kept of standard error, both from its start and from its end.
 const STDERR_LIMIT: usize = 16 * 1024;
@@ -108,6 +127,25 @@ pub(super) enum ToolExit {
     TimedOut,
     Cancelled,
     NotStarted(io::Error),
+}
+
+impl ToolExit {
+    /// The kind and the message of a failure of the program `name`, without its own message.
+    pub(super) fn describe_failure(&self, name: &str, limit: Duration) -> (FailureKind, String) {
+        match self {
+            Self::Exited(status) => (FailureKind::Failed, format!("`{name}` failed ({status})")),
+            Self::Cancelled => (FailureKind::Failed, format!("`{name}` was stopped")),
+            Self::TimedOut => {
+                let seconds = limit.as_secs_f64();
+                let message = format!("`{name}` did not finish within {seconds} s and was stopped");
+                (FailureKind::TimedOut, message)
+            }
+            Self::NotStarted(error) => {
+                let message = format!("`{name}` could not be run: {error}");
+                (FailureKind::ToolMissing, message)
+            }
+        }
+    }
 }
 
 pub(super) struct ToolOutput<T> {

@@ -169,12 +169,16 @@ pub(super) fn is_same_value(recorded: &Json, written: &Json) -> bool {
     }
 }
 
-fn write_files(files: &[CopiedFile], target: &FetchTarget) -> io::Result<TempDir> {
+/// Only the user can enter it, because a backend or a module source can contain credentials.
+pub(super) fn private_temporary_directory() -> io::Result<TempDir> {
     let mut builder = tempfile::Builder::new();
-    // A backend can contain credentials.
     #[cfg(unix)]
     builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
-    let directory = builder.prefix("gantrycd-ls-").tempdir()?;
+    builder.prefix("gantrycd-ls-").tempdir()
+}
+
+fn write_files(files: &[CopiedFile], target: &FetchTarget) -> io::Result<TempDir> {
+    let directory = private_temporary_directory()?;
     for file in files {
         fs::write(directory.path().join(&file.name), &file.text)?;
     }

@@ -1,4 +1,4 @@
-//! Downloads states and caches them below `.gantrycd`. [`direct`] reads the backends in which the
+//! Downloads states and modules, and caches them below `.gantrycd`. [`direct`] reads the backends in which the
 //! tool could write. The user's own `tofu` or `terraform` reads all others.
 //!
 //! [`command`] has all commands that are ever run; none of them changes an existing state. Only
@@ -11,6 +11,7 @@ pub(crate) mod https;
 mod import;
 mod init;
 mod inventories;
+mod packages;
 mod pull;
 mod run;
 mod schemas;
@@ -23,7 +24,11 @@ mod tool_errors;
 mod workspaces;
 
 pub(crate) use import::import_state;
-pub(crate) use pull::FetchOutcome;
+pub(crate) use packages::{
+    PackageOutcome, PackageRequest, PackageResult, PackageRun, PackageSummary,
+    find_package_requests,
+};
+pub(crate) use pull::{FetchFailure, FetchOutcome};
 pub(crate) use run::{FetchProgress, FetchRun, FetchSummary};
 pub(crate) use status::stack_states_json;
 pub(crate) use store::write_private;

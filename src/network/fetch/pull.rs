@@ -465,15 +465,7 @@ pub(super) async fn run_program<T: Send + 'static>(
             };
             (kind, message)
         }
-        (ToolExit::TimedOut, _) => {
-            let seconds = context.timeout.as_secs_f64();
-            let message = format!("`{name}` did not finish within {seconds} s and was stopped");
-            (FailureKind::TimedOut, message)
-        }
-        (ToolExit::NotStarted(error), _) => {
-            let message = format!("`{name}` could not be run: {error}");
-            (FailureKind::ToolMissing, message)
-        }
+        (exit, _) => exit.describe_failure(name, context.timeout),
     };
     let secrets = [&*context.secrets, &*target.secrets].concat();
     Err(FetchOutcome::Failed(FetchFailure {

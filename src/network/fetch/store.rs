@@ -118,17 +118,25 @@ pub(crate) fn write_private(
     path: &Path,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> io::Result<()> {
+    create_cache_directory(root, path.parent().unwrap_or(path))?;
+    files::write_privately(path, write)
+}
+
+/// Creates a directory of the cache, and those above it.
+///
+/// # Errors
+/// Also if one of them is a link.
+pub(super) fn create_cache_directory(root: &Path, path: &Path) -> io::Result<()> {
     let relative = path.strip_prefix(root).map_err(io::Error::other)?;
     let mut directory = root.to_path_buf();
-    for part in relative.parent().into_iter().flat_map(Path::components) {
+    for part in relative.components() {
         let Component::Normal(part) = part else {
             return Err(io::Error::other("the path is not below the workspace"));
         };
         directory.push(part);
         create_private_directory(&directory)?;
     }
-    write_gitignore(root)?;
-    files::write_privately(path, write)
+    write_gitignore(root)
 }
 
 /// Creates a directory that only the user can enter, or removes the permissions of others.

@@ -268,7 +268,7 @@ fn find_in_directory<'a>(snapshot: &'a Snapshot, directory: &str) -> Option<&'a 
     stacks.find(|stack| stack.origin.directory() == Some(directory))
 }
 
-fn unknown_stack(snapshot: &Snapshot, name: &str) -> TargetError {
+pub(super) fn unknown_stack(snapshot: &Snapshot, name: &str) -> TargetError {
     let names = snapshot.stacks.plan_all().map(|stack| &*stack.name);
     let nearest = names
         .map(|other| (strsim::damerau_levenshtein(other, name), other))

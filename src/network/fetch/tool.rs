@@ -60,12 +60,13 @@ impl InstalledTools {
         }
         // prefers the tool that wrote the lock file, but both tools can read the state
         let locked = lock_file_tool(directory).and_then(|tool| self.find(tool));
-        let first = || {
-            self.programs
-                .first()
-                .map(|(tool, program)| (*tool, &**program))
-        };
-        locked.or_else(first).ok_or(MissingTool::Any)
+        locked.or_else(|| self.first()).ok_or(MissingTool::Any)
+    }
+
+    /// The first tool in `PATH`.
+    pub(super) fn first(&self) -> Option<(Tool, &Path)> {
+        let (tool, program) = self.programs.first()?;
+        Some((*tool, program))
     }
 }
 

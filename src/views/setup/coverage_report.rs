@@ -5,10 +5,9 @@ use std::time::SystemTime;
 use serde::Serialize;
 
 use crate::base::text::{count_noun, join_briefly, join_first};
-use crate::engine::analysis::{Coverage, Gap, Snapshot};
+use crate::engine::analysis::{Coverage, Gap};
 use crate::engine::plan::GapReason;
 use crate::inputs::project::{StackId, WORKSPACE_FILE};
-use crate::inputs::settings::Tool;
 
 use super::{Advisor, environment_advice};
 
@@ -224,7 +223,7 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
         GapReason::NoState | GapReason::OldState => advisor.state_remedy(&gap.stacks),
         GapReason::UnknownUses => Remedy::run("gantrycd-ls refresh --changed"),
         GapReason::NoConfiguration => Remedy::run("gantrycd-ls status"),
-        GapReason::ModuleNotInstalled => install_remedy(advisor.snapshot, &gap.stacks),
+        GapReason::ModuleNotInstalled => Remedy::run("gantrycd-ls refresh --modules"),
         GapReason::ModuleNotFound => or_plan("check the `source` of the call"),
         GapReason::UnreadableFile => Remedy::run("gantrycd-ls check --only syntax,unreadable-file"),
         GapReason::EncryptedFile => Remedy::run("git-crypt unlock"),
@@ -247,21 +246,4 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
         )),
         GapReason::InvalidTag | GapReason::UnsupportedProvider | GapReason::NoRule => return None,
     })
-}
-
-/// Takes the tool of the first stack.
-fn install_remedy(snapshot: &Snapshot, stacks: &[StackId]) -> Remedy {
-    let stacks = stacks.iter().map(|stack| snapshot.stacks.lazy(*stack));
-    let (units, plain): (Vec<_>, Vec<_>) = stacks.partition(|stack| stack.unit.is_some());
-    let command = match plain.first().map(|stack| stack.read_tool()) {
-        Some(Some(found)) if found.tool == Tool::Terraform => "terraform get",
-        Some(_) => "tofu get",
-        None => "terragrunt init",
-    };
-    let text = if units.is_empty() || plain.is_empty() {
-        format!("run `{command}` there")
-    } else {
-        format!("run `{command}` there, or `terragrunt init` in a unit")
-    };
-    Remedy::advise(text).with_command(command)
 }

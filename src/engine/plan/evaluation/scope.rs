@@ -8,11 +8,13 @@ use crate::base::limits::Limit;
 use crate::base::text::{Source, Span};
 use crate::identity::{InstanceKey, Mode};
 use crate::inputs::config::ConfigFile;
+use crate::inputs::packages::package_root;
 use crate::inputs::project::{FileStamp, NodeId, is_local, normalize};
 use crate::inputs::settings::Tool;
 use crate::language::eval::{Budget, Location, Marks, ResolvedReference, Scope, Value, ValueEntry};
 
 use super::instances::Repetition;
+use super::stored_paths::{install_path, stored_path};
 use super::{Evaluation, InstanceId, ModuleSymbol};
 
 /// The cost of listing a file or a directory.
@@ -124,6 +126,7 @@ impl Scope for EvaluationScope<'_> {
     fn files_below(&self, directory: &str, depth: usize) -> Option<Vec<String>> {
         let root = self.evaluation.working_directory();
         let start = Some(root.join(directory)).filter(|it| it.starts_with(root))?;
+        let start = stored_path(self.evaluation.tree, &start).unwrap_or(start);
         if let Some(unit) = &self.evaluation.stack.unit
             && *unit.directory != *root
         {
@@ -180,7 +183,10 @@ impl Evaluation<'_> {
         let root = self.working_directory();
         let path = self.locate_file(path);
         // The home directory and absolute paths elsewhere do not belong to the configuration.
-        if !path.starts_with(root) && !path.starts_with(&self.stack.directory) {
+        if !path.starts_with(root)
+            && !path.starts_with(&self.stack.directory)
+            && package_root(&path).is_none()
+        {
             return None;
         }
         self.depend_on(&path);
@@ -191,6 +197,9 @@ impl Evaluation<'_> {
     /// The absolute form of a path. A file beside `terragrunt.hcl` replaces that of the source.
     fn locate_file(&self, path: &str) -> PathBuf {
         let in_module = self.working_directory().join(path);
+        if let Some(stored) = stored_path(self.tree, &in_module) {
+            return stored;
+        }
         let unit = self.stack.unit.as_ref();
         let Some(unit) = unit.filter(|_| !path.contains("..")) else {
             return in_module;
@@ -221,11 +230,11 @@ impl Evaluation<'_> {
         };
         match module_node.source.as_deref().filter(|it| is_local(it)) {
             Some(source) => Some(join_module_path(&self.module_path(caller)?, source)),
-            None => {
+            None => install_path(self.tree, node).or_else(|| {
                 let root = &self.tree.root_module().directory;
                 let below = module_node.module.directory.strip_prefix(root).ok()?;
                 Some(below.to_str()?.replace('\\', "/"))
-            }
+            }),
         }
     }
 

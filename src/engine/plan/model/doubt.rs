@@ -83,7 +83,7 @@ impl Doubt {
     pub(crate) fn remedy(&self, stack: StackId) -> Option<String> {
         match self {
             Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => {
-                Some(format!("run init in {stack}"))
+                Some(format!("run `gantrycd-ls refresh --modules {stack}`"))
             }
             Self::UnknownVariable(_) => Some(format!("set it for {stack} in gantrycd.hcl")),
             Self::UnrecordedName => Some(format!("run `gantrycd-ls refresh {stack}`")),

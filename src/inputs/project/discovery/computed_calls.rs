@@ -21,7 +21,7 @@ pub(crate) struct ModuleRequest {
     pub(crate) version: Option<ArcStr>,
     /// Whether `source` or `version` depends on a value that is not known.
     pub(crate) is_unknown: bool,
-    /// Whether the source depends on a default that this stack may not use.
+    /// Whether the source or the version depends on a default that this stack may not use.
     pub(super) is_guess: bool,
     /// The directories that the source may name with other values.
     pub(super) alternatives: Option<SourcePattern>,
@@ -57,10 +57,12 @@ impl CallEvaluator<'_> {
             ["source", "version"].map(|it| Some(ArcStr::from(&*scope.text(call, it)?)));
         let is_certain = certain.text(call, "source").is_some();
         let ends = certain.source_ends(call).filter(|_| !is_certain);
+        let has_certain_version = version.is_none() || certain.text(call, "version").is_some();
         Some(ModuleRequest {
             is_unknown: source.is_none()
                 || version.is_none() && call.attribute("version").is_some(),
-            is_guess: !is_certain && self.may_override_defaults(path, name),
+            is_guess: !(is_certain && has_certain_version)
+                && self.may_override_defaults(path, name),
             alternatives: ends.and_then(|ends| SourcePattern::new(caller, &ends)),
             source,
             version,

@@ -162,6 +162,9 @@ pub(crate) fn discover(
     let mut stacks = define_stacks(workspace, stacks);
     attach_published_states(workspace, &mut stacks);
     attach_plans(workspace, &mut stacks);
+    for stack in &mut stacks {
+        stack.unit = stack.unit.as_ref().map(|it| stack.view_unit(it).clone());
+    }
     stacks
 }
 

@@ -113,6 +113,7 @@ impl ModuleNode {
             children,
             source,
             is_outdated,
+            current_at: _,
         } = self;
         let caller = caller.as_ref().map(|(node, _)| node);
         (module.digest(), caller, name, children, source, is_outdated)

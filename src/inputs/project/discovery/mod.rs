@@ -1,10 +1,12 @@
 //! Finds the stacks of a workspace, and builds the module tree of each.
 
+mod called_modules;
 pub(super) mod completeness;
 pub(super) mod computed_calls;
 pub(crate) mod discover;
 mod input_digest;
 pub(super) mod module_sources;
+mod old_copies;
 pub(super) mod root_modules;
 pub(super) mod stack_definition;
 pub(super) mod stack_id;

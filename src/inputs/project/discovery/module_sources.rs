@@ -23,8 +23,12 @@ pub(crate) fn local_directories(caller: &Module) -> BTreeMap<&str, PathBuf> {
 
 /// The directory that a source names. `None` for a module that `init` downloads.
 pub(super) fn source_directory(caller: &Module, source: &str) -> Option<PathBuf> {
-    let is_path = is_local(source) || Path::new(source).is_absolute();
-    is_path.then(|| normalize(&caller.directory.join(source)))
+    is_path(source).then(|| normalize(&caller.directory.join(source)))
+}
+
+/// Whether a source names a directory, so that it needs no download.
+pub(crate) fn is_path(source: &str) -> bool {
+    is_local(source) || Path::new(source).is_absolute()
 }
 
 /// Whether a source is a path relative to the caller's directory.

@@ -7,8 +7,10 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use crate::inputs::config::Module;
+use crate::inputs::packages::package_root;
 use crate::inputs::settings::Tool;
 
+use super::called_modules::AvailableModules;
 use super::computed_calls::CallEvaluator;
 use crate::inputs::project::loading::downloaded_modules::read_called_modules;
 use crate::inputs::project::{
@@ -19,9 +21,11 @@ use crate::inputs::project::{
 pub(crate) struct StackTrees<'a> {
     workspace: &'a Workspace,
     modules: &'a HashMap<Arc<Path>, Arc<Module>>,
-    /// By the stack's directory and its root module.
-    trees: HashMap<[Arc<Path>; 2], Arc<ModuleTree>>,
+    trees: HashMap<TreeKey, Arc<ModuleTree>>,
 }
+
+/// The directory of a stack, that of its root module, and whether its unit has a gap.
+type TreeKey = (Arc<Path>, Arc<Path>, bool);
 
 impl<'a> StackTrees<'a> {
     pub(crate) fn new(
@@ -37,7 +41,8 @@ impl<'a> StackTrees<'a> {
 
     /// Reuses the tree of an earlier stack whose modules have not changed.
     pub(crate) fn reuse(&mut self, stack: &StackInput) {
-        self.trees.extend(tree_key(stack).zip(stack.tree.clone()));
+        let tree = stack.tree.clone().filter(|it| !it.has_old_copies);
+        self.trees.extend(tree_key(stack).zip(tree));
     }
 
     /// Whether a module that is new in the workspace may belong to the tree of an earlier stack.
@@ -58,9 +63,10 @@ impl<'a> StackTrees<'a> {
     pub(crate) fn reuse_if_current(&mut self, stack: &StackInput) {
         let unit = self.workspace.unit(&stack.directory);
         let is_current = |node: &ModuleNode| {
+            let directory = &node.module.directory;
             let current = match unit {
-                Some(unit) if node.caller.is_none() => Some(&unit.module),
-                _ => self.modules.get(&node.module.directory),
+                Some(unit) if node.caller.is_none() => Some(&stack.view_unit(unit).module),
+                _ => (self.workspace.packages.module(directory)).or(self.modules.get(directory)),
             };
             current.is_some_and(|current| Arc::ptr_eq(current, &node.module))
         };
@@ -116,18 +122,26 @@ pub(super) fn build_tree(
         Some(unit) => &unit.module,
         None => modules.get(stack.root_module.as_ref()?)?,
     };
-    let is_download =
-        stack.unit.is_some() && !root.calls.is_empty() && !is_editable(&root.directory);
+    let is_download = stack.unit.is_some()
+        && !root.calls.is_empty()
+        && !is_editable(&root.directory)
+        && package_root(&root.directory).is_none();
     let downloaded = is_download.then(|| read_called_modules(root));
     let (modules, manifest) = match &downloaded {
         Some((modules, manifest)) => (modules, Some(manifest)),
         None => (modules, workspace.manifest(&stack.directory)),
     };
-    Some(ModuleTree::new(root, manifest, modules, tool, evaluator).into())
+    let available = AvailableModules {
+        modules,
+        manifest,
+        packages: &workspace.packages,
+    };
+    Some(ModuleTree::new(root, &available, tool, evaluator).into())
 }
 
-fn tree_key(stack: &StackDefinition) -> Option<[Arc<Path>; 2]> {
-    Some([stack.directory.clone(), stack.root_module.clone()?])
+fn tree_key(stack: &StackDefinition) -> Option<TreeKey> {
+    let has_gap = stack.unit.as_ref().is_some_and(|it| it.gap.is_some());
+    Some((stack.directory.clone(), stack.root_module.clone()?, has_gap))
 }
 
 #[cfg(test)]

@@ -1,9 +1,8 @@
 //! The module tree of a stack: its root module and all module calls below it.
 
-use std::collections::HashMap;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
@@ -20,10 +19,10 @@ use crate::inputs::config::{
 use crate::inputs::settings::Tool;
 use crate::language::eval::Location;
 
+use super::called_modules::AvailableModules;
 use super::computed_calls::{CallEvaluator, ModuleRequest};
-use super::module_sources::{PossibleModules, is_local, source_directory};
+use super::module_sources::{PossibleModules, is_local, is_path};
 use crate::inputs::project::is_editable;
-use crate::inputs::project::loading::manifest::{InstalledModule, Manifest};
 
 index_vec::define_index_type! {
     /// A module node, by its position in [`ModuleTree::nodes`].
@@ -43,7 +42,7 @@ pub struct ResourceId {
     pub resource: usize,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ModuleTree {
     nodes: IndexVec<NodeId, ModuleNode>,
     /// Whether the directory of a module has `.tofu` files, so that the tree depends on the tool.
@@ -56,6 +55,10 @@ pub struct ModuleTree {
     pub(super) has_computed_calls: bool,
     /// The modules that computed sources may name.
     pub(crate) possible_modules: PossibleModules,
+    /// The sources and versions of remote calls, without the literal ones in downloaded modules.
+    pub(crate) remote_calls: Vec<(ArcStr, Option<ArcStr>)>,
+    /// Whether the state of one stack has made nodes outdated, so that no other can use the tree.
+    pub(super) has_old_copies: bool,
 }
 
 /// A tree equals only itself. The analysis reuses it until one of its modules changes.
@@ -80,6 +83,8 @@ pub struct ModuleNode {
     /// Whether this may not be the called module, here or in a caller. The module that the next `init`
     /// installs is unknown.
     pub is_outdated: bool,
+    /// The time of the download, for a stored copy of a branch or of a range of versions.
+    pub(super) current_at: Option<SystemTime>,
 }
 
 impl ModuleNode {
@@ -91,10 +96,9 @@ impl ModuleNode {
 
 impl ModuleTree {
     /// Without an `evaluator`, calls with a computed source or version are left out.
-    pub(crate) fn new(
+    pub(super) fn new(
         root: &Arc<Module>,
-        manifest: Option<&Manifest>,
-        modules: &HashMap<Arc<Path>, Arc<Module>>,
+        available: &AvailableModules,
         tool: Tool,
         evaluator: Option<&CallEvaluator>,
     ) -> Self {
@@ -110,12 +114,15 @@ impl ModuleTree {
                 children: NodeId::ROOT..NodeId::ROOT,
                 source: None,
                 is_outdated: false,
+                current_at: None,
             }],
             has_tofu_files: root.without_tofu_files.is_some(),
             tool,
             cut_node: None,
             has_computed_calls: false,
             possible_modules: PossibleModules::default(),
+            remote_calls: Vec::new(),
+            has_old_copies: false,
         };
         let mut pending = vec![(NodeId::ROOT, 0)];
         while let Some((at, depth)) = pending.pop() {
@@ -142,28 +149,26 @@ impl ModuleTree {
                     continue;
                 };
                 if let Some(pattern) = request.alternatives.take() {
-                    tree.possible_modules.add(pattern, modules);
+                    tree.possible_modules.add(pattern, available.modules);
                 }
-                let installed = || {
+                tree.add_remote_call(at, name, &request);
+                let call_path = || {
                     let mut path = tree.call_path(at);
                     path.push(name.into());
-                    manifest?.find(&path.join("."))
+                    path.join(".")
                 };
-                let find = || {
-                    let (directory, is_outdated) = locate(&module, &request, installed)?;
-                    Some((modules.get(&*directory)?, is_outdated))
-                };
+                let find = || available.find(&module, &request, call_path);
                 let found = match &request.source {
                     Some(source) if is_local(source) && !request.is_guess => {
                         *by_local_source.entry(source.clone()).or_insert_with(find)
                     }
                     _ => find(),
                 };
-                let Some((called, is_outdated)) = found else {
+                let Some(found) = found else {
                     continue;
                 };
-                tree.has_tofu_files |= called.without_tofu_files.is_some();
-                let called = as_read(called);
+                tree.has_tofu_files |= found.module.without_tofu_files.is_some();
+                let called = as_read(found.module);
                 if tree.is_within(at, &called) {
                     continue;
                 }
@@ -173,7 +178,8 @@ impl ModuleTree {
                     name: name.into(),
                     children: NodeId::ROOT..NodeId::ROOT,
                     source: request.source,
-                    is_outdated: is_outdated || tree.nodes[at].is_outdated,
+                    is_outdated: found.is_outdated || tree.nodes[at].is_outdated,
+                    current_at: found.current_at,
                 });
                 pending.push((child, depth + 1));
             }
@@ -200,11 +206,38 @@ impl ModuleTree {
         evaluator?.evaluate(&path, name)
     }
 
+    /// Adds a request to [`Self::remote_calls`] if it belongs there.
+    fn add_remote_call(&mut self, node: NodeId, name: &str, request: &ModuleRequest) {
+        let caller = &self.nodes[node].module;
+        let source = request.source.as_ref().filter(|it| !is_path(it));
+        if let Some(source) = source.filter(|_| !request.is_unknown)
+            && (node == NodeId::ROOT
+                || caller.computed_sources().contains_key(name)
+                || is_editable(&caller.directory))
+        {
+            self.remote_calls
+                .push((source.clone(), request.version.clone()));
+        }
+    }
+
+    /// The same tree, in which these nodes and all below them are outdated. `old` is sorted.
+    pub(super) fn with_old_copies(&self, old: &[NodeId]) -> Self {
+        let mut tree = self.clone();
+        tree.has_old_copies = true;
+        // A caller precedes the nodes that it calls.
+        for id in self.nodes.indices() {
+            let caller = self.nodes[id].caller.as_ref();
+            let is_below_old = caller.is_some_and(|(it, _)| tree.nodes[*it].is_outdated);
+            tree.nodes[id].is_outdated |= is_below_old || old.binary_search(&id).is_ok();
+        }
+        tree
+    }
+
     /// The same tree with a new version of one module, which has the same calls.
     pub(crate) fn with_module(&self, module: &Arc<Module>) -> Self {
-        let mut nodes = self.nodes.clone();
+        let mut tree = self.clone();
         let uses_module = |node: &ModuleNode| node.module.directory == module.directory;
-        for node in &mut nodes {
+        for node in &mut tree.nodes {
             if uses_module(node) {
                 node.module = module.clone();
             }
@@ -217,11 +250,7 @@ impl ModuleTree {
                 *call = new_call.clone();
             }
         }
-        Self {
-            nodes,
-            possible_modules: self.possible_modules.clone(),
-            ..*self
-        }
+        tree
     }
 
     /// Whether the node is inside of the module, at any depth. Calling the module there would never
@@ -394,24 +423,6 @@ impl ModuleTree {
             node = *caller;
         }
     }
-}
-
-/// The directory of a called module, and whether `init` may install another one.
-fn locate<'a>(
-    caller: &Module,
-    request: &ModuleRequest,
-    find_installed: impl FnOnce() -> Option<&'a InstalledModule>,
-) -> Option<(PathBuf, bool)> {
-    let (source, version) = (request.source.as_deref(), request.version.as_deref());
-    if let Some(directory) = source.and_then(|it| source_directory(caller, it)) {
-        // The last `init` shows which module the stack really calls.
-        let is_outdated =
-            request.is_guess && find_installed().is_none_or(|it| it.directory != directory);
-        return Some((directory, is_outdated));
-    }
-    let installed = find_installed()?;
-    let is_outdated = request.is_unknown || installed.is_outdated_for(source, version);
-    Some((installed.directory.clone(), is_outdated))
 }
 
 /// The configuration that the caller passes to the module. `None` if it is unknown. A `providers`

@@ -11,6 +11,7 @@ use rayon::prelude::*;
 
 use crate::base::files::{self, Overlay};
 use crate::inputs::config::is_configuration;
+use crate::inputs::packages::PACKAGE_DIRECTORY;
 use crate::inputs::settings::Settings;
 use crate::inputs::state::may_be_show_output;
 use crate::inputs::terragrunt::{
@@ -125,9 +126,8 @@ impl Listing {
         for directory in &configured {
             listing.add_data_directory(directory);
         }
-        listing
-            .directories
-            .extend(Some(root.join(".gantrycd")).filter(|it| it.is_dir()));
+        let caches = [".gantrycd", PACKAGE_DIRECTORY].map(|it| root.join(it));
+        (listing.directories).extend(caches.into_iter().filter(|it| it.is_dir()));
         listing.passed_files = PassedFiles::find(
             (root, &Overlay::default()),
             layout,
@@ -314,9 +314,14 @@ pub(crate) fn is_walked(below: &Path) -> bool {
     let mut names = below.components().map(|it| it.as_os_str());
     match names.find(|part| SKIPPED_DIRECTORIES.iter().any(|name| *part == *name)) {
         None => !is_in_download(below),
-        Some(name) if name == ".gantrycd" => names
-            .next()
-            .is_none_or(|part| part == "state" || part == "schemas" || part == "github.json"),
+        Some(name) if name == ".gantrycd" => match names.next() {
+            // The files of a package never change, so only the records count.
+            Some(part) if part == "modules" => {
+                let is_record = below.extension().is_some_and(|it| it == "json");
+                names.count() <= usize::from(is_record)
+            }
+            part => part.is_none_or(|it| it == "state" || it == "schemas" || it == "github.json"),
+        },
         Some(name) if name == ".terraform" => names
             .next()
             .is_none_or(|part| part == "modules" || part == "environment"),

@@ -3,18 +3,18 @@
 use std::path::Path;
 
 use crate::base::files::file_name;
+use crate::inputs::packages::package_root;
 use crate::inputs::terragrunt::{CACHE_DIRECTORY, is_in_download};
 
-/// Whether the user may edit a file. Terraform and Terragrunt download modules into directories of
-/// their own.
+/// Whether the user may edit a file. Terraform, Terragrunt and `refresh` download modules into
+/// directories of their own.
 pub(crate) fn is_editable(path: &Path) -> bool {
     // Most paths have only the dot of their extension, and components are slow.
     let bytes = path.as_os_str().as_encoded_bytes();
-    let mut dots = memchr::memchr_iter(b'.', bytes);
-    let is_in_cache = dots.any(|dot| bytes[dot..].starts_with(b".terra"))
-        && path
-            .iter()
-            .any(|name| name == ".terraform" || name == CACHE_DIRECTORY);
+    let mut from_dots = memchr::memchr_iter(b'.', bytes).map(|dot| &bytes[dot..]);
+    let is_tool_directory = |name| name == ".terraform" || name == CACHE_DIRECTORY;
+    let is_in_cache = from_dots.any(|it| it.starts_with(b".terra") || it.starts_with(b".gantrycd"))
+        && (path.iter().any(is_tool_directory) || package_root(path).is_some());
     !is_in_cache && !is_in_download(path)
 }
 

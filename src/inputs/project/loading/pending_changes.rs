@@ -18,7 +18,7 @@ pub(crate) struct PendingChanges {
     pub(crate) github: bool,
     /// `exclude` or a `stack` block changed, or the set of backend files and `var_files`.
     pub(crate) layout: bool,
-    /// The list of installed modules changed.
+    /// The list of installed modules or of stored packages changed.
     pub(crate) manifests: bool,
     /// Terragrunt units were evaluated again.
     pub(crate) units: bool,

@@ -132,6 +132,9 @@ impl Workspace {
         std::mem::swap(&mut self.listing, &mut listing);
         self.pending_changes.states_or_listing |= self.listing.other_files_differ(&listing);
         self.reload_manifests();
+        let packages = self.packages.reload(&self.root);
+        self.pending_changes.manifests |= !Arc::ptr_eq(&packages, &self.packages);
+        self.packages = packages;
         let github_cache = GithubCache::read(&GithubCache::path(&self.root)).map(Arc::new);
         self.pending_changes.github |= github_cache != self.github_cache;
         self.github_cache = github_cache;

@@ -39,6 +39,7 @@ impl Workspace {
             });
             units.track(path, file);
         }
+        units.use_packages(&self.packages);
         if self.pending_changes.file_dependencies {
             units.reload();
         }

@@ -78,7 +78,8 @@ impl Workspace {
         let github_cache = GithubCache::path(&self.root);
         let github_cache =
             Some(&*github_cache).filter(|it| self.github_cache.is_none() && it.exists());
-        for path in self.schemas.unreadable().chain(github_cache) {
+        let records = self.packages.unreadable_records();
+        for path in self.schemas.unreadable().chain(github_cache).chain(records) {
             let reason = "it is damaged or from a newer gantrycd-ls, so it is not used";
             warnings.push(line(path, reason));
         }

@@ -16,7 +16,6 @@ use crate::engine::checks::{Check, Finding, Fix, RelatedLocation, limit_related}
 use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
 use crate::engine::plan::{Action, ResolvedRow};
 use crate::identity::Identity;
-use crate::inputs::settings::Tool;
 use crate::language::eval::Location;
 
 use super::harm_wording::describe_change;
@@ -257,18 +256,13 @@ fn describe_address(snapshot: &Snapshot, row: RowRef) -> String {
 
 /// The note if one of the rows is in a module that `init` has not installed.
 fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<String> {
-    let row = rows.iter().find(|row| {
-        let tree = snapshot.stack(**row).tree.as_ref();
-        tree.is_some_and(|tree| tree.needs_install(&snapshot.address(**row).module))
-    })?;
-    let tool = snapshot
-        .stack(*row)
-        .tool()
-        .map_or(Tool::Tofu, |it| it.tool)
-        .as_str();
-    Some(format!(
-        "the module is not installed, so ignore comments in it were not read; run `{tool} init`"
-    ))
+    let is_in_uninstalled = rows.iter().any(|row| {
+        let tree = snapshot.stack(*row).tree.as_ref();
+        tree.is_some_and(|tree| tree.needs_install(&snapshot.address(*row).module))
+    });
+    let note = "the module is not installed, so ignore comments in it were not read; run \
+                `gantrycd-ls refresh --modules`";
+    is_in_uninstalled.then(|| note.to_owned())
 }
 
 /// A note with the settings of the object that are duplicates too.

@@ -125,12 +125,12 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
             let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
             findings[0].notes[2..].concat()
         };
-        let advice =
-            "the module is not installed, so ignore comments in it were not read; run `tofu init`";
+        let advice = "the module is not installed, so ignore comments in it were not read; run \
+                      `gantrycd-ls refresh --modules`";
         assert_eq!(ending("acme/logs/aws", ""), advice);
         assert_eq!(
             ending("acme/logs/aws", "#- .terraform-version\n1.11.4\n"),
-            advice.replace("tofu", "terraform")
+            advice
         );
         assert_eq!(ending("../missing", ""), "");
     }

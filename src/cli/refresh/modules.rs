@@ -1,0 +1,53 @@
+//! `refresh --modules`: downloads remote modules.
+
+use indicatif::ProgressBar;
+
+use crate::cli::{print, print_message, progress};
+use crate::engine::analysis::Snapshot;
+use crate::inputs::settings::Settings;
+use crate::network::fetch::{
+    CancelToken, PackageOutcome, PackageResult, PackageRun, find_package_requests,
+};
+
+use super::{RefreshArgs, RefreshEnd, resolve_argument, run_until_interrupted};
+
+pub(super) fn refresh_modules(
+    arguments: &RefreshArgs,
+    snapshot: Snapshot,
+) -> Result<RefreshEnd, String> {
+    let settings = Settings::merged(&snapshot, &Settings::default()).states;
+    let resolve = |it: &String| resolve_argument(&snapshot, &arguments.workspace.directory, it);
+    let names = Vec::from_iter(arguments.stacks.iter().map(resolve));
+    let requests =
+        find_package_requests(&snapshot, &settings, &names).map_err(|it| it.to_string())?;
+    let cancel = CancelToken::default();
+    let run = PackageRun {
+        snapshot,
+        requests,
+        settings,
+        force: arguments.force,
+        cancel: cancel.clone(),
+    };
+    let bar = progress::new_bar("Downloading [{bar:40}] {pos} of {len} module packages");
+    let work = run.run(|result, total| show_progress(&bar, result, total));
+    let summary = run_until_interrupted(cancel, work)?;
+    bar.finish_and_clear();
+    print(&format!("{summary}\n"))?;
+    let has_failure = summary.failures().next().is_some();
+    Ok(RefreshEnd::new(summary.is_cancelled(), has_failure))
+}
+
+/// Updates the progress bar, and prints a line for each download.
+fn show_progress(bar: &ProgressBar, result: &PackageResult, total: usize) {
+    bar.set_length(total as u64);
+    bar.inc(1);
+    let line = match &result.outcome {
+        PackageOutcome::Downloaded(_) => format!("{}: downloaded", result.package),
+        PackageOutcome::Failed(failure) => {
+            format!("{} (for {}): {failure}", result.package, result.stack)
+        }
+        PackageOutcome::AlreadyStored | PackageOutcome::Cancelled => return,
+    };
+    let done = bar.position();
+    bar.suspend(|| print_message(format!("[{done}/{total}] {line}")));
+}

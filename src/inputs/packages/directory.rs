@@ -1,0 +1,104 @@
+//! One directory of a stored package. It is listed and parsed at its first use, and only once.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use crate::base::files::{self, file_name, is_encrypted};
+use crate::base::text::Source;
+use crate::inputs::config::{
+    ConfigFile, MissingFiles, Module, is_configuration, is_variables_file,
+};
+
+/// A file that Terraform may read, and its content if it is readable.
+type StoredFile = (Arc<Path>, Option<Arc<ConfigFile>>);
+
+pub(crate) struct StoredDirectory {
+    pub(crate) path: Arc<Path>,
+    listing: OnceLock<DirectoryListing>,
+    files: OnceLock<Vec<StoredFile>>,
+    module: OnceLock<Option<Arc<Module>>>,
+}
+
+#[derive(Default)]
+struct DirectoryListing {
+    /// Without links, so that no path leaves the package.
+    subdirectories: BTreeMap<String, StoredDirectory>,
+    /// The entries with the name of a configuration or variables file, and whether each is a regular
+    /// file.
+    inputs: BTreeMap<Arc<Path>, bool>,
+}
+
+impl StoredDirectory {
+    pub(super) fn new(path: Arc<Path>) -> Self {
+        Self {
+            path,
+            listing: OnceLock::new(),
+            files: OnceLock::new(),
+            module: OnceLock::new(),
+        }
+    }
+
+    fn listing(&self) -> &DirectoryListing {
+        self.listing.get_or_init(|| {
+            let mut listing = DirectoryListing::default();
+            for entry in fs::read_dir(&self.path).into_iter().flatten().flatten() {
+                let (path, kind): (Arc<Path>, _) = (entry.path().into(), entry.file_type().ok());
+                let name = file_name(&path).to_owned();
+                if is_configuration(&name) || is_variables_file(&name) {
+                    let is_file = kind.is_some_and(|it| it.is_file());
+                    listing.inputs.insert(path.clone(), is_file);
+                }
+                if kind.is_some_and(|it| it.is_dir()) {
+                    listing.subdirectories.insert(name, Self::new(path));
+                }
+            }
+            listing
+        })
+    }
+
+    /// The directory below this one with a path of these names. A name with `*` must match exactly
+    /// one directory.
+    pub(super) fn descend<'a>(&self, names: impl Iterator<Item = &'a str>) -> Option<&Self> {
+        let mut names = names.filter(|name| !matches!(*name, "" | "."));
+        names.try_fold(self, |directory, name| {
+            let subdirectories = &directory.listing().subdirectories;
+            let Some((start, end)) = name.split_once('*') else {
+                return subdirectories.get(name);
+            };
+            let mut matching = (subdirectories.iter())
+                .filter(|(name, _)| name.starts_with(start) && name.ends_with(end));
+            let (_, first) = matching.next()?;
+            matching.next().is_none().then_some(first)
+        })
+    }
+
+    /// Its configuration files and variables files, sorted.
+    pub(crate) fn files(&self) -> &[StoredFile] {
+        let parse = |path: &Arc<Path>| {
+            let bytes = files::read(path).ok().filter(|it| !is_encrypted(it))?;
+            let source = Source::from_bytes(&bytes).ok()?;
+            Some(Arc::new(ConfigFile::parse(path.clone(), source)))
+        };
+        self.files.get_or_init(|| {
+            let inputs = self.listing().inputs.iter();
+            let read = inputs.map(|(path, is_file)| (path, is_file.then(|| parse(path))));
+            read.map(|(path, file)| (path.clone(), file.flatten()))
+                .collect()
+        })
+    }
+
+    /// `None` if it has no configuration.
+    pub(crate) fn module(&self) -> Option<&Arc<Module>> {
+        let build = || {
+            let all = self.files().iter();
+            let all = Vec::from_iter(all.filter(|(path, _)| is_configuration(file_name(path))));
+            let files = Vec::from_iter(all.iter().filter_map(|(_, file)| file.clone()));
+            let missing_files = (files.len() < all.len()).then_some(MissingFiles::Unreadable);
+            let module = || Arc::new(Module::new(self.path.clone(), files, missing_files));
+            (!all.is_empty()).then(module)
+        };
+        self.module.get_or_init(build).as_ref()
+    }
+}

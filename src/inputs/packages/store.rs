@@ -1,0 +1,118 @@
+//! The stored packages of a workspace at one moment.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use crate::base::files::{file_name, is_companion};
+use crate::inputs::config::{ConfigFile, Module};
+
+use super::{PACKAGE_DIRECTORY, PackageKey, PackageRecord, RemoteSource, StoredDirectory};
+
+#[derive(Default)]
+pub(crate) struct PackageStore {
+    path: PathBuf,
+    /// Only the records whose directory exists.
+    records: BTreeMap<PackageKey, PackageRecord>,
+    /// The directories of these records, by name.
+    packages: BTreeMap<String, Arc<StoredDirectory>>,
+    unreadable_records: BTreeSet<PathBuf>,
+}
+
+/// The stored copy of a remote module.
+#[derive(Clone, Copy)]
+pub(crate) struct StoredCopy<'a> {
+    pub(crate) directory: &'a StoredDirectory,
+    /// The time of the download, if the source names a branch or a range of versions.
+    pub(crate) current_at: Option<SystemTime>,
+}
+
+impl PackageStore {
+    /// Reads the records in the workspace at `root`. Returns `self` if they are unchanged. Otherwise
+    /// the new store still shares all parsed files with it.
+    pub(crate) fn reload(self: &Arc<Self>, root: &Path) -> Arc<Self> {
+        let mut store = Self {
+            path: root.join(PACKAGE_DIRECTORY),
+            ..Self::default()
+        };
+        let entries = fs::read_dir(&store.path).into_iter().flatten().flatten();
+        let (directories, files): (Vec<_>, Vec<_>) =
+            entries.partition(|entry| entry.file_type().is_ok_and(|it| it.is_dir()));
+        let directories = BTreeSet::from_iter(directories.iter().map(|it| it.file_name()));
+        for path in files.iter().map(|entry| entry.path()) {
+            let key = file_name(&path).strip_suffix(".json");
+            let Some(key) = key.filter(|_| !is_companion(&path)) else {
+                continue;
+            };
+            match PackageRecord::read(&path) {
+                Some(record) if directories.contains(Path::new(&record.directory).as_os_str()) => {
+                    store.add(PackageKey(key.to_owned()), record, self);
+                }
+                Some(_) => {}
+                None => _ = store.unreadable_records.insert(path),
+            }
+        }
+        if store.records == self.records && store.unreadable_records == self.unreadable_records {
+            self.clone()
+        } else {
+            Arc::new(store)
+        }
+    }
+
+    fn add(&mut self, key: PackageKey, record: PackageRecord, previous: &Self) {
+        let known = previous.packages.get(&record.directory).cloned();
+        let new = || StoredDirectory::new(self.path.join(&record.directory).into()).into();
+        let package = self.packages.entry(record.directory.clone());
+        package.or_insert_with(|| known.unwrap_or_else(new));
+        self.records.insert(key, record);
+    }
+
+    pub(crate) fn record(&self, key: &PackageKey) -> Option<&PackageRecord> {
+        self.records.get(key)
+    }
+
+    /// Whether a record refers to the directory with this name.
+    pub(crate) fn uses_directory(&self, name: &str) -> bool {
+        self.packages.contains_key(name)
+    }
+
+    /// The records that are damaged or have a newer format.
+    pub(crate) fn unreadable_records(&self) -> impl Iterator<Item = &Path> {
+        self.unreadable_records.iter().map(PathBuf::as_path)
+    }
+
+    /// Like [`Self::find`], for the arguments of a module call. An empty store costs no time.
+    pub(crate) fn find_call(&self, source: &str, version: Option<&str>) -> Option<StoredCopy<'_>> {
+        let source =
+            (!self.records.is_empty()).then(|| RemoteSource::from_call(source, version))?;
+        self.find(&source)
+    }
+
+    pub(crate) fn find(&self, source: &RemoteSource) -> Option<StoredCopy<'_>> {
+        let record = self.records.get(&source.package.key())?;
+        let names = record.root.split('/').chain(source.subdirectory.split('/'));
+        Some(StoredCopy {
+            directory: self.packages.get(&record.directory)?.descend(names)?,
+            current_at: record.current_at(),
+        })
+    }
+
+    /// The directory at an absolute, normalized path.
+    pub(crate) fn directory(&self, path: &Path) -> Option<&StoredDirectory> {
+        let path = Some(path).filter(|_| !self.packages.is_empty())?;
+        let below = path.strip_prefix(&self.path).ok()?.iter();
+        let mut names = below.map(|name| name.to_str().unwrap_or(".."));
+        self.packages.get(names.next()?)?.descend(names)
+    }
+
+    pub(crate) fn module(&self, directory: &Path) -> Option<&Arc<Module>> {
+        self.directory(directory)?.module()
+    }
+
+    pub(crate) fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
+        let mut files = self.directory(path.parent()?)?.files().iter();
+        files.find(|(stored, _)| **stored == *path)?.1.as_ref()
+    }
+}

@@ -1,0 +1,77 @@
+//! Finds the module of a call: in the workspace, in `.terraform/modules`, or in a stored package.
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use crate::inputs::config::Module;
+use crate::inputs::packages::PackageStore;
+use crate::inputs::project::loading::manifest::Manifest;
+
+use super::computed_calls::ModuleRequest;
+use super::module_sources::source_directory;
+
+/// The modules that one stack can call.
+pub(crate) struct AvailableModules<'a> {
+    /// The modules of the workspace and the installed ones, by directory.
+    pub(crate) modules: &'a HashMap<Arc<Path>, Arc<Module>>,
+    pub(crate) manifest: Option<&'a Manifest>,
+    pub(crate) packages: &'a PackageStore,
+}
+
+/// The module of one call.
+#[derive(Clone, Copy)]
+pub(super) struct CalledModule<'a> {
+    pub(super) module: &'a Arc<Module>,
+    /// Whether `init` may install another one.
+    pub(super) is_outdated: bool,
+    /// The time of the download, for a stored copy of a branch or of a range of versions.
+    pub(super) current_at: Option<SystemTime>,
+}
+
+impl<'a> AvailableModules<'a> {
+    /// `call_path` gives the names of the calls from the root module, joined with dots.
+    pub(super) fn find(
+        &self,
+        caller: &Module,
+        request: &ModuleRequest,
+        call_path: impl FnOnce() -> String,
+    ) -> Option<CalledModule<'a>> {
+        let (source, version) = (request.source.as_deref(), request.version.as_deref());
+        let find_installed = || self.manifest?.find(&call_path());
+        if let Some(directory) = source.and_then(|it| source_directory(caller, it)) {
+            // The last `init` shows which module the stack really calls.
+            let is_outdated =
+                request.is_guess && find_installed().is_none_or(|it| it.directory != directory);
+            return self.find_in_directory(&directory, is_outdated);
+        }
+        let installed = find_installed().and_then(|installed| {
+            let is_outdated = request.is_unknown || installed.is_outdated_for(source, version);
+            self.find_in_directory(&installed.directory, is_outdated)
+        });
+        let current = installed.filter(|it| !it.is_outdated);
+        current.or_else(|| self.find_stored(request)).or(installed)
+    }
+
+    fn find_in_directory(&self, directory: &Path, is_outdated: bool) -> Option<CalledModule<'a>> {
+        let stored = self.packages.module(directory);
+        Some(CalledModule {
+            module: stored.or_else(|| self.modules.get(directory))?,
+            is_outdated,
+            current_at: None,
+        })
+    }
+
+    fn find_stored(&self, request: &ModuleRequest) -> Option<CalledModule<'a>> {
+        let source = request.source.as_deref().filter(|_| !request.is_unknown)?;
+        let copy = self
+            .packages
+            .find_call(source, request.version.as_deref())?;
+        Some(CalledModule {
+            module: copy.directory.module()?,
+            is_outdated: request.is_guess,
+            current_at: copy.current_at,
+        })
+    }
+}

@@ -1,0 +1,55 @@
+//! The result of a refresh in an editor.
+
+use std::fmt;
+
+use serde_json::{Value, json};
+
+use crate::network::fetch::{FetchFailure, FetchSummary, PackageSummary};
+
+pub(super) struct RefreshSummary {
+    pub(super) states: FetchSummary,
+    pub(super) modules: PackageSummary,
+}
+
+impl RefreshSummary {
+    /// The stacks and then the packages that failed, and why.
+    pub(super) fn failures(&self) -> impl Iterator<Item = (&str, &FetchFailure)> {
+        let packages = self
+            .modules
+            .failures()
+            .map(|(it, failure)| (&*it.package, failure));
+        self.states.failures().chain(packages)
+    }
+
+    pub(super) fn to_json(&self) -> Value {
+        let failed = self.states.failures().map(|(stack, failure)| {
+            json!({ "stack": stack, "kind": failure.kind.as_str(), "message": failure.to_string() })
+        });
+        let mut json = json!({
+            "summary": self.to_string(),
+            "refreshed": self.states.fetched_count(),
+            "failed": Vec::from_iter(failed),
+            "cancelled": self.states.is_cancelled() || self.modules.is_cancelled(),
+        });
+        if !self.modules.results.is_empty() {
+            let failed = self.modules.failures().map(|(it, failure)| {
+                json!({ "package": it.package, "stack": it.stack, "message": failure.to_string() })
+            });
+            let downloaded = self.modules.written_files().count();
+            json["modules"] = json!({ "downloaded": downloaded, "failed": Vec::from_iter(failed) });
+        }
+        json
+    }
+}
+
+impl fmt::Display for RefreshSummary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.modules.results.is_empty() {
+            self.states.fmt(f)
+        } else if self.states.results.is_empty() {
+            self.modules.fmt(f)
+        } else {
+            write!(f, "{}; {}", self.states, self.modules)
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! Lets the user's own tool download one package into a temporary directory, so that logins and
+//! mirrors work.
+//!
+//! The call names a directory that the package lacks. The tool then stops right after the download:
+//! it follows no nested source, and asks for no input.
+
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+use std::time::SystemTime;
+
+use regex::Regex;
+use tempfile::TempDir;
+use tokio::time::Instant;
+
+use crate::base::files::read_text;
+use crate::inputs::packages::Package;
+use crate::inputs::settings::Tool;
+use crate::network::fetch::command::{
+    StdoutReader, ToolCall, ToolCommand, ToolExit, ToolOutput, run_tool,
+};
+use crate::network::fetch::init::private_temporary_directory;
+use crate::network::fetch::pull::{FailureKind, FetchFailure};
+use crate::network::fetch::tool::MissingTool;
+use crate::network::fetch::tool_errors;
+
+use super::save::{FinishedDownload, save};
+use super::{DownloadContext, PackageOutcome, PackageRequest};
+
+const ABSENT_DIRECTORY: &str = "gantrycd-absent";
+
+/// The directory into which the tool downloads the call `package`.
+const INSTALL_DIRECTORY: &str = ".terraform/modules/package";
+
+/// The tool prints two lines about a download.
+const MAX_STDOUT_BYTES: u64 = 64 * 1024;
+
+pub(super) async fn download(
+    context: &DownloadContext,
+    request: &PackageRequest,
+) -> PackageOutcome {
+    if context.cancel.is_cancelled() {
+        return PackageOutcome::Cancelled;
+    }
+    (download_and_save(context, request).await).unwrap_or_else(PackageOutcome::Failed)
+}
+
+async fn download_and_save(
+    context: &DownloadContext,
+    request: &PackageRequest,
+) -> Result<PackageOutcome, FetchFailure> {
+    let not_written = |error: io::Error| {
+        FetchFailure::new(
+            FailureKind::NotWritten,
+            format!("it cannot be stored: {error}"),
+        )
+    };
+    let package = request.source.package.clone();
+    let directory = find_start_directory(context, request);
+    let (tool, program) = select_tool(context, &directory, request.tool)
+        .map_err(|missing| FetchFailure::new(FailureKind::ToolMissing, missing.to_string()))?;
+    let temporary = write_call(&package).map_err(not_written)?;
+    let started_at = SystemTime::now();
+    let call = ToolCall {
+        program,
+        directory: &directory,
+        temporary: Some(temporary.path()),
+        workspace: None,
+        deadline: Instant::now() + context.timeout,
+        cancel: &context.cancel,
+    };
+    let output = run_tool(ToolCommand::Get, call, read_stdout).await;
+    if matches!(output.exit, ToolExit::Cancelled) {
+        return Ok(PackageOutcome::Cancelled);
+    }
+    let root = find_root(&output).ok_or_else(|| describe_failure(context, tool, &output))?;
+    let (workspace, force) = (context.root.clone(), context.force);
+    let saved = tokio::task::spawn_blocking(move || {
+        let files = temporary.path().join(INSTALL_DIRECTORY);
+        let download = FinishedDownload {
+            is_pinned: is_pinned(&package, &files),
+            package,
+            files,
+            root,
+            started_at,
+        };
+        save(&workspace, download, force)
+    });
+    let saved = saved.await.map_err(io::Error::other).and_then(|it| it);
+    saved.map_err(not_written).map(PackageOutcome::Downloaded)
+}
+
+/// Version managers look for their files from this directory. That of a generated unit may not exist.
+fn find_start_directory(context: &DownloadContext, request: &PackageRequest) -> PathBuf {
+    let directory = context.root.join(&*request.directory);
+    let existing = directory.ancestors().find(|it| it.is_dir());
+    existing.unwrap_or(&context.root).to_owned()
+}
+
+/// Both tools download the same files, so only a setting requires one of them.
+fn select_tool<'a>(
+    context: &'a DownloadContext,
+    directory: &Path,
+    setting: Option<Tool>,
+) -> Result<(Tool, &'a Path), MissingTool> {
+    match context.tools.select(&context.root, directory, setting) {
+        Err(_) if setting.is_none() => context.tools.first().ok_or(MissingTool::Any),
+        selected => selected,
+    }
+}
+
+/// Creates a root module with one call.
+fn write_call(package: &Package) -> io::Result<TempDir> {
+    let quote = |text: &str| {
+        let quoted = serde_json::Value::from(text).to_string();
+        quoted.replace("${", "$${").replace("%{", "%%{")
+    };
+    let (source, version) = package.to_call(ABSENT_DIRECTORY);
+    let version = version.map(|it| format!("  version = {}\n", quote(it)));
+    let (source, version) = (quote(&source), version.unwrap_or_default());
+    let directory = private_temporary_directory()?;
+    let text = format!("module \"package\" {{\n  source = {source}\n{version}}}\n");
+    std::fs::write(directory.path().join("main.tf"), text)?;
+    Ok(directory)
+}
+
+fn read_stdout(stdout: &mut StdoutReader) -> String {
+    let mut bytes = Vec::new();
+    _ = stdout.take(MAX_STDOUT_BYTES).read_to_end(&mut bytes);
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+/// The path in the download at which sources start. `None` unless the tool confirms that the
+/// download is complete: a broken archive leaves some of its files behind.
+fn find_root(output: &ToolOutput<String>) -> Option<String> {
+    let ToolExit::Exited(status) = output.exit else {
+        return None;
+    };
+    // A registry can put a directory before that of the call.
+    let from_registry = output.parsed.as_ref()?.lines().find_map(|line| {
+        let line = line.trim_end().replace('\\', "/");
+        let (_, below) = line.split_once(&format!("- package in {INSTALL_DIRECTORY}/"))?;
+        Some(below.strip_suffix(ABSENT_DIRECTORY)?.to_owned())
+    });
+    let is_complete = status.success()
+        || (output.stderr).contains(&format!("subdir \"{ABSENT_DIRECTORY}\" not found"));
+    from_registry.or_else(|| is_complete.then(String::new))
+}
+
+fn describe_failure(
+    context: &DownloadContext,
+    tool: Tool,
+    output: &ToolOutput<String>,
+) -> FetchFailure {
+    // The tool quotes our call, and repeats the address before it gives the reason.
+    static REPETITIONS: LazyLock<Regex> = LazyLock::new(|| {
+        let excerpt = r"(?m:^ +(?:on main\.tf line |\d+: ).*\n)";
+        let address = r#"(?s:Could not download module.*?":\s+(?:error\s+downloading\s+'.*?':)?)"#;
+        Regex::new(&format!("{excerpt}|{address}")).expect("the pattern is valid")
+    });
+    let (kind, message) = output.exit.describe_failure(tool.as_str(), context.timeout);
+    let stderr = REPETITIONS.replace_all(&output.stderr, "");
+    FetchFailure {
+        kind,
+        message,
+        tool_message: tool_errors::summarize(&stderr, &context.secrets),
+    }
+}
+
+/// Whether each download gives the same files. Only the clone shows whether `ref` names a branch.
+fn is_pinned(package: &Package, files: &Path) -> bool {
+    let git = files.join(".git");
+    if matches!(package, Package::Registry { .. }) || !git.exists() {
+        return package.names_one_version();
+    }
+    let read = |name: &str| read_text(&git.join(name)).unwrap_or_default();
+    let (head, references) = (read("HEAD"), read("packed-refs"));
+    package.revision().is_some_and(|revision| {
+        let tag = revision
+            .trim_start_matches("refs/")
+            .trim_start_matches("tags/");
+        let tag = format!(" refs/tags/{tag}");
+        let is_tag = references.lines().any(|line| line.ends_with(&tag));
+        !head.starts_with("ref:") && (is_tag || head.starts_with(&revision))
+    })
+}

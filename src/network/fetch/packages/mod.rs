@@ -1,0 +1,131 @@
+//! Downloads the remote modules of stacks and units, and the modules that those call.
+
+mod download;
+mod requests;
+mod save;
+mod summary;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{StreamExt as _, stream};
+
+use crate::engine::analysis::Snapshot;
+use crate::inputs::packages::{PackageKey, PackageStore};
+use crate::inputs::settings::StateSettings;
+
+use super::CancelToken;
+use super::tool::InstalledTools;
+use super::tool_errors::environment_secrets;
+use download::download;
+use requests::NestedSources;
+
+pub(crate) use requests::{PackageRequest, find_package_requests};
+pub(crate) use summary::{PackageOutcome, PackageResult, PackageSummary};
+
+/// The parameters of one run.
+pub(crate) struct PackageRun {
+    /// The workspace that gets the packages.
+    pub snapshot: Snapshot,
+    pub requests: Vec<PackageRequest>,
+    /// The time limit for one package, and how many are downloaded at the same time.
+    pub settings: StateSettings,
+    /// Whether pinned packages are downloaded again.
+    pub force: bool,
+    pub cancel: CancelToken,
+}
+
+/// Shared by all downloads of one run.
+struct DownloadContext {
+    root: Arc<Path>,
+    tools: InstalledTools,
+    timeout: Duration,
+    force: bool,
+    cancel: CancelToken,
+    /// Values that are masked in the tool's messages.
+    secrets: Vec<String>,
+}
+
+impl PackageRun {
+    /// Must be called within tokio. `on_result` gets each result and the number of packages that are
+    /// known so far.
+    pub async fn run(self, on_result: impl Fn(&PackageResult, usize)) -> PackageSummary {
+        let context = DownloadContext {
+            root: self.snapshot.root.clone(),
+            tools: InstalledTools::from_environment(),
+            timeout: self.settings.timeout(),
+            force: self.force,
+            cancel: self.cancel,
+            secrets: environment_secrets(),
+        };
+        let first_store = self.snapshot.packages.reload(&context.root);
+        let (mut store, mut requests) = (first_store.clone(), self.requests);
+        let (mut seen, mut nested) = (BTreeSet::new(), NestedSources::default());
+        let mut results = Vec::new();
+        // Each round reveals the sources of the next one.
+        while !requests.is_empty() {
+            let packages = group_new_packages(&requests, &mut seen);
+            let total = results.len() + packages.len();
+            let fetches =
+                Vec::from_iter(packages.into_iter().map(|it| fetch(&context, &store, it)));
+            let mut fetches = stream::iter(fetches).buffer_unordered(self.settings.parallelism);
+            while let Some(result) = fetches.next().await {
+                on_result(&result, total);
+                results.push(result);
+            }
+            drop(fetches);
+            store = store.reload(&context.root);
+            for request in std::mem::take(&mut requests) {
+                match nested.find(&store, &request) {
+                    Ok(found) => requests.extend(found),
+                    Err(failure) => {
+                        let result = PackageResult::new(&request, PackageOutcome::Failed(failure));
+                        on_result(&result, results.len() + 1);
+                        results.push(result);
+                    }
+                }
+            }
+        }
+        save::remove_replaced(&context.root, &first_store, &store, &seen);
+        PackageSummary { results }
+    }
+}
+
+/// The packages that no earlier round had, each with the requests for its distinct spellings.
+fn group_new_packages(
+    requests: &[PackageRequest],
+    seen: &mut BTreeSet<PackageKey>,
+) -> Vec<Vec<PackageRequest>> {
+    let mut by_key: BTreeMap<PackageKey, Vec<PackageRequest>> = BTreeMap::new();
+    for request in requests {
+        let package = &request.source.package;
+        let spellings = by_key.entry(package.key()).or_default();
+        if spellings.iter().all(|it| it.source.package != *package) {
+            spellings.push(request.clone());
+        }
+    }
+    by_key.retain(|key, _| seen.insert(key.clone()));
+    by_key.into_values().collect()
+}
+
+/// Tries each spelling of a package, because the user may have a login for only one of them.
+async fn fetch(
+    context: &DownloadContext,
+    store: &PackageStore,
+    spellings: Vec<PackageRequest>,
+) -> PackageResult {
+    let first = &spellings[0];
+    let record = store.record(&first.source.package.key());
+    if record.is_some_and(|it| it.is_pinned) && !context.force {
+        return PackageResult::new(first, PackageOutcome::AlreadyStored);
+    }
+    let mut result = PackageResult::new(first, download(context, first).await);
+    for request in &spellings[1..] {
+        if result.failure().is_some() {
+            result = PackageResult::new(request, download(context, request).await);
+        }
+    }
+    result
+}

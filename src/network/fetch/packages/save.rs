@@ -1,0 +1,151 @@
+//! Copies a download into the store, completely or not at all.
+//!
+//! The store gets only directories and regular files, so no later path can leave it.
+
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
+use std::fs::{self, File};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use sha2::{Digest as _, Sha256};
+
+use crate::base::files;
+use crate::inputs::packages::{
+    PACKAGE_DIRECTORY, Package, PackageKey, PackageRecord, PackageStore,
+};
+use crate::network::fetch::store::{create_cache_directory, write_private};
+
+/// The starts of names that tools use for their own data, which can include a login.
+const TOOL_DATA: [&str; 5] = [".git", ".hg", ".terraform", ".terragrunt", ".gantrycd"];
+
+pub(super) struct FinishedDownload {
+    pub(super) package: Package,
+    /// The directory with the files. For a `file://` source, it can be a link.
+    pub(super) files: PathBuf,
+    /// The path in that directory at which sources start.
+    pub(super) root: String,
+    pub(super) is_pinned: bool,
+    pub(super) started_at: SystemTime,
+}
+
+/// Returns the path of the new record. With `force`, it also replaces files that are stored already.
+pub(super) fn save(
+    workspace: &Path,
+    download: FinishedDownload,
+    force: bool,
+) -> io::Result<PathBuf> {
+    let store = workspace.join(PACKAGE_DIRECTORY);
+    create_cache_directory(workspace, &store)?;
+    let unfinished = tempfile::Builder::new()
+        .prefix(".new-")
+        .tempdir_in(&store)?;
+    let copy = unfinished.path().join("new");
+    let source = download.files.canonicalize()?;
+    let mut copier = PackageCopier {
+        package: &source,
+        is_local: download.files.is_symlink(),
+        hash: Sha256::new(),
+    };
+    copier.copy_directory(&source, &copy, true)?;
+    let name = download.package.directory_name(&copier.hash.finalize());
+    let target = store.join(&name);
+    let is_stored = || target.symlink_metadata().is_ok_and(|it| it.is_dir());
+    if force || !is_stored() {
+        // Usually nothing is there.
+        _ = fs::rename(&target, unfinished.path().join("old"));
+        // Another download can store the same files at the same time.
+        fs::rename(&copy, &target).or_else(|error| is_stored().then_some(()).ok_or(error))?;
+    }
+    let record = PackageRecord::new(name, download.root, download.is_pinned, download.started_at);
+    let path = PackageRecord::path(workspace, &download.package.key());
+    write_private(workspace, &path, |file| {
+        Ok(serde_json::to_writer(file, &record)?)
+    })?;
+    Ok(path)
+}
+
+/// Deletes the earlier files of these packages, unless a record still refers to them.
+pub(super) fn remove_replaced(
+    workspace: &Path,
+    before: &PackageStore,
+    after: &PackageStore,
+    packages: &BTreeSet<PackageKey>,
+) {
+    let records = packages.iter().filter(|key| after.record(key).is_some());
+    for old in records.filter_map(|key| before.record(key)) {
+        if !after.uses_directory(&old.directory) {
+            // Files that stay only take up space.
+            _ = fs::remove_dir_all(workspace.join(PACKAGE_DIRECTORY).join(&old.directory));
+        }
+    }
+}
+
+struct PackageCopier<'a> {
+    /// The real path of the download.
+    package: &'a Path,
+    /// Whether that is a directory of the user, whose hidden files can be secrets.
+    is_local: bool,
+    /// Stands for all names and contents.
+    hash: Sha256,
+}
+
+impl PackageCopier<'_> {
+    /// Follows no link to a directory within another such link, so that cycles end.
+    fn copy_directory(&mut self, from: &Path, to: &Path, follows_links: bool) -> io::Result<()> {
+        fs::create_dir(to)?;
+        let names = fs::read_dir(from)?.map(|entry| Ok(entry?.file_name()));
+        let mut names = names.collect::<io::Result<Vec<_>>>()?;
+        names.retain(|name| !self.is_left_out(name));
+        names.sort();
+        self.hash.update((names.len() as u64).to_le_bytes());
+        for name in names {
+            self.add_to_hash(name.as_encoded_bytes());
+            let (entry, to) = (from.join(&name), to.join(&name));
+            let is_link = entry.is_symlink();
+            let real = if is_link {
+                self.follow(&entry)
+            } else {
+                Some(entry)
+            };
+            self.hash
+                .update([u8::from(real.as_deref().is_some_and(Path::is_file))]);
+            match real {
+                Some(real) if real.is_file() => self.copy_file(&real, &to)?,
+                Some(real) if real.is_dir() && (follows_links || !is_link) => {
+                    self.copy_directory(&real, &to, follows_links && !is_link)?;
+                }
+                // In place of a file, an empty directory shows that the content is unknown.
+                _ => fs::create_dir(to)?,
+            }
+        }
+        Ok(())
+    }
+
+    fn copy_file(&mut self, from: &Path, to: &Path) -> io::Result<()> {
+        let content = files::read(from)?;
+        self.add_to_hash(&content);
+        let mut file = File::create_new(to)?;
+        file.write_all(&content)?;
+        file.sync_all()
+    }
+
+    /// The target of a link, if it is a part of the package that is copied too.
+    fn follow(&self, link: &Path) -> Option<PathBuf> {
+        let target = link.canonicalize().ok()?;
+        let below = target.strip_prefix(self.package).ok()?;
+        let is_copied = below.iter().all(|name| !self.is_left_out(name));
+        is_copied.then_some(target)
+    }
+
+    fn is_left_out(&self, name: &OsStr) -> bool {
+        let starts_with = |start: &str| name.as_encoded_bytes().starts_with(start.as_bytes());
+        TOOL_DATA.into_iter().any(starts_with) || self.is_local && starts_with(".")
+    }
+
+    fn add_to_hash(&mut self, bytes: &[u8]) {
+        self.hash.update((bytes.len() as u64).to_le_bytes());
+        self.hash.update(bytes);
+    }
+}

@@ -1,0 +1,99 @@
+//! The results of downloading packages.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use crate::base::text::count_noun;
+use crate::network::fetch::pull::FetchFailure;
+
+use super::PackageRequest;
+
+#[derive(Debug)]
+pub(crate) enum PackageOutcome {
+    /// With the absolute path of its record.
+    Downloaded(PathBuf),
+    /// It is pinned, and an earlier run has stored it.
+    AlreadyStored,
+    Cancelled,
+    /// An older copy stays.
+    Failed(FetchFailure),
+}
+
+#[derive(Debug)]
+pub(crate) struct PackageResult {
+    /// The address and the version, without a login.
+    pub package: String,
+    /// One of the stacks that need the package.
+    pub stack: Box<str>,
+    pub outcome: PackageOutcome,
+}
+
+#[derive(Default, Debug)]
+pub(crate) struct PackageSummary {
+    pub results: Vec<PackageResult>,
+}
+
+impl PackageResult {
+    pub(super) fn new(request: &PackageRequest, outcome: PackageOutcome) -> Self {
+        Self {
+            package: request.source.package.to_string(),
+            stack: request.stack.clone(),
+            outcome,
+        }
+    }
+
+    pub(crate) fn failure(&self) -> Option<&FetchFailure> {
+        match &self.outcome {
+            PackageOutcome::Failed(failure) => Some(failure),
+            _ => None,
+        }
+    }
+}
+
+impl PackageSummary {
+    fn count(&self, is_counted: fn(&PackageOutcome) -> bool) -> usize {
+        let outcomes = self.results.iter().map(|result| &result.outcome);
+        outcomes.filter(|outcome| is_counted(outcome)).count()
+    }
+
+    /// The records that the run wrote.
+    pub(crate) fn written_files(&self) -> impl Iterator<Item = &PathBuf> {
+        self.results.iter().filter_map(|it| match &it.outcome {
+            PackageOutcome::Downloaded(path) => Some(path),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn failures(&self) -> impl Iterator<Item = (&PackageResult, &FetchFailure)> {
+        let results = self.results.iter();
+        results.filter_map(|result| Some((result, result.failure()?)))
+    }
+
+    pub(crate) fn is_cancelled(&self) -> bool {
+        self.count(|it| matches!(it, PackageOutcome::Cancelled)) > 0
+    }
+}
+
+impl fmt::Display for PackageSummary {
+    /// How many packages were downloaded, and what happened to the others, without a full stop.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.results.is_empty() {
+            return f.write_str("no module to download: no stack has a known remote source");
+        }
+        let downloaded = count_noun(self.written_files().count(), "module package");
+        write!(f, "{downloaded} downloaded")?;
+        let others = [
+            (
+                self.count(|it| matches!(it, PackageOutcome::AlreadyStored)),
+                "already stored",
+            ),
+            (
+                self.count(|it| matches!(it, PackageOutcome::Cancelled)),
+                "cancelled",
+            ),
+            (self.failures().count(), "failed"),
+        ];
+        let mut others = others.into_iter().filter(|(count, _)| *count > 0);
+        others.try_for_each(|(count, state)| write!(f, ", {count} {state}"))
+    }
+}

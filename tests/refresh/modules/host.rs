@@ -1,0 +1,92 @@
+//! A registry and a server for archives, on the loopback interface.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::thread;
+
+use parking_lot::Mutex;
+use serde_json::json;
+
+/// Serves the files of a directory. Its file `NAME-VERSION.tgz` is also a version of the module
+/// `acme/NAME/aws`, whose files are in the directory `top` of the archive.
+pub struct PackageHost {
+    /// `127.0.0.1:PORT`
+    pub host: String,
+    downloads: Arc<Mutex<Vec<String>>>,
+}
+
+impl PackageHost {
+    pub fn start(directory: PathBuf) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let server = Self {
+            host: listener.local_addr().unwrap().to_string(),
+            downloads: Arc::default(),
+        };
+        let downloads = server.downloads.clone();
+        thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                answer(&stream, &directory, &downloads);
+            }
+        });
+        server
+    }
+
+    /// The settings that make this the default registry of both tools.
+    pub fn tool_settings(&self) -> String {
+        let services = format!(
+            "services = {{ \"modules.v1\" = \"http://{}/v1/\" }}",
+            self.host
+        );
+        ["registry.opentofu.org", "registry.terraform.io"]
+            .map(|name| format!("host \"{name}\" {{ {services} }}\n"))
+            .concat()
+    }
+
+    /// The files that were downloaded since the last call, sorted.
+    pub fn take_downloads(&self) -> Vec<String> {
+        let mut downloads = std::mem::take(&mut *self.downloads.lock());
+        downloads.sort();
+        downloads
+    }
+}
+
+fn answer(mut stream: &TcpStream, directory: &Path, downloads: &Mutex<Vec<String>>) -> Option<()> {
+    let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    while reader.read_line(&mut head).ok()? > "\r\n".len() {}
+    let path = head.split([' ', '?']).nth(1)?;
+    let (mut status, mut header, mut body) = (200, String::new(), Vec::new());
+    match Vec::from_iter(path.split('/').skip(1))[..] {
+        ["v1", "acme", name, "aws", "versions"] => {
+            let versions = fs::read_dir(directory).ok()?.flatten().filter_map(|file| {
+                let file = file.file_name().into_string().ok()?;
+                let version = file.strip_prefix(name)?.strip_prefix('-')?;
+                Some(json!({ "version": version.strip_suffix(".tgz")? }))
+            });
+            let answer = json!({ "modules": [{ "versions": Vec::from_iter(versions) }] });
+            body = answer.to_string().into();
+        }
+        ["v1", "acme", name, "aws", version, "download"] => {
+            let host = stream.local_addr().ok()?;
+            status = 204;
+            header = format!("X-Terraform-Get: http://{host}/{name}-{version}.tgz//top\r\n");
+        }
+        [file] if directory.join(file).is_file() => {
+            body = fs::read(directory.join(file)).ok()?;
+            downloads
+                .lock()
+                .extend(head.starts_with("GET").then(|| file.to_owned()));
+        }
+        _ => status = 404,
+    }
+    let length = body.len();
+    let response = format!(
+        "HTTP/1.1 {status} X\r\n{header}Content-Length: {length}\r\nConnection: close\r\n\r\n"
+    );
+    stream.write_all(response.as_bytes()).ok()?;
+    stream
+        .write_all(if head.starts_with("GET") { &body } else { &[] })
+        .ok()
+}
