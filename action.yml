@@ -11,6 +11,8 @@ inputs:
   refresh:
     description: Whether to fetch all remote states first, with the credentials of the job
     default: "false"
+  modules:
+    description: Whether to download remote modules first. By default, the same as `refresh`
   all-workspaces:
     description: Whether `refresh` fetches all Terraform workspaces, and not only `default`
     default: "true"
@@ -71,6 +73,7 @@ runs:
       env:
         INPUT_CHECK: ${{ inputs.check }}
         INPUT_REFRESH: ${{ inputs.refresh }}
+        INPUT_MODULES: ${{ inputs.modules }}
         INPUT_ALL_WORKSPACES: ${{ inputs.all-workspaces }}
         INPUT_REQUIRE_STATES: ${{ inputs.require-states }}
         INPUT_PLANS: ${{ inputs.plans }}

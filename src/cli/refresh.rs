@@ -19,6 +19,7 @@ use crate::network::fetch::{
 use crate::views::setup::{Advisor, NextStep, Proposal};
 
 use super::progress;
+use super::since::RevisionLookup;
 use super::stack_argument::possible_names;
 
 /// Arguments of `refresh`.
@@ -41,6 +42,9 @@ pub(super) struct RefreshArgs {
     /// except with --all or --changed
     #[arg(long)]
     modules: bool,
+    /// Also download the older modules that `check --since REV` needs
+    #[arg(long, value_name = "REV", requires = "modules")]
+    since: Option<String>,
     /// The Terraform workspace of each stack. Default: the workspaces that have a cached state
     #[arg(long = "workspace", value_name = "NAME")]
     workspaces: Vec<String>,
@@ -105,15 +109,27 @@ impl RefreshEnd {
 
 /// Downloads states, and then modules: a copy of a branch must not be older than the state.
 pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
-    let snapshot = super::load_workspace(&arguments.workspace.directory)?.snapshot;
+    let (snapshot, older) = load_snapshots(arguments)?;
     let mut end = RefreshEnd::Done;
     if !arguments.modules || arguments.all || arguments.changed {
         end = refresh_states(arguments, snapshot.clone())?;
     }
     if arguments.modules && end != RefreshEnd::Cancelled {
-        end = end.max(modules::refresh_modules(arguments, snapshot)?);
+        end = end.max(modules::refresh_modules(arguments, snapshot, older)?);
     }
     Ok(ExitCode::from(end as u8))
+}
+
+/// The workspace as it is, and as it was at the merge base of `--since`.
+fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Option<Snapshot>), String> {
+    let directory = &arguments.workspace.directory;
+    let mut loaded = super::load_workspace(directory)?;
+    let mut older = None;
+    if let Some(revision) = &arguments.since {
+        let change = RevisionLookup::start(&super::resolve(directory)?, revision).finish()?;
+        older = Some(change.analyse_older(&mut loaded).snapshot);
+    }
+    Ok((loaded.snapshot, older))
 }
 
 fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<RefreshEnd, String> {

@@ -21,7 +21,7 @@ use tower_lsp::ls_types::{MessageType, ProgressToken};
 use crate::inputs::settings::Settings;
 use crate::network::fetch::{
     CancelToken, FetchOutcome, FetchProgress, FetchRun, FetchSummary, PackageRun, PackageSummary,
-    find_package_requests, stack_states_json,
+    StackFilter, find_package_requests, stack_states_json,
 };
 
 use super::command_error::CommandError;
@@ -301,16 +301,9 @@ impl Session {
                 .map(|index| snapshot.stacks.lazy(index).directory.clone())
                 .collect();
             (workspace.states).retain(|target| directories.contains(&target.directory));
-            let names = Vec::from_iter(
-                directories
-                    .iter()
-                    .map(|it| it.to_string_lossy().into_owned()),
-            );
-            let modules = find_package_requests(snapshot, &workspace.settings, &names);
-            workspace.modules = modules
-                .ok()
-                .filter(|_| !names.is_empty())
-                .unwrap_or_default();
+            let names = directories.iter().map(|it| it.to_string_lossy().into());
+            let stacks = StackFilter::Named(names.collect());
+            workspace.modules = find_package_requests(snapshot, &workspace.settings, &stacks);
         }
         self.fetch_in_background(workspace_targets).await;
     }

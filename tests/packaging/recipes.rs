@@ -168,6 +168,30 @@ fn the_action_needs_no_state_with_since() {
 }
 
 #[test]
+fn the_action_downloads_modules_and_only_warns_about_a_failure() {
+    let Some(Repository { files, .. }) = Repository::new() else {
+        return;
+    };
+    let module = Example::empty();
+    module.write("here/main.tf", "output \"o\" { value = 1 }\n");
+    let call = |name: &str| {
+        let source = format!("file://{}", module.path(name).display());
+        format!("module \"{name}\" {{ source = \"{source}\" }}\n")
+    };
+    files.write("live/web/calls.tf", call("here") + &call("gone"));
+    let mut job = Job::new(&files);
+    let code = job.run_action(&json!({ "modules": "true", "since": "HEAD^" }));
+    assert_eq!(code, 0, "{}", job.log);
+    for part in [
+        "1 module package downloaded, 1 failed",
+        "::warning title=gantrycd-ls::Some modules",
+    ] {
+        assert!(job.log.contains(part), "{}", job.log);
+    }
+    assert!(job.summary().contains("1 module that is not installed"));
+}
+
+#[test]
 fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
     let Some(Repository { files, _states }) = Repository::new() else {
         return;

@@ -6,20 +6,23 @@ use crate::cli::{print, print_message, progress};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::Settings;
 use crate::network::fetch::{
-    CancelToken, PackageOutcome, PackageResult, PackageRun, find_package_requests,
+    CancelToken, PackageOutcome, PackageResult, PackageRun, StackFilter, find_package_requests,
+    find_stacks,
 };
 
 use super::{RefreshArgs, RefreshEnd, resolve_argument, run_until_interrupted};
 
+/// `older` is the workspace at another revision, whose modules are downloaded too.
 pub(super) fn refresh_modules(
     arguments: &RefreshArgs,
     snapshot: Snapshot,
+    older: Option<Snapshot>,
 ) -> Result<RefreshEnd, String> {
     let settings = Settings::merged(&snapshot, &Settings::default()).states;
-    let resolve = |it: &String| resolve_argument(&snapshot, &arguments.workspace.directory, it);
-    let names = Vec::from_iter(arguments.stacks.iter().map(resolve));
-    let requests =
-        find_package_requests(&snapshot, &settings, &names).map_err(|it| it.to_string())?;
+    let stacks = select_stacks(arguments, &snapshot)?;
+    let snapshots = std::iter::once(&snapshot).chain(&older);
+    let requests = snapshots.flat_map(|it| find_package_requests(it, &settings, &stacks));
+    let requests = requests.collect();
     let cancel = CancelToken::default();
     let run = PackageRun {
         snapshot,
@@ -35,6 +38,18 @@ pub(super) fn refresh_modules(
     print(&format!("{summary}\n"))?;
     let has_failure = summary.failures().next().is_some();
     Ok(RefreshEnd::new(summary.is_cancelled(), has_failure))
+}
+
+fn select_stacks(arguments: &RefreshArgs, snapshot: &Snapshot) -> Result<StackFilter, String> {
+    if arguments.stacks.is_empty() {
+        return Ok(StackFilter::All);
+    }
+    let resolve = |it: &String| resolve_argument(snapshot, &arguments.workspace.directory, it);
+    let names = Vec::from_iter(arguments.stacks.iter().map(resolve));
+    for name in &names {
+        find_stacks(snapshot, name).map_err(|it| it.to_string())?;
+    }
+    Ok(StackFilter::Named(names))
 }
 
 /// Updates the progress bar, and prints a line for each download.

@@ -58,16 +58,6 @@ impl FetchRequest {
         })
     }
 
-    fn find_modules(&self, snapshot: &Snapshot, settings: &StateSettings) -> Vec<PackageRequest> {
-        let find = |names: &[String]| find_package_requests(snapshot, settings, names);
-        let selections = match &self.stacks {
-            StackFilter::Named(names) => Vec::from_iter(names.chunks(1).map(find)),
-            StackFilter::All | StackFilter::Changed => vec![find(&[])],
-        };
-        // A name can have a Terraform workspace that is no stack yet.
-        selections.into_iter().flatten().flatten().collect()
-    }
-
     /// The selected stacks of each workspace. Workspaces without a named stack are left out.
     ///
     /// # Errors
@@ -92,7 +82,7 @@ impl FetchRequest {
             match select_targets(snapshot, &settings.states, &selection) {
                 Ok(states) => workspace_targets.push(WorkspaceTargets {
                     snapshot: snapshot.clone(),
-                    modules: self.find_modules(snapshot, &settings.states),
+                    modules: find_package_requests(snapshot, &settings.states, &self.stacks),
                     settings: settings.states,
                     states,
                 }),

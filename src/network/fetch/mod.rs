@@ -26,7 +26,7 @@ mod workspaces;
 pub(crate) use import::import_state;
 pub(crate) use packages::{
     PackageOutcome, PackageRequest, PackageResult, PackageRun, PackageSummary,
-    find_package_requests,
+    find_package_requests, find_stacks,
 };
 pub(crate) use pull::{FetchFailure, FetchOutcome};
 pub(crate) use run::{FetchProgress, FetchRun, FetchSummary};

@@ -3,6 +3,7 @@
 mod editor;
 mod host;
 mod safety;
+mod since;
 mod sources;
 mod units;
 mod versions;

@@ -9,7 +9,7 @@ use crate::inputs::packages::{PackageStore, RemoteSource};
 use crate::inputs::project::{StackInput, is_path, local_directories, normalize};
 use crate::inputs::settings::{StateSettings, Tool, compile_glob};
 use crate::network::fetch::pull::{FailureKind, FetchFailure};
-use crate::network::fetch::targets::{TargetError, unknown_stack};
+use crate::network::fetch::targets::{StackFilter, TargetError, unknown_stack};
 
 /// A remote source, and one of the stacks that need it.
 #[derive(Clone)]
@@ -22,20 +22,19 @@ pub(crate) struct PackageRequest {
     pub(super) tool: Option<Tool>,
 }
 
-/// The distinct remote sources of the stacks that match `names`: names, globs or directories.
-/// Without names, all stacks count.
+/// The distinct remote sources of some stacks. A name that matches no stack adds none.
 pub(crate) fn find_package_requests(
     snapshot: &Snapshot,
     settings: &StateSettings,
-    names: &[String],
-) -> Result<Vec<PackageRequest>, TargetError> {
-    let mut stacks: Vec<&StackInput> = Vec::new();
-    if names.is_empty() {
-        stacks.extend(all_stacks(snapshot));
-    }
-    for name in names {
-        stacks.extend(find_stacks(snapshot, name.trim_end_matches('/'))?);
-    }
+    filter: &StackFilter,
+) -> Vec<PackageRequest> {
+    let stacks: Vec<_> = match filter {
+        StackFilter::All | StackFilter::Changed => all_stacks(snapshot).collect(),
+        StackFilter::Named(names) => {
+            let found = names.iter().filter_map(|it| find_stacks(snapshot, it).ok());
+            found.flatten().collect()
+        }
+    };
     let mut by_source = BTreeMap::new();
     for stack in stacks {
         let calls = stack.tree.iter().flat_map(|tree| &tree.remote_calls);
@@ -55,7 +54,7 @@ pub(crate) fn find_package_requests(
         directory: snapshot.relative(&stack.directory),
         tool: settings.tool(stack.settings_name()),
     });
-    Ok(requests.collect())
+    requests.collect()
 }
 
 fn all_stacks(snapshot: &Snapshot) -> impl Iterator<Item = &StackInput> {
@@ -65,7 +64,12 @@ fn all_stacks(snapshot: &Snapshot) -> impl Iterator<Item = &StackInput> {
         .map(|stack| -> &StackInput { stack })
 }
 
-fn find_stacks<'a>(snapshot: &'a Snapshot, name: &str) -> Result<Vec<&'a StackInput>, TargetError> {
+/// The stacks that match a name, a directory or a glob, with any backend.
+pub(crate) fn find_stacks<'a>(
+    snapshot: &'a Snapshot,
+    name: &str,
+) -> Result<Vec<&'a StackInput>, TargetError> {
+    let name = name.trim_end_matches('/');
     let path = normalize(&snapshot.root.join(name));
     let is_named = |stack: &&StackInput| *stack.name == *name || stack.directory.starts_with(&path);
     let mut found = Vec::from_iter(all_stacks(snapshot).filter(is_named));

@@ -1,0 +1,79 @@
+//! Remote modules in the change under review, without any state.
+
+use super::Shop;
+
+const TOPIC: &str = "variable \"name\" {}\nresource \"aws_sns_topic\" \"t\" { name = var.name }\n";
+
+/// A fresh clone in which `billing` reads the topic of `orders`. No provider block names an account.
+fn clone() -> Option<Shop> {
+    let shop = Shop::with_opentofu()?;
+    shop.publish("topic", "v1", &[("main.tf", TOPIC)]);
+    shop.workspace.remove("gantrycd.hcl");
+    shop.stack(
+        "orders",
+        "github.com/acme/topic?ref=v1",
+        "name = \"orders\"",
+    );
+    shop.stack(
+        "billing",
+        "github.com/acme/topic?ref=v1",
+        "name = \"invoices\"",
+    );
+    let reader = "data \"aws_sns_topic\" \"orders\" { name = \"orders\" }\n";
+    shop.workspace.write("billing/reader.tf", reader);
+    let script = "git init -q; git add -A; git commit -qm first; git clone -q . \"$HOME/clone\"; \
+                  rm -rf .git *; cp -a \"$HOME/clone/.\" .";
+    shop.shell(shop.workspace.root(), script);
+    assert_eq!(shop.run("init").code, Some(0));
+    Some(shop)
+}
+
+fn edit_owner(shop: &Shop, old: &str, new: &str) {
+    let text = shop.workspace.read("orders/main.tf").replace(old, new);
+    shop.workspace.write("orders/main.tf", text);
+}
+
+#[track_caller]
+fn assert_breaks_billing(shop: &Shop, expected: bool) {
+    let run = shop.run("check --since HEAD --format concise");
+    let is_finding = |line: &&str| line.contains("[breaks-reader]") && line.contains("billing");
+    let found = Vec::from_iter(run.out.lines().filter(is_finding));
+    assert_eq!(found.len(), usize::from(expected), "{run:?}");
+    assert!(found.iter().all(|it| it.starts_with("orders/main.tf")));
+    assert_eq!(run.code, Some(expected.into()), "{run:?}");
+}
+
+#[test]
+fn a_new_user_learns_which_stack_reads_a_renamed_topic() {
+    let Some(shop) = clone() else {
+        return;
+    };
+    shop.refresh("1 module package downloaded");
+    assert_breaks_billing(&shop, false);
+    edit_owner(&shop, "name = \"orders\"", "name = \"sales\"");
+    assert_breaks_billing(&shop, true);
+}
+
+#[test]
+fn an_upgrade_is_compared_with_the_older_version_of_the_module() {
+    let Some(shop) = clone() else {
+        return;
+    };
+    shop.workspace.write("billing/main.tf", {
+        let text = shop.workspace.read("billing/main.tf");
+        text[text.find("terraform {").unwrap()..].to_owned()
+    });
+    shop.publish("topic", "v2", &[("README.md", "harmless")]);
+    let renamed = TOPIC.replace("= var.name", "= \"${var.name}-events\"");
+    shop.publish("topic", "v3", &[("main.tf", &renamed)]);
+    edit_owner(&shop, "v1", "v2");
+    let run = shop.run("refresh --modules --since HEAD");
+    assert_eq!(run.out, "2 module packages downloaded\n", "{run:?}");
+    assert_breaks_billing(&shop, false);
+
+    // A version that is not downloaded deletes nothing.
+    edit_owner(&shop, "v2", "v3");
+    assert_breaks_billing(&shop, false);
+    shop.refresh("1 module package downloaded");
+    assert_breaks_billing(&shop, true);
+}
