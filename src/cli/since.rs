@@ -6,6 +6,7 @@ use std::thread::{self, JoinHandle};
 
 use serde::Serialize;
 
+use crate::base::text::count_noun;
 use crate::engine::analysis::{OlderSnapshot, Snapshot, SnapshotDiff};
 use crate::engine::checks::{self, Finding, Findings};
 use crate::engine::claims::Timing;
@@ -87,6 +88,7 @@ impl ChangeSince {
         let proven = Baseline::new(&loaded.snapshot, &list_findings(&all, &loaded.snapshot));
 
         let older = self.analyse_older(loaded);
+        self.warn_of_missing_modules(&older);
         let mut known = update_findings(&mut all, &older.snapshot, &older.diff);
         known.retain(|finding| self.is_from_revision(&older, finding));
         let known = OlderFindings::new(&older, known);
@@ -113,6 +115,17 @@ impl ChangeSince {
             },
         });
         findings
+    }
+
+    fn warn_of_missing_modules(&self, older: &OlderSnapshot) {
+        let count = older.stacks_with_missing_modules().count();
+        if count > 0 {
+            let (stacks, revision) = (count_noun(count, "stack"), &self.name);
+            super::print_message(format!(
+                "warning: {stacks} called modules at {revision} that are not installed, so their \
+                 removed objects are not found: run `gantrycd-ls refresh --modules --since {revision}`"
+            ));
+        }
     }
 
     /// The older snapshot has today's states, and mostly today's settings. So some of its findings

@@ -4,6 +4,7 @@
 //! The way back is a second edit. It gives some stacks [assumptions](assumptions) in place of a state.
 
 mod assumptions;
+mod missing_modules;
 mod successors;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,7 +4,7 @@ use super::Shop;
 
 const TOPIC: &str = "variable \"name\" {}\nresource \"aws_sns_topic\" \"t\" { name = var.name }\n";
 
-/// A fresh clone in which `billing` reads the topic of `orders`. No provider block names an account.
+/// A fresh clone in which `billing` reads the topic of `orders`.
 fn clone() -> Option<Shop> {
     let shop = Shop::with_opentofu()?;
     shop.publish("topic", "v1", &[("main.tf", TOPIC)]);
@@ -19,6 +19,11 @@ fn clone() -> Option<Shop> {
         "github.com/acme/topic?ref=v1",
         "name = \"invoices\"",
     );
+    for file in ["orders/main.tf", "billing/main.tf"] {
+        let account = "{\n  allowed_account_ids = [\"111122223333\"]\n  region = \"eu-west-1\"\n}";
+        let text = shop.workspace.read(file);
+        (shop.workspace).write(file, text.replace("{ region = \"eu-west-1\" }", account));
+    }
     let reader = "data \"aws_sns_topic\" \"orders\" { name = \"orders\" }\n";
     shop.workspace.write("billing/reader.tf", reader);
     let script = "git init -q; git add -A; git commit -qm first; git clone -q . \"$HOME/clone\"; \
@@ -67,8 +72,12 @@ fn an_upgrade_is_compared_with_the_older_version_of_the_module() {
     let renamed = TOPIC.replace("= var.name", "= \"${var.name}-events\"");
     shop.publish("topic", "v3", &[("main.tf", &renamed)]);
     edit_owner(&shop, "v1", "v2");
+    shop.refresh("1 module package downloaded");
+    let advice = "run `gantrycd-ls refresh --modules --since HEAD`";
+    assert!(shop.run("check --since HEAD").err.contains(advice));
     let run = shop.run("refresh --modules --since HEAD");
-    assert_eq!(run.out, "2 module packages downloaded\n", "{run:?}");
+    assert_eq!(run.out, "1 module package downloaded, 1 already stored\n");
+    assert_eq!(shop.run("check --since HEAD").err, "");
     assert_breaks_billing(&shop, false);
 
     // A version that is not downloaded deletes nothing.
