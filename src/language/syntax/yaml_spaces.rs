@@ -1,7 +1,7 @@
 //! Adds the spaces that the YAML standard demands, but that Terraform, Atlantis and GitHub do not.
 //!
 //! Their parsers accept any indentation between brackets and between quotes, and a comment directly
-//! after a bracket or a quote. Spaces at these positions change no value.
+//! after a bracket, a quote or `|`. Spaces at these positions change no value.
 
 use crate::base::text::Span;
 
@@ -94,9 +94,13 @@ impl SpaceScanner<'_> {
                 }
                 Some(b'&' | b'!' | b'*') => self.skip_while(|byte| !byte.is_ascii_whitespace()),
                 Some(b'[' | b'{' | b'"' | b'\'') => self.scan_flow_value()?,
-                Some(first) => {
+                Some(b'|' | b'>') => {
+                    self.scan_block_text(line_start);
+                    return Some(());
+                }
+                Some(_) => {
                     self.skip_plain_text();
-                    if matches!(first, b'|' | b'>') || self.peek() != Some(b':') {
+                    if self.peek() != Some(b':') {
                         self.skip_continued_text();
                         return Some(());
                     }
@@ -105,6 +109,16 @@ impl SpaceScanner<'_> {
         }
         self.skip_line();
         Some(())
+    }
+
+    /// Scans a text that starts with `|` or `>`. That character can stand directly below its key.
+    fn scan_block_text(&mut self, line_start: usize) {
+        if self.at - line_start + 1 == self.least_indent {
+            self.spaces.push((line_start, 1));
+        }
+        self.skip_while(|byte| byte != b'#' && !byte.is_ascii_whitespace());
+        self.separate_comment();
+        self.skip_continued_text();
     }
 
     /// Scans from a bracket or a quote to its counterpart.
@@ -253,6 +267,15 @@ mod tests {
             Vec::from_iter(values.map(|value| source.slice(value.span))),
             ["'é'", "b", "[\r\n'é',# c\r\n\tb\r\n]", "\"x\ny\"", "1"]
         );
+    }
+
+    #[test]
+    fn the_start_of_a_block_of_text_needs_no_spaces() {
+        for text in ["a: |#c\n  b\n", "a:\n|\n b\n"] {
+            let (root, error) = parse_yaml(&Source::new(text));
+            assert_eq!(error, None, "{text}");
+            assert_eq!(root.get("a").unwrap().literal().unwrap().0, "b\n");
+        }
     }
 
     #[test]
