@@ -390,6 +390,22 @@ fn a_complete_backend_gets_variable_files_too() {
         "prod/net/ bucket key var.size\nvalues/prod.tfvars: size\nvalues/dev.tfvars: size",
         &["prod/net { var_files = [../../values/prod.tfvars] }"],
     );
+    let values = "values/dev/common.tfvars: size\nvalues/prod/common.tfvars: size";
+    check(
+        &format!("prod/net/ bucket key var.size\n{values}"),
+        &["prod/net { var_files = [../../values/prod/common.tfvars] }"],
+    );
+    let unclear = "net? It is not clear which stacks get these variable files:";
+    check(
+        &format!("net/ bucket key var.size\n{values}"),
+        &[&format!(
+            "{unclear} ../values/dev/common.tfvars, ../values/prod/common.tfvars"
+        )],
+    );
+    check(
+        "net/ bucket key workspace_key_prefix var.size\nnet/common.tfvars: size",
+        &[&format!("{unclear} common.tfvars")],
+    );
     check(
         "net/ bucket key var.size\nnet/small.tfvars: size\nnet/large.tfvars: size",
         &["net? It is not clear which stacks get these variable files: large.tfvars, small.tfvars"],

@@ -6,8 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use crate::base::files::file_name;
 use crate::base::text::join_names;
-use crate::inputs::project::{find_pattern_matches, is_loaded_automatically};
+use crate::inputs::project::{
+    WrittenStates, find_pattern_matches, is_loaded_automatically, normalize,
+};
 
 use super::FileQuestion;
 use super::backend_files::BackendChoice;
@@ -107,6 +110,8 @@ impl VariableSearch<'_> {
         let mut chosen = BTreeSet::new();
         let mut unclear = BTreeSet::new();
         let mut of_other_environments = BTreeSet::new();
+        // `*/common.tfvars` matches files with a common name that are not for all environments.
+        let mut in_environment_folders = BTreeSet::new();
         for home in self.directory.ancestors() {
             let depth = home.components().count();
             for file in self
@@ -116,11 +121,14 @@ impl VariableSearch<'_> {
                 .filter(|it| self.may_reach(it, home))
             {
                 let path = self.path_to(&file.path);
-                if !is_literal(&path) {
+                if !is_literal(&path) || self.may_be_for_one_environment(file, home) {
                     unclear.insert(&file.path);
                 } else if let Some((pattern, used)) = self.find_environment(&path, home) {
                     let root = &self.repository.snapshot.root;
                     let alike = find_pattern_matches(root, self.directory.path, &pattern);
+                    if !file_name(Path::new(&pattern)).contains('*') {
+                        in_environment_folders.extend(alike.values().cloned());
+                    }
                     of_other_environments.extend(alike.into_values());
                     chosen.insert((depth, FileRole::Environment, used));
                 } else if self.is_common(&file.path) {
@@ -130,6 +138,10 @@ impl VariableSearch<'_> {
                 }
             }
         }
+        let is_foreign = |path: &str| {
+            in_environment_folders.contains(&normalize(&self.directory.path.join(path)))
+        };
+        chosen.retain(|(_, role, path)| *role == FileRole::Environment || !is_foreign(path));
         unclear.retain(|it| !of_other_environments.contains(*it));
         if !unclear.is_empty() {
             let names = join_names(unclear.iter().map(|it| self.path_to(it)), ", ");
@@ -141,6 +153,26 @@ impl VariableSearch<'_> {
             .map(|(.., path)| path)
             .chain(backend_files)
             .collect())
+    }
+
+    /// Whether a directory without named environments may still have several, of which only one
+    /// gets a file. Its Terraform workspaces show that, or folders such as `values/dev` and
+    /// `values/prod` that its path does not name.
+    fn may_be_for_one_environment(&self, file: &ValueFile, home: &Path) -> bool {
+        if !self.backend.environments.is_empty() {
+            return false;
+        }
+        let stack = self.directory.stack;
+        let has_one_state = self.directory.stacks.len() == 1
+            && stack.address_gap().is_none()
+            && matches!(stack.written_states(), WrittenStates::Own);
+        let Some(folder) = file.path.parent().filter(|folder| *folder != home) else {
+            return !has_one_state;
+        };
+        let others = self.repository.files_at(home).iter();
+        let mut folders = others.filter_map(|other| other.path.parent());
+        let has_alternative = folders.any(|it| it != folder && it.parent() == folder.parent());
+        !has_one_state || has_alternative && !self.directory.is_in(file_name(folder))
     }
 
     /// Whether a file seems to be made for this directory, and needs `-var-file` to reach it.
