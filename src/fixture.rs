@@ -236,6 +236,7 @@ impl Fixture {
         let (state, saved) = read_plan(&mut text.as_bytes(), is_needed_argument).unwrap();
         let mut workspace = self.workspace();
         workspace.use_plans(&[Arc::new(GivenPlan {
+            scopes: Default::default(),
             stack_names: vec![stack.into()],
             path: self.path("plan.json").into(),
             prior_state: state.into(),

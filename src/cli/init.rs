@@ -40,21 +40,18 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
     let before = super::load_workspace(&arguments.path)?.snapshot;
     require_readable_settings(&before).map_err(|it| it.to_string())?;
     let mut proposal = Proposal::new(&before);
-    let edit = proposal.edit(&before);
-    let (after, result) = if edit.blocks.is_empty() {
-        (before, format!("Nothing to add to {WORKSPACE_FILE}.\n"))
+    let (edit, after) = propose(&mut proposal, &before).map_err(|it| it.to_string())?;
+    let result = if edit.blocks.is_empty() {
+        format!("Nothing to add to {WORKSPACE_FILE}.\n")
     } else {
         let blocks = count_noun(edit.blocks.len(), "block");
-        let after = apply(&before, &edit, arguments.dry_run).map_err(|it| it.to_string())?;
+        write(&before, &edit, arguments.dry_run).map_err(|it| it.to_string())?;
         let verb = if arguments.dry_run {
             "Would write"
         } else {
             "Wrote"
         };
-        (
-            after,
-            format!("{verb} {blocks} to {WORKSPACE_FILE}. Compare it with your Terraform flags.\n"),
-        )
+        format!("{verb} {blocks} to {WORKSPACE_FILE}. Compare it with your Terraform flags.\n")
     };
     proposal.ask_for_values(&after);
     let out = describe_proposal(&proposal, &edit) + &result + &describe_stacks(&after);
@@ -75,13 +72,34 @@ fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
     is_readable.then_some(()).ok_or(InitError::Unreadable)
 }
 
-/// Analyses the workspace with the new settings, and then writes them.
-fn apply(before: &Snapshot, edit: &SettingsEdit, is_dry_run: bool) -> Result<Snapshot, InitError> {
+/// The new settings, and the workspace with them.
+fn propose(
+    proposal: &mut Proposal,
+    before: &Snapshot,
+) -> Result<(SettingsEdit, Snapshot), InitError> {
+    let (mut edit, mut after) = (proposal.edit(before), before.clone());
+    if !edit.blocks.is_empty() {
+        after = analyze_edit(before, &edit)?;
+    }
+    if let Some(scopes) = proposal.add_scopes(&after) {
+        edit.text = scopes.text;
+        edit.blocks.extend(scopes.blocks);
+        after = analyze_edit(before, &edit)?;
+    }
+    Ok((edit, after))
+}
+
+fn analyze_edit(before: &Snapshot, edit: &SettingsEdit) -> Result<Snapshot, InitError> {
     let path = before.root.join(WORKSPACE_FILE);
     let mut workspace = super::open_workspace(&before.root, &[]);
     workspace.open_document(&path, Source::new(&edit.text));
     let after = analyze(&mut workspace);
     require_readable_settings(&after).map_err(|_| InitError::Misfit(edit.blocks.concat()))?;
+    Ok(after)
+}
+
+fn write(before: &Snapshot, edit: &SettingsEdit, is_dry_run: bool) -> Result<(), InitError> {
+    let path = before.root.join(WORKSPACE_FILE);
     let bytes = match before.workspace_file() {
         Some(old) => old.source().file_encoding().encode(edit.text.as_bytes()),
         None => Some(edit.text.clone().into_bytes()),
@@ -89,7 +107,7 @@ fn apply(before: &Snapshot, edit: &SettingsEdit, is_dry_run: bool) -> Result<Sna
     if !is_dry_run {
         crate::base::files::write(&path, &bytes.ok_or(InitError::Unreadable)?)?;
     }
-    Ok(after)
+    Ok(())
 }
 
 fn describe_proposal(proposal: &Proposal, edit: &SettingsEdit) -> String {

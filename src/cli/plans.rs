@@ -2,6 +2,7 @@
 
 mod notes;
 mod redaction;
+mod scopes;
 
 use std::fs::File;
 use std::io::{self, IsTerminal};
@@ -17,6 +18,7 @@ use crate::engine::analysis::Snapshot;
 
 use crate::engine::plan::is_needed_argument;
 use crate::inputs::project::{GivenPlan, normalize};
+use crate::inputs::settings::ScopeValues;
 use crate::inputs::state::saved_plan::{PlanFileError, read_plan};
 use crate::views::report::suggest_stacks_in;
 
@@ -30,6 +32,10 @@ pub(super) struct PlanOptions {
     /// plan.bin`, or - for standard input. Repeat the option for more stacks
     #[arg(long, value_name = "STACK=FILE", value_parser = PlanOption::parse)]
     plan: Vec<PlanOption>,
+    /// The account, project or subscription of the stacks with a --plan, as in aws=111122223333 or
+    /// aws.dns=444455556666. It wins over `scopes` in gantrycd.hcl. Repeat the option for more providers
+    #[arg(long, value_name = "PROVIDER=ID", requires = "plan", value_parser = scopes::parse)]
+    scope: Vec<(String, String)>,
 }
 
 #[derive(Clone)]
@@ -74,10 +80,12 @@ impl PlanOptions {
             return Err(second.describe(&PlanOptionError::RepeatedInput));
         }
         let root = super::workspace_root(&super::resolve(path)?);
-        let plans = self
-            .plan
-            .iter()
-            .map(|option| option.read(&root).map_err(|error| option.describe(&error)));
+        let scopes = scopes::collect(&self.scope).map_err(|error| format!("--scope: {error}"))?;
+        let plans = self.plan.iter().map(|option| {
+            option
+                .read(&root, &scopes)
+                .map_err(|error| option.describe(&error))
+        });
         let plans: Vec<_> = plans.collect::<Result<_, _>>()?;
         let loaded = super::load_workspace_with_plans(path, &plans)?;
         for (option, plan) in self.plan.iter().zip(&plans) {
@@ -91,6 +99,9 @@ impl PlanOptions {
                     stack.name, plan.misfit
                 ));
             }
+        }
+        for warning in scopes::find_warnings(&loaded.snapshot) {
+            super::print_message(format!("warning: {warning}"));
         }
         for note in find_notes(&loaded.snapshot) {
             super::print_message(format!("note: {note}"));
@@ -118,7 +129,7 @@ impl PlanOption {
         })
     }
 
-    fn read(&self, root: &Path) -> Result<Arc<GivenPlan>, PlanOptionError> {
+    fn read(&self, root: &Path, scopes: &ScopeValues) -> Result<Arc<GivenPlan>, PlanOptionError> {
         let current = Path::new(".").canonicalize()?;
         let (path, (state, saved)) = match &*self.file {
             STANDARD_INPUT if io::stdin().is_terminal() => return Err(PlanOptionError::Terminal),
@@ -143,6 +154,7 @@ impl PlanOption {
             path: path.into(),
             prior_state: state.into(),
             saved,
+            scopes: scopes.clone(),
         }))
     }
 

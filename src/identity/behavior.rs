@@ -156,6 +156,32 @@ pub(crate) trait ProviderBehavior: Sync {
         None
     }
 
+    /// The scope of a recorded object, also if its resource may have chosen it.
+    fn recorded_scope<'a>(&self, row: &'a StateRow) -> Option<&'a str> {
+        self.recorded_placement(row, PlacementPart::Account)
+    }
+
+    /// The word for a scope in messages.
+    fn scope_noun(&self) -> &'static str {
+        "scope"
+    }
+
+    /// Whether a value of the setting `scopes` is a real id, and no label.
+    fn is_scope_id(&self, _value: &str) -> bool {
+        false
+    }
+
+    /// Whether an argument of a provider block names its scope.
+    fn is_scope_argument(&self, name: &str) -> bool {
+        let mut settings = self.placement_settings().iter();
+        settings.any(|setting| *setting == (PlacementPart::Account, name))
+    }
+
+    /// The arguments of a provider block that choose a login, and with it usually the scope.
+    fn login_arguments(&self) -> &'static [&'static str] {
+        &[]
+    }
+
     /// The argument by which data sources find an object by its id.
     fn lookup_argument(&self) -> Option<&'static str> {
         None

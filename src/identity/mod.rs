@@ -9,6 +9,7 @@
 //! - `template` is the language of the rows. `id_form` builds ids with it, and `overlap` keys.
 //! - `shared_rules` has the rules for tags, and `tag_scheme` their spelling in each provider.
 //! - `mention` finds the ids by which a resource uses other objects.
+//! - `stand_in` has the texts for the unknown parts of an id, such as the label of a scope.
 //! - `endpoint` tells a cloud from an emulator.
 //! - `behavior` is the interface through which the planner asks what a provider does in an apply.
 //! - `declaration` reads gantrycd's tags, `comment` its ignore comments.
@@ -35,6 +36,7 @@ mod row;
 mod rule;
 pub(crate) mod search;
 mod shared_rules;
+pub(crate) mod stand_in;
 mod tables;
 mod tag_scheme;
 pub(crate) mod template;

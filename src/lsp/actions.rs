@@ -175,10 +175,17 @@ pub(super) fn text_hash(source: &Source) -> String {
 fn workspace_edit(file: &OpenFile, fix: &Fix) -> Option<lsp::WorkspaceEdit> {
     let (session, capabilities) = (file.session, file.session.capabilities());
     let mut files: Vec<(&Path, Vec<lsp::TextEdit>)> = Vec::new();
+    let mut new_files = Vec::new();
     for edit in &fix.edits {
         let path = &*edit.location.path;
-        let source = file.snapshot.source(path)?;
-        let range = convert::range(source, edit.location.span, capabilities.encoding);
+        let range = match file.snapshot.source(path) {
+            Some(source) => convert::range(source, edit.location.span, capabilities.encoding),
+            None if capabilities.creates_files && capabilities.document_changes => {
+                new_files.push(create_file(session.uri_of(path)?));
+                lsp::Range::default()
+            }
+            None => return None,
+        };
         let text_edit = lsp::TextEdit::new(range, edit.new_text.clone());
         match files.iter_mut().find(|(other, _)| *other == path) {
             Some((_, edits)) => edits.push(text_edit),
@@ -199,8 +206,24 @@ fn workspace_edit(file: &OpenFile, fix: &Fix) -> Option<lsp::WorkspaceEdit> {
             edits: edits.into_iter().map(lsp::OneOf::Left).collect(),
         })
     });
+    let edits: Vec<_> = edits.collect::<Option<_>>()?;
+    let changes = if new_files.is_empty() {
+        lsp::DocumentChanges::Edits(edits)
+    } else {
+        let edits = edits.into_iter().map(lsp::DocumentChangeOperation::Edit);
+        lsp::DocumentChanges::Operations(new_files.into_iter().chain(edits).collect())
+    };
     Some(lsp::WorkspaceEdit {
-        document_changes: Some(lsp::DocumentChanges::Edits(edits.collect::<Option<_>>()?)),
+        document_changes: Some(changes),
         ..Default::default()
     })
+}
+
+/// Without options, the client refuses to overwrite a file that exists by now.
+fn create_file(uri: Uri) -> lsp::DocumentChangeOperation {
+    lsp::DocumentChangeOperation::Op(lsp::ResourceOp::Create(lsp::CreateFile {
+        uri,
+        options: None,
+        annotation_id: None,
+    }))
 }

@@ -14,6 +14,8 @@ pub(super) struct ClientCapabilities {
     pub(super) encoding: Encoding,
     /// Edits can name the version of their document.
     pub(super) document_changes: bool,
+    /// Edits can create a file.
+    pub(super) creates_files: bool,
     pub(super) related_information: bool,
     /// Diagnostics can link to a help page.
     pub(super) code_descriptions: bool,
@@ -57,6 +59,10 @@ impl ClientCapabilities {
         Self {
             encoding,
             document_changes: has("/workspace/workspaceEdit/documentChanges"),
+            creates_files: lists(
+                "/workspace/workspaceEdit/resourceOperations",
+                "create".into(),
+            ),
             related_information: has("/textDocument/publishDiagnostics/relatedInformation"),
             code_descriptions: has("/textDocument/publishDiagnostics/codeDescriptionSupport"),
             unnecessary_tag: lists(

@@ -10,6 +10,7 @@ mod connection;
 mod editor;
 mod findings;
 mod kept_readers;
+mod labels;
 mod like_psql;
 mod old_rows;
 mod own_rows;

@@ -8,4 +8,5 @@ mod navigation;
 mod outputs;
 mod overview;
 mod protocol;
+mod scopes;
 mod shared_module;

@@ -8,6 +8,7 @@ mod deleted_blocks;
 mod diff;
 mod elsewhere;
 mod indexes;
+mod labels;
 mod module_nodes;
 mod order;
 mod outputs;
@@ -34,6 +35,7 @@ pub(crate) use snapshot::ModuleNodeRef;
 pub use snapshot::Snapshot;
 pub(crate) use state_gap::StateGap;
 
+pub(crate) use labels::ScopeContradiction;
 pub(crate) use tag_destination::TagDestination;
 pub(crate) use update::MAX_ACTIVE_STACKS;
 pub use update::{Analyzer, analyze};

@@ -22,6 +22,7 @@ use crate::inputs::project::{
     StackDefinition, StackId, StackInput, StackTrees, WORKSPACE_FILE, Workspace, is_module_file,
     is_variables_file, local_directories, local_state_path, source_patterns, workspace_dir,
 };
+use crate::inputs::settings::LabelIds;
 
 use super::diff::SnapshotDiff;
 use super::snapshot::Snapshot;
@@ -136,6 +137,7 @@ struct AnalysisCache {
     is_partial: bool,
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
+    label_ids: LabelIds,
 }
 
 /// The files of one module, by path. `None` for an unreadable one.
@@ -228,6 +230,7 @@ impl AnalysisCache {
             is_new: true,
             is_partial: false,
             active_stacks: Vec::new(),
+            label_ids: LabelIds::new(),
         }
     }
 
@@ -507,6 +510,36 @@ impl AnalysisCache {
         let mut stacks = self.resolve_inputs(workspace, stacks);
         self.update_readable_states(&mut stacks);
         self.snapshot.outputs.cache.clone_from(&workspace.cache);
+        let mut facts = self.plan_resolved_stacks(workspace, changes, stacks);
+        let label_ids = self.snapshot.find_label_ids();
+        if label_ids != self.label_ids {
+            self.label_ids = label_ids;
+            let stacks = self.find_stacks_with_new_label_ids();
+            let again = self.plan_resolved_stacks(workspace, changes, stacks);
+            let ids = FxHashSet::from_iter(again.iter().map(|facts| facts.id));
+            facts.retain(|facts| !ids.contains(&facts.id));
+            facts.extend(again);
+        }
+        facts
+    }
+
+    fn find_stacks_with_new_label_ids(&self) -> Vec<ResolvedStack> {
+        let stacks = self.snapshot.stacks.iter_lazy().map(|stack| {
+            if stack.scopes == stack.scopes.with_label_ids(&self.label_ids) {
+                ResolvedStack::Unchanged(stack.clone())
+            } else {
+                ResolvedStack::Changed(StackInput::clone(stack).into())
+            }
+        });
+        stacks.collect()
+    }
+
+    fn plan_resolved_stacks(
+        &mut self,
+        workspace: &Workspace,
+        changes: &PendingChanges,
+        stacks: Vec<ResolvedStack>,
+    ) -> Vec<Arc<StackFacts>> {
         let snapshot = &self.snapshot;
         let is_changed = |stack: &&ResolvedStack| matches!(stack, ResolvedStack::Changed(_));
         let recompute_count = stacks.iter().filter(is_changed).count();
@@ -517,6 +550,7 @@ impl AnalysisCache {
                 ResolvedStack::Unchanged(stack) => return (stack, None),
                 ResolvedStack::Changed(input) => *input,
             };
+            input.scopes = input.scopes.with_label_ids(&self.label_ids);
             let (states, previous) = (&snapshot.outputs.states, snapshot.stacks.get_lazy(input.id));
             let previous = previous.filter(|_| !changes.stacks.contains(&input.id));
             if let Some(previous) = previous {

@@ -100,6 +100,8 @@ pub(super) enum FixData {
     None,
     /// A fix that the check already knows when it reports the problem.
     Prepared(Fix),
+    /// Several such fixes, of which the user chooses one.
+    Choices(Vec<Fix>),
     /// The finding is about a realm tag with this key.
     RealmKey(Box<str>),
 }
@@ -177,8 +179,9 @@ impl Finding {
         let check = Check::by_code(self.code);
         let fixes = check.map_or_else(Vec::new, |check| (check.fixes)(snapshot, self));
         let prepared = match &self.fix_data {
-            FixData::Prepared(fix) => Some(fix.clone()),
-            _ => None,
+            FixData::Prepared(fix) => vec![fix.clone()],
+            FixData::Choices(fixes) => fixes.clone(),
+            _ => Vec::new(),
         };
         let fixes = prepared.into_iter().chain(fixes);
         let fixes = fixes.filter_map(|it| it.into_written(snapshot));
@@ -226,6 +229,11 @@ impl Finding {
 
     pub(super) fn with_notes(mut self, notes: impl IntoIterator<Item: Into<String>>) -> Self {
         self.notes.extend(notes.into_iter().map(Into::into));
+        self
+    }
+
+    pub(super) fn with_choices(mut self, fixes: impl IntoIterator<Item = Fix>) -> Self {
+        self.fix_data = FixData::Choices(fixes.into_iter().collect());
         self
     }
 

@@ -220,8 +220,8 @@ impl Findings {
             let Some(planned) = snapshot.stacks.get(stack) else {
                 return findings;
             };
-            for check in &self.checks {
-                if let CheckScope::Stack(run) | CheckScope::StackOrFile(run, _) = check.scope {
+            for (check, scope) in self.scopes() {
+                if let CheckScope::Stack(run) | CheckScope::StackOrFile(run, _) = scope {
                     findings.code = check.code;
                     run(snapshot, stack, &mut findings);
                 }
@@ -267,7 +267,7 @@ impl Findings {
         let check_key = |key: SharedKey| {
             let run_all = || {
                 let conflicts = snapshot.conflicts(&key);
-                let findings = self.checks.iter().flat_map(|check| match check.scope {
+                let findings = self.scopes().flat_map(|(_, scope)| match scope {
                     CheckScope::Conflicts(run) => run(snapshot, &conflicts),
                     _ => Vec::new(),
                 });
@@ -296,13 +296,19 @@ impl Findings {
         }
     }
 
+    /// Each scope of each enabled check.
+    fn scopes(&self) -> impl Iterator<Item = (&'static Check, &'static CheckScope)> {
+        let checks = self.checks.iter();
+        checks.flat_map(|&check| check.scopes().iter().map(move |scope| (check, scope)))
+    }
+
     /// Calls `run` with each enabled check and applies the settings to what it finds.
     fn run_checks(
         &self,
         snapshot: &Snapshot,
         run: impl Fn(&CheckScope) -> Vec<Finding>,
     ) -> Vec<Finding> {
-        let findings = self.checks.iter().flat_map(|check| run(&check.scope));
+        let findings = self.scopes().flat_map(|(_, scope)| run(scope));
         self.apply_settings(snapshot, findings.collect())
     }
 

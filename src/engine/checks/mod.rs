@@ -33,6 +33,7 @@ pub(crate) use finding_cache::FindingCache;
 pub(crate) use finding_store::FindingsByFile;
 pub(crate) use findings::Findings;
 pub use fixes::Fix;
+pub(crate) use fixes::scope_fix;
 pub(crate) use fixes::{Edit, FixLister, ignore_comment_fix, list_fixes};
 pub(crate) use preview::preview_findings;
 pub use rules::ALL;
@@ -81,13 +82,22 @@ enum CheckScope {
     Conflicts(fn(&Snapshot, &[Conflict]) -> Vec<Finding>),
     /// All stacks together.
     Workspace(fn(&Snapshot) -> Vec<Finding>),
+    /// Several of these. The first one has most findings.
+    Several(&'static [CheckScope]),
 }
 
 impl Check {
+    fn scopes(&self) -> &[CheckScope] {
+        match &self.scope {
+            CheckScope::Several(scopes) => scopes,
+            only => std::slice::from_ref(only),
+        }
+    }
+
     /// Whether the check compares several stacks.
     pub(crate) fn is_cross_stack(&self) -> bool {
         matches!(
-            self.scope,
+            self.scopes()[0],
             CheckScope::Conflicts(_) | CheckScope::Workspace(_)
         )
     }

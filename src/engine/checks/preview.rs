@@ -32,7 +32,7 @@ pub(crate) fn preview_findings(
 }
 
 fn needs_no_stack(finding: &Finding) -> bool {
-    Check::by_code(finding.code).is_some_and(|it| matches!(it.scope, CheckScope::File(_)))
+    Check::by_code(finding.code).is_some_and(|it| matches!(it.scopes()[0], CheckScope::File(_)))
 }
 
 /// `None` if the edit changed its text.

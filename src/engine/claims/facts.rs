@@ -15,6 +15,7 @@ use crate::inputs::project::{RowId, StackId, StackState, StateAddress, StateIden
 use super::outputs::{OutputUse, output_uses, possible_reads};
 use super::searches::SearchFacts;
 use super::short_ids::ShortIds;
+use super::unknown_scopes::UnscopedName;
 use super::{HarmDoubt, ObjectKey, Timing};
 
 /// The uses and changes of one stack. They have no spans, so most edits leave them equal.
@@ -30,6 +31,7 @@ pub(crate) struct StackFacts {
     pub(super) objects: Box<[ObjectUse]>,
     /// Sorted by row.
     pub(super) overlap_uses: Arc<[OverlapUse]>,
+    pub(super) unscoped_names: Box<[UnscopedName]>,
     pub(crate) ids: StackIds,
     pub(super) searches: SearchFacts,
     pub(super) short_ids: ShortIds,
@@ -114,6 +116,7 @@ impl StackFacts {
             has_empty_state: has_empty_state(stack),
             objects: objects.into(),
             overlap_uses: stack.overlap_uses.clone(),
+            unscoped_names: UnscopedName::list(stack),
             ids: StackIds::new(stack),
             searches: SearchFacts::new(stack),
             short_ids: ShortIds::new(stack),

@@ -28,6 +28,7 @@ mod state_owners;
 mod stored_uses;
 mod table;
 mod timing;
+mod unknown_scopes;
 mod users;
 
 pub(crate) use conflict::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
@@ -48,3 +49,4 @@ pub(crate) use published::{
 };
 
 pub(crate) use timing::Timing;
+pub(crate) use unknown_scopes::{OtherScope, PossibleCollision};

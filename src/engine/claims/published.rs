@@ -10,6 +10,7 @@ use arcstr::ArcStr;
 use crate::engine::plan::OverlapUse;
 use crate::identity::naming::{hash_name, id_has_name};
 use crate::identity::overlap::{OverlapKey, OverlapRole};
+use crate::identity::stand_in::has_stand_in;
 use crate::inputs::project::{RowId, StateAddress};
 use crate::inputs::published::{
     IndexKey, IndexUsage, PublishedObject, PublishedOverlap, ReadBy, STATE_TYPE,
@@ -112,8 +113,10 @@ fn counterparts(role: OverlapRole) -> &'static [OverlapRole] {
 impl StackFacts {
     /// Everything that the stack may share with another one, now or after its next apply.
     pub(crate) fn index_subjects(&self) -> impl Iterator<Item = IndexSubject> {
-        let objects = self.objects.iter().map(|it| IndexSubject::Object(it.key()));
-        let overlaps = self.overlap_uses.iter().flat_map(|used| {
+        let objects = self.objects.iter();
+        let objects = objects.filter(|it| it.timing.is_recorded() || !has_stand_in(&it.id));
+        let objects = objects.map(|it| IndexSubject::Object(it.key()));
+        let overlaps = self.shared_overlap_uses().flat_map(|used| {
             let roles = counterparts(used.role()).iter();
             roles.map(|role| IndexSubject::Overlap(used.key, *role))
         });
@@ -131,8 +134,7 @@ impl StackFacts {
         let objects = self.objects.iter().filter(|it| it.timing.is_recorded());
         // A list that the next apply removes has no known entries.
         let overlaps = self
-            .overlap_uses
-            .iter()
+            .shared_overlap_uses()
             .filter(|used| !used.is_new() && (used.stays() || used.role() != OverlapRole::List));
         let written = self.state.address.as_ref().and_then(IndexSubject::state);
         let written = written.map(|subject| RecordedUse {
@@ -157,6 +159,11 @@ impl StackFacts {
             .chain(reads)
             .chain(self.declared_outputs())
             .chain(self.read_outputs())
+    }
+
+    /// Another repository can have the same label for another scope.
+    fn shared_overlap_uses(&self) -> impl Iterator<Item = &OverlapUse> {
+        self.overlap_uses.iter().filter(|used| !used.has_label())
     }
 
     fn recorded_overlap(&self, used: &OverlapUse) -> RecordedUse {

@@ -37,7 +37,7 @@ pub(crate) struct GapExtent {
     pub resources: usize,
     /// The module calls that were not read, with the root modules of Terragrunt units.
     pub modules: usize,
-    /// The variables, files, providers or types that cause the gap.
+    /// The variables, files, providers, scopes or types that cause the gap.
     pub causes: BTreeSet<Box<str>>,
 }
 
@@ -88,6 +88,10 @@ impl StackCoverage {
                 let resource_type = stack.resource_type(instances.block);
                 coverage.add_resources(reason, resource_type, stack.count_without_row(instances));
             }
+        }
+        if let Some(gap) = coverage.gaps.get_mut(&GapReason::UnknownScope) {
+            let keys = stack.new_names.iter().flat_map(|name| &name.missing_scope);
+            keys.for_each(|key| gap.add_cause(key.as_str()));
         }
         // A real plan has all modules, files and variables.
         if let Some(tree) = stack.tree.as_deref().filter(|_| stack.plan.is_none()) {

@@ -11,7 +11,8 @@ use crate::inputs::config::PossibleIds;
 use crate::inputs::project::{StackInput, StackTool};
 use crate::language::eval::Value;
 
-use super::model::{DataFiles, LostIds, Stack, StackContext, are_unchanged};
+use super::evaluation::Evaluation;
+use super::model::{DataFiles, LostIds, ProviderLogin, Stack, StackContext, are_unchanged};
 use super::outline::StackOutline;
 use super::outputs::OutputChanges;
 use super::planner::plan_in_context;
@@ -25,6 +26,7 @@ pub(crate) struct LazyStack {
     pub(crate) digest: Option<Digest>,
     planning: Planning,
     possible_ids: OnceLock<PossibleIds>,
+    logins: OnceLock<Box<[ProviderLogin]>>,
     /// Set when a stack that reads its outputs first needs them.
     pub(crate) output_changes: OnceLock<OutputChanges>,
 }
@@ -61,6 +63,7 @@ impl LazyStack {
             output_changes: OnceLock::new(),
             planning: Planning::Done(stack.into()),
             possible_ids: OnceLock::new(),
+            logins: OnceLock::new(),
         }
     }
 
@@ -81,6 +84,7 @@ impl LazyStack {
                 stack: OnceLock::new(),
             },
             possible_ids: OnceLock::new(),
+            logins: OnceLock::new(),
         }
     }
 
@@ -133,6 +137,17 @@ impl LazyStack {
             Planning::Deferred { .. } => &self.unit.as_ref()?.data_files,
         };
         (!files.is_empty()).then_some(files)
+    }
+
+    /// How the provider configurations of its root module log in. It needs no plan.
+    pub(crate) fn logins(&self) -> &[ProviderLogin] {
+        self.logins.get_or_init(|| {
+            let Some(tree) = &self.input.tree else {
+                return Box::default();
+            };
+            let context = StackContext::new(self.input.clone(), None);
+            Evaluation::new(tree, &self.input.input_variables, &context).list_logins()
+        })
     }
 
     /// Whether an argument may evaluate to one of the ids. It needs no plan, and only skips work.

@@ -45,6 +45,7 @@ pub(crate) use model::{
     Criterion, ObjectProperties, SearchScope, SearchableObject, recorded_scope,
 };
 pub(crate) use model::{FutureUse, LostIds, OwnedIds, RowMention, RowServers, StackIds};
+pub(crate) use model::{NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName};
 pub(crate) use outline::StackOutline;
 pub(crate) use outputs::{OutputChanges, OutputSource, ShapeChange, find_output_reads_in_block};
 pub(crate) use planner::plan_stack;

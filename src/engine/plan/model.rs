@@ -19,6 +19,7 @@ mod possible_read;
 mod reason;
 mod related_removals;
 mod row;
+mod scopes;
 mod search;
 mod search_index;
 mod servers;
@@ -55,6 +56,7 @@ pub(crate) use reason::Exclusion;
 pub use reason::PlanReason;
 pub use row::ResolvedRow;
 pub(crate) use row::rule_input;
+pub(crate) use scopes::{KeyScope, NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName};
 pub(super) use search::SCOPE_PARTS;
 pub(crate) use search::{
     Criterion, ObjectProperties, Search, SearchScope, SearchableObject, recorded_scope,

@@ -9,7 +9,7 @@ use crate::inputs::project::StateAddress;
 use crate::language::eval::Location;
 
 use super::coverage::StackCoverage;
-use super::model::{IdentityAfter, ResolvedRow, Stack};
+use super::model::{IdentityAfter, ResolvedRow, ShownScope, Stack};
 
 /// It is cached, so these queries plan no stack.
 #[derive(Clone, Serialize, Deserialize)]
@@ -24,6 +24,7 @@ pub(crate) struct StackOutline {
     pub(crate) coverage: StackCoverage,
     /// See [`Stack::read_states`].
     pub(crate) read_states: Box<[StateAddress]>,
+    pub(crate) shown_scopes: Box<[ShownScope]>,
 }
 
 impl StackOutline {
@@ -41,6 +42,7 @@ impl StackOutline {
             rows_not_compared: not_compared.count(),
             coverage: StackCoverage::new(stack, registry),
             read_states: stack.read_states(),
+            shown_scopes: stack.shown_scopes.clone(),
         }
     }
 }

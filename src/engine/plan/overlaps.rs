@@ -1,6 +1,7 @@
 //! Finds the slots, lists and parents that the resources of a stack use, now and after the next apply.
 
 mod configuration;
+mod new_names;
 mod realms;
 mod row_uses;
 mod values;

@@ -109,7 +109,7 @@ pub(super) fn resolve_rows(
         resolved.servers = find_servers(tree, &evaluations, &rows);
     }
     resolved.rows = rows;
-    resolved.overlap_uses = resolver.find_overlap_uses(&resolved, &positions, evaluation.as_ref());
+    resolver.add_overlap_uses(&mut resolved, &positions, evaluation.as_ref());
     resolved
 }
 

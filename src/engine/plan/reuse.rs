@@ -39,6 +39,7 @@ impl<'a> ReusableResults<'a> {
             && stack.input_variables == before.input_variables
             && stack.readable_states.select(&before.read_states()) == before.readable_states
             && stack.schemas == before.schemas
+            && stack.scopes == before.scopes
             && before.suits_tool(|| stack.tool())
             && !before.footprint.depends_on_all_modules
             && before.footprint.limit_use.is_within_limits()

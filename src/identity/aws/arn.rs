@@ -1,6 +1,8 @@
 //! Decides whether an ARN identifies one object in one account. An ARN without an account is
 //! refused, unless AWS never writes one for this kind of resource.
 
+use crate::identity::stand_in::is_stand_in;
+
 /// The fields of an ARN that identifies one object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Arn<'a> {
@@ -10,7 +12,7 @@ pub(crate) struct Arn<'a> {
     pub service: &'a str,
     /// May be empty.
     pub region: &'a str,
-    /// Twelve digits. Empty only if the ARN is unique without an account.
+    /// Twelve digits, or a stand-in. Empty only if the ARN is unique without an account.
     pub account: &'a str,
     /// Never empty. May contain `:` and `/`.
     pub resource: &'a str,
@@ -54,7 +56,7 @@ impl<'a> Arn<'a> {
         if service.is_empty() || !service.bytes().all(in_service) {
             return Err("its service is invalid");
         }
-        if !region.is_empty() && !is_region(region, region_prefixes) {
+        if !region.is_empty() && !is_region(region, region_prefixes) && !is_stand_in(region) {
             return Err("its region is not in its partition");
         }
         if resource.is_empty() {
@@ -67,6 +69,9 @@ impl<'a> Arn<'a> {
             } else {
                 Err("it has no account, so it may not be unique")
             };
+        }
+        if is_stand_in(account) {
+            return Ok(arn);
         }
         if account.bytes().any(|b| b.is_ascii_alphabetic()) {
             return Err("it belongs to AWS, not to an account");

@@ -7,7 +7,7 @@ use crate::identity::{
     RowAttributes, StateRow,
 };
 
-use super::arn::Arn;
+use super::arn::{Arn, is_account};
 use super::terraform_identity::{ACCOUNT, REGION};
 use super::{CATALOG, EMULATOR_ACCOUNT, placement};
 
@@ -109,6 +109,23 @@ impl ProviderBehavior for AwsBehavior {
 
     fn placement_argument(&self, part: PlacementPart) -> Option<&'static str> {
         (part == PlacementPart::Region).then_some(REGION)
+    }
+
+    fn scope_noun(&self) -> &'static str {
+        "account"
+    }
+
+    fn is_scope_id(&self, value: &str) -> bool {
+        is_account(value)
+    }
+
+    fn login_arguments(&self) -> &'static [&'static str] {
+        &[
+            "profile",
+            "access_key",
+            "assume_role.role_arn",
+            "assume_role_with_web_identity.role_arn",
+        ]
     }
 
     fn lookup_argument(&self) -> Option<&'static str> {

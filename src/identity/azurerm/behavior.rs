@@ -1,11 +1,12 @@
 //! The behavior of hashicorp/azurerm in an apply.
 
 use crate::identity::behavior::PlacementLookup;
+use crate::identity::stand_in::is_stand_in;
 use crate::identity::{
     ArgumentLookup, PlacementPart, ProviderBehavior, ResourceType, RowAttributes, StateRow,
 };
 
-use super::normalize_azure_id;
+use super::{check_subscription, normalize_azure_id};
 
 pub(super) struct AzureBehavior;
 
@@ -23,11 +24,28 @@ impl ProviderBehavior for AzureBehavior {
     }
 
     fn placement_settings(&self) -> &'static [(PlacementPart, &'static str)] {
-        &[(PlacementPart::Account, "subscription_id")]
+        &[
+            (PlacementPart::Account, "subscription_id"),
+            (PlacementPart::Partition, "environment"),
+        ]
+    }
+
+    fn scope_noun(&self) -> &'static str {
+        "subscription"
+    }
+
+    fn is_scope_id(&self, value: &str) -> bool {
+        check_subscription(value).is_ok()
+    }
+
+    fn login_arguments(&self) -> &'static [&'static str] {
+        &["client_id", "tenant_id"]
     }
 
     /// A resource cannot choose its subscription, unless it names the id of a parent.
     fn recorded_placement<'a>(&self, row: &'a StateRow, part: PlacementPart) -> Option<&'a str> {
-        ResourceType::find(&row.address.resource_type).placement_in_id(row, part)
+        let read = || ResourceType::find(&row.address.resource_type).placement_in_id(row, part);
+        let subscription = (part == PlacementPart::Account).then(read)?;
+        subscription.filter(|it| !is_stand_in(it))
     }
 }

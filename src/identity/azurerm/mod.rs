@@ -7,6 +7,7 @@ use arcstr::ArcStr;
 
 use self::behavior::AzureBehavior;
 use super::shared_rules::{DECLARED_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
+use super::stand_in::is_stand_in;
 use super::{DefaultTagsSyntax, IdentityRule, ProviderRules, TagRules, TagScheme};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
@@ -65,9 +66,7 @@ pub(crate) fn normalize_azure_id(id: &str) -> Result<ArcStr, &'static str> {
     Ok(parts.collect::<Result<Vec<_>, _>>()?.join("|").into())
 }
 
-/// The normal form of the id with `GUID/KEY/VALUE[/KEY/VALUE…]` after its prefix.
-fn normalize_path(path: &str) -> Result<String, &'static str> {
-    let (subscription, pairs) = path.split_once('/').unwrap_or((path, ""));
+fn check_subscription(subscription: &str) -> Result<(), &'static str> {
     let mut digits = subscription.chars().filter(|c| *c != '-');
     let has_groups = subscription.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
     if !has_groups || !digits.clone().all(|c| c.is_ascii_hexdigit()) {
@@ -76,7 +75,17 @@ fn normalize_path(path: &str) -> Result<String, &'static str> {
     if digits.all(|c| c == '0') {
         return Err("its subscription has only zeros, as in examples and emulators");
     }
-    let mut normal = [PREFIX, &subscription.to_ascii_lowercase()].concat();
+    Ok(())
+}
+
+/// The normal form of the id with `GUID/KEY/VALUE[/KEY/VALUE…]` after its prefix.
+fn normalize_path(path: &str) -> Result<String, &'static str> {
+    let (subscription, pairs) = path.split_once('/').unwrap_or((path, ""));
+    let mut normal = [PREFIX, subscription].concat();
+    if !is_stand_in(subscription) {
+        check_subscription(subscription)?;
+        normal.make_ascii_lowercase();
+    }
     let segments: Vec<_> = pairs.split('/').collect();
     for (index, pair) in segments.chunks(2).enumerate() {
         let (&[key, value], false) = (pair, pair.contains(&"")) else {

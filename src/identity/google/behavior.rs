@@ -1,10 +1,13 @@
 //! The behavior of hashicorp/google in an apply.
 //!
-//! No recorded row tells the project of a provider configuration, because most resources set their own.
+//! A recorded row alone does not show the project of a provider configuration, because most
+//! resources set their own.
 
 use crate::identity::behavior::PlacementLookup;
+use crate::identity::stand_in::{has_stand_in, is_stand_in};
 use crate::identity::{
     ArgumentLookup, EndpointRules, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
+    StateRow,
 };
 
 use super::{BUCKET, check_id, is_google, is_project_id};
@@ -23,7 +26,7 @@ impl ProviderBehavior for GoogleBehavior {
         let is_certain = match resource_type {
             BUCKET => id.rsplit('/').next().is_some_and(is_bucket_name),
             // Some services replace the number of a project with its id.
-            _ => id.split('/').nth(1).is_some_and(is_project_id),
+            _ => (id.split('/').nth(1)).is_some_and(|it| is_project_id(it) || is_stand_in(it)),
         };
         (is_certain && check_id(resource_type, &id).is_ok()).then(|| known.attributes_with_id(&id))
     }
@@ -48,6 +51,24 @@ impl ProviderBehavior for GoogleBehavior {
         })
     }
 
+    fn recorded_scope<'a>(&self, row: &'a StateRow) -> Option<&'a str> {
+        let known = ResourceType::find(&row.address.resource_type);
+        let project = known.placement_in_id(row, PlacementPart::Account);
+        project.filter(|it| is_project_id(it))
+    }
+
+    fn scope_noun(&self) -> &'static str {
+        "project"
+    }
+
+    fn is_scope_id(&self, value: &str) -> bool {
+        is_project_id(value)
+    }
+
+    fn login_arguments(&self) -> &'static [&'static str] {
+        &["credentials", "impersonate_service_account"]
+    }
+
     fn placement_argument(&self, part: PlacementPart) -> Option<&'static str> {
         let mut settings = self.placement_settings().iter();
         settings.find_map(|&(other, name)| (other == part).then_some(name))
@@ -57,5 +78,5 @@ impl ProviderBehavior for GoogleBehavior {
 /// Google refuses other names, such as the placeholders of a template.
 fn is_bucket_name(name: &str) -> bool {
     let is_allowed = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');
-    name.len() >= 3 && name.bytes().all(is_allowed)
+    name.len() >= 3 && name.bytes().all(is_allowed) || has_stand_in(name)
 }

@@ -6,6 +6,7 @@ mod ids;
 use self::behavior::GoogleBehavior;
 use super::endpoint::{host, is_in_domain};
 use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
+use super::stand_in::is_stand_in;
 use super::{DefaultTagsSyntax, IdentityRule, NoIdentity, ProviderRules, TagRules, TagScheme};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
@@ -98,7 +99,9 @@ fn check_id(resource_type: &str, id: &str) -> Result<(), &'static str> {
     let [kind, scope] = std::array::from_fn(|_| segments.next().unwrap_or_default());
     let has_scope = match kind {
         // Apigee names its organization after the project.
-        "projects" | "organizations" => is_project_id(scope) || is_number(scope),
+        "projects" | "organizations" => {
+            is_project_id(scope) || is_number(scope) || is_stand_in(scope)
+        }
         "folders" => is_number(scope),
         "billingAccounts" => is_billing_account(scope),
         _ => false,

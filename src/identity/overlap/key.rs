@@ -10,7 +10,7 @@ use siphasher::sip::SipHasher13;
 use smallvec::{SmallVec, smallvec};
 
 use crate::identity::template::{NormalForm, ValueTemplate, normalize};
-use crate::identity::{IdHash, Realm};
+use crate::identity::{IdHash, PlacementPart, Realm};
 
 use super::{KeyInput, KeySource, KeyValues, OverlapRelation, OverlapRule};
 
@@ -134,6 +134,18 @@ impl OverlapRule {
         keys.sort_unstable();
         keys.dedup();
         keys
+    }
+
+    /// Whether its key may have the scope of the provider configuration.
+    pub(crate) fn has_scope(&self) -> bool {
+        let parts = self.key.iter().chain(&self.scope_parts);
+        let mut inputs = parts.flat_map(ValueTemplate::inputs);
+        inputs.any(|(input, _)| {
+            matches!(
+                input,
+                KeyInput::Placement(PlacementPart::Account) | KeyInput::Provider(_)
+            )
+        })
     }
 
     /// Whether the rule applies whichever values the other attributes have.

@@ -196,10 +196,15 @@ static TABLE: &[SettingsKey] = &[
         be constant. They count like a `.tfvars` file that is read last.", Variables),
     key("environment", "The values that `get_env` returns in Terragrunt files. `refresh` also sets \
         them for `terragrunt`. Other environment variables are unknown.", Environment).only_in(File),
+    key("scopes", "The account, project or subscription of each provider configuration, as in \
+        `{ aws = \"111122223333\", \"aws.dns\" = \"shared\" }`. A value is the real id, or a label \
+        that counts within this repository. `null` turns the comparison off. A provider block or a \
+        state that shows the scope wins.", TextsOrNulls).only_in(File),
     key("stack", "Settings of one stack. The label is the name of the stack: its directory \
         relative to the workspace root, with `@NAME` for a backend file or a Terraform workspace \
         other than `default`. A glob selects many stacks. Only one block counts for a stack: that \
-        with its exact name, else the last glob that matches.",
+        with its exact name, else the last glob that matches. `scopes` are an exception: those of \
+        all matching blocks count, and a block with only `scopes` hides no other block.",
         Block(Some(SettingsLabel::Stack), &[
             key("tool", "The tool that fetches the state of this stack.", Word(TOOLS, &[])),
             key("backend_files", "The files that you pass to `init` with `-backend-config`, \
@@ -219,6 +224,9 @@ static TABLE: &[SettingsKey] = &[
                 whole workspace, key by key.", Variables),
             key("environment", "The values that `get_env` returns in this Terragrunt unit. They win \
                 over those of the whole workspace, key by key.", Environment),
+            key("scopes", "The scopes of this stack. They win over those of the whole workspace, key \
+                by key. An exact label wins over a glob, and a later glob over an earlier one.",
+                TextsOrNulls),
         ])).only_in(File),
     key("index", "The organization index, which compares this repository with all others.",
         Block(None, &[

@@ -11,6 +11,7 @@ pub mod keys;
 mod placeholders;
 mod problem;
 mod read;
+mod scopes;
 mod stack_blocks;
 mod tree;
 mod validate;
@@ -30,6 +31,7 @@ pub use globs::Globs;
 pub(crate) use globs::{InvalidGlob, compile_glob};
 pub(crate) use placeholders::{ENVIRONMENT_PLACEHOLDER, fill_placeholders};
 pub(crate) use problem::{SettingsFix, SettingsProblem};
+pub(crate) use scopes::{LabelIds, ScopeSetting, ScopeSource, ScopeValues, StackScopes};
 pub(crate) use stack_blocks::{StackBlocks, StackName, StackSettings, label_directory};
 pub(crate) use tree::read_tree;
 pub(crate) use validate::{SettingsMap, SettingsValidator};
@@ -46,6 +48,7 @@ pub struct Settings {
     /// The `stack` blocks.
     pub stack: StackBlocks,
     environment: BTreeMap<String, String>,
+    scopes: ScopeValues,
     /// Which providers are turned off.
     pub identity: IdentitySettings,
     pub(crate) index: IndexSettings,

@@ -8,7 +8,7 @@ use crate::base::text::Source;
 use crate::language::syntax::Name;
 
 use super::problem::Quotes;
-use super::{Globs, SettingsProblem, Tool, compile_glob};
+use super::{Globs, ScopeValues, SettingsProblem, Tool, compile_glob};
 
 /// The names by which a label can select a stack.
 #[derive(Clone, Copy)]
@@ -21,9 +21,13 @@ pub(crate) struct StackName<'a> {
 /// All `stack` blocks, in the order of the file.
 #[derive(Clone, PartialEq, Default, Debug, Deserialize)]
 #[serde(from = "hcl::Map<String, StackSettings>")]
-pub struct StackBlocks(Vec<StackSettings>);
+pub struct StackBlocks {
+    blocks: Vec<StackSettings>,
+    /// The blocks with `scopes`. One without other keys is only here, so that it hides no block.
+    with_scopes: Vec<StackSettings>,
+}
 
-/// The settings of one `stack` block. Its `variables` are in `FileVariables`.
+/// The settings of one `stack` block. The values of its `variables` are in `FileVariables`.
 #[derive(Clone, PartialEq, Default, Debug, Deserialize)]
 #[serde(default)]
 pub struct StackSettings {
@@ -36,6 +40,8 @@ pub struct StackSettings {
     /// The same without `@NAME`.
     #[serde(skip)]
     directories: Globs,
+    scopes: Option<ScopeValues>,
+    variables: Option<hcl::Value>,
     pub(super) tool: Option<Tool>,
     pub(super) environment: BTreeMap<String, String>,
     /// The files for `-backend-config`, relative to the stack's directory.
@@ -56,7 +62,27 @@ impl From<hcl::Map<String, StackSettings>> for StackBlocks {
             label,
             ..block
         });
-        Self(blocks.collect())
+        let mut blocks = Vec::from_iter(blocks);
+        let with_scopes = blocks.iter().filter(|block| block.scopes.is_some());
+        let with_scopes = with_scopes.cloned().collect();
+        blocks.retain(|block| !block.has_only_scopes());
+        Self {
+            blocks,
+            with_scopes,
+        }
+    }
+}
+
+impl StackSettings {
+    fn has_only_scopes(&self) -> bool {
+        let only_scopes = || Self {
+            label: self.label.clone(),
+            names: self.names.clone(),
+            directories: self.directories.clone(),
+            scopes: self.scopes.clone(),
+            ..Self::default()
+        };
+        self.scopes.is_some() && *self == only_scopes()
     }
 }
 
@@ -68,25 +94,46 @@ impl StackSettings {
 }
 
 impl StackBlocks {
-    /// All blocks.
+    /// All blocks, except for those with only `scopes`.
     pub fn iter(&self) -> impl Iterator<Item = &StackSettings> {
-        self.0.iter()
+        self.blocks.iter()
     }
 
     /// The block for a stack. Pass the stack's most specific name first. An exact label replaces
     /// all globs. Of several globs, the last one counts.
     pub fn find(&self, names: &[&str]) -> Option<&StackSettings> {
-        let exact = |name: &&str| self.0.iter().find(|block| block.label == *name);
+        let exact = |name: &&str| self.blocks.iter().find(|block| block.label == *name);
         let matches = |block: &&StackSettings| names.iter().any(|it| block.names.is_match(it));
         names
             .iter()
             .find_map(exact)
-            .or_else(|| self.0.iter().rfind(matches))
+            .or_else(|| self.blocks.iter().rfind(matches))
+    }
+
+    /// The label and the `scopes` of all blocks for a stack, from the weakest: the globs in the order
+    /// of the file, then the exact labels in the order of `names`.
+    pub(super) fn matching_scopes(&self, names: &[&str]) -> Vec<(&str, &ScopeValues)> {
+        let rank = |block: &StackSettings| names.iter().position(|name| block.label == *name);
+        let mut blocks = Vec::from_iter(self.with_scopes.iter().filter(|block| {
+            rank(block).is_some() || names.iter().any(|name| block.names.is_match(name))
+        }));
+        blocks.sort_by_key(|block| rank(block));
+        let blocks = blocks.into_iter();
+        Vec::from_iter(blocks.filter_map(|block| Some((&*block.label, block.scopes.as_ref()?))))
+    }
+
+    pub(super) fn all_scopes(&self) -> impl Iterator<Item = &ScopeValues> {
+        self.with_scopes.iter().flat_map(|block| &block.scopes)
+    }
+
+    /// Whether a block with `scopes` has exactly this label.
+    pub(crate) fn has_scopes_for(&self, label: &str) -> bool {
+        self.with_scopes.iter().any(|block| block.label == label)
     }
 
     /// The blocks for all stacks of a directory, which is relative to the workspace root.
     pub(crate) fn for_directory(&self, directory: &str) -> impl Iterator<Item = &StackSettings> {
-        self.0.iter().filter(move |block| {
+        self.blocks.iter().filter(move |block| {
             block.label == directory
                 || block.names.is_match(directory)
                 || block.directories.is_match(directory)

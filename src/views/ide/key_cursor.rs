@@ -20,7 +20,7 @@ pub(super) struct KeyCursor<'a> {
     offset: u32,
     pub(super) path: KeyPath<'a>,
     /// Whether the cursor follows the last key without `=`.
-    is_label: bool,
+    pub(super) is_label: bool,
     pub(super) word: CursorWord,
 }
 

@@ -15,6 +15,7 @@ mod links;
 mod output_readers;
 mod references;
 mod remote_output;
+mod scope_settings;
 mod settings;
 mod symbols;
 mod target;

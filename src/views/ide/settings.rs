@@ -10,10 +10,17 @@ use crate::views::report::markdown;
 use super::completion::{Completion, CompletionKind};
 use super::hover::{Hover, LinkBuilder};
 use super::key_cursor::{KeyCursor, SettingsPosition};
+use super::scope_settings::ScopePosition;
 
 fn find_cursor(file: &ConfigFile, offset: u32) -> Option<(KeyCursor<'_>, SettingsPosition)> {
     let cursor = KeyCursor::find(file, offset)?;
     let position = cursor.position(SettingsKeys::new(SettingsSource::File, CHECK_CODES))?;
+    Some((cursor, position))
+}
+
+fn find_in_scopes(file: &ConfigFile, offset: u32) -> Option<(KeyCursor<'_>, ScopePosition<'_>)> {
+    let cursor = KeyCursor::find(file, offset)?;
+    let position = ScopePosition::find(&cursor)?;
     Some((cursor, position))
 }
 
@@ -25,6 +32,13 @@ pub(super) fn hover(
     offset: u32,
     link: LinkBuilder,
 ) -> Option<Hover> {
+    if let Some((cursor, position)) = find_in_scopes(file, offset) {
+        let (markdown, span) = (
+            position.describe(snapshot, cursor.text())?,
+            cursor.word.span,
+        );
+        return Some(Hover { markdown, span });
+    }
     let (cursor, position) = find_cursor(file, offset)?;
     let markdown = match position {
         SettingsPosition::Key(keys) if keys.find(cursor.text())?.name == CHECK_CODE => {
@@ -67,6 +81,9 @@ fn describe_check(
 
 /// Completes keys, values and names of stacks.
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
+    if let Some((cursor, position)) = find_in_scopes(file, offset) {
+        return position.complete(snapshot, &cursor);
+    }
     let Some((cursor, position)) = find_cursor(file, offset) else {
         return Vec::new();
     };
@@ -110,13 +127,14 @@ mod tests {
         line.clone()
     }
 
-    const SECTIONS: [&str; 8] = [
+    const SECTIONS: [&str; 9] = [
         "checks",
         "exclude",
         "states",
         "identity",
         "variables",
         "environment",
+        "scopes",
         "stack",
         "index",
     ];
@@ -141,7 +159,7 @@ mod tests {
         );
         assert_eq!(
             names("variables = {}\n$0")[4..],
-            ["environment", "stack", "index"]
+            ["environment", "scopes", "stack", "index"]
         );
         assert_eq!(chosen("che$0", "checks"), "checks");
         assert_eq!(chosen("  st$0at {", "states"), "  states {");
@@ -184,7 +202,8 @@ mod tests {
                 "backend_environments",
                 "var_files",
                 "variables",
-                "environment"
+                "environment",
+                "scopes"
             ]
         );
         assert_eq!(
@@ -195,7 +214,8 @@ mod tests {
                 "backend_environments",
                 "var_files",
                 "variables",
-                "environment"
+                "environment",
+                "scopes"
             ]
         );
         assert_eq!(

@@ -239,7 +239,14 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
         }
         GapReason::EmptySubmodule => Remedy::run("git submodule update --init"),
         GapReason::SparseCheckout => Remedy::run("git sparse-checkout disable"),
-        GapReason::UnknownScope => or_plan("name it in the provider block, fetch the state"),
+        GapReason::UnknownScope if gap.extent.causes.is_empty() => {
+            or_plan("name it in the provider block, fetch the state")
+        }
+        GapReason::UnknownScope => {
+            let command = "gantrycd-ls init";
+            let text = format!("set `scopes` in {WORKSPACE_FILE}; `{command}` proposes some");
+            Remedy::advise(text).with_command(command)
+        }
         GapReason::UnknownValue if gap.extent.causes.is_empty() => plan(),
         GapReason::UnknownValue => or_plan(&format!(
             "set `var_files` or `variables` in {WORKSPACE_FILE}"

@@ -16,6 +16,7 @@ mod next_step;
 mod outside_files;
 mod pipelines;
 mod repository;
+mod scopes;
 mod settings_edit;
 #[cfg(test)]
 mod tests;

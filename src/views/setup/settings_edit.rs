@@ -95,12 +95,25 @@ impl Proposal {
                 replacements.push((old.body, body.replace('\n', line_ending)));
             }
         }
+        let mut new_blocks = Vec::new();
+        for (label, body, count) in editor.new_blocks(&added) {
+            let block = edit.note_block(&label, &body, count);
+            let has_scopes = snapshot.settings().stack.has_scopes_for(&label);
+            match editor.find_block(&label).filter(|_| has_scopes) {
+                // A block with only `scopes` has the label already.
+                Some(old) => {
+                    let scopes = with_unix_line_ends(old.text.trim());
+                    let body = format!("{}\n  {scopes}\n}}", body.trim_end_matches('}'));
+                    replacements.push((old.body, body.replace('\n', line_ending)));
+                }
+                None => new_blocks.push(block),
+            }
+        }
         replacements.sort_by_key(|(span, _)| Reverse(span.start));
         for (span, body) in replacements {
             edit.text.replace_range(span.range(), &body);
         }
-        for (label, body, count) in editor.new_blocks(&added) {
-            let block = edit.note_block(&label, &body, count);
+        for block in new_blocks {
             let gap = if edit.text.ends_with('\n') {
                 "\n"
             } else {
@@ -187,7 +200,11 @@ impl BlockEditor<'_> {
     }
 
     fn old_block(&self, content: &BlockContent) -> Option<OldBlock<'_>> {
-        let (file, label) = self.file.zip(content.old_label)?;
+        self.find_block(content.old_label?)
+    }
+
+    fn find_block(&self, label: &str) -> Option<OldBlock<'_>> {
+        let file = self.file?;
         let block = file
             .blocks()
             .filter(|it| it.keyword == "stack" && it.label() == Some(label))
@@ -249,7 +266,11 @@ impl BlockEditor<'_> {
                     || content.settings.completes_backend() && unused.contains(directory)
             };
             let label = |directories: &str| format!("{directories}{}", content.suffix);
-            for (glob, count) in index.cover(wanted, is_harmless, |it| taken.contains(&label(it))) {
+            let is_taken = |glob: &str| {
+                let blocks = &self.snapshot.settings().stack;
+                taken.contains(&label(glob)) || blocks.has_scopes_for(&label(glob))
+            };
+            for (glob, count) in index.cover(wanted, is_harmless, is_taken) {
                 taken.insert(label(&glob));
                 blocks.push((label(&glob), self.body(content), count));
             }

@@ -415,3 +415,16 @@ fn a_complete_backend_gets_variable_files_too() {
         &[],
     );
 }
+
+#[test]
+fn new_keys_join_a_block_that_has_only_scopes() {
+    let settings = "#- gantrycd.hcl\nstack \"net\" { scopes = { aws = \"x\" } }\n";
+    let text = check(
+        &format!("net/\nnet/state.conf: bucket key\n{settings}"),
+        &["net { backend_files = [state.conf] }"],
+    );
+    assert!(
+        text.ends_with("]\n\n  scopes = { aws = \"x\" }\n}\n"),
+        "{text}"
+    );
+}

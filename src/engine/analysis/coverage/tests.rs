@@ -100,7 +100,7 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
     let vpc = "resource \"aws_vpc\" \"v\" {\n  count = 2\n}\n";
     for (configuration, expected) in [
         (format!("{ACCOUNT}{jobs}"), "1/1; no-state 0"),
-        (jobs.clone(), "0/1; unknown-scope 1; no-state 0"),
+        (jobs.clone(), "0/1; unknown-scope 1 aws; no-state 0"),
         (
             format!("{ACCOUNT}variable \"v\" {{}}\n{}", queue("name = var.v")),
             "0/1; unknown-value 1 var.v; no-state 0",

@@ -8,6 +8,7 @@ pub(super) mod opt_out;
 pub(super) mod output_fix;
 pub(super) mod read_fix;
 pub(super) mod restore_fix;
+pub(crate) mod scope_fix;
 pub(super) mod tag_fix;
 
 use std::path::Path;

@@ -8,6 +8,7 @@ use crate::engine::checks::{Edit, Finding, Fix, unreached_tag};
 use crate::engine::claims::{ClaimIndex, ObjectKey, RowRef};
 use crate::engine::plan::IdentityAfter;
 use crate::engine::plan::rows::argument_values;
+use crate::identity::stand_in::has_stand_in;
 use crate::identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ResourceType};
 use crate::inputs::config::{BlockRef, MergedBlock, Module, ReferencedPart};
 use crate::inputs::project::StackId;
@@ -278,7 +279,7 @@ impl<'a> ReadableResource<'a> {
             claim if claim.origin != IdOrigin::Declared => &claim.id,
             _ => stack.record(at.row)?.row.attributes.arn.as_ref()?,
         };
-        Arn::parse(arn).is_ok().then_some(arn)
+        (Arn::parse(arn).is_ok() && !has_stand_in(arn)).then_some(arn)
     }
 }
 

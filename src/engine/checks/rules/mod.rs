@@ -26,6 +26,7 @@ pub const ALL: &[Check] = &[
     stacks::missing_stack::CHECK,
     stacks::shared_state::CHECK,
     stacks::apply_order::CHECK,
+    stacks::unknown_scope::CHECK,
     tags::untaggable_type::CHECK,
     tags::declaration_does_not_reach::CHECK,
     tags::identity_in_default_tags::CHECK,

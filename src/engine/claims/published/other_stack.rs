@@ -232,6 +232,7 @@ impl FactsBuilder {
             has_empty_state: false,
             objects: self.objects.into(),
             overlap_uses: self.overlap_uses.into(),
+            unscoped_names: Box::default(),
             ids: self.ids.finish(),
             searches: SearchFacts::default(),
             short_ids: ShortIds::default(),

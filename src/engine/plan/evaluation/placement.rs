@@ -1,29 +1,37 @@
 //! Finds the placement of a provider configuration: the one that its block sets, or else the one
 //! that its recorded rows show.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
+use arcstr::ArcStr;
+use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::engine::plan::model::ScopeKey;
 use crate::identity::{
     InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType, StateRow,
 };
 use crate::inputs::config::{ProviderRef, provider_name};
+use crate::inputs::settings::ScopeSetting;
 use crate::language::eval::Location;
 
 use super::{BlockInstance, Evaluation, InstanceId, Repetition, ServingBlock};
 
 /// A configuration of a provider that has rules.
 pub(in crate::engine::plan) struct PlacedProvider {
-    key: ProviderKey,
+    pub key: ProviderKey,
     pub source: String,
     pub rules: &'static ProviderRules,
     /// The parts that its block sets to known values.
     pub configured: Placement,
     /// Whether an endpoint may be outside of its cloud.
     pub may_be_emulated: bool,
+    /// `None` for a block of a called module.
+    pub(super) scope_key: Option<ScopeKey>,
+    pub(super) setting: Option<ScopeSetting>,
+    /// Set when it is first needed.
+    pub(super) inherited_scope: RefCell<Option<CommonValue>>,
 }
 
 /// The module instance, header and key of a provider block. `None` without a block.
@@ -47,6 +55,8 @@ pub(super) struct PlacementCache {
     /// Whether a search found no block that inherits its provider's placement.
     pub(super) lacks_witness: Cell<bool>,
     by_provider: RefCell<FxHashMap<PartKey, FxHashMap<ProviderKey, CommonValue>>>,
+    /// The types of the rows that show their scope.
+    pub(super) types_with_scope: OnceCell<FxHashSet<ArcStr>>,
 }
 
 impl<'a> Evaluation<'a> {
@@ -98,12 +108,16 @@ impl<'a> Evaluation<'a> {
             ),
             ServingBlock::Implicit | ServingBlock::Unknown => (Placement::default(), false),
         };
+        let (scope_key, setting) = self.find_scope_setting(rules, &source, &serving);
         let provider = Rc::new(PlacedProvider {
             key: key.clone(),
             source,
             rules,
             configured,
             may_be_emulated,
+            scope_key,
+            setting,
+            inherited_scope: RefCell::default(),
         });
         self.placements
             .blocks
@@ -122,7 +136,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// A part of the placement: the configured one, else the only one in the provider's rows.
-    pub(in crate::engine::plan) fn placement(
+    pub(in crate::engine::plan) fn shown_placement(
         &self,
         provider: &PlacedProvider,
         part: PlacementPart,
@@ -141,7 +155,7 @@ impl<'a> Evaluation<'a> {
         cache.borrow().get(&key)?.get(&provider.key)?.clone()
     }
 
-    /// As [`Self::placement`], but only if the result does not need the block of every row.
+    /// As [`Self::shown_placement`], but only if the result does not need the block of every row.
     pub(super) fn evident_placement(
         &self,
         provider: &PlacedProvider,
@@ -201,7 +215,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The block of a row, if it certainly takes this part of its placement from its provider.
-    fn inheriting_block(
+    pub(super) fn inheriting_block(
         &self,
         rules: &ProviderRules,
         row: &StateRow,

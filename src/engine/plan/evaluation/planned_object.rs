@@ -19,15 +19,19 @@ pub(in crate::engine::plan) trait PlannedObject {
 
     fn placement(&self, part: PlacementPart) -> Option<Arc<str>>;
 
+    /// The stand-in for the label of its scope.
+    fn label(&self) -> Option<Arc<str>>;
+
     /// The provider that gives the object its id. `None` if it is unknown, or may use an emulator.
     fn id_provider(&self) -> Option<&'static dyn ProviderBehavior>;
 
     /// The attributes with the id of a new or renamed object, if that id is certain.
     fn predict_id(&self) -> Option<RowAttributes> {
-        let (argument, placement) = (
-            |name: &str| self.argument(name),
-            |part| self.placement(part),
-        );
+        let argument = |name: &str| self.argument(name);
+        let placement = |part| {
+            let label = || (part == PlacementPart::Account).then(|| self.label())?;
+            self.placement(part).or_else(label)
+        };
         self.id_provider()?
             .predict_id(self.resource_type(), &argument, &placement)
     }
@@ -90,6 +94,11 @@ impl PlannedObject for ConfiguredObject<'_> {
     fn placement(&self, part: PlacementPart) -> Option<Arc<str>> {
         let provider = self.evaluation.placed_provider(&self.resource)?;
         self.evaluation.placement(&provider, part)
+    }
+
+    fn label(&self) -> Option<Arc<str>> {
+        let provider = self.evaluation.placed_provider(&self.resource)?;
+        self.evaluation.label(&provider, self.resource_type())
     }
 
     fn id_provider(&self) -> Option<&'static dyn ProviderBehavior> {

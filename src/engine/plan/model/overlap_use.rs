@@ -5,14 +5,17 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::identity::Realm;
 use crate::identity::overlap::{
     ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule, RuleId,
 };
+use crate::identity::stand_in::is_stand_in;
 use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
 
 use super::change::Action;
 use super::doubt::Doubt;
+use super::scopes::KeyScope;
 
 /// One row has a role in one slot, list or parent.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -30,12 +33,14 @@ pub(crate) struct OverlapUse {
 }
 
 /// The parts of a use that most uses lack.
-#[derive(PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct UseDetails {
     /// The entries of a list, or those that a child stands for.
     pub entries: Box<[ListEntry]>,
     /// The words for the key of a new use. Those of a recorded use follow from its row.
     pub description: Box<str>,
+    /// Set for a slot whose key has a scope, and for any key with a label.
+    pub scope: Option<KeyScope>,
 }
 
 impl OverlapUse {
@@ -44,6 +49,7 @@ impl OverlapUse {
         let details = (!published.entries.is_empty()).then(|| UseDetails {
             entries: published.entries[..].into(),
             description: Box::default(),
+            scope: None,
         });
         Some(Self {
             row,
@@ -68,6 +74,27 @@ impl OverlapUse {
         self.details
             .as_ref()
             .map_or(&[], |details| &details.entries)
+    }
+
+    pub(crate) fn scope(&self) -> Option<&KeyScope> {
+        self.details.as_ref()?.scope.as_ref()
+    }
+
+    /// Whether the key has a label, so that it means nothing to other repositories.
+    pub(crate) fn has_label(&self) -> bool {
+        self.scope().is_some_and(|it| is_stand_in(&it.scope))
+    }
+
+    /// The same use in a realm.
+    pub(in crate::engine::plan) fn in_realm(&self, realm: &Realm) -> Self {
+        let mut used = self.clone();
+        used.key = used.key.in_realm(realm);
+        if let Some(details) = used.details.as_mut().filter(|it| it.scope.is_some())
+            && let Some(scope) = &mut Arc::make_mut(details).scope
+        {
+            scope.unscoped_key = scope.unscoped_key.map(|key| key.in_realm(realm));
+        }
+        used
     }
 
     /// Whether the use starts with the next apply.

@@ -22,6 +22,7 @@ use super::overlap_use::OverlapUse;
 use super::possible_read::PossibleRead;
 use super::related_removals::RelatedRemovals;
 use super::row::ResolvedRow;
+use super::scopes::{NewName, ShownScope};
 use super::search::SearchableObject;
 use super::search_index::SearchIndex;
 use super::servers::RowServers;
@@ -37,6 +38,9 @@ pub struct Stack {
     pub(crate) overlap_uses: Arc<[OverlapUse]>,
     /// The new resources whose identity is unknown, sorted by block.
     pub(in crate::engine::plan) unidentified: Box<[UnidentifiedInstances]>,
+    /// The names of these resources, as far as they can be compared.
+    pub(crate) new_names: Box<[NewName]>,
+    pub(in crate::engine::plan) shown_scopes: Box<[ShownScope]>,
     /// New objects that have the same type as a removed object.
     pub(crate) successors: Box<[Successor]>,
     pub(crate) servers: RowServers,
@@ -74,6 +78,8 @@ pub(crate) struct StackPlan {
     pub rows: IndexVec<RowId, ResolvedRow>,
     pub overlap_uses: Vec<OverlapUse>,
     pub unidentified: Vec<UnidentifiedInstances>,
+    pub new_names: Vec<NewName>,
+    pub shown_scopes: Vec<ShownScope>,
     pub successors: Vec<Successor>,
     pub servers: RowServers,
     pub new_reads: Vec<NewRead>,
@@ -137,6 +143,8 @@ impl Stack {
             rows: plan.rows,
             overlap_uses: plan.overlap_uses.into(),
             unidentified: plan.unidentified.into(),
+            new_names: plan.new_names.into(),
+            shown_scopes: plan.shown_scopes.into(),
             successors: plan.successors.into(),
             servers: plan.servers,
             new_reads: plan.new_reads.into(),

@@ -101,11 +101,15 @@ impl<'a> StackConfiguration<'a> {
         })
     }
 
-    /// A part of the placement of the provider configuration of a resource.
+    /// A part of the placement of the provider configuration of a resource, or its label.
     pub(super) fn placement(&self, address: &Address, part: PlacementPart) -> Option<Arc<str>> {
         self.evaluations.prove(Option::is_some, |evaluation| {
             read_provider(evaluation, address, |instance, wanted| {
-                evaluation.placement(&*evaluation.named_provider(instance, wanted)?, part)
+                let provider = evaluation.named_provider(instance, wanted)?;
+                evaluation.placement(&provider, part).or_else(|| {
+                    let label = || evaluation.label(&provider, &address.resource_type);
+                    (part == PlacementPart::Account).then(label)?
+                })
             })
         })
     }

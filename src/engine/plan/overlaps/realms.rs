@@ -26,10 +26,8 @@ impl KeyTags {
     /// The use with its key in the realm. `None` for a slot of a resource with a declared id.
     pub(super) fn apply(&self, used: &OverlapUse) -> Option<OverlapUse> {
         let realm = self.realm.as_ref();
-        (!self.has_declared_id || used.role() != OverlapRole::Slot).then(|| OverlapUse {
-            key: realm.map_or(used.key, |realm| used.key.in_realm(realm)),
-            ..used.clone()
-        })
+        (!self.has_declared_id || used.role() != OverlapRole::Slot)
+            .then(|| realm.map_or_else(|| used.clone(), |realm| used.in_realm(realm)))
     }
 }
 

@@ -1,21 +1,22 @@
 //! Applies the rules of a type to one row.
 
-use std::cell::LazyCell;
+use std::cell::{Cell, LazyCell};
 use std::sync::Arc;
 
 use smallvec::SmallVec;
 
 use crate::engine::plan::evaluation::PlannedObject;
 use crate::engine::plan::model::{
-    Action, IdentityAfter, OverlapUse, ResolvedRow, StackContext, UseDetails,
+    Action, IdentityAfter, KeyScope, OverlapUse, ResolvedRow, StackContext, UseDetails,
 };
 use crate::identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
 };
+use crate::identity::stand_in::{UNKNOWN_PART, is_stand_in};
 use crate::identity::template::as_flag;
 use crate::identity::{
-    Address, IdHash, IdentityRegistry, Mode, PlacementPart, ResourceType, SENSITIVE,
+    Address, IdHash, IdentityRegistry, Mode, PlacementPart, ProviderRules, ResourceType, SENSITIVE,
 };
 use crate::inputs::project::RowId;
 use crate::inputs::published::PublishedOverlap;
@@ -59,9 +60,9 @@ pub(in crate::engine::plan) struct PlannedChange<'a> {
 /// Finds the uses of the rows of one stack.
 pub(in crate::engine::plan) struct OverlapFinder<'a> {
     stack: &'a StackContext,
-    registry: &'a IdentityRegistry,
-    configuration: Option<&'a StackConfiguration<'a>>,
-    realms: RealmFinder<'a>,
+    pub(super) registry: &'a IdentityRegistry,
+    pub(super) configuration: Option<&'a StackConfiguration<'a>>,
+    pub(super) realms: RealmFinder<'a>,
 }
 
 impl<'a> OverlapFinder<'a> {
@@ -192,7 +193,17 @@ impl<'a> RowReader<'a, '_> {
                 _ => Vec::new(),
             };
             let description = (!old.contains(&key)).then(|| rule.describe(source));
-            let details = (description.is_some() || !entries.is_empty()).then(|| UseDetails {
+            let scope = self.find_scope(
+                rule,
+                if old.contains(&key) {
+                    &recorded
+                } else {
+                    source
+                },
+            );
+            let has_details = description.is_some() || !entries.is_empty() || scope.is_some();
+            let details = has_details.then(|| UseDetails {
+                scope,
                 entries: entries.into(),
                 description: description.unwrap_or_default().into(),
             });
@@ -206,6 +217,33 @@ impl<'a> RowReader<'a, '_> {
                 doubt: None,
             });
         }
+    }
+
+    /// See [`UseDetails::scope`].
+    fn find_scope(&self, rule: &OverlapRule, source: KeySource) -> Option<KeyScope> {
+        let is_slot = rule.role == OverlapRole::Slot;
+        if !is_slot && self.stack.scopes.is_empty() || !rule.has_scope() {
+            return None;
+        }
+        let scope = Cell::new(None);
+        let keys = rule.keys(&|input| {
+            if !self.is_scope(input) {
+                return source(input);
+            }
+            scope.set(source(input).into_iter().next().flatten());
+            values::known(Some(UNKNOWN_PART))
+        });
+        let scope = scope.take().filter(|it| is_slot || is_stand_in(it))?;
+        Some(KeyScope {
+            scope: scope.into(),
+            unscoped_key: keys.first().copied().filter(|_| is_slot),
+        })
+    }
+
+    fn is_scope(&self, input: KeyInput) -> bool {
+        let provider = || ProviderRules::for_type(&self.row.address.resource_type);
+        input == KeyInput::Placement(PlacementPart::Account)
+            || matches!(input, KeyInput::Provider(path) if provider().behavior.is_scope_argument(path))
     }
 
     /// The hashed ids that join a parent with contents whose state hides its id as sensitive. A parent
@@ -245,6 +283,7 @@ impl<'a> RowReader<'a, '_> {
             used.details = Some(Arc::new(UseDetails {
                 entries: self.list_entries(rule).or(cleared)?.into(),
                 description: Box::default(),
+                scope: None,
             }));
         }
         used.action = self.limit_removal(rule, action);
@@ -385,6 +424,9 @@ impl<'a> RowReader<'a, '_> {
     fn planned(&self, input: KeyInput) -> KeyValues<'a> {
         let address = self.row.address;
         match input {
+            KeyInput::Provider(_) if !self.stack.scopes.is_empty() && self.is_scope(input) => {
+                self.placement(PlacementPart::Account)
+            }
             KeyInput::Provider(path) => self
                 .configuration
                 .map_or_else(values::unknown, |it| it.provider_argument(address, path)),

@@ -41,6 +41,14 @@ impl Planner<'_> {
         }
     }
 
+    /// Whether a new resource lacks an identity because its scope is `null` in the settings.
+    pub(super) fn is_scope_turned_off(&self, instance: &BlockInstance) -> bool {
+        let provider = || self.evaluation.placed_provider(instance);
+        !self.stack.scopes.is_empty()
+            && provider().is_some_and(|provider| provider.is_turned_off())
+            && (self.evaluation.object(instance.clone())).lacks_only_placement()
+    }
+
     /// Whether a variable may give a recorded object another name. A default that repeats the
     /// recorded name leaves no doubt. Neither does an attribute of another resource, because that
     /// resource has its own prediction.

@@ -22,6 +22,7 @@ use crate::inputs::config::MergedBlock;
 use crate::inputs::project::{NodeId, ResourceId, RowId};
 
 use super::Planner;
+use super::ids::has_predictable_id;
 
 /// The results for the instances that have no row, by kind.
 #[derive(Default)]
@@ -30,7 +31,7 @@ struct NewRows {
     readers: Vec<ResolvedRow>,
     /// The tags of resources, each with a row if it will certainly claim a known object.
     resources: Vec<(ResourceConfig, Option<ResolvedRow>)>,
-    /// Resources that need a row only if they have a key for overlaps.
+    /// Resources that may have names, and that need a row only if they have a key for overlaps.
     without_identity: Vec<ResolvedRow>,
     unidentified: Vec<UnidentifiedInstances>,
 }
@@ -134,11 +135,11 @@ impl<'a> Planner<'a> {
         }
     }
 
-    fn may_have_keys(&self, resource_type: &str) -> bool {
+    fn may_have_names(&self, resource_type: &str) -> bool {
         let completeness = self.stack.completeness;
         completeness.is_deployed()
             && completeness.is_root_module()
-            && OverlapType::find(resource_type).is_some()
+            && (OverlapType::find(resource_type).is_some() || has_predictable_id(resource_type))
     }
 
     /// Whether each instance of a block has a row that certainly stays as it is. This holds for
@@ -271,8 +272,10 @@ impl<'a> Planner<'a> {
             }
             new.resources.push((configured, None));
         }
-        new.count_unidentified(id, || self.explain_missing_identity(&address, instance));
-        if self.may_have_keys(&address.resource_type) {
+        if !self.is_scope_turned_off(instance) {
+            new.count_unidentified(id, || self.explain_missing_identity(&address, instance));
+        }
+        if self.may_have_names(&address.resource_type) {
             let action = if self.stack.imports_of(&address).is_empty() {
                 Action::Create
             } else {

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use crate::engine::plan::model::{
-    Action, Doubt, OverlapUse, ResolvedRow, StackPlan, TagMention, overlap_uses_of_row,
+    Action, Doubt, NewName, OverlapUse, ResolvedRow, StackPlan, TagMention, overlap_uses_of_row,
 };
 use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
 use crate::engine::plan::reuse::ReusableResults;
 use crate::identity::overlap::OverlapRole;
-use crate::inputs::project::RowId;
+use crate::inputs::project::{ResourceId, RowId};
 
 use super::Planner;
 
@@ -30,6 +30,7 @@ impl Planner<'_> {
             self.tag_mention == TagMention::InCode,
         );
         let mut finder = OverlapFinder::new(stack, self.registry, Some(&configuration));
+        plan.new_names = self.find_new_names(&mut finder, &without_identity, reusable);
         let previous = reusable.iter().flat_map(|it| it.new_rows());
         let previous: FxHashMap<_, _> = previous.map(|(id, row)| (&row.address, id)).collect();
         let mut add_uses = |id: RowId, row: &ResolvedRow| {
@@ -63,8 +64,35 @@ impl Planner<'_> {
             next += usize::from(has_uses);
             has_uses
         });
+        plan.shown_scopes = self.evaluations.find_shown_scopes();
         configuration.record_dependencies();
         plan.rows.extend(without_identity);
+    }
+
+    /// Sorted by block.
+    fn find_new_names(
+        &self,
+        finder: &mut OverlapFinder,
+        without_identity: &[ResolvedRow],
+        reusable: Option<&ReusableResults>,
+    ) -> Vec<NewName> {
+        let is_reused =
+            |block: ResourceId| reusable.is_some_and(|it| it.can_reuse(block.module_node));
+        let previous = reusable.iter().flat_map(|it| &it.previous().new_names);
+        let mut names = Vec::from_iter(previous.filter(|name| is_reused(name.block)).cloned());
+        // None of these rows is recorded.
+        let position = RowId::new(self.stack.record_count());
+        for row in without_identity {
+            if row.change.action == Action::Create && !row.resource_id.is_some_and(is_reused) {
+                let count = names.len();
+                finder.add_new_names(&OverlapRow::new(self.stack, position, row), &mut names);
+                if names.len() > count && !self.is_certainly_created(&row.address) {
+                    names.truncate(count);
+                }
+            }
+        }
+        names.sort_by_key(|name| name.block);
+        names
     }
 
     /// A resource that a default turns off leaves its parents. That is too weak to prove a harm, but

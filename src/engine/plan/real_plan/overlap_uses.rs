@@ -3,7 +3,7 @@
 use rustc_hash::FxHashMap;
 
 use crate::engine::plan::evaluation::{Evaluation, Evaluations};
-use crate::engine::plan::model::{OverlapUse, StackPlan};
+use crate::engine::plan::model::{Action, IdentityAfter, StackPlan};
 use crate::engine::plan::overlaps::{OverlapFinder, OverlapRow, PlannedChange, StackConfiguration};
 use crate::inputs::project::RowId;
 
@@ -11,12 +11,12 @@ use super::new_objects::ObjectResolver;
 
 impl<'a> ObjectResolver<'a> {
     /// `positions` has the row of each change. `evaluation` has the variables of the plan.
-    pub(super) fn find_overlap_uses(
+    pub(super) fn add_overlap_uses(
         &mut self,
-        resolved: &StackPlan,
+        resolved: &mut StackPlan,
         positions: &[RowId],
         evaluation: Option<&'a Evaluation<'a>>,
-    ) -> Vec<OverlapUse> {
+    ) {
         let (stack, uses_tags) = (self.stack, self.uses_tags());
         // The plan has the values of all variables.
         let evaluations =
@@ -27,7 +27,7 @@ impl<'a> ObjectResolver<'a> {
         let mut finder = OverlapFinder::new(stack, self.registry, configuration.as_ref());
         let entries: FxHashMap<_, _> = positions.iter().zip(&self.plan.changes).collect();
 
-        let mut uses = Vec::new();
+        let (mut uses, mut names) = (Vec::new(), Vec::new());
         for (position, resolved) in resolved.rows.iter_enumerated() {
             // If the plan found the object missing, the state of another stack is outdated.
             if self.plan.vanished.contains(&resolved.address) {
@@ -42,7 +42,17 @@ impl<'a> ObjectResolver<'a> {
                 ..OverlapRow::new(stack, position, resolved)
             };
             finder.add_uses(&row, &mut uses);
+            if resolved.change.action == Action::Create
+                && resolved.change.identity_after == IdentityAfter::UnknownId
+            {
+                finder.add_new_names(&row, &mut names);
+            }
         }
-        uses
+        resolved.overlap_uses = uses;
+        resolved.new_names = names;
+        resolved.shown_scopes = evaluations
+            .iter()
+            .flat_map(Evaluations::find_shown_scopes)
+            .collect();
     }
 }

@@ -70,12 +70,23 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
         configured
             .cloned()
             .or_else(|| read_part(&entry.before.as_ref()?.row, part).map(Arc::from))
-            .or_else(|| placements.evaluation?.placement(provider.as_ref()?, part))
+            .or_else(|| {
+                placements
+                    .evaluation?
+                    .shown_placement(provider.as_ref()?, part)
+            })
             .or_else(|| {
                 placements
                     .recorded_part(&entry.address, part)
                     .map(Arc::from)
             })
+            .or_else(|| placements.evaluation?.placement(provider.as_ref()?, part))
+    }
+
+    fn label(&self) -> Option<Arc<str>> {
+        let provider = self.placements.find_provider(&self.entry.address)?;
+        let evaluation = self.placements.evaluation?;
+        evaluation.label(&provider, self.resource_type())
     }
 
     fn id_provider(&self) -> Option<&'static dyn ProviderBehavior> {

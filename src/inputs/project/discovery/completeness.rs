@@ -2,7 +2,7 @@
 
 use crate::inputs::config::{BackendConfig, MissingFiles, Module};
 use crate::inputs::project::{DEFAULT_WORKSPACE, InputVariables, StackDefinition, StateAddress};
-use crate::inputs::settings::Settings;
+use crate::inputs::settings::{Settings, StackScopes};
 
 /// How much of a stack is known. No finding may depend on a part that is missing.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -13,6 +13,8 @@ pub struct Completeness {
     pub(crate) inputs: Extent<InputsGap>,
     /// Whether the recorded rows are all rows of the real state.
     pub(crate) state: Extent<RowsGap>,
+    /// Whether the user says where the stack is applied, so that it is no example.
+    has_own_scope: bool,
 }
 
 /// How much of one part of a stack is known.
@@ -61,10 +63,15 @@ impl Completeness {
         backend: Option<&BackendConfig>,
         variables: &InputVariables,
         settings: &Settings,
+        scopes: &StackScopes,
     ) -> Self {
+        let has_own_scope = scopes.has_own_scope();
         let files = Extent::from(module.and_then(|it| it.missing_files));
         let inputs = module.and_then(|module| {
             find_missing_inputs(stack, module, backend)
+                .filter(|gap| {
+                    !has_own_scope || *gap != InputsGap::MayBeModule || is_excluded(stack)
+                })
                 .filter(|_| !is_confirmed_by_settings(stack, settings))
                 .or_else(|| find_overriding_inputs(stack, module, backend, variables))
         });
@@ -72,6 +79,7 @@ impl Completeness {
             files,
             inputs: inputs.into(),
             state: find_rows_gap(stack, backend, files).into(),
+            has_own_scope,
         }
     }
 
@@ -86,7 +94,7 @@ impl Completeness {
     /// Whether the stack certainly creates real objects. A `provider` block is no proof, because
     /// examples and tests have one too.
     pub(crate) fn is_deployed(self) -> bool {
-        self.state != Extent::Partial(RowsGap::NoLocalState)
+        self.state != Extent::Partial(RowsGap::NoLocalState) || self.has_own_scope
     }
 }
 
@@ -116,6 +124,10 @@ fn find_missing_inputs(
     }
     let needs_var_files = stack.origin.is_backend_file() && !module.variables.is_empty();
     (needs_var_files && stack.var_files.is_none()).then_some(InputsGap::MissingVarFiles)
+}
+
+fn is_excluded(stack: &StackDefinition) -> bool {
+    stack.unit.as_ref().is_some_and(|unit| unit.is_excluded)
 }
 
 /// Whether a `stack` block confirms that the stack is applied. A block that only lists backend

@@ -33,6 +33,7 @@ impl StackInput {
             root,
             tool_setting,
             overlay: _,
+            scopes,
         } = self;
         let schemas = schemas
             .iter()
@@ -47,6 +48,7 @@ impl StackInput {
             input_variables.digest(),
             root,
             tool_setting,
+            scopes,
         )))
     }
 }

@@ -12,6 +12,7 @@ pub(super) mod stack_definition;
 pub(super) mod stack_id;
 pub(super) mod stack_input;
 pub(super) mod stack_origin;
+mod stack_scopes;
 pub(super) mod stack_trees;
 mod state_copies;
 pub(super) mod tool;

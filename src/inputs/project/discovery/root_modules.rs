@@ -99,6 +99,7 @@ impl<'a> RootModules<'a> {
             || is_locked
             || block.is_some();
         block.is_some_and(|block| *block.label == *name)
+            || layout.stack_blocks.has_scopes_for(&name)
             || may_be_applied && evidence.has_resources && !self.is_called(module)
     }
 

@@ -8,7 +8,7 @@ use crate::base::files::Overlay;
 use crate::base::text::Span;
 use crate::identity::Address;
 use crate::inputs::config::{BackendConfig, MergedBlock, Module};
-use crate::inputs::settings::Tool;
+use crate::inputs::settings::{StackScopes, Tool};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::Location;
 
@@ -47,6 +47,7 @@ pub struct StackInput {
     pub(crate) tool_setting: Option<Tool>,
     /// The versions of the files that its expressions read.
     pub(crate) overlay: Overlay,
+    pub(crate) scopes: StackScopes,
 }
 
 /// The fields of the definition can be used like those of the input.

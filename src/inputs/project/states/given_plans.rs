@@ -9,6 +9,7 @@ use crate::inputs::project::{
     DEFAULT_WORKSPACE, NodeId, StackDefinition, StackInput, StackOrigin, StackState,
     UnreadableState, Workspace, is_editable,
 };
+use crate::inputs::settings::ScopeValues;
 use crate::inputs::state::State;
 use crate::inputs::state::saved_plan::SavedPlan;
 use crate::language::eval::Location;
@@ -22,6 +23,8 @@ pub(crate) struct GivenPlan {
     pub path: Arc<Path>,
     pub prior_state: Arc<State>,
     pub saved: SavedPlan,
+    /// The values of `--scope`.
+    pub scopes: ScopeValues,
 }
 
 /// The plan of a stack.

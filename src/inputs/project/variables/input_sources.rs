@@ -79,6 +79,7 @@ impl InputSources {
         let variables = module.map(|it| self.variables(&stack, it, backend.as_deref()));
         let variables = variables.unwrap_or_default();
         let github = self.github.applying(&stack.directory);
+        let scopes = stack.scopes(settings);
         StackInput {
             state_selection: StateSelection::new(workspace, github, &stack, backend.as_deref()),
             completeness: Completeness::new(
@@ -87,6 +88,7 @@ impl InputSources {
                 backend.as_deref(),
                 &variables,
                 settings,
+                &scopes,
             ),
             schemas: workspace
                 .schemas
@@ -96,6 +98,7 @@ impl InputSources {
             root: workspace.root.clone(),
             tool_setting: stack.tool_setting(settings),
             overlay: workspace.overlay.clone(),
+            scopes,
             definition: stack,
             backend,
             tree,

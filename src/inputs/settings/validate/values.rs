@@ -99,7 +99,7 @@ impl<'a> SettingsValidator<'a> {
             }
             (Variables, ExpressionKind::Object(_)) => {
                 self.check_variables(value);
-                return None;
+                return Some(Value::Object(Default::default()));
             }
             _ => None,
         };

@@ -3,6 +3,8 @@
 //! gantrycd-ls ignores the setting: a check keeps its default severity, and a variable is unknown.
 //! A syntax error disables the block that contains it. All other settings apply.
 //!
+//! A value of `scopes` is reported as a warning if a provider block or a state contradicts it.
+//!
 //! # Example
 //!
 //! ```hcl
@@ -39,7 +41,10 @@ pub(crate) const CHECK: Check = Check {
     code: "workspace-file",
     page: include_str!("../../../../../docs/checks/workspace-file.md"),
     severity: Severity::Error,
-    scope: CheckScope::File(check),
+    scope: CheckScope::Several(&[
+        CheckScope::File(check),
+        CheckScope::Workspace(super::scope_contradictions::check),
+    ]),
     fixes: no_fixes,
 };
 

@@ -3,6 +3,10 @@
 //! Either the object was imported twice, or `count` or `for_each` repeats one id. gantrycd cannot
 //! tell which of the resources manages the object. Keep one of them, or give each its own id.
 //!
+//! Two new resources with one name are reported too, even if the account is unknown: one provider
+//! configuration has one account. An unknown name counts if both blocks are in one module and have
+//! the same expression, without `each`, `count` or a function such as `uuid`.
+//!
 //! # Example
 //!
 //! ```hcl
@@ -36,6 +40,8 @@
 //! aws_subnet.private[1] id=net/private-1
 //! ```
 
+mod new_names;
+
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::{self, tag_fix};
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity};
@@ -47,7 +53,10 @@ pub(crate) const CHECK: Check = Check {
     code: "duplicate-in-stack",
     page: include_str!("../../../../../docs/checks/duplicate-in-stack.md"),
     severity: Severity::Warning,
-    scope: CheckScope::Conflicts(check),
+    scope: CheckScope::Several(&[
+        CheckScope::Conflicts(check),
+        CheckScope::Stack(new_names::check),
+    ]),
     fixes,
 };
 

@@ -15,3 +15,4 @@ pub(crate) mod missing_stack;
 mod overlap;
 pub(crate) mod same_slot;
 pub(crate) mod shared_state;
+pub(crate) mod unknown_scope;

@@ -124,6 +124,8 @@ fn describe_slot(wording: &OverlapWording) -> String {
     let scope = match wording.used.rule().scope {
         Some("region") => " in an account and region",
         Some("account") => " in an account",
+        Some("subscription") => " in a subscription",
+        Some("cloud") => " in the whole cloud",
         _ => "",
     };
     let verb = if wording.conflict.victims.len() == 1 {

@@ -337,6 +337,8 @@ fn a_new_resource_is_compared_before_its_first_apply() {
     }
 }
 
+const UNKNOWN_SCOPE: &str = "information: 1 new resource may collide with owner";
+
 #[test]
 fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
     let role = |more: &str| resource("aws_iam_role.r", &format!("name = 'shop'\n  {more}"));
@@ -380,7 +382,8 @@ fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
         ),
         (format!("{checkout}#- copy/main.tf\n{checkout}"), ""),
     ] {
-        assert_eq!(consequences(&main, rows), "", "{main}");
+        let found = consequences(&main, rows);
+        assert!(found.is_empty() || found == UNKNOWN_SCOPE, "{main}{found}");
     }
 }
 
@@ -538,16 +541,20 @@ fn a_removed_block_does_not_go_into_a_generated_file() {
 
 #[test]
 fn rows_prove_no_account_that_another_provider_names() {
-    let count_findings = |account: &str| {
+    let findings = |account: &str| {
         let other = format!(
             "provider 'aws' {{\n  alias = 'x'\n  allowed_account_ids = ['{account}']\n}}\n"
         );
         let main =
             other + &resource("aws_vpc.v", "") + &resource("aws_iam_role.r", "name = 'shop'");
-        consequences(&main, VPC).lines().count()
+        consequences(&main, VPC)
     };
-    assert_eq!(count_findings("444455556666"), 1);
-    assert_eq!(count_findings("111122223333"), 0);
+    let proven = findings("444455556666");
+    assert!(
+        proven.starts_with("error") && proven.lines().count() == 1,
+        "{proven}"
+    );
+    assert_eq!(findings("111122223333"), UNKNOWN_SCOPE);
 }
 
 #[test]

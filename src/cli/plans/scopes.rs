@@ -1,0 +1,60 @@
+//! The option `--scope PROVIDER=ID`, which belongs to `--plan`.
+
+use crate::base::text::join_with;
+use crate::engine::analysis::Snapshot;
+use crate::identity::{CLOUDS, ProviderRules};
+use crate::inputs::settings::{ScopeSource, ScopeValues};
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ScopeOptionError {
+    #[error("name the provider and its scope, as in --scope aws=111122223333")]
+    Malformed,
+    #[error("`{0}` has no scope. Use {names}", names = cloud_names())]
+    UnknownProvider(String),
+    #[error("`{0}` has two values. Pass one, and run `check` again for other stacks")]
+    Repeated(String),
+}
+
+fn cloud_names() -> String {
+    join_with("or", CLOUDS.iter().map(|cloud| cloud.name))
+}
+
+pub(super) fn parse(text: &str) -> Result<(String, String), ScopeOptionError> {
+    let parts = text.split_once('=');
+    let (key, value) = parts
+        .filter(|(key, value)| !key.is_empty() && !value.trim().is_empty())
+        .ok_or(ScopeOptionError::Malformed)?;
+    let provider = key.split(['.', '-']).next().unwrap_or_default();
+    if !CLOUDS.iter().any(|cloud| cloud.name == provider) {
+        return Err(ScopeOptionError::UnknownProvider(key.to_owned()));
+    }
+    Ok((key.to_owned(), value.trim().to_owned()))
+}
+
+pub(super) fn collect(options: &[(String, String)]) -> Result<ScopeValues, ScopeOptionError> {
+    let mut values = ScopeValues::new();
+    for (key, value) in options {
+        let earlier = values.insert(key.clone(), Some(value.clone())).flatten();
+        if earlier.is_some_and(|earlier| earlier != *value) {
+            return Err(ScopeOptionError::Repeated(key.clone()));
+        }
+    }
+    Ok(values)
+}
+
+/// Describes the values that a provider block or a state contradicts.
+pub(super) fn find_warnings(snapshot: &Snapshot) -> Vec<String> {
+    let mut contradictions = snapshot.scope_contradictions();
+    contradictions.retain(|it| it.shown.setting.source == ScopeSource::CommandLine);
+    let warnings = contradictions.iter().map(|contradiction| {
+        let (stack, shown) = (contradiction.stack, contradiction.shown);
+        let behavior = ProviderRules::for_type(shown.key.provider()).behavior;
+        format!(
+            "--scope {} is not used for {stack}, because its provider block or its state has the {} {}",
+            shown.setting.key,
+            behavior.scope_noun(),
+            shown.id
+        )
+    });
+    warnings.collect()
+}

@@ -1,0 +1,115 @@
+//! Writes scopes into `gantrycd.hcl`.
+//!
+//! A scope goes into the `stack` block with its label, or else into a new one. A block with only
+//! `scopes` hides no other block.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::base::text::Span;
+use crate::engine::analysis::Snapshot;
+use crate::engine::plan::ScopeKey;
+use crate::inputs::config::ConfigFile;
+use crate::inputs::project::WORKSPACE_FILE;
+use crate::language::eval::Location;
+use crate::language::syntax::{BlockId, ExpressionKind, string_literal};
+
+use super::Edit;
+use super::object_editor::ObjectEditor;
+
+/// The new scopes of the `stack` block with each label.
+pub(crate) type NewScopes<'a> = BTreeMap<&'a str, BTreeMap<&'a ScopeKey, &'a str>>;
+
+/// The edits that add the scopes. `None` if the file has a mistake that an edit could make worse.
+pub(crate) fn add_scopes(snapshot: &Snapshot, scopes: &NewScopes) -> Option<Vec<Edit>> {
+    let file = snapshot.workspace_file();
+    if snapshot.unread_workspace_file().is_some() || file.is_some_and(|it| !it.is_complete()) {
+        return None;
+    }
+    let text = file.map_or("", |file| file.source().text());
+    let line_ending = file.map_or("\n", |file| file.source().line_ending());
+    let (mut edits, mut blocks) = (Vec::new(), Vec::new());
+    for (label, entries) in scopes {
+        match file.and_then(|file| Some((file, find_block(file, label)?))) {
+            Some((file, block)) => edits.extend(extend_block(file, block, entries)?),
+            None => blocks.push(scope_block(label, entries)),
+        }
+    }
+    if !blocks.is_empty() {
+        let gap = match text.chars().last() {
+            None => "",
+            Some('\n') => "\n",
+            Some(_) => "\n\n",
+        };
+        let path: Arc<Path> = snapshot.root.join(WORKSPACE_FILE).into();
+        let end = Location::new(&path, Span::empty_at(text.len()));
+        let new_text = format!("{gap}{}", blocks.join("\n"));
+        edits.push(Edit::new(end, new_text.replace('\n', line_ending)));
+    }
+    Some(edits)
+}
+
+/// The text of a block with only `scopes`.
+pub(crate) fn scope_block(label: &str, entries: &BTreeMap<&ScopeKey, &str>) -> String {
+    let (label, entries) = (string_literal(label), format_entries(entries));
+    format!("stack {label} {{\n  scopes = {{ {entries} }}\n}}\n")
+}
+
+fn find_block(file: &ConfigFile, label: &str) -> Option<BlockId> {
+    let blocks = file.blocks().filter(|block| block.keyword == "stack");
+    let block = blocks.filter(|block| block.label() == Some(label)).last()?;
+    Some(block.id)
+}
+
+fn extend_block(
+    file: &Arc<ConfigFile>,
+    id: BlockId,
+    entries: &BTreeMap<&ScopeKey, &str>,
+) -> Option<Vec<Edit>> {
+    let (body, source) = (file.body(id), file.source());
+    let attribute = format!("{{ {} }}", format_entries(entries));
+    match body.attribute("scopes") {
+        Some(old) if matches!(old.kind, ExpressionKind::Null) => {
+            Some(vec![Edit::in_file(file, old.span, attribute)])
+        }
+        Some(old) => {
+            // All entries but the last one become a part of its key, because two edits would overlap.
+            let mut earlier = entries.clone();
+            let (key, value) = earlier.pop_last()?;
+            let separator = if earlier.is_empty() { "" } else { ", " };
+            let key = [&*format_entries(&earlier), separator, &format_key(key)].concat();
+            ObjectEditor::new(file, old)?.insert(&key, &string_literal(value))
+        }
+        None => {
+            let block = file.find_block(id)?;
+            let (start, end) = (block.header.range().end, block.span.range().end);
+            let open = start + source.text()[start..end].find('{')? + 1;
+            let inner = source.text()[open..end].strip_suffix('}')?;
+            let line_ending = source.line_ending();
+            let before = match inner.trim() {
+                "" => String::new(),
+                _ if inner.contains('\n') => [inner.trim_end(), line_ending].concat(),
+                line => format!("{line_ending}  {line}{line_ending}"),
+            };
+            let text = format!("{before}{line_ending}  scopes = {attribute}{line_ending}");
+            Some(vec![Edit::in_file(file, Span::new(open, end - 1), text)])
+        }
+    }
+}
+
+fn format_entries(entries: &BTreeMap<&ScopeKey, &str>) -> String {
+    let entries = entries.iter();
+    let entries =
+        entries.map(|(key, value)| format!("{} = {}", format_key(key), string_literal(value)));
+    Vec::from_iter(entries).join(", ")
+}
+
+/// A key with an alias needs quotes.
+pub(crate) fn format_key(key: &ScopeKey) -> String {
+    if key.as_str() == key.provider() {
+        key.as_str().to_owned()
+    } else {
+        string_literal(key.as_str())
+    }
+}

@@ -1,0 +1,61 @@
+//! The part of `workspace-file` that compares `scopes` with provider blocks and states.
+
+use std::collections::BTreeMap;
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::{ScopeContradiction, Snapshot};
+use crate::engine::checks::{Finding, Severity};
+use crate::identity::ProviderRules;
+use crate::language::eval::Location;
+
+use super::workspace_file::CHECK;
+
+/// One finding for each value in the file.
+pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for contradiction in snapshot.scope_contradictions() {
+        let path = contradiction.shown.setting.path();
+        if let Some(location) = path.and_then(|path| snapshot.settings().location(&path)) {
+            by_value.entry(location).or_default().push(contradiction);
+        }
+    }
+    let values = by_value.into_iter();
+    values
+        .map(|(location, all)| finding(location, &all))
+        .collect()
+}
+
+fn finding(location: &Location, contradictions: &[ScopeContradiction]) -> Finding {
+    let ScopeContradiction {
+        stack,
+        shown,
+        other,
+    } = &contradictions[0];
+    let behavior = ProviderRules::for_type(shown.key.provider()).behavior;
+    let (noun, id) = (behavior.scope_noun(), &shown.id);
+    let finding = match other {
+        Some((other, other_id)) => CHECK
+            .finding(
+                location.clone(),
+                format!("This label stands for more than one {noun}"),
+            )
+            .with_label(format!("{stack} has {id}, but {other} has {other_id}"))
+            .with_note("the other stacks with this label are compared with neither of them")
+            .with_help(format!("give each {noun} its own label")),
+        None => {
+            let stacks = contradictions.iter().map(|it| it.stack);
+            CHECK
+                .finding(
+                    location.clone(),
+                    format!("{stack} has another {noun}: {id}"),
+                )
+                .with_label("the provider block or the state contradicts this value")
+                .with_note(format!(
+                    "it is ignored for {}",
+                    join_briefly(stacks.len(), stacks)
+                ))
+                .with_help("correct the value, or set `scopes` in a `stack` block")
+        }
+    };
+    finding.with_severity(Severity::Warning)
+}

@@ -1,0 +1,58 @@
+//! Finds the new resources of one stack that have the same name, although their ids are unknown.
+
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::base::text::join_briefly;
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{RelatedLocation, StackFindings, limit_related};
+use crate::engine::plan::{NewName, Stack, object_noun};
+use crate::inputs::project::StackId;
+
+use super::CHECK;
+
+pub(super) fn check(snapshot: &Snapshot, id: StackId, findings: &mut StackFindings) {
+    let stack = &snapshot.stacks[id];
+    let mut groups: FxHashMap<_, Vec<&NewName>> = FxHashMap::default();
+    for new in stack.new_names.iter().filter(|new| new.is_exclusive) {
+        let group = groups.entry((&new.name, new.configuration));
+        group.or_default().push(new);
+    }
+    let mut reported = FxHashSet::default();
+    for new in stack.new_names.iter().filter(|new| new.is_exclusive) {
+        let group = &groups[&(&new.name, new.configuration)];
+        if group.len() > 1 && reported.insert(new.block) {
+            report(snapshot, stack, (new, group), findings);
+        }
+    }
+}
+
+fn report(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    (new, group): (&NewName, &[&NewName]),
+    findings: &mut StackFindings,
+) {
+    let Some(location) = snapshot.resource_location(stack, new.block) else {
+        return;
+    };
+    let others = || group.iter().filter(|other| other.address != new.address);
+    let (count, noun) = (group.len() - 1, object_noun(&new.address.resource_type));
+    let names = join_briefly(count, others().map(|other| &other.address));
+    let verb = if count == 1 { "creates" } else { "create" };
+    let mut finding = CHECK
+        .finding(location, format!("{names} also {verb} this {noun}"))
+        .with_note(format!(
+            "{} of {} has the same name, so the apply fails, or both manage one {noun}",
+            new.address, stack.name
+        ))
+        .with_help(format!(
+            "choose another name, or manage the {noun} only once"
+        ));
+    finding.address = Some(new.address.to_string());
+    let blocks = others().filter(|other| other.block != new.block);
+    let blocks = blocks.filter_map(|it| Some((it, snapshot.resource_location(stack, it.block)?)));
+    finding.related = limit_related(blocks, |(other, location)| {
+        RelatedLocation::new(format!("{} has the same name", other.address), location)
+    });
+    findings.report_about(finding, stack.backend_location());
+}

@@ -1,0 +1,188 @@
+//! New resources would collide with another stack if both stacks had one scope.
+//!
+//! A scope is an account, a project or a subscription. Most provider blocks do not name it, and a
+//! stack without a state cannot show it. So gantrycd-ls cannot tell a copied name from the same
+//! name in another account.
+//!
+//! Set `scopes` in `gantrycd.hcl`. The two quick fixes give the stacks the same scope, or different
+//! ones. With the same scope, each collision becomes an error.
+//!
+//! A stack gets one finding, which names the stack with the most collisions. There is none if the
+//! provider blocks differ in their profile or role.
+//!
+//! # Example
+//!
+//! ```hcl
+//! #- live/prod/main.tf
+//! resource "aws_iam_policy" "uploads" {
+//!   name = "uploads"
+//! }
+//! #- live/prod/terraform.tfstate
+//! aws_iam_policy.uploads arn=arn:aws:iam::111122223333:policy/uploads
+//! #- live/test/main.tf
+//! terraform {
+//!   backend "s3" {}
+//!   ^^^^^^^^^^^^ unknown-scope: 1 new resource may collide with live/prod
+//! }
+//! resource "aws_iam_policy" "uploads" {
+//!   name = "uploads"
+//! }
+//! ```
+//!
+//! # Fixed
+//!
+//! The stack `live/test` has its own account.
+//!
+//! ```hcl
+//! #- gantrycd.hcl
+//! stack "live/test" {
+//!   scopes = { aws = "test" }
+//! }
+//! ```
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+use crate::base::text::{count_noun, join_briefly};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::fixes::scope_fix::{NewScopes, add_scopes, format_key};
+use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
+use crate::engine::claims::{OtherScope, PossibleCollision};
+use crate::engine::plan::ScopeKey;
+use crate::identity::stand_in::stand_in;
+use crate::identity::{ProviderBehavior, ProviderRules};
+use crate::inputs::project::{StackId, WORKSPACE_FILE};
+
+pub(crate) const CHECK: Check = Check {
+    code: "unknown-scope",
+    page: include_str!("../../../../../docs/checks/unknown-scope.md"),
+    severity: Severity::Information,
+    scope: CheckScope::Workspace(check),
+    fixes: no_fixes,
+};
+
+fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let may_share = |own: (StackId, &ScopeKey), other: (StackId, OtherScope)| {
+        has_same_login(snapshot, own, other)
+    };
+    let collisions = snapshot.claims.possible_collisions(may_share);
+    let taken = snapshot.set_scopes();
+    let wordings = collisions.iter().map(|collision| ScopeWording {
+        snapshot,
+        collision,
+        behavior: ProviderRules::for_type(collision.key.provider()).behavior,
+        taken: &taken,
+    });
+    wordings.filter_map(|wording| wording.finding()).collect()
+}
+
+/// If the other scope is known, any configuration of the other stack can have it.
+fn has_same_login(
+    snapshot: &Snapshot,
+    (stack, key): (StackId, &ScopeKey),
+    (other, other_scope): (StackId, OtherScope),
+) -> bool {
+    let [own, others] = [stack, other].map(|id| snapshot.stacks.lazy(id).logins());
+    let Some(own) = own.iter().find(|login| login.key == *key) else {
+        return false;
+    };
+    let mut candidates = others.iter().filter(|login| match other_scope {
+        OtherScope::Unknown(other_key) => login.key == *other_key,
+        OtherScope::Known(_) => login.key.provider() == key.provider(),
+    });
+    others.is_empty() || candidates.any(|login| login.digest == own.digest)
+}
+
+struct ScopeWording<'a> {
+    snapshot: &'a Snapshot,
+    collision: &'a PossibleCollision<'a>,
+    behavior: &'static dyn ProviderBehavior,
+    /// The values that the settings have already.
+    taken: &'a BTreeSet<&'a str>,
+}
+
+impl ScopeWording<'_> {
+    fn finding(&self) -> Option<Finding> {
+        let PossibleCollision {
+            stack,
+            key,
+            other,
+            addresses,
+            ..
+        } = self.collision;
+        let (noun, count) = (self.behavior.scope_noun(), addresses.len());
+        let resources = count_noun(count, "new resource");
+        let location = self.snapshot.stacks.lazy(*stack).backend_location()?;
+        let mut finding = CHECK
+            .finding(location, format!("{resources} may collide with {other}"))
+            .with_label(format!("the {noun} of {stack} is unknown"))
+            .with_note(format!(
+                "if both stacks use one {noun}, {other} has the same names as {}",
+                join_briefly(count, addresses)
+            ))
+            .with_help(format!(
+                "set `scopes = {{ {} = \"…\" }}` in {WORKSPACE_FILE}",
+                format_key(key)
+            ))
+            .with_choices(
+                [self.same_fix(), self.different_fix()]
+                    .into_iter()
+                    .flatten(),
+            );
+        if let Some(location) = self.snapshot.stacks.lazy(*other).location() {
+            finding = finding.with_related(format!("{other} has the same names"), location);
+        }
+        finding.parties.push((*stack).into());
+        Some(finding)
+    }
+
+    fn same_fix(&self) -> Option<Fix> {
+        let scope = match self.collision.other_scope {
+            OtherScope::Unknown(_) => self.new_label(self.collision.other),
+            OtherScope::Known(scope) => {
+                let label = self.taken.iter().find(|label| stand_in(label) == scope);
+                label.map_or(scope, |label| label).to_owned()
+            }
+        };
+        self.fix("the same", "as", [&scope, &scope])
+    }
+
+    fn different_fix(&self) -> Option<Fix> {
+        let PossibleCollision { stack, other, .. } = self.collision;
+        let [own, mut other] = [stack, other].map(|id| self.new_label(*id));
+        if own == other {
+            other += "_other";
+        }
+        self.fix("another", "than", [&own, &other])
+    }
+
+    /// Sets the scope of this stack, and that of the other one if it is unknown.
+    fn fix(&self, which: &str, conjunction: &str, [own, of_other]: [&str; 2]) -> Option<Fix> {
+        let PossibleCollision {
+            stack, key, other, ..
+        } = self.collision;
+        let mut scopes = NewScopes::from([(stack.name(), [(*key, own)].into())]);
+        if let OtherScope::Unknown(key) = self.collision.other_scope {
+            scopes.insert(other.name(), [(key, of_other)].into());
+        }
+        let noun = self.behavior.scope_noun();
+        let title = format!("Declare that {stack} has {which} {noun} {conjunction} {other}");
+        Some(Fix::new(title, add_scopes(self.snapshot, &scopes)?))
+    }
+
+    /// A label from the name of a stack. It is neither in use nor an id.
+    fn new_label(&self, stack: StackId) -> String {
+        let is_separator = |character: char| !character.is_ascii_alphanumeric();
+        let words = stack.name().split(is_separator).filter(|it| !it.is_empty());
+        let mut label = Vec::from_iter(words).join("_");
+        if label.is_empty() {
+            label += "root";
+        }
+        while self.behavior.is_scope_id(&label) || self.taken.contains(&*label) {
+            label = format!("{label}_{}", self.behavior.scope_noun());
+        }
+        label
+    }
+}

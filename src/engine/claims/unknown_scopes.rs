@@ -1,0 +1,213 @@
+//! Finds the new resources that would collide with another stack if both stacks had one scope.
+
+use std::collections::BTreeMap;
+
+use rayon::prelude::*;
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::plan::{ScopeKey, Stack, UniqueName};
+use crate::identity::Address;
+use crate::identity::stand_in::{find_unknown_part, last_name};
+use crate::inputs::project::{OtherClaim, StackId};
+
+use super::facts::UseRole;
+use super::{ClaimIndex, StackFacts};
+
+/// Of the stacks with one name, only this many are examined. A name can be in thousands of stacks.
+const MAX_CANDIDATES: usize = 4;
+
+/// A name of a new resource that lacks only its scope.
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct UnscopedName {
+    name: UniqueName,
+    address: Address,
+    key: ScopeKey,
+}
+
+/// The scope of the other stack in a possible collision.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum OtherScope<'a> {
+    /// Has the setting that it lacks.
+    Unknown(&'a ScopeKey),
+    /// An id, or the stand-in for a label.
+    Known(&'a str),
+}
+
+/// The resources of one provider configuration that may collide with another stack.
+pub(crate) struct PossibleCollision<'a> {
+    pub stack: StackId,
+    pub key: &'a ScopeKey,
+    pub other: StackId,
+    pub other_scope: OtherScope<'a>,
+    /// Sorted, and never empty.
+    pub addresses: Vec<&'a Address>,
+}
+
+/// A stack that has a name in some scope.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct NameUser<'a> {
+    /// Sorts first, because a known scope makes the better fix.
+    is_unknown: bool,
+    stack: StackId,
+    scope: OtherScope<'a>,
+}
+
+/// The sorted users of each name.
+type NameUsers<'a> = FxHashMap<&'a UniqueName, Vec<NameUser<'a>>>;
+
+/// The ids among the names, by their type and their last part.
+type IdsByEnd<'a> = FxHashMap<(&'a str, &'a str), Vec<&'a UniqueName>>;
+
+impl UnscopedName {
+    pub(super) fn list(stack: &Stack) -> Box<[Self]> {
+        let names = stack.new_names.iter().filter(|new| new.lacks_only_scope);
+        let names = names.filter_map(|new| {
+            Some(Self {
+                key: new.missing_scope.clone()?,
+                name: new.name.clone(),
+                address: new.address.clone(),
+            })
+        });
+        names.collect()
+    }
+}
+
+impl ClaimIndex {
+    /// The largest possible collision of each stack. `may_share` decides whether a provider
+    /// configuration of a stack may have the scope of another stack.
+    pub(crate) fn possible_collisions(
+        &self,
+        may_share: impl Fn((StackId, &ScopeKey), (StackId, OtherScope)) -> bool + Sync,
+    ) -> Vec<PossibleCollision<'_>> {
+        let stacks = Vec::from_iter(self.all_facts().filter(|it| !it.unscoped_names.is_empty()));
+        if stacks.is_empty() {
+            return Vec::new();
+        }
+        let users = self.find_name_users(&stacks);
+        let collisions = stacks.into_par_iter().filter_map(|facts| {
+            largest_collision(facts, &users, |key, user| {
+                !may_be_one_stack(facts, self.facts(user.stack))
+                    && may_share((facts.id, key), (user.stack, user.scope))
+            })
+        });
+        let mut collisions: Vec<_> = collisions.collect();
+        collisions.sort_by_key(|collision| collision.stack);
+        collisions
+    }
+
+    fn find_name_users<'a>(&'a self, stacks: &[&'a StackFacts]) -> NameUsers<'a> {
+        let mut users = NameUsers::default();
+        for facts in stacks {
+            for unscoped in &facts.unscoped_names {
+                users.entry(&unscoped.name).or_default().push(NameUser {
+                    is_unknown: true,
+                    stack: facts.id,
+                    scope: OtherScope::Unknown(&unscoped.key),
+                });
+            }
+        }
+        let mut ids = IdsByEnd::default();
+        for &name in users.keys() {
+            if let UniqueName::Id {
+                id, resource_type, ..
+            } = name
+            {
+                let end = (resource_type.as_str(), last_name(id));
+                ids.entry(end).or_default().push(name);
+            }
+        }
+        let known = Vec::from_iter(self.all_facts()).into_par_iter();
+        let known = known.flat_map_iter(|facts| {
+            let names = scoped_ids(facts, &ids).chain(scoped_slots(facts, &users));
+            Vec::from_iter(names.map(|(name, scope)| (name, facts.id, scope)))
+        });
+        for (name, stack, scope) in known.collect::<Vec<_>>() {
+            users.entry(name).or_default().push(NameUser {
+                is_unknown: false,
+                stack,
+                scope: OtherScope::Known(scope),
+            });
+        }
+        users.values_mut().for_each(|users| users.sort_unstable());
+        users
+    }
+}
+
+/// The wanted ids that a stack has after its next apply, each with its scope.
+fn scoped_ids<'a>(
+    facts: &'a StackFacts,
+    wanted: &IdsByEnd<'a>,
+) -> impl Iterator<Item = (&'a UniqueName, &'a str)> {
+    let objects = facts.objects.iter().filter(|object| {
+        object.timing.is_planned()
+            && matches!(object.role, UseRole::Manager(manager) if manager.has_provider_id)
+    });
+    objects.flat_map(|object| {
+        let end = (object.address.resource_type.as_str(), last_name(&object.id));
+        let names = wanted.get(&end).into_iter().flatten();
+        names.filter_map(move |&name| match name {
+            UniqueName::Id { id, realm, .. } if *realm == object.realm => {
+                Some((name, find_unknown_part(id, &object.id)?))
+            }
+            _ => None,
+        })
+    })
+}
+
+/// The same for slots.
+fn scoped_slots<'a>(
+    facts: &'a StackFacts,
+    wanted: &NameUsers<'a>,
+) -> impl Iterator<Item = (&'a UniqueName, &'a str)> {
+    let uses = facts.overlap_uses.iter().filter(|used| used.stays());
+    uses.filter_map(|used| {
+        let scope = used.scope()?;
+        let (name, _) = wanted.get_key_value(&UniqueName::Slot(scope.unscoped_key?))?;
+        Some((*name, &*scope.scope))
+    })
+}
+
+fn largest_collision<'a>(
+    facts: &'a StackFacts,
+    users: &NameUsers<'a>,
+    may_collide: impl Fn(&ScopeKey, &NameUser) -> bool,
+) -> Option<PossibleCollision<'a>> {
+    let mut verdicts = BTreeMap::new();
+    for unscoped in &facts.unscoped_names {
+        let others = users[&unscoped.name].iter().filter(|user| {
+            let verdict = verdicts.entry((&unscoped.key, **user));
+            *verdict.or_insert_with(|| may_collide(&unscoped.key, user))
+        });
+        others.take(MAX_CANDIDATES).for_each(drop);
+    }
+    verdicts.retain(|_, may_collide| *may_collide);
+    let collisions = verdicts.into_keys().rev().map(|(key, user)| {
+        let names = facts.unscoped_names.iter();
+        let names =
+            names.filter(|it| it.key == *key && users[&it.name].binary_search(&user).is_ok());
+        let mut addresses = Vec::from_iter(names.map(|unscoped| &unscoped.address));
+        addresses.sort_unstable();
+        addresses.dedup();
+        PossibleCollision {
+            stack: facts.id,
+            key,
+            other: user.stack,
+            other_scope: user.scope,
+            addresses,
+        }
+    });
+    collisions.max_by_key(|collision| collision.addresses.len())
+}
+
+/// Whether a new resource of one stack may be the same resource as that of the other.
+fn may_be_one_stack(one: &StackFacts, other: &StackFacts) -> bool {
+    let claim = OtherClaim {
+        has_same_address: true,
+        is_recorded: true,
+        is_declared: false,
+    };
+    one.state.is_same(&other.state)
+        || one.state.may_repeat(&other.state, claim)
+        || other.state.may_repeat(&one.state, claim)
+}

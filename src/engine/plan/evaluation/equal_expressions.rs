@@ -1,0 +1,85 @@
+//! Finds the unknown arguments that certainly have equal values in one module instance.
+
+use crate::language::syntax::{Expression, ExpressionKind};
+
+use super::patterns::named_symbol;
+use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol};
+
+/// Two calls of these can have different results. A template can call the others.
+const IMPURE_FUNCTIONS: [&str; 5] = [
+    "bcrypt",
+    "templatefile",
+    "templatestring",
+    "timestamp",
+    "uuid",
+];
+
+/// A longer chain of variables and locals counts as possibly null. It may be a cycle.
+const MAX_STEPS: usize = 16;
+
+impl Evaluation<'_> {
+    /// The code of an argument, if all blocks of the module instance get one value from it.
+    ///
+    /// That value must not be null, because the provider then generates a name for each resource.
+    pub(in crate::engine::plan) fn constant_code<'b>(
+        &self,
+        resource: &BlockInstance<'b>,
+        name: &str,
+    ) -> Option<&'b str> {
+        let argument = resource.block.attribute(name)?;
+        let is_constant = resource.block.is_complete()
+            && is_same_in_all_blocks(&argument.value)
+            && (self.is_set(resource.module_instance, &argument.value, MAX_STEPS)
+                || self.argument_pattern(resource, name)?.has_text());
+        is_constant.then(|| argument.file.source().slice(argument.value.span))
+    }
+
+    /// Whether an expression is a plain reference, and no code on its way has a null value.
+    fn is_set(&self, instance: InstanceId, expression: &Expression, steps: usize) -> bool {
+        let Some(symbol) = named_symbol(expression) else {
+            return match &expression.kind {
+                ExpressionKind::Attribute(source, _) | ExpressionKind::Index(source, _) => {
+                    named_symbol(source).is_none() && self.is_set(instance, source, steps)
+                }
+                ExpressionKind::Variable(root) => !matches!(&**root, "each" | "var" | "local"),
+                _ => false,
+            };
+        };
+        let module = &self.tree.nodes()[self.module_node(instance)].module;
+        let definition = match (&symbol, self.calling_block(instance)) {
+            (ModuleSymbol::Local(name), _) => module.local(name).zip(Some(instance)),
+            (ModuleSymbol::Variable(name), Some(call)) => {
+                call.block.attribute(name).zip(Some(call.module_instance))
+            }
+            (ModuleSymbol::Variable(name), None) => {
+                return module.variables.get(name).is_some_and(|variable| {
+                    let default = variable.attribute("default");
+                    default
+                        .is_none_or(|it| it.value.literal().is_some_and(|(it, _)| !it.is_empty()))
+                });
+            }
+            (ModuleSymbol::Output(_), _) => None,
+        };
+        definition.is_some_and(|(argument, instance)| {
+            steps > 0 && self.is_set(instance, &argument.value, steps - 1)
+        })
+    }
+}
+
+fn is_same_in_all_blocks(expression: &Expression) -> bool {
+    let mut pending = vec![expression];
+    while let Some(part) = pending.pop() {
+        let differs = match &part.kind {
+            ExpressionKind::Variable(name) => matches!(&**name, "each" | "count" | "ephemeral"),
+            ExpressionKind::Call(call) => {
+                IMPURE_FUNCTIONS.contains(&&*call.name.text) || call.name.text.contains("::")
+            }
+            _ => false,
+        };
+        if differs {
+            return false;
+        }
+        pending.extend(part.children());
+    }
+    true
+}

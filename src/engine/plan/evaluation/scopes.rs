@@ -1,0 +1,236 @@
+//! Completes the placement of a provider configuration with the setting `scopes`.
+//!
+//! The provider block and the state win over the setting. A label counts only in ids and keys: no
+//! expression can read it.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use crate::base::cache::Digest;
+use crate::engine::plan::model::{ProviderLogin, ScopeKey, ShownScope};
+use crate::identity::stand_in::stand_in;
+use crate::identity::{CLOUDS, PlacementPart, ProviderRules, StateRow};
+use crate::inputs::config::{ProviderRef, provider_name};
+use crate::inputs::settings::ScopeSetting;
+
+use super::{BlockInstance, Evaluation, Evaluations, InstanceId, PlacedProvider, ServingBlock};
+
+impl Evaluation<'_> {
+    /// The key of a configuration and its setting. No key names a block of a called module, because
+    /// each call can give it another scope.
+    pub(super) fn find_scope_setting(
+        &self,
+        rules: &ProviderRules,
+        source: &str,
+        serving: &ServingBlock,
+    ) -> (Option<ScopeKey>, Option<ScopeSetting>) {
+        let (local_name, alias) = match serving {
+            ServingBlock::Known(it) if it.module_instance == InstanceId::ROOT => {
+                let alias = self.argument(it, "alias").to_visible_text();
+                (provider_name(it.block), alias)
+            }
+            ServingBlock::Implicit => (source.rsplit('/').next().unwrap_or_default(), None),
+            ServingBlock::Known(_) | ServingBlock::Unknown => return (None, None),
+        };
+        let [local, usual] = [local_name, rules.name].map(|it| ScopeKey::new(it, alias.as_deref()));
+        let scopes = &self.stack.scopes;
+        let setting = scopes.get(local.as_str()).or(scopes.get(usual.as_str()));
+        (Some(usual), setting.cloned())
+    }
+
+    /// A part of the placement, also from the settings.
+    pub(in crate::engine::plan) fn placement(
+        &self,
+        provider: &PlacedProvider,
+        part: PlacementPart,
+    ) -> Option<Arc<str>> {
+        let Some(value) = provider
+            .set_scope()
+            .filter(|_| part == PlacementPart::Account)
+        else {
+            return self.shown_placement(provider, part);
+        };
+        self.shown_scope(provider).or_else(|| {
+            if provider.rules.behavior.is_scope_id(value) {
+                return Some(value.clone());
+            }
+            let id = self.stack.scopes.label_id(provider.rules.name, value);
+            id.cloned()
+        })
+    }
+
+    /// The stand-in for the label of a provider configuration.
+    ///
+    /// A type has none if one of its rows shows a scope. Its new ids would differ from the recorded
+    /// ones, so that a moved object would look lost.
+    pub(in crate::engine::plan) fn label(
+        &self,
+        provider: &PlacedProvider,
+        resource_type: &str,
+    ) -> Option<Arc<str>> {
+        let label = provider.set_scope()?;
+        let types = self.placements.types_with_scope.get_or_init(|| {
+            let rows = self.stack.records().map(|record| &record.row);
+            let rows = rows.filter(|row| recorded_scope(row).is_some());
+            rows.map(|row| row.address.resource_type.clone()).collect()
+        });
+        (!types.contains(resource_type)).then(|| stand_in(label).into())
+    }
+
+    /// The scope that the block or the state of a provider configuration shows.
+    fn shown_scope(&self, provider: &PlacedProvider) -> Option<Arc<str>> {
+        self.shown_placement(provider, PlacementPart::Account)
+            .or_else(|| self.inherited_scope(provider))
+    }
+
+    /// For a provider whose resources can set their own scope: the only one of those that do not.
+    fn inherited_scope(&self, provider: &PlacedProvider) -> Option<Arc<str>> {
+        let (rules, part) = (provider.rules, PlacementPart::Account);
+        rules.behavior.placement_argument(part)?;
+        if let Some(known) = &*provider.inherited_scope.borrow() {
+            return known.clone();
+        }
+        // The argument of a resource may depend on the scope. Such a cycle ends here.
+        provider.inherited_scope.replace(Some(None));
+        let rows = self.stack.records().map(|record| &record.row);
+        let rows = rows.filter(|row| rules.has_source(&row.provider));
+        let mut scopes = rows.filter_map(|row| {
+            let scope = recorded_scope(row)?;
+            self.placements.lacks_witness.set(true);
+            let serving = self.placed_provider(&self.inheriting_block(rules, row, part)?)?;
+            (serving.key == provider.key).then_some(scope)
+        });
+        let first = scopes.next();
+        let scope = first.filter(|first| scopes.all(|other| other == *first));
+        let scope = scope.map(Arc::from);
+        provider.inherited_scope.replace(Some(scope.clone()));
+        scope
+    }
+
+    /// The configurations of the clouds in the root module, also those without a block.
+    fn root_providers(&self) -> Vec<ProviderRef> {
+        let blocks = self.tree.root_module().providers().iter();
+        let mut references = Vec::from_iter(blocks.map(|block| {
+            let instance = self.block_instance(InstanceId::ROOT, block, &None);
+            ProviderRef {
+                alias: self.argument(&instance, "alias").as_text().map(Into::into),
+                ..ProviderRef::from_name(provider_name(block))
+            }
+        }));
+        for default in CLOUDS.iter().map(|it| ProviderRef::from_name(it.name)) {
+            if !references.contains(&default) {
+                references.push(default);
+            }
+        }
+        references
+    }
+
+    fn root_provider(&self, wanted: &ProviderRef) -> Option<Rc<PlacedProvider>> {
+        self.named_provider(InstanceId::ROOT, wanted)
+    }
+
+    /// How each configuration of the root module logs in.
+    pub(in crate::engine::plan) fn list_logins(&self) -> Box<[ProviderLogin]> {
+        let logins = self.root_providers().into_iter().filter_map(|wanted| {
+            let provider = self.root_provider(&wanted)?;
+            let names = provider.rules.behavior.login_arguments().iter();
+            let values = match self.serving_block(InstanceId::ROOT, Some(&wanted)) {
+                ServingBlock::Known(block) => {
+                    Vec::from_iter(names.filter_map(|it| Some((*it, self.login(&block, it)?))))
+                }
+                ServingBlock::Implicit | ServingBlock::Unknown => Vec::new(),
+            };
+            Some(ProviderLogin {
+                key: provider.scope_key.clone()?,
+                digest: Digest::new(&values),
+                is_inherited: values.is_empty(),
+                profile: match &values[..] {
+                    [("profile", LoginValue::Known(name))] => Some(name.clone()),
+                    _ => None,
+                },
+                shown_id: self.shown_scope(&provider),
+            })
+        });
+        logins.collect()
+    }
+
+    /// `None` if the block does not set the argument, which can be `keyword.name`.
+    fn login(&self, provider: &BlockInstance, path: &str) -> Option<LoginValue> {
+        let (value, code) = match path.split_once('.') {
+            Some((keyword, name)) => {
+                let blocks = provider.block.blocks(keyword).into_iter();
+                let code = blocks.filter_map(|(file, nested)| {
+                    Some(file.source().slice(nested.body.attribute(name)?.span))
+                });
+                (
+                    self.nested_argument(provider, keyword, name),
+                    code.collect(),
+                )
+            }
+            None => {
+                let argument = provider.block.attribute(path);
+                let code = argument.map(|it| it.file.source().slice(it.value.span).to_owned());
+                (self.argument(provider, path), code.unwrap_or_default())
+            }
+        };
+        let known = value.to_visible_text().map(LoginValue::Known);
+        (!value.is_null()).then(|| known.unwrap_or(LoginValue::Code(code)))
+    }
+}
+
+/// The value of an argument that decides a login.
+#[derive(Hash)]
+enum LoginValue {
+    Known(Arc<str>),
+    /// The expression of an unknown value.
+    Code(String),
+}
+
+impl Evaluations<'_> {
+    /// The settings that the provider blocks or the state can confirm or contradict.
+    pub(in crate::engine::plan) fn find_shown_scopes(&self) -> Vec<ShownScope> {
+        let certain = self.without_defaults;
+        if certain.stack.scopes.is_empty() {
+            return Vec::new();
+        }
+        let shown = certain.root_providers().into_iter().filter_map(|wanted| {
+            let provider = certain.root_provider(&wanted)?;
+            let find = |it: &Evaluation| it.shown_scope(&*it.root_provider(&wanted)?);
+            // An id in the settings is stronger evidence than the default of a variable.
+            let id = if provider.rules.behavior.is_scope_id(provider.set_scope()?) {
+                find(certain)
+            } else {
+                self.prove(Option::is_some, find)
+            };
+            Some(ShownScope {
+                key: provider.scope_key.clone()?,
+                setting: provider.setting.clone()?,
+                id: id?,
+            })
+        });
+        shown.collect()
+    }
+}
+
+impl PlacedProvider {
+    /// The id or the label that the user sets.
+    pub(in crate::engine::plan) fn set_scope(&self) -> Option<&Arc<str>> {
+        self.setting.as_ref()?.value.as_ref()
+    }
+
+    /// Whether the user sets its scope to `null`.
+    pub(in crate::engine::plan) fn is_turned_off(&self) -> bool {
+        self.setting.is_some() && self.set_scope().is_none()
+    }
+
+    /// The key that the settings lack. One scope cannot stand for all instances of `for_each`.
+    pub(in crate::engine::plan) fn missing_scope(&self) -> Option<&ScopeKey> {
+        let is_repeated = matches!(self.key, Some((_, _, Some(_))));
+        let key = self.scope_key.as_ref();
+        key.filter(|_| self.setting.is_none() && !is_repeated)
+    }
+}
+
+fn recorded_scope(row: &StateRow) -> Option<&str> {
+    ProviderRules::behavior_for(&row.provider).recorded_scope(row)
+}

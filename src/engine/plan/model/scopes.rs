@@ -1,0 +1,88 @@
+//! The scopes of provider configurations, and the names that no identity or key compares.
+
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use serde::{Deserialize, Serialize};
+
+use crate::base::cache::Digest;
+use crate::identity::overlap::OverlapKey;
+use crate::identity::{Address, Realm};
+use crate::inputs::project::ResourceId;
+use crate::inputs::settings::ScopeSetting;
+
+/// A provider configuration of the root module, as the setting `scopes` names it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct ScopeKey(ArcStr);
+
+impl ScopeKey {
+    pub(crate) fn new(provider: &str, alias: Option<&str>) -> Self {
+        Self(alias.map_or_else(|| provider.into(), |it| format!("{provider}.{it}").into()))
+    }
+
+    pub(crate) fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    pub(crate) fn provider(&self) -> &str {
+        self.0.split_once('.').map_or(&self.0, |(name, _)| name)
+    }
+}
+
+/// A setting for a provider configuration whose block or state shows its scope too.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct ShownScope {
+    pub key: ScopeKey,
+    pub setting: ScopeSetting,
+    pub id: Arc<str>,
+}
+
+/// How a provider configuration of the root module logs in.
+#[derive(Debug)]
+pub(crate) struct ProviderLogin {
+    pub key: ScopeKey,
+    /// Stands for the profile, the role and the like, which can be secrets.
+    pub digest: Digest,
+    /// Whether the block leaves the login to the environment.
+    pub is_inherited: bool,
+    /// The name of the profile, if nothing else decides the login.
+    pub profile: Option<Arc<str>>,
+    /// The scope that its block or its state shows.
+    pub shown_id: Option<Arc<str>>,
+}
+
+/// A name that can exist only once. It may have stand-ins for its unknown parts.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum UniqueName {
+    Id {
+        id: ArcStr,
+        realm: Option<Realm>,
+        resource_type: ArcStr,
+    },
+    Slot(OverlapKey),
+}
+
+/// The name of a new resource without an identity.
+#[derive(Clone, Debug)]
+pub(crate) struct NewName {
+    pub block: ResourceId,
+    pub address: Address,
+    pub name: UniqueName,
+    /// The provider configuration, if the name needs an unknown part of its placement.
+    pub configuration: Option<u64>,
+    /// The setting that would give the scope, if the name needs it.
+    pub missing_scope: Option<ScopeKey>,
+    /// Whether all other parts of the name are known.
+    pub lacks_only_scope: bool,
+    /// Whether a second resource with this name in the same stack is certainly a mistake.
+    pub is_exclusive: bool,
+}
+
+/// The scope in the key of a slot, a list or a parent.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct KeyScope {
+    /// An id, or the stand-in for a label.
+    pub scope: Box<str>,
+    /// For a slot: its key if the scope were unknown.
+    pub unscoped_key: Option<OverlapKey>,
+}

@@ -1,0 +1,223 @@
+//! Finds the ids and slots of new resources whose scope or arguments are unknown.
+//!
+//! A stand-in takes the place of each unknown part that is certainly equal within the stack: the
+//! placement of one provider configuration, and one expression in one module instance.
+
+use std::cell::Cell;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use crate::engine::plan::evaluation::{BlockInstance, InstanceId, PlacedProvider, PlannedObject};
+use crate::engine::plan::model::{NewName, UniqueName};
+use crate::identity::overlap::{
+    KeyInput, KeyValues, OverlapEffect, OverlapRole, OverlapRule, OverlapType,
+};
+use crate::identity::stand_in::{UNKNOWN_PART, stand_in};
+use crate::identity::{Address, IdentityRegistry, PlacementPart, ResourceType, StateRow};
+use crate::inputs::project::ResourceId;
+use crate::language::eval::{Type, Value};
+
+use super::{OverlapFinder, OverlapRow, StackConfiguration, values};
+
+impl OverlapFinder<'_> {
+    /// Adds the names of a resource that the next apply certainly creates.
+    pub(in crate::engine::plan) fn add_new_names(
+        &mut self,
+        row: &OverlapRow,
+        names: &mut Vec<NewName>,
+    ) {
+        let Some(reader) = self.configuration.and_then(|it| NameReader::new(it, row)) else {
+            return;
+        };
+        let resource_type = &row.address.resource_type;
+        if !self
+            .registry
+            .has_keys(resource_type, &reader.provider.source)
+        {
+            return;
+        }
+        let mut found = Vec::from_iter(reader.id_name(self.registry));
+        let rules = OverlapType::find(resource_type).into_iter();
+        for id in rules.flat_map(|known| &known.rules) {
+            reader.add_slot_names(id.rule(), &mut found);
+        }
+        if found.is_empty() {
+            return;
+        }
+        let Some(tags) = self.realms.find(row).filter(|it| !it.has_declared_id) else {
+            return;
+        };
+        names.extend(found.into_iter().map(|mut new| {
+            match (&mut new.name, &tags.realm) {
+                (UniqueName::Id { realm, .. }, _) => realm.clone_from(&tags.realm),
+                (UniqueName::Slot(key), Some(realm)) => *key = key.in_realm(realm),
+                (UniqueName::Slot(_), None) => {}
+            }
+            new
+        }));
+    }
+}
+
+/// The kinds of stand-ins in one name.
+#[derive(Clone, Copy, Default)]
+struct UnknownParts {
+    scope: bool,
+    other_placement: bool,
+    argument: bool,
+}
+
+/// Reads the names of one resource.
+struct NameReader<'a, 'c> {
+    configuration: &'a StackConfiguration<'c>,
+    block: ResourceId,
+    address: &'a Address,
+    resource: BlockInstance<'c>,
+    provider: Rc<PlacedProvider>,
+    unknown: Cell<UnknownParts>,
+}
+
+impl<'a, 'c> NameReader<'a, 'c> {
+    fn new(configuration: &'a StackConfiguration<'c>, row: &OverlapRow<'a>) -> Option<Self> {
+        let evaluation = configuration.evaluations.with_defaults;
+        let resource = evaluation.resource_at(row.address)?;
+        Some(Self {
+            configuration,
+            block: row.resolved.resource_id?,
+            address: row.address,
+            provider: evaluation.placed_provider(&resource)?,
+            resource,
+            unknown: Cell::default(),
+        })
+    }
+
+    fn id_name(&self, registry: &IdentityRegistry) -> Option<NewName> {
+        let resource_type = &self.address.resource_type;
+        if !ResourceType::find(resource_type).has_predictable_id() {
+            return None;
+        }
+        let argument = |name: &str| match &self.argument(name)[..] {
+            [] => Value::null(Type::Unknown),
+            [Some(text)] => Value::text(text),
+            _ => Value::unknown(),
+        };
+        let behavior = self.provider.rules.behavior;
+        let attributes = behavior.predict_id(resource_type, &argument, &|it| self.placement(it))?;
+        let source = self.provider.source.as_str().into();
+        let row = StateRow::new(self.address.clone(), source, attributes);
+        let name = UniqueName::Id {
+            id: registry.claim(&row, false).ok()?.id,
+            realm: None,
+            resource_type: resource_type.clone(),
+        };
+        Some(self.new_name(name, true))
+    }
+
+    fn add_slot_names(&self, rule: &OverlapRule, names: &mut Vec<NewName>) {
+        let fails = rule.effect == OverlapEffect::Fails;
+        let may_collide = fails || rule.effect != OverlapEffect::Shares && rule.has_scope();
+        if rule.role != OverlapRole::Slot || !may_collide {
+            return;
+        }
+        self.unknown.take();
+        let source = |input| self.read_input(input);
+        for key in rule.keys(&source) {
+            let adopts = ResourceType::find(&rule.resource_type).adopts(&source);
+            let name = self.new_name(UniqueName::Slot(key), fails && adopts == Some(false));
+            if name.is_exclusive || name.missing_scope.is_some() {
+                names.push(name);
+            }
+        }
+    }
+
+    fn new_name(&self, name: UniqueName, is_exclusive: bool) -> NewName {
+        let unknown = self.unknown.get();
+        let missing_scope = self.provider.missing_scope().filter(|_| unknown.scope);
+        NewName {
+            block: self.block,
+            address: self.address.clone(),
+            name,
+            configuration: (unknown.scope || unknown.other_placement)
+                .then(|| self.hash_configuration()),
+            missing_scope: missing_scope.cloned(),
+            lacks_only_scope: !unknown.other_placement && !unknown.argument,
+            is_exclusive,
+        }
+    }
+
+    /// The hash must outlive this evaluation, so it has no id of a module instance.
+    fn hash_configuration(&self) -> u64 {
+        let block = self.provider.key.as_ref().map(|(instance, header, key)| {
+            let module = (*instance != InstanceId::ROOT).then_some(&self.address.module);
+            (module, header, key)
+        });
+        hash((&self.provider.source, block))
+    }
+
+    fn read_input<'v>(&self, input: KeyInput) -> KeyValues<'v> {
+        let behavior = self.provider.rules.behavior;
+        let part = match input {
+            KeyInput::Attribute(path) => return self.argument(path),
+            KeyInput::Placement(part) => part,
+            KeyInput::Provider(path) if behavior.is_scope_argument(path) => PlacementPart::Account,
+            KeyInput::Provider(path) => {
+                return self.configuration.provider_argument(self.address, path);
+            }
+            KeyInput::Id => return KeyValues::new(),
+        };
+        values::known(self.placement(part).map(|text| text.to_string()))
+    }
+
+    fn argument<'v>(&self, path: &str) -> KeyValues<'v> {
+        if self.is_absent(values::split_path(path).0) {
+            return KeyValues::new();
+        }
+        let (evaluations, (name, rest)) =
+            (self.configuration.evaluations, values::split_path(path));
+        let found = evaluations.prove(
+            |found: &KeyValues| !found.contains(&None),
+            |evaluation| match evaluation.object_at(self.address) {
+                Some(object) => values::at_path(&object.argument(name), rest),
+                None => values::unknown(),
+            },
+        );
+        let evaluation = evaluations.with_defaults;
+        if let [None] = found[..]
+            && let Some(code) = evaluation.constant_code(&self.resource, path)
+        {
+            self.mark(|unknown| unknown.argument = true);
+            let name = format!("{:x}", hash((&self.address.module, code)));
+            return values::known(Some(stand_in(&name)));
+        }
+        found
+    }
+
+    /// Most arguments that the rules ask for are not set, which needs no evaluation.
+    fn is_absent(&self, name: &str) -> bool {
+        let block = self.resource.block;
+        block.attribute(name).is_none() && block.is_complete() && !block.has_blocks(&[name])
+    }
+
+    fn placement(&self, part: PlacementPart) -> Option<Arc<str>> {
+        if let Some(known) = self.configuration.placement(self.address, part) {
+            return Some(known);
+        }
+        match part {
+            // The tables have a default for it.
+            PlacementPart::Partition => return None,
+            PlacementPart::Account => self.mark(|unknown| unknown.scope = true),
+            _ => self.mark(|unknown| unknown.other_placement = true),
+        }
+        Some(UNKNOWN_PART.into())
+    }
+
+    fn mark(&self, change: impl FnOnce(&mut UnknownParts)) {
+        let mut unknown = self.unknown.get();
+        change(&mut unknown);
+        self.unknown.set(unknown);
+    }
+}
+
+fn hash(value: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
+}

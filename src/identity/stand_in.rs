@@ -1,0 +1,72 @@
+//! Texts that take the place of an unknown part of an id, as in `arn:aws:iam::‹prod›:role/ci`.
+//!
+//! Equal stand-ins have equal values, but only within one repository. So no state, no export and no
+//! row of the organization index may have one.
+
+use std::fmt::Write as _;
+
+const START: char = '‹';
+const END: char = '›';
+
+/// Stands for an unknown part of the placement of one provider configuration.
+pub(crate) const UNKNOWN_PART: &str = "‹›";
+
+/// The stand-in with this name. It has none of the characters that separate the parts of an id.
+pub(crate) fn stand_in(name: &str) -> String {
+    let mut text = String::from(START);
+    for byte in name.bytes() {
+        match byte {
+            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' => text.push(byte.into()),
+            _ => _ = write!(text, "%{byte:02X}"),
+        }
+    }
+    text.push(END);
+    text
+}
+
+pub(crate) fn is_stand_in(text: &str) -> bool {
+    text.starts_with(START) && text.ends_with(END)
+}
+
+pub(crate) fn has_stand_in(text: &str) -> bool {
+    text.contains(START)
+}
+
+/// The text that turns an id with an [`UNKNOWN_PART`] into another id.
+pub(crate) fn find_unknown_part<'a>(unknown: &str, other: &'a str) -> Option<&'a str> {
+    let (start, _) = unknown.split_once(UNKNOWN_PART)?;
+    let part = other.strip_prefix(start)?.split([':', '/']).next()?;
+    (unknown.replace(UNKNOWN_PART, part) == other).then_some(part)
+}
+
+/// The end of an id, which is the same in all scopes.
+pub(crate) fn last_name(id: &str) -> &str {
+    let start = id.bytes().rposition(|byte| matches!(byte, b':' | b'/'));
+    let name = &id[start.map_or(0, |at| at + 1)..];
+    name.split_once('@').map_or(name, |(name, _)| name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stand_in_is_one_part_of_an_id() {
+        assert_eq!(stand_in("live/a:b ›"), "‹live%2Fa%3Ab%20%E2%80%BA›");
+        assert_eq!(stand_in(""), UNKNOWN_PART);
+    }
+
+    #[test]
+    fn only_the_unknown_part_may_differ() {
+        let account = "projects/‹›/serviceAccounts/ci@‹›.test";
+        for (unknown, other, expected) in [
+            ("arn:a:b::‹›:role/ci", "arn:a:b::12:role/ci", Some("12")),
+            ("arn:a:b::‹›:role/ci", "arn:a:b::12:role/x/ci", None),
+            (account, "projects/p/serviceAccounts/ci@p.test", Some("p")),
+            (account, "projects/p/serviceAccounts/ci@q.test", None),
+        ] {
+            assert_eq!(find_unknown_part(unknown, other), expected);
+            assert_eq!(last_name(unknown), last_name(other));
+        }
+    }
+}

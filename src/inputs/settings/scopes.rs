@@ -1,0 +1,113 @@
+//! The setting `scopes`: the account, project or subscription of each provider configuration.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::Settings;
+
+/// An id or a label for each key, such as `aws` or `aws.dns`. `None` turns the comparison off.
+pub(crate) type ScopeValues = BTreeMap<String, Option<String>>;
+
+/// The id that stacks show for a label, by provider and label.
+pub(crate) type LabelIds = BTreeMap<(Box<str>, Arc<str>), Arc<str>>;
+
+/// The scopes of one stack.
+#[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct StackScopes {
+    by_key: BTreeMap<Box<str>, ScopeSetting>,
+    label_ids: LabelIds,
+}
+
+/// The scope that the user sets for one provider configuration.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) struct ScopeSetting {
+    pub key: Box<str>,
+    /// An id or a label. `None` turns the comparison off.
+    pub value: Option<Arc<str>>,
+    pub source: ScopeSource,
+}
+
+/// Where the user sets a scope.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(crate) enum ScopeSource {
+    Workspace,
+    /// The `stack` block with this label.
+    Block(Box<str>),
+    CommandLine,
+}
+
+impl Settings {
+    /// The scopes of a stack. Pass its most specific name last.
+    pub(crate) fn scopes(&self, names: &[&str]) -> StackScopes {
+        let mut scopes = StackScopes::default();
+        scopes.add(&self.scopes, &ScopeSource::Workspace);
+        for (label, values) in self.stack.matching_scopes(names) {
+            scopes.add(values, &ScopeSource::Block(label.into()));
+        }
+        scopes
+    }
+
+    /// All ids and labels in the file.
+    pub(crate) fn all_scopes(&self) -> impl Iterator<Item = &str> {
+        let all = self.stack.all_scopes().chain([&self.scopes]);
+        all.flat_map(|values| values.values().flatten().map(String::as_str))
+    }
+}
+
+impl StackScopes {
+    /// Adds values, which win over the earlier ones.
+    pub(crate) fn add(&mut self, values: &ScopeValues, source: &ScopeSource) {
+        for (key, value) in values {
+            let setting = ScopeSetting {
+                key: key.as_str().into(),
+                value: value.as_deref().filter(|it| !it.is_empty()).map(Arc::from),
+                source: source.clone(),
+            };
+            self.by_key.insert(setting.key.clone(), setting);
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.by_key.is_empty()
+    }
+
+    pub(crate) fn get(&self, key: &str) -> Option<&ScopeSetting> {
+        self.by_key.get(key)
+    }
+
+    /// Whether the user gives this stack a scope, and not just the whole workspace.
+    pub(crate) fn has_own_scope(&self) -> bool {
+        let mut settings = self.by_key.values();
+        settings.any(|setting| setting.value.is_some() && setting.source != ScopeSource::Workspace)
+    }
+
+    pub(crate) fn label_id(&self, provider: &str, label: &Arc<str>) -> Option<&Arc<str>> {
+        self.label_ids.get(&(provider.into(), label.clone()))
+    }
+
+    /// The same scopes with the ids of their labels.
+    pub(crate) fn with_label_ids(&self, all: &LabelIds) -> Self {
+        let is_used = |label: &Arc<str>| {
+            let mut settings = self.by_key.values();
+            settings.any(|setting| setting.value.as_ref() == Some(label))
+        };
+        let used = all.iter().filter(|((_, label), _)| is_used(label));
+        Self {
+            by_key: self.by_key.clone(),
+            label_ids: used.map(|(key, id)| (key.clone(), id.clone())).collect(),
+        }
+    }
+}
+
+impl ScopeSetting {
+    /// The argument for [`Settings::location`].
+    pub(crate) fn path(&self) -> Option<String> {
+        match &self.source {
+            ScopeSource::Workspace => Some(format!("scopes.{}", self.key)),
+            ScopeSource::Block(label) => Some(format!("stack.{label}.scopes.{}", self.key)),
+            ScopeSource::CommandLine => None,
+        }
+    }
+}

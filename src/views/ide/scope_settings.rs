@@ -1,0 +1,180 @@
+//! Completion and hover within `scopes` in `gantrycd.hcl`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::text::{count_noun, join_briefly};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::scope_fix::format_key;
+use crate::engine::plan::{ProviderLogin, ScopeKey};
+use crate::identity::ProviderRules;
+use crate::inputs::project::StackId;
+use crate::language::syntax::WordKind;
+use crate::views::report::markdown;
+
+use super::completion::{Completion, CompletionKind};
+use super::key_cursor::KeyCursor;
+
+/// The part of `scopes` that a cursor is in.
+pub(super) enum ScopePosition<'a> {
+    Key,
+    /// The value of this key.
+    Value(&'a str),
+}
+
+impl<'a> ScopePosition<'a> {
+    pub(super) fn find(cursor: &KeyCursor<'a>) -> Option<Self> {
+        let keys = &cursor.path.keys[..];
+        match (
+            keys.strip_prefix(&["stack"]).unwrap_or(keys),
+            cursor.path.is_value,
+        ) {
+            (["scopes"], false) if !cursor.is_label => Some(Self::Key),
+            (["scopes", key], true) => Some(Self::Value(key)),
+            _ => None,
+        }
+    }
+
+    /// Completes the provider configurations of all stacks, or the known ids and labels.
+    pub(super) fn complete(&self, snapshot: &Snapshot, cursor: &KeyCursor) -> Vec<Completion> {
+        let Self::Value(key) = self else {
+            let keys = BTreeSet::from_iter(list_logins(snapshot).map(|(_, login)| &login.key));
+            return Vec::from_iter(keys.into_iter().map(|key| complete_key(cursor, key)));
+        };
+        let provider = key.split(['.', '-']).next().unwrap_or_default();
+        let mut values: BTreeMap<&str, String> = BTreeMap::new();
+        for (stack, login) in list_logins(snapshot).filter(|(_, it)| it.key.provider() == provider)
+        {
+            let set = snapshot.stacks.lazy(stack).scopes.get(login.key.as_str());
+            let known = login
+                .shown_id
+                .iter()
+                .chain(set.and_then(|it| it.value.as_ref()));
+            for value in known {
+                let about = || {
+                    format!(
+                        "The {} of {}.",
+                        scope_noun(key),
+                        markdown::code(stack.name())
+                    )
+                };
+                values.entry(value).or_insert_with(about);
+            }
+        }
+        let values = values.iter();
+        let complete = |(value, about): (&&str, &String)| {
+            cursor.complete_text(value, CompletionKind::Value, about)
+        };
+        values.map(complete).collect()
+    }
+
+    /// Explains a key, or says which stacks have a value.
+    pub(super) fn describe(&self, snapshot: &Snapshot, word: &str) -> Option<String> {
+        let Self::Value(key) = self else {
+            return (!word.is_empty()).then(|| describe_key(word));
+        };
+        let noun = scope_noun(key);
+        let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
+            let value = stack.scopes.get(key).and_then(|it| it.value.as_deref());
+            value == Some(word)
+        });
+        let names = Vec::from_iter(stacks.map(|stack| markdown::code(&stack.name)));
+        let meaning = if names.is_empty() && word == "null" {
+            return Some(format!("Names that need this {noun} are not compared."));
+        } else if provider_rules(key).behavior.is_scope_id(word) {
+            format!("The id of the {noun}.")
+        } else {
+            format!("A label. Stacks of this repository with equal labels have one {noun}.")
+        };
+        let count = count_noun(names.len(), "stack");
+        Some(match names.len() {
+            0 => format!("{meaning} No stack has it."),
+            length => format!("{meaning}\n\n{count}: {}", join_briefly(length, names)),
+        })
+    }
+}
+
+fn complete_key(cursor: &KeyCursor, key: &ScopeKey) -> Completion {
+    let about = describe_key(key.as_str());
+    let completion = cursor.complete_text(key.as_str(), CompletionKind::Key, &about);
+    match cursor.word.kind {
+        WordKind::Name => Completion {
+            new_text: format_key(key),
+            ..completion
+        },
+        _ => completion,
+    }
+}
+
+fn describe_key(key: &str) -> String {
+    let configuration = match key.split_once('.') {
+        Some((name, alias)) => format!(
+            "{} with the alias {}",
+            markdown::code(name),
+            markdown::code(alias)
+        ),
+        None => format!("{} without an alias", markdown::code(key)),
+    };
+    format!(
+        "The {} of the provider {configuration}: an id, a label or `null`.",
+        scope_noun(key)
+    )
+}
+
+fn list_logins(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, &ProviderLogin)> {
+    let stacks = snapshot.stacks.iter_lazy();
+    stacks.flat_map(|stack| stack.logins().iter().map(|login| (stack.id, login)))
+}
+
+fn provider_rules(key: &str) -> &'static ProviderRules {
+    ProviderRules::for_type(key.split(['.', '-']).next().unwrap_or_default())
+}
+
+fn scope_noun(key: &str) -> &'static str {
+    provider_rules(key).behavior.scope_noun()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::{completions, hover};
+
+    const STACK: &str = r#"
+#- a/main.tf
+provider "aws" {
+  alias               = "dns"
+  allowed_account_ids = ["111122223333"]
+}
+resource "aws_vpc" "v" {}
+#- gantrycd.hcl
+"#;
+
+    #[test]
+    fn keys_and_known_values_are_completed() {
+        let lines = |text: &str| {
+            let completions = completions(&format!("{STACK}{text}\n")).into_iter();
+            Vec::from_iter(completions.map(|(_, line)| line))
+        };
+        assert_eq!(
+            lines("stack \"a\" {\nscopes = {\n$0\n}\n}"),
+            ["aws", "\"aws.dns\"", "azurerm", "google"]
+        );
+        assert_eq!(
+            lines("scopes = {\naws = \"prod\"\n\"aws.x\" = \"$0\"\n}"),
+            ["\"aws.x\" = \"111122223333\"", "\"aws.x\" = \"prod\""]
+        );
+    }
+
+    #[test]
+    fn a_hover_explains_keys_ids_and_labels() {
+        for (entry, expected) in [
+            (
+                "\"aws.d$0ns\" = \"x\"",
+                "account of the provider `aws` with the alias `dns`",
+            ),
+            ("aws = \"pr$0od\"", "have one account.\n\n1 stack: `a`"),
+            ("google = \"shop-pr$0od\"", "The id of the project."),
+        ] {
+            let text = hover(&format!("{STACK}scopes = {{ {entry} }}\n")).unwrap();
+            assert!(text.contains(expected), "{text}");
+        }
+    }
+}

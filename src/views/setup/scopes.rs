@@ -1,0 +1,222 @@
+//! Proposes `scopes` for the stacks whose new resources lack one.
+//!
+//! The evidence, from the strongest: the role of a workflow, the states of stacks with the same
+//! login, and the name of a profile.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use crate::base::cache::Digest;
+use crate::base::text::{count_noun, without_hash_comments};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::scope_fix::{NewScopes, add_scopes, scope_block};
+use crate::engine::plan::{LazyStack, ProviderLogin, ScopeKey};
+use crate::identity::Arn;
+use crate::inputs::project::normalize;
+
+use super::file_pattern::words;
+use super::labels::LabelIndex;
+use super::{Proposal, SettingsEdit};
+
+/// The input of `aws-actions/configure-aws-credentials`, and the provider that it logs in.
+const ROLE_INPUT: (&str, &str) = ("role-to-assume:", "aws");
+
+/// Stacks whose names differ in these words often have different scopes.
+const ENVIRONMENT_WORDS: &[&str] = &[
+    "acc",
+    "acceptance",
+    "demo",
+    "dev",
+    "development",
+    "int",
+    "nonprod",
+    "nonproduction",
+    "preprod",
+    "preproduction",
+    "prd",
+    "prod",
+    "production",
+    "qa",
+    "sandbox",
+    "stage",
+    "staging",
+    "stg",
+    "test",
+    "uat",
+];
+
+/// A scope, and the reason for it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct ScopeGuess<'a> {
+    key: &'a ScopeKey,
+    value: &'a str,
+    evidence: &'static str,
+}
+
+/// The provider and the login of a configuration.
+type LoginKey<'a> = (&'a str, Digest);
+
+struct ScopeEvidence<'a> {
+    /// The account of the workflows that apply a directory. `None` if it is not certain.
+    roles: BTreeMap<PathBuf, Option<&'a str>>,
+    /// The scopes that blocks and states show, each with its stack.
+    shown: BTreeMap<LoginKey<'a>, Vec<(&'a str, &'a LazyStack)>>,
+}
+
+impl Proposal {
+    /// The edit that adds scopes. It needs the snapshot with all other new settings, because these
+    /// decide which stacks exist.
+    pub(crate) fn add_scopes(&mut self, snapshot: &Snapshot) -> Option<SettingsEdit> {
+        let evidence = ScopeEvidence::new(snapshot);
+        let mut guesses: BTreeMap<ScopeGuess, BTreeSet<&str>> = BTreeMap::new();
+        for stack in snapshot.stacks.iter_lazy() {
+            let names = stack.force().new_names.iter();
+            for key in BTreeSet::from_iter(names.flat_map(|name| &name.missing_scope)) {
+                match evidence.guess(stack, key) {
+                    Some(guess) => _ = guesses.entry(guess).or_default().insert(&stack.name),
+                    None => self.ask(describe_question(key), &stack.name),
+                }
+            }
+        }
+        write_guesses(snapshot, &guesses)
+    }
+}
+
+fn describe_question(key: &ScopeKey) -> String {
+    format!(
+        "No file shows where the provider `{}` works, so the names of new resources are not \
+         compared. Set `scopes` to an id, or to a label that you choose",
+        key.as_str()
+    )
+}
+
+fn write_guesses(
+    snapshot: &Snapshot,
+    guesses: &BTreeMap<ScopeGuess, BTreeSet<&str>>,
+) -> Option<SettingsEdit> {
+    if guesses.is_empty() {
+        return None;
+    }
+    let index = LabelIndex::new(snapshot.stacks.iter_lazy().map(|stack| &*stack.name));
+    let mut labelled = Vec::new();
+    for (guess, stacks) in guesses {
+        let labels = index.cover(stacks, |_| false, |_| false);
+        labelled.extend(
+            labels
+                .into_iter()
+                .map(|(label, count)| (label, count, guess)),
+        );
+    }
+    let (mut scopes, mut blocks) = (NewScopes::new(), Vec::new());
+    for (label, count, guess) in &labelled {
+        let entries = BTreeMap::from([(guess.key, guess.value)]);
+        let (stacks, block) = (count_noun(*count, "stack"), scope_block(label, &entries));
+        blocks.push(format!("# {stacks}, from {}\n{block}", guess.evidence));
+        scopes.entry(label).or_default().extend(entries);
+    }
+    let mut edits = add_scopes(snapshot, &scopes)?;
+    edits.sort_by_key(|edit| Reverse(edit.location.span));
+    let old = snapshot.workspace_file().map(|file| file.source().text());
+    let mut text = old.unwrap_or_default().to_owned();
+    for edit in edits {
+        text.replace_range(edit.location.span.range(), &edit.new_text);
+    }
+    Some(SettingsEdit { text, blocks })
+}
+
+impl<'a> ScopeEvidence<'a> {
+    fn new(snapshot: &'a Snapshot) -> Self {
+        let mut shown: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for stack in snapshot.stacks.iter_lazy().filter(|it| it.state.is_some()) {
+            for login in stack.logins() {
+                let scopes = shown.entry((login.key.provider(), login.digest));
+                let id = login.shown_id.as_deref();
+                scopes.or_default().extend(id.map(|id| (id, &**stack)));
+            }
+        }
+        Self {
+            roles: find_roles(snapshot),
+            shown,
+        }
+    }
+
+    fn guess(&self, stack: &'a LazyStack, key: &'a ScopeKey) -> Option<ScopeGuess<'a>> {
+        let login = stack.logins().iter().find(|login| login.key == *key)?;
+        let candidates = [
+            (self.role_account(stack, login), "the role of a workflow"),
+            (
+                self.recorded_id(stack, login),
+                "the states of stacks with the same login",
+            ),
+            (login.profile.as_deref(), "the profile"),
+        ];
+        candidates.into_iter().find_map(|(value, evidence)| {
+            Some(ScopeGuess {
+                key,
+                value: value?,
+                evidence,
+            })
+        })
+    }
+
+    /// A workflow may give each environment of a directory another role.
+    fn role_account(&self, stack: &LazyStack, login: &ProviderLogin) -> Option<&'a str> {
+        let applies = login.is_inherited
+            && login.key.provider() == ROLE_INPUT.1
+            && stack.origin.suffix().is_none();
+        self.roles.get(&*stack.directory)?.filter(|_| applies)
+    }
+
+    /// The only scope of the stacks with this login. Without a login in the block, one of them must
+    /// also be in the same environment.
+    fn recorded_id(&self, stack: &LazyStack, login: &ProviderLogin) -> Option<&'a str> {
+        let shown = self.shown.get(&(login.key.provider(), login.digest))?;
+        let (first, _) = shown.first()?;
+        let is_alike = |other: &LazyStack| {
+            stack.origin.suffix() == other.origin.suffix()
+                && environment_words(&stack.name) == environment_words(&other.name)
+        };
+        let is_certain = shown.iter().all(|(id, _)| id == first)
+            && (login.profile.is_some() || shown.iter().any(|(_, other)| is_alike(other)));
+        is_certain.then_some(*first)
+    }
+}
+
+fn environment_words(name: &str) -> BTreeSet<&str> {
+    words(name)
+        .filter(|word| ENVIRONMENT_WORDS.contains(word))
+        .collect()
+}
+
+fn find_roles(snapshot: &Snapshot) -> BTreeMap<PathBuf, Option<&str>> {
+    let mut roles = BTreeMap::new();
+    for repository in snapshot.github().iter() {
+        for workflow in repository.workflows.values() {
+            let mut accounts = role_accounts(workflow.file.source().text());
+            let Some(first) = accounts.next() else {
+                continue;
+            };
+            let account = first.filter(|_| accounts.all(|other| other == first));
+            let applies = workflow.applies.iter();
+            for apply in applies.filter(|it| it.is_directory_known && !it.may_be_below) {
+                let directory = normalize(&repository.root.join(&apply.directory));
+                let common = roles.entry(directory).or_insert(account);
+                common.take_if(|common| Some(*common) != account);
+            }
+        }
+    }
+    roles
+}
+
+/// The account of each role in a workflow. `None` for one that an expression computes.
+fn role_accounts(workflow: &str) -> impl Iterator<Item = Option<&str>> {
+    let lines = workflow.lines();
+    let lines = lines.filter(|line| without_hash_comments(line).contains(ROLE_INPUT.0));
+    lines.map(|line| {
+        let (_, value) = line.split_once(ROLE_INPUT.0)?;
+        let account = Arn::split(value.trim_start_matches([' ', '"', '\'']))?.account;
+        let is_literal = account.len() == 12 && account.bytes().all(|it| it.is_ascii_digit());
+        is_literal.then_some(account)
+    })
+}
