@@ -16,6 +16,8 @@ mod providers;
 mod random_edits;
 mod shared_state;
 #[cfg(unix)]
+mod unit_readers;
+#[cfg(unix)]
 mod units;
 
 use std::fs;

@@ -116,12 +116,13 @@ impl ClaimIndex {
             let is_mocked = used.is_mocked_without_outputs && outputs.planned().next().is_none();
             // A doubtful read of an output that never existed may be half-typed, or never
             // evaluated.
-            let may_fail =
-                used.is_required || used.doubt.is_some() && harm_of(&used.name).is_some();
+            let may_fail = used.is_required
+                || matches!(used.doubt, Some(Doubt::UnknownEnabled(_)))
+                || used.doubt.is_some() && harm_of(&used.name).is_some();
             if may_fail
                 && !is_mocked
                 && self.compares(owner, reader)
-                && outputs.will_lack(&used.name)
+                && outputs.seems_to_lack(&used.name)
                 && *used.state == *state
             {
                 let victim = Victim {

@@ -200,6 +200,8 @@ static TABLE: &[SettingsKey] = &[
         `{ aws = \"111122223333\", \"aws.dns\" = \"shared\" }`. A value is the real id, or a label \
         that counts within this repository. `null` turns the comparison off. A provider block or a \
         state that shows the scope wins.", TextsOrNulls).only_in(File),
+    key("harmless_hooks", "The labels of the hooks in Terragrunt files that change nothing for \
+        Terraform: no configuration, no variable file, no state and no workspace.", Texts).only_in(File),
     key("stack", "Settings of one stack. The label is the name of the stack: its directory \
         relative to the workspace root, with `@NAME` for a backend file or a Terraform workspace \
         other than `default`. A glob selects many stacks. Only one block counts for a stack: that \

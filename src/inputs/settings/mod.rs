@@ -49,6 +49,8 @@ pub struct Settings {
     pub stack: StackBlocks,
     environment: BTreeMap<String, String>,
     scopes: ScopeValues,
+    /// The labels of the hooks of Terragrunt that change neither files nor states.
+    pub(crate) harmless_hooks: Vec<String>,
     /// Which providers are turned off.
     pub identity: IdentitySettings,
     pub(crate) index: IndexSettings,
@@ -92,10 +94,11 @@ impl Settings {
         variables.map(|(name, value)| (&**name, &**value)).collect()
     }
 
-    /// Whether both settings give each Terragrunt unit the same environment.
+    /// Whether both settings give each Terragrunt unit the same environment and hooks.
     pub(crate) fn has_same_environment(&self, other: &Settings) -> bool {
         let has_none = |it: &Settings| it.stack.iter().all(|block| block.environment.is_empty());
         self.environment == other.environment
+            && self.harmless_hooks == other.harmless_hooks
             && (has_none(self) && has_none(other) || self.stack == other.stack)
     }
 

@@ -16,13 +16,14 @@ use crate::base::text::Source;
 use crate::inputs::config::{ConfigFile, Module};
 use crate::inputs::packages::PackageStore;
 use crate::inputs::settings::Settings;
-use crate::language::eval::{Budget, Value};
+use crate::language::eval::{Budget, Location, Value};
 
 use super::features::FeatureDefaults;
 use super::file::TerragruntFile;
 use super::file_cache::{FileCache, PathEntry, PathKind, TrackedFile};
 use super::gap::UnitGap;
 use super::generated::GeneratedFile;
+use super::output_references::ReadConfig;
 use super::root_module::ModuleKey;
 
 /// Results by key, shared between threads.
@@ -58,7 +59,7 @@ pub(super) struct SharedContext<'a> {
     pub(super) root: &'a Path,
     /// Units read no file outside of this directory.
     pub(super) boundary: &'a Path,
-    settings: &'a Settings,
+    pub(super) settings: &'a Settings,
     files: &'a FileCache,
     parsed: SharedResults<EntryId, Option<Arc<TerragruntFile>>>,
     contents: SharedResults<EntryId, Option<Arc<ConfigFile>>>,
@@ -87,6 +88,11 @@ impl<'a> SharedContext<'a> {
             modules: SharedResults::default(),
         }
     }
+
+    /// Whether the workspace has a stack file. If not, no dependency needs to look for one.
+    pub(super) fn has_stack_files(&self) -> bool {
+        self.files.has_stack_files()
+    }
 }
 
 /// A directory that a stack file copies to another path.
@@ -106,6 +112,8 @@ pub(super) struct Reads {
     pub(super) broken_files: Vec<TrackedFile>,
     /// The names for which `get_env` had no value.
     pub(super) unknown_variables: BTreeSet<Box<str>>,
+    /// The files with dependencies that `read_terragrunt_config` has evaluated, each once.
+    configs: Vec<Arc<ReadConfig>>,
     /// Whether a result depends on the unit that asks for it.
     pub(super) is_unit_specific: bool,
 }
@@ -119,7 +127,14 @@ impl Reads {
             .extend(data_files.map(|(path, source)| (path.clone(), source.clone())));
         self.unknown_variables
             .extend(other.unknown_variables.iter().cloned());
+        other.configs.iter().for_each(|it| self.add_config(it));
         self.is_unit_specific |= other.is_unit_specific;
+    }
+
+    fn add_config(&mut self, config: &Arc<ReadConfig>) {
+        if self.configs.iter().all(|it| it.path != config.path) {
+            self.configs.push(config.clone());
+        }
     }
 }
 
@@ -135,6 +150,8 @@ pub(super) struct UnitContext<'a> {
     /// The files whose `read_terragrunt_config` has not returned yet.
     open_files: RefCell<Vec<EntryId>>,
     gap: Cell<Option<UnitGap>>,
+    /// Whether any of the gaps may hide an output.
+    hides_outputs: Cell<bool>,
     pub(super) feature_defaults: Cell<FeatureDefaults>,
     /// Whether `terragrunt.autoinclude.hcl` is being evaluated. The files that it reads get none.
     pub(super) is_in_autoinclude: Cell<bool>,
@@ -154,6 +171,7 @@ impl<'a> UnitContext<'a> {
             reads: RefCell::default(),
             open_files: RefCell::default(),
             gap: Cell::default(),
+            hides_outputs: Cell::default(),
             feature_defaults: Cell::default(),
             is_in_autoinclude: Cell::default(),
         }
@@ -161,6 +179,12 @@ impl<'a> UnitContext<'a> {
 
     /// Notes that the root module may have more than was found. The first reason counts.
     pub(super) fn add_gap(&self, gap: UnitGap) {
+        self.add_resource_gap(gap);
+        self.hides_outputs.set(true);
+    }
+
+    /// The same for a part whose outputs the caller accounts for.
+    pub(super) fn add_resource_gap(&self, gap: UnitGap) {
         self.gap.set(self.gap.get().or(Some(gap)));
     }
 
@@ -170,6 +194,34 @@ impl<'a> UnitContext<'a> {
 
     pub(super) fn packages(&self) -> &PackageStore {
         &self.shared.files.packages
+    }
+
+    pub(super) fn hides_outputs(&self) -> bool {
+        self.hides_outputs.get()
+    }
+
+    pub(super) fn is_in_read_file(&self) -> bool {
+        !self.open_files.borrow().is_empty()
+    }
+
+    pub(super) fn read_configs(&self) -> Vec<Arc<ReadConfig>> {
+        self.reads.borrow().configs.clone()
+    }
+
+    pub(super) fn add_read_config(&self, config: ReadConfig) {
+        self.reads.borrow_mut().add_config(&Arc::new(config));
+    }
+
+    /// Takes over the files that another evaluation has looked at.
+    pub(super) fn add_entries(&self, reads: Reads) {
+        self.reads.borrow_mut().entries.extend(reads.entries);
+    }
+
+    /// The text at a location, on one line.
+    pub(super) fn text_at(&self, location: &Location) -> Option<String> {
+        let file = self.config_file(&self.real_entry(&location.path)?)?;
+        let text = file.source().text().get(location.span.range())?;
+        Some(Vec::from_iter(text.split_whitespace()).join(" "))
     }
 
     pub(super) fn take_reads(&self) -> Reads {
@@ -197,6 +249,11 @@ impl<'a> UnitContext<'a> {
                 .insert(name.into());
         }
         value
+    }
+
+    /// The evaluation of another directory, which sees the same copies.
+    pub(super) fn with_directory<'b>(&'b self, directory: &'b Path) -> UnitContext<'b> {
+        UnitContext::new(self.shared, directory, self.mounts)
     }
 
     /// The entry at a normalized path, as if all stack files were generated. `None` outside of the
@@ -329,7 +386,9 @@ impl<'a> UnitContext<'a> {
         }
         self.open_files.borrow_mut().push(id);
         let (outer_reads, outer_gap) = (self.reads.take(), self.gap.take());
+        let hid_outputs = self.hides_outputs.get();
         let value = evaluate();
+        self.hides_outputs.set(hid_outputs);
         let mut reads = self.reads.replace(outer_reads);
         // A file that is only read adds nothing to the root module.
         if let Some(gap @ UnitGap::Limit(_)) = self.gap.replace(outer_gap) {

@@ -4,19 +4,31 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::files::{file_name, normalize};
-use crate::base::text::Span;
 use crate::language::eval::{KeyLookup, Location, Value};
-use crate::language::syntax::{BinaryOperator, Body, Expression, ExpressionKind, TemplatePart};
 
-use super::file::UNIT_FILES;
-use super::sections::{LabeledBlock, Sections, field, may_be_true, may_mention};
+use super::context::UnitContext;
+use super::file::{STACK_FILE, UNIT_FILES};
+use super::guards::Failure;
+use super::output_references::{OutputReference, ReadConfig, SelectedName};
+use super::sections::{LabeledBlock, Located, Sections, field, may_be_true, may_mention};
+use super::stack_file::{StackMembers, find_stack_members};
+
+/// Collects the dependencies of a [`Unit`](super::Unit), which describes these lists.
+#[derive(Default)]
+pub(super) struct UnitDependencies {
+    pub(super) certain: Vec<DeclaredDependency>,
+    pub(super) unknown: Vec<Location>,
+    pub(super) reads: Vec<DependencyRead>,
+    pub(super) absent_units: Vec<(Arc<Path>, SelectedName)>,
+}
 
 /// A `dependency` block, or an entry of `dependencies.paths`.
 #[derive(Clone, Debug)]
 pub(crate) struct DeclaredDependency {
     /// The directory of the other unit.
     pub(crate) directory: Arc<Path>,
-    /// The label of the block. `None` for an entry of `paths`.
+    /// The label of the block, and for a stack file also that of the unit. `None` for an entry of
+    /// `paths`.
     pub(crate) name: Option<Arc<str>>,
     /// The header of the block, or the entry.
     pub(crate) location: Location,
@@ -24,191 +36,231 @@ pub(crate) struct DeclaredDependency {
     pub(crate) path_location: Location,
     /// Whether Terragrunt asks the other unit for its outputs before each plan.
     pub(crate) fetches_outputs: bool,
-    pub(crate) reads: Vec<(OutputReference, OutputFallback)>,
 }
 
-/// `dependency.NAME.outputs.OUTPUT`
+/// A reference to an output of the unit in `directory`.
 #[derive(Clone, Debug)]
-pub(crate) struct OutputReference {
-    dependency: Arc<str>,
-    pub(crate) output: Arc<str>,
-    /// The name of the output, without quotes.
-    pub(crate) location: Location,
-    /// The whole reference, in the same file.
-    pub(crate) reference: Span,
-    /// Whether an error in it fails the whole file.
-    is_unconditional: bool,
+pub(crate) struct DependencyRead {
+    pub(crate) directory: Arc<Path>,
+    pub(crate) output: SelectedName,
+    pub(crate) need: OutputNeed,
+    /// Whether a mock replaces the output if the other unit has no outputs at all.
+    pub(crate) is_mocked_without_outputs: bool,
 }
 
-/// When the apply of a unit works without an output that it reads.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum OutputFallback {
-    Never,
-    /// A mock replaces it, but only if the other unit has no outputs at all.
-    WithoutOutputs,
-    /// The expression or a mock may replace it at any time.
-    Possible,
+/// When the apply of a unit fails without an output that it reads.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum OutputNeed {
+    Always,
+    /// Whenever the dependency is on. Holds the expression of `enabled`.
+    IfEnabled(Arc<str>),
+    /// An unknown value decides whether Terragrunt evaluates the reference.
+    Unknown,
+    /// Terragrunt skips the reference, or the expression or a mock may replace the output.
+    Optional,
 }
 
-/// The dependencies of the unit in `directory` that are certain.
-pub(super) fn find_dependencies(directory: &Path, sections: &Sections) -> Vec<DeclaredDependency> {
-    let resolve = |path: &Value| {
-        let mut path = normalize(&directory.join(path.as_text()?));
-        if UNIT_FILES.contains(&file_name(&path)) {
-            path.pop();
+impl UnitDependencies {
+    pub(super) fn new(context: &UnitContext, sections: &Sections) -> Self {
+        let mut found = Self::default();
+        let references = &sections.output_references;
+        for block in &sections.dependencies {
+            let own = select_references(references, None, block);
+            found.add_block(context, context.directory, block, &own);
         }
-        Some(Arc::<Path>::from(path))
-    };
-    let blocks = sections.dependencies.iter().filter_map(|block| {
-        is_enabled(block)?.then_some(())?;
-        let references = sections.output_references.iter();
-        let own = references.filter(|it| it.dependency == block.label);
-        let path = field(&block.value, "config_path")?;
-        Some(DeclaredDependency {
-            directory: resolve(&path)?,
-            path_location: locate(&path, &block.location),
-            fetches_outputs: !field(&block.value, "skip_outputs")
-                .is_some_and(|it| may_be_true(&it)),
+        for file in context.read_configs() {
+            let directory = file.path.parent().unwrap_or(&file.path);
+            for block in &file.dependencies {
+                // The unit may read the file only for its locals, or only in a skipped branch.
+                let mut own = select_references(references, Some(&file), block);
+                own.retain(|reference| reference.failure != Failure::Never);
+                if !own.is_empty() {
+                    found.add_block(context, directory, block, &own);
+                }
+            }
+        }
+        for list in &sections.dependency_paths {
+            found.add_paths(context.directory, list);
+        }
+        found
+    }
+
+    /// The path in the block starts at `start`.
+    fn add_block(
+        &mut self,
+        context: &UnitContext,
+        start: &Path,
+        block: &LabeledBlock,
+        references: &[&OutputReference],
+    ) {
+        let is_enabled = field(&block.value, "enabled").map_or(Some(true), |it| it.as_bool());
+        if is_enabled == Some(false) {
+            return;
+        }
+        let path = field(&block.value, "config_path").unwrap_or_else(Value::unknown);
+        let Some(target) = path.as_text().map(|it| normalize(&start.join(it))) else {
+            return self.unknown.push(block.location.clone());
+        };
+        let dependency = DeclaredDependency {
+            directory: unit_directory(&target),
             name: Some(block.label.clone()),
             location: block.location.clone(),
-            reads: own
-                .map(|it| (it.clone(), find_fallback(block, it)))
-                .collect(),
-        })
-    });
-    let mut found: Vec<_> = blocks.collect();
-    for list in &sections.dependency_paths {
-        for path in list.value.elements() {
-            let is_new = |directory: &Arc<Path>| found.iter().all(|it| it.directory != *directory);
-            let entry = resolve(path)
-                .filter(is_new)
-                .map(|directory| DeclaredDependency {
+            path_location: locate(&path, &block.location),
+            fetches_outputs: !is_set(block, "skip_outputs"),
+        };
+        let reads = references.iter().map(|reference| {
+            let read = DependencyRead::new(context, block, &dependency.directory, reference);
+            (read, reference.member.as_ref())
+        });
+        let reads = Vec::from_iter(reads);
+        let dependencies = match find_stack_members(context, &target) {
+            Some(members) => {
+                self.add_stack_reads(&members, reads);
+                dependency.for_each_member(&members, context.directory)
+            }
+            None => {
+                self.reads.extend(reads.into_iter().map(|(read, _)| read));
+                vec![dependency]
+            }
+        };
+        match is_enabled {
+            Some(_) => self.certain.extend(dependencies),
+            None => self.unknown.push(block.location.clone()),
+        }
+    }
+
+    /// The outputs of a stack file are its units, and the next name is the output of a unit.
+    fn add_stack_reads(
+        &mut self,
+        members: &StackMembers,
+        reads: Vec<(DependencyRead, Option<&SelectedName>)>,
+    ) {
+        for (read, output) in reads {
+            match (members.get(&*read.output.text), output) {
+                (Some(Some(directory)), Some(output)) => self.reads.push(DependencyRead {
+                    directory: directory.clone(),
+                    output: output.clone(),
+                    ..read
+                }),
+                (None, _) if read.need == OutputNeed::Always && !read.is_mocked_without_outputs => {
+                    self.absent_units.push((read.directory, read.output));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn add_paths(&mut self, start: &Path, list: &Located) {
+        let paths = list.value.elements();
+        if !list.value.is_known() || paths.iter().any(|path| path.as_text().is_none()) {
+            self.unknown.push(list.location.clone());
+        }
+        for (path, text) in paths.iter().filter_map(|it| Some((it, it.as_text()?))) {
+            let directory = unit_directory(&normalize(&start.join(text)));
+            if self.certain.iter().all(|it| it.directory != directory) {
+                self.certain.push(DeclaredDependency {
                     directory,
                     name: None,
                     location: locate(path, &list.location),
                     path_location: locate(path, &list.location),
                     fetches_outputs: false,
-                    reads: Vec::new(),
                 });
-            found.extend(entry);
+            }
         }
     }
-    found
+}
+
+impl DeclaredDependency {
+    /// Turns the dependency of `reader` on a stack file into one on each of its units.
+    fn for_each_member(&self, members: &StackMembers, reader: &Path) -> Vec<Self> {
+        let units = members.iter().filter_map(|(name, directory)| {
+            Some(Self {
+                directory: directory.clone().filter(|it| **it != *reader)?,
+                name: Some(format!("{}.outputs.{name}", self.name.as_ref()?).into()),
+                ..self.clone()
+            })
+        });
+        units.collect()
+    }
+}
+
+impl DependencyRead {
+    fn new(
+        context: &UnitContext,
+        block: &LabeledBlock,
+        directory: &Arc<Path>,
+        reference: &OutputReference,
+    ) -> Self {
+        let field = |name| field(&block.value, name);
+        let has_mock = field("mock_outputs")
+            .is_some_and(|mocks| !matches!(mocks.get(&reference.output.text), KeyLookup::Absent));
+        let is_allowed = field("mock_outputs_allowed_terraform_commands").is_none_or(|commands| {
+            commands.elements().is_empty() || may_mention(&commands, "apply")
+        });
+        let is_merged = match field("mock_outputs_merge_strategy_with_state") {
+            Some(strategy) => strategy.as_text() != Some("no_merge"),
+            None => is_set(block, "mock_outputs_merge_with_state"),
+        };
+        let is_mocked = has_mock && is_allowed;
+        Self {
+            directory: directory.clone(),
+            output: reference.output.clone(),
+            need: if is_set(block, "skip_outputs") || is_mocked && is_merged {
+                OutputNeed::Optional
+            } else {
+                find_need(context, block, &reference.failure)
+            },
+            is_mocked_without_outputs: is_mocked,
+        }
+    }
+}
+
+/// The need for an output that no mock replaces.
+fn find_need(context: &UnitContext, block: &LabeledBlock, failure: &Failure) -> OutputNeed {
+    let enabled = field(&block.value, "enabled").filter(|it| it.as_bool().is_none());
+    let enabled = match (failure, enabled) {
+        (Failure::Never, _) => return OutputNeed::Optional,
+        (Failure::Certain, None) => return OutputNeed::Always,
+        (_, enabled) => enabled.and_then(|it| it.origin),
+    };
+    let text = enabled.and_then(|enabled| {
+        let text = context.text_at(&enabled.location)?;
+        let is_implied = match failure {
+            Failure::If(condition) => {
+                condition.path == enabled.location.path && context.text_at(condition)? == text
+            }
+            other => *other == Failure::Certain,
+        };
+        is_implied.then_some(text)
+    });
+    text.map_or(OutputNeed::Unknown, |it| OutputNeed::IfEnabled(it.into()))
+}
+
+/// The references to a block of the unit, or of a file that it reads.
+fn select_references<'a>(
+    references: &'a [OutputReference],
+    file: Option<&ReadConfig>,
+    block: &LabeledBlock,
+) -> Vec<&'a OutputReference> {
+    let own = references.iter().filter(|reference| {
+        let declaring = reference.declaring_file.as_ref().map(|it| &it.path);
+        reference.dependency == block.label && declaring == file.map(|it| &it.path)
+    });
+    own.collect()
+}
+
+fn is_set(block: &LabeledBlock, name: &str) -> bool {
+    field(&block.value, name).is_some_and(|it| may_be_true(&it))
+}
+
+/// A path can name the directory or its file.
+fn unit_directory(path: &Path) -> Arc<Path> {
+    let name = file_name(path);
+    let is_file = UNIT_FILES.contains(&name) || name == STACK_FILE;
+    path.parent().filter(|_| is_file).unwrap_or(path).into()
 }
 
 fn locate(path: &Value, fallback: &Location) -> Location {
     let origin = path.origin.as_ref();
     origin.map_or(fallback, |origin| &origin.location).clone()
-}
-
-/// The blocks and lists with a dependency that [`find_dependencies`] lacks.
-pub(super) fn find_unknown_dependencies(sections: &Sections) -> Vec<Location> {
-    let is_unknown = |path: &Value| path.as_text().is_none();
-    let blocks = sections.dependencies.iter().filter(|block| {
-        let path = field(&block.value, "config_path");
-        is_enabled(block).is_none_or(|is_on| is_on && path.is_none_or(|it| is_unknown(&it)))
-    });
-    let lists = sections.dependency_paths.iter();
-    let lists =
-        lists.filter(|it| !it.value.is_known() || it.value.elements().iter().any(is_unknown));
-    let locations = blocks.map(|it| &it.location);
-    locations
-        .chain(lists.map(|it| &it.location))
-        .cloned()
-        .collect()
-}
-
-/// `None` if it is unknown.
-fn is_enabled(block: &LabeledBlock) -> Option<bool> {
-    field(&block.value, "enabled").map_or(Some(true), |it| it.as_bool())
-}
-
-fn find_fallback(block: &LabeledBlock, reference: &OutputReference) -> OutputFallback {
-    let field = |name| field(&block.value, name);
-    let is_set = |name| field(name).is_some_and(|it| may_be_true(&it));
-    if !reference.is_unconditional || is_set("skip_outputs") {
-        return OutputFallback::Possible;
-    }
-    let has_mock = field("mock_outputs")
-        .is_some_and(|mocks| !matches!(mocks.get(&reference.output), KeyLookup::Absent));
-    let is_allowed = field("mock_outputs_allowed_terraform_commands")
-        .is_none_or(|commands| commands.elements().is_empty() || may_mention(&commands, "apply"));
-    let is_merged = match field("mock_outputs_merge_strategy_with_state") {
-        Some(strategy) => strategy.as_text() != Some("no_merge"),
-        None => is_set("mock_outputs_merge_with_state"),
-    };
-    match (has_mock && is_allowed, is_merged) {
-        (false, _) => OutputFallback::Never,
-        (true, false) => OutputFallback::WithoutOutputs,
-        (true, true) => OutputFallback::Possible,
-    }
-}
-
-/// The references to outputs in a body and its nested blocks.
-pub(super) fn find_output_references(path: &Arc<Path>, body: &Body) -> Vec<OutputReference> {
-    let mut found = Vec::new();
-    for attribute in &body.attributes {
-        visit(path, &attribute.value, true, &mut found);
-    }
-    for block in &body.blocks {
-        found.extend(find_output_references(path, &block.body));
-    }
-    found
-}
-
-fn visit(
-    path: &Arc<Path>,
-    expression: &Expression,
-    is_unconditional: bool,
-    found: &mut Vec<OutputReference>,
-) {
-    if let Some((dependency, (output, span))) = as_output_reference(expression) {
-        return found.push(OutputReference {
-            dependency: dependency.into(),
-            output: output.into(),
-            location: Location::new(path, span),
-            reference: expression.span,
-            is_unconditional,
-        });
-    }
-    // The number of children at the start whose errors always count.
-    let unconditional = match &expression.kind {
-        ExpressionKind::Call(call) if matches!(&*call.name.text, "try" | "can") => 0,
-        ExpressionKind::Binary(BinaryOperator::And | BinaryOperator::Or, ..) => 0,
-        ExpressionKind::Template(template) if template.parts.iter().any(is_directive) => 0,
-        ExpressionKind::Conditional(_) | ExpressionKind::For(_) | ExpressionKind::Splat(_) => 1,
-        _ => usize::MAX,
-    };
-    for (position, child) in expression.children().into_iter().enumerate() {
-        visit(
-            path,
-            child,
-            is_unconditional && position < unconditional,
-            found,
-        );
-    }
-}
-
-fn is_directive(part: &TemplatePart) -> bool {
-    matches!(part, TemplatePart::If(..) | TemplatePart::For(_))
-}
-
-/// The names of the dependency and of the output, with the span of the latter.
-fn as_output_reference(expression: &Expression) -> Option<(&str, (&str, Span))> {
-    let (outputs, output) = split_last_name(expression)?;
-    let (block, ("outputs", _)) = split_last_name(outputs)? else {
-        return None;
-    };
-    let (root, (dependency, _)) = split_last_name(block)?;
-    matches!(&root.kind, ExpressionKind::Variable(name) if **name == *"dependency")
-        .then_some((dependency, output))
-}
-
-/// Splits `source.name` or `source["name"]`.
-fn split_last_name(expression: &Expression) -> Option<(&Expression, (&str, Span))> {
-    match &expression.kind {
-        ExpressionKind::Attribute(source, name) => Some((source, (&name.text, name.span))),
-        ExpressionKind::Index(source, key) => Some((source, key.literal()?)),
-        _ => None,
-    }
 }

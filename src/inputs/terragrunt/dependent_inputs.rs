@@ -95,7 +95,7 @@ impl DependentInput {
 /// The dependent inputs that one file sets.
 pub(super) fn find_dependent_inputs(scope: &FileScope, body: &Body) -> Vec<DependentInput> {
     let inputs = body.attribute("inputs");
-    let Some(inputs) = inputs.filter(|_| !scope.file.output_references().is_empty()) else {
+    let Some(inputs) = inputs.filter(|_| scope.file.mentions_outputs) else {
         return Vec::new();
     };
     let objects = match inputs.call_of("merge") {

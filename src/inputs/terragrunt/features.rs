@@ -38,7 +38,8 @@ impl FileScope<'_> {
             generate: certain.generate,
             extra_arguments: certain.extra_arguments,
             inputs_without_defaults: certain.inputs,
-            may_select_workspace: certain.may_select_workspace,
+            hooks: certain.hooks,
+            may_omit_files: certain.may_omit_files,
             gap: certain.gap,
             ..with_defaults
         }

@@ -1,14 +1,12 @@
 //! The names of Terragrunt's files, and their syntax.
 
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use crate::base::text::Span;
 use crate::inputs::config::ConfigFile;
 use crate::language::eval::Location;
 use crate::language::syntax::{Body, HclFile, Name, NestedBlock, parse_json_body};
-
-use super::dependencies::{OutputReference, find_output_references};
 
 /// The files that make a directory a unit. Terragrunt takes the first that exists.
 pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
@@ -39,8 +37,9 @@ pub(super) struct TerragruntFile {
     pub(super) path: Arc<Path>,
     pub(super) body: Body,
     pub(super) has_errors: bool,
+    /// If not, it has no reference to an output.
+    pub(super) mentions_outputs: bool,
     text: Arc<ConfigFile>,
-    output_references: OnceLock<Vec<OutputReference>>,
 }
 
 impl TerragruntFile {
@@ -58,8 +57,8 @@ impl TerragruntFile {
             path: file.path.clone(),
             body,
             has_errors: !errors.is_empty(),
+            mentions_outputs: file.source().text().contains("outputs"),
             text: file.clone(),
-            output_references: OnceLock::new(),
         }
     }
 
@@ -70,17 +69,6 @@ impl TerragruntFile {
     pub(super) fn first_line(&self) -> Location {
         let source = self.text.source();
         self.location(source.first_line(Span::new(0, source.text().len())))
-    }
-
-    /// The references to outputs of dependencies. Many units share one included file.
-    pub(super) fn output_references(&self) -> &[OutputReference] {
-        self.output_references.get_or_init(|| {
-            if self.text.source().text().contains("outputs") {
-                find_output_references(&self.path, &self.body)
-            } else {
-                Vec::new()
-            }
-        })
     }
 }
 

@@ -11,9 +11,11 @@ use dashmap::DashMap;
 use rustc_hash::FxBuildHasher;
 
 use crate::base::cache::{Cache, Digest, DigestBuilder};
-use crate::base::files::{FileStamp, Overlay};
+use crate::base::files::{FileStamp, Overlay, file_name};
 use crate::inputs::config::ConfigFile;
 use crate::inputs::packages::PackageStore;
+
+use super::file::STACK_FILE;
 
 /// A file that the workspace has loaded, with the text of an editor if it is open.
 #[derive(Clone, Debug)]
@@ -46,6 +48,8 @@ pub(super) enum PathKind {
 pub(super) struct FileCache {
     /// By directory. Paths are slow to hash and to compare, so the keys are their bytes.
     tracked: imbl::GenericHashMap<Arc<OsStr>, Arc<Vec<TrackedFile>>, FxBuildHasher, SharedPointer>,
+    /// The number of stack files in `tracked`.
+    stack_files: usize,
     entries: DashMap<OsString, Arc<PathEntry>, FxBuildHasher>,
     pub(super) overlay: Overlay,
     pub(super) packages: Arc<PackageStore>,
@@ -101,6 +105,7 @@ impl FileCache {
     pub(super) fn fork(&self) -> Self {
         Self {
             tracked: self.tracked.clone(),
+            stack_files: self.stack_files,
             entries: DashMap::default(),
             overlay: self.overlay.clone(),
             packages: self.packages.clone(),
@@ -116,6 +121,10 @@ impl FileCache {
         let address = |file: &TrackedFile| file.content.as_ref().map(Arc::as_ptr);
         if self.find_tracked(path).map(address) == file.as_ref().map(address) {
             return;
+        }
+        if file_name(path) == STACK_FILE {
+            self.stack_files += usize::from(file.is_some());
+            self.stack_files -= usize::from(self.find_tracked(path).is_some());
         }
         let files = Arc::make_mut(self.tracked.entry(directory.into()).or_default());
         match (
@@ -135,6 +144,10 @@ impl FileCache {
                 entry.is_outdated.store(true, Relaxed);
             }
         }
+    }
+
+    pub(super) fn has_stack_files(&self) -> bool {
+        self.stack_files > 0
     }
 
     /// Marks the entries that changed on disk, and drops those that no unit needs anymore.

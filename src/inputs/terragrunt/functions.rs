@@ -3,13 +3,14 @@
 //! A function that is missing here has an unknown result. That includes all that run a program or
 //! ask a cloud.
 
-use std::path::{Component, Path};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use crate::language::eval::{EvalError, EvalResult, Value, ValueEntry, constant, encode_json};
 
 use super::context::UnitContext;
 use super::file_cache::PathEntry;
+use super::output_references::ReadConfig;
 use super::scope::FileScope;
 
 type TerragruntFunction = fn(&FileScope, &[Value]) -> EvalResult;
@@ -78,7 +79,7 @@ fn relative_value(from: &Path, to: &Path) -> Value {
     let pairs = from.components().zip(to.components());
     let common = pairs.take_while(|(a, b)| a == b).count();
     let up = from.components().skip(common).map(|_| Component::ParentDir);
-    let path: std::path::PathBuf = up.chain(to.components().skip(common)).collect();
+    let path: PathBuf = up.chain(to.components().skip(common)).collect();
     if path.as_os_str().is_empty() {
         return Value::text(".");
     }
@@ -171,29 +172,42 @@ fn mark_as_read<'a>(scope: &FileScope, arguments: &'a [Value]) -> Result<&'a Val
 fn read_terragrunt_config(scope: &FileScope, arguments: &[Value]) -> EvalResult {
     with_text(arguments, |path| {
         let context = scope.context;
-        let mut path = scope.resolve_path(path);
-        let mut entry = context.entry(&path);
-        if entry
-            .as_ref()
-            .is_some_and(|it| it.exists() && !it.is_file())
-        {
-            path.push("terragrunt.hcl");
-            entry = context.entry(&path);
-        }
-        let Some((entry, directory)) = entry.zip(path.parent()) else {
+        let Some((path, entry)) = locate_config(scope, path) else {
             return Ok(Value::unknown());
         };
         if !entry.exists() {
             return arguments.get(1).cloned().ok_or(EvalError);
         }
-        Ok(context.read_config(&entry, || {
-            let file = context.shared_file(&entry).filter(|it| !it.has_errors);
-            file.map_or_else(Value::unknown, |file| {
-                let scope = FileScope::new(context, file, directory, None);
-                scope.merged_sections(None).to_value(&scope)
-            })
-        }))
+        let evaluate = || evaluate_config(context, &path, &entry).unwrap_or_else(Value::unknown);
+        Ok(context.read_config(&entry, evaluate))
     })
+}
+
+/// The file that the argument of `read_terragrunt_config` names. `None` outside of the boundary.
+pub(super) fn locate_config(scope: &FileScope, path: &str) -> Option<(PathBuf, Arc<PathEntry>)> {
+    let mut path = scope.resolve_path(path);
+    let mut entry = scope.context.entry(&path)?;
+    if entry.exists() && !entry.is_file() {
+        path.push("terragrunt.hcl");
+        entry = scope.context.entry(&path)?;
+    }
+    Some((path, entry))
+}
+
+fn evaluate_config(context: &UnitContext, path: &Path, entry: &Arc<PathEntry>) -> Option<Value> {
+    let file = context.shared_file(entry).filter(|it| !it.has_errors)?;
+    let scope = FileScope::new(context, file, path.parent()?, None);
+    scope.evaluate_locals();
+    let sections = scope.merged_sections(None);
+    let value = sections.to_value(&scope);
+    if !sections.dependencies.is_empty() || !sections.output_references.is_empty() {
+        context.add_read_config(ReadConfig {
+            path: path.into(),
+            dependencies: sections.dependencies,
+            references: sections.output_references,
+        });
+    }
+    Some(value)
 }
 
 fn read_tfvars_file(scope: &FileScope, arguments: &[Value]) -> EvalResult {

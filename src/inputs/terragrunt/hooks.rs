@@ -1,12 +1,17 @@
-//! Decides what the command of a hook may change before the apply.
+//! Decides what a hook may change before the apply.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use crate::base::files::file_name;
 use crate::language::eval::Value;
+use crate::language::syntax::NestedBlock;
 
+use super::file::label;
 use super::gap::UnitGap;
 use super::root_module::is_module_input;
+use super::scope::FileScope;
+use super::sections::{may_be_true, may_mention};
 
 /// Programs that write no file into the root module.
 const HARMLESS_PROGRAMS: &[&str] = &[
@@ -40,8 +45,55 @@ const ACCOUNT_OPTIONS: &[&str] = &["--profile", "--project", "--region", "--subs
 /// The commands of Terraform that add resources to a state, or remove them.
 const STATE_COMMANDS: &[&str] = &["import", "mv", "push", "rm"];
 
+/// A `before_hook` or an `after_hook`.
+#[derive(Clone)]
+pub(super) struct Hook {
+    pub(super) label: Arc<str>,
+    is_before: bool,
+    /// Its possible effect on the next apply.
+    pub(super) gap: Option<UnitGap>,
+    pub(super) may_select_workspace: bool,
+}
+
+impl Hook {
+    /// `None` for other blocks.
+    pub(super) fn read(scope: &FileScope, block: &NestedBlock) -> Option<Self> {
+        let is_before = match &*block.keyword.text {
+            "before_hook" => true,
+            "after_hook" => false,
+            _ => return None,
+        };
+        let argument = |name| scope.attribute(&block.body, name);
+        let harmless = &scope.context.shared.settings.harmless_hooks;
+        let has_effect = !harmless.iter().any(|it| it == label(block))
+            && argument("commands").is_some_and(|it| may_precede_apply(&it, is_before))
+            && argument("if").is_none_or(|it| may_be_true(&it));
+        let command = has_effect.then(|| argument("execute")).flatten();
+        Some(Self {
+            label: label(block).into(),
+            is_before,
+            gap: command.as_ref().and_then(find_hook_gap),
+            may_select_workspace: command.is_some_and(|it| may_mention(&it, "workspace")),
+        })
+    }
+
+    /// Whether it takes the place of a hook of an included file.
+    pub(super) fn replaces(&self, inherited: &Self) -> bool {
+        self.is_before == inherited.is_before && self.label == inherited.label
+    }
+}
+
+/// A pipeline can run other commands, such as `validate`, in the directory of the apply.
+fn may_precede_apply(commands: &Value, is_before: bool) -> bool {
+    if !is_before {
+        return may_mention(commands, "init") || may_mention(commands, "read-config");
+    }
+    let mut names = commands.elements().iter().map(Value::as_text);
+    !commands.is_known() || names.any(|name| name != Some("destroy"))
+}
+
 /// The effect that the `execute` list of a hook may have. `None` if it is harmless.
-pub(super) fn find_hook_gap(command: &Value) -> Option<UnitGap> {
+fn find_hook_gap(command: &Value) -> Option<UnitGap> {
     let words = Vec::from_iter(command.elements().iter().map(Value::as_text));
     match words.first().copied().flatten() {
         Some("aws" | "az" | "gcloud") => may_download(&words).then_some(UnitGap::ChangedFiles),

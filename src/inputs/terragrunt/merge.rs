@@ -5,6 +5,7 @@ use crate::language::eval::{KeyLookup, Value, ValueData, ValueEntry};
 use super::dependent_inputs::drop_merged_inputs;
 use super::file::AUTOINCLUDE_FILE;
 use super::gap::UnitGap;
+use super::output_references::find_output_references;
 use super::scope::{FileScope, Include};
 use super::sections::{LabeledBlock, Sections};
 
@@ -42,7 +43,7 @@ impl FileScope<'_> {
 
     /// Completes the sections of this file with its references to outputs, and its autoinclude.
     fn add_autoinclude(&self, mut own: Sections, block: Option<Sections>) -> Sections {
-        own.output_references = self.file.output_references().to_vec();
+        own.output_references = find_output_references(self, &self.file.body);
         match block.or_else(|| self.read_autoinclude()) {
             Some(autoinclude) => autoinclude.merged_over(own, MergeStrategy::Shallow),
             None => own,
@@ -111,6 +112,10 @@ impl Sections {
             gap = gap.or((!is_deep).then_some(UnitGap::RepeatedGenerateLabel));
             is_deep.then_some(child)
         });
+        parent
+            .hooks
+            .retain(|inherited| !self.hooks.iter().any(|own| own.replaces(inherited)));
+        parent.hooks.extend(self.hooks);
         parent.dependency_paths.extend(self.dependency_paths);
         parent.output_references.extend(self.output_references);
         Self {
@@ -127,8 +132,9 @@ impl Sections {
             dependencies,
             dependency_paths: parent.dependency_paths,
             output_references: parent.output_references,
-            is_excluded: self.is_excluded.or(parent.is_excluded),
-            may_select_workspace: self.may_select_workspace || parent.may_select_workspace,
+            exclusion: self.exclusion.merged_over(parent.exclusion, is_deep),
+            hooks: parent.hooks,
+            may_omit_files: self.may_omit_files || parent.may_omit_files,
             gap,
         }
     }

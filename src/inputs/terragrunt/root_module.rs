@@ -19,6 +19,7 @@ use super::download::find_download;
 use super::file_cache::TrackedFile;
 use super::gap::UnitGap;
 use super::generated::{GeneratedFile, has_signature};
+use super::outputs::{FurtherOutputs, list_outputs};
 use super::sections::{LabeledBlock, Sections, field};
 use super::source::SourceAddress;
 
@@ -32,6 +33,13 @@ pub(super) type ModuleKey = (Arc<Path>, Vec<usize>, bool);
 /// Whether Terraform may read a file with this name.
 pub(super) fn is_module_input(name: &str) -> bool {
     is_configuration(name) || is_variables_file(name)
+}
+
+fn is_source_replaced(context: &UnitContext) -> bool {
+    let environment = context.environment();
+    SOURCE_VARIABLES
+        .iter()
+        .any(|name| environment.contains_key(name))
 }
 
 /// The files with which Terragrunt runs Terraform.
@@ -50,6 +58,7 @@ pub(super) struct RootFiles {
     pub(super) current_at: Option<SystemTime>,
     /// Whether a person wrote a resource or a module call beside `terragrunt.hcl`.
     pub(super) has_own_code: bool,
+    pub(super) further_outputs: FurtherOutputs,
 }
 
 impl RootFiles {
@@ -78,11 +87,17 @@ impl RootFiles {
             remote_source: None,
             current_at: None,
             has_own_code: beside.iter().any(is_own_code),
+            further_outputs: FurtherOutputs::default(),
         };
         if let Some(source) = &sections.source
             && let Err(gap) = files.add_source(context, &source.value, sections)
         {
-            context.add_gap(gap);
+            if gap == UnitGap::UnknownSource && !is_source_replaced(context) {
+                context.add_resource_gap(gap);
+                files.further_outputs.add_sources(context, source);
+            } else {
+                context.add_gap(gap);
+            }
         }
         files.add_all(beside);
         let backend_file = sections.remote_state.iter();
@@ -106,11 +121,7 @@ impl RootFiles {
         source: &Value,
         sections: &Sections,
     ) -> Result<(), UnitGap> {
-        let environment = context.environment();
-        let is_replaced = SOURCE_VARIABLES
-            .iter()
-            .any(|name| environment.contains_key(name));
-        let source = source.as_text().filter(|_| !is_replaced);
+        let source = source.as_text().filter(|_| !is_source_replaced(context));
         let source = source.ok_or(UnitGap::UnknownSource)?;
         let (directory, files) = match SourceAddress::parse(source, context.directory) {
             SourceAddress::Remote { subfolder, query } => {
@@ -157,6 +168,10 @@ impl RootFiles {
             match self.target_name(block) {
                 Ok(Some(name)) => enabled.entry(name).or_default().push(block),
                 Ok(None) => {}
+                Err(gap @ UnitGap::UnknownGeneratedFile) => {
+                    context.add_resource_gap(gap);
+                    self.add_possible_file(context, block);
+                }
                 Err(gap) => context.add_gap(gap),
             }
         }
@@ -189,7 +204,10 @@ impl RootFiles {
             return Ok(Some(name.to_owned()));
         }
         if is_disabled != Some(true) {
-            self.by_name.remove(name);
+            if let Some(file) = self.by_name.remove(name).filter(|_| is_configuration(name)) {
+                self.further_outputs
+                    .add(file.and_then(|it| list_outputs(&it)));
+            }
             return Err(UnitGap::UnknownGeneratedFile);
         }
         let if_disabled = field(&block.value, "if_disabled");
@@ -210,29 +228,31 @@ impl RootFiles {
         if !self.make_room(name, &block.value)? {
             return Ok(());
         }
-        let contents = field(&block.value, "contents").unwrap_or_else(|| Value::text(""));
-        let pieces = TextPiece::split(&contents, &block.location);
-        // Each unknown piece needs a search through the others.
-        let unknown = pieces.iter().filter(|it| it.known_text().is_none()).count();
-        if !context
-            .budget
-            .spend_stack_steps(unknown.saturating_mul(pieces.len()))
-        {
-            return Err(UnitGap::Limit(Limit::StackSteps));
-        }
-        let file = GeneratedFile::shared(context.shared, name, pieces, &block.location);
+        let file = render(context, name, block)?;
         if !file.has_only_backend {
             self.by_name.insert(name.into(), Some(file.file.clone()));
         }
         if file.may_have_more {
             if is_configuration(name) {
-                context.add_gap(UnitGap::UnknownGeneratedFile);
+                context.add_resource_gap(UnitGap::UnknownGeneratedFile);
+                self.further_outputs.add(file.possible_outputs());
             } else {
                 self.by_name.insert(name.into(), None);
             }
         }
         self.generated.push(file);
         Ok(())
+    }
+
+    /// Accounts for the outputs of a block whose `path` or `disable` is unknown.
+    fn add_possible_file(&mut self, context: &UnitContext, block: &LabeledBlock) {
+        let path = block.value.entry_value("path").and_then(Value::as_text);
+        let name = path.map_or("unknown.tf", |path| file_name(Path::new(path)));
+        if is_configuration(name) {
+            let file = render(context, name, block).ok();
+            self.further_outputs
+                .add(file.and_then(|it| it.possible_outputs()));
+        }
     }
 
     /// Applies `if_exists`. Returns whether Terragrunt writes the file.
@@ -302,4 +322,28 @@ impl RootFiles {
         let key = (self.directory.clone(), addresses, missing_files.is_none());
         context.shared.modules.get_or_compute(key, build)
     }
+}
+
+/// The file with the `contents` of a `generate` block.
+fn render(
+    context: &UnitContext,
+    name: &str,
+    block: &LabeledBlock,
+) -> Result<Arc<GeneratedFile>, UnitGap> {
+    let contents = field(&block.value, "contents").unwrap_or_else(|| Value::text(""));
+    let pieces = TextPiece::split(&contents, &block.location);
+    // Each unknown piece needs a search through the others.
+    let unknown = pieces.iter().filter(|it| it.known_text().is_none()).count();
+    if !context
+        .budget
+        .spend_stack_steps(unknown.saturating_mul(pieces.len()))
+    {
+        return Err(UnitGap::Limit(Limit::StackSteps));
+    }
+    Ok(GeneratedFile::shared(
+        context.shared,
+        name,
+        pieces,
+        &block.location,
+    ))
 }

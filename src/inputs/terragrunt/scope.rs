@@ -10,13 +10,14 @@ use crate::base::text::{Source, Span};
 use crate::language::eval::{
     Budget, EvalResult, Location, ResolvedReference, Scope, Value, ValueEntry, evaluate,
 };
-use crate::language::syntax::{Attribute, Body, Expression, NestedBlock};
+use crate::language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
 
 use super::context::UnitContext;
 use super::file::{TerragruntFile, VALUES_FILE, label};
 use super::file_cache::PathEntry;
 use super::functions;
 use super::gap::UnitGap;
+use super::guards::{Failure, visit_body};
 use super::merge::MergeStrategy;
 use super::sections::Sections;
 
@@ -32,7 +33,7 @@ pub(super) struct FileScope<'a> {
     /// The value of `values`, if a stack file sets it.
     values: Option<Value>,
     /// Whether an expression needed `values`, and there were none.
-    pub(super) lacks_values: Cell<bool>,
+    lacks_values: Cell<bool>,
     /// In a stack file: the value of `unit` and `stack`.
     pub(super) components: OnceCell<Value>,
     /// By the address of their attribute. `None` while a value is being evaluated.
@@ -53,7 +54,7 @@ pub(super) struct Include<'a> {
 }
 
 impl<'a> FileScope<'a> {
-    /// The scope of a unit's own file, of a stack file, or of a file that is read.
+    /// The scope of a unit's own file, or of a stack file.
     pub(super) fn new(
         context: &'a UnitContext<'a>,
         file: Arc<TerragruntFile>,
@@ -246,6 +247,20 @@ impl<'a> FileScope<'a> {
         self.lacks_values.set(values.is_none());
         values
     }
+
+    /// Whether the file fails without the `values` of a stack file. Call it after the evaluation.
+    pub(super) fn is_template(&self) -> bool {
+        let mut needs_values = false;
+        if self.lacks_values.get() {
+            visit_body(self, &self.file.body, &mut |expression, guards| {
+                needs_values |= matches!(&expression.kind, ExpressionKind::Variable(name) if *name == "values")
+                    && !guards.uses_loop_variable(expression)
+                    && guards.failure() != Failure::Never;
+                !needs_values
+            });
+        }
+        needs_values
+    }
 }
 
 /// An object without attributes, so that the next name of the reference is an error.
@@ -268,6 +283,11 @@ impl Scope for FileScope<'_> {
             }
             _ => None,
         }
+    }
+
+    /// A file that is read may get the `values` of its reader.
+    fn lacks_variable(&self, root: &str) -> bool {
+        root == "values" && !self.context.is_in_read_file()
     }
 
     fn budget(&self) -> Option<&Budget> {

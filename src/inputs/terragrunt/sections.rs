@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use crate::language::eval::{Location, Value, ValueData, ValueEntry};
+use crate::language::eval::{Location, Value, ValueData, ValueEntry, ValueOrigin};
 use crate::language::syntax::{Body, NestedBlock};
 
-use super::dependencies::OutputReference;
 use super::dependent_inputs::{DependentInput, find_dependent_inputs};
+use super::exclusion::Exclusion;
 use super::file::label;
 use super::gap::UnitGap;
-use super::hooks::find_hook_gap;
+use super::hooks::Hook;
+use super::output_references::OutputReference;
 use super::scope::FileScope;
 
 /// A value, and the text that stands for it in the unit's own file.
@@ -20,7 +21,7 @@ pub(super) struct Located {
 }
 
 /// A block with a label, as an object.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(super) struct LabeledBlock {
     pub(super) label: Arc<str>,
     pub(super) value: Value,
@@ -44,10 +45,10 @@ pub(super) struct Sections {
     /// The lists in `dependencies` blocks.
     pub(super) dependency_paths: Vec<Located>,
     pub(super) output_references: Vec<OutputReference>,
-    /// Whether `skip` or `exclude` may keep the unit from being applied.
-    pub(super) is_excluded: Option<bool>,
-    /// Whether a hook or an argument may select a Terraform workspace.
-    pub(super) may_select_workspace: bool,
+    pub(super) exclusion: Exclusion,
+    pub(super) hooks: Vec<Hook>,
+    /// Whether `exclude_from_copy` may leave out files of the root module.
+    pub(super) may_omit_files: bool,
     /// Counts only if the sections are merged into a unit.
     pub(super) gap: Option<UnitGap>,
 }
@@ -65,7 +66,7 @@ impl Sections {
             dependent_inputs: find_dependent_inputs(scope, body),
             download_directory: scope.attribute(body, "download_dir"),
             remote_state: located(body, "remote_state"),
-            is_excluded: scope.attribute(body, "skip").map(|it| may_be_true(&it)),
+            exclusion: Exclusion::read(scope, body),
             ..Self::default()
         };
         if let Some(generate) = located(body, "generate") {
@@ -82,10 +83,17 @@ impl Sections {
                     sections.source = located(&block.body, "source");
                     let arguments = block.body.blocks("extra_arguments");
                     sections.extra_arguments = arguments.map(|it| labeled(it)).collect();
-                    sections.read_side_effects(scope, &block.body);
+                    let hooks = block.body.blocks.iter();
+                    sections.hooks = hooks.filter_map(|it| Hook::read(scope, it)).collect();
+                    let omitted = scope.attribute(&block.body, "exclude_from_copy");
+                    sections.may_omit_files = omitted.is_some_and(|it| may_mention(&it, ".tf"));
                 }
                 "generate" => sections.generate.push(labeled(block)),
-                "dependency" => sections.dependencies.push(labeled(block)),
+                "dependency" => {
+                    let mut dependency = labeled(block);
+                    locate_condition(scope, block, &mut dependency.value);
+                    sections.dependencies.push(dependency);
+                }
                 "dependencies" => sections
                     .dependency_paths
                     .extend(located(&block.body, "paths")),
@@ -93,10 +101,6 @@ impl Sections {
                     let (value, location) = (scope.block_value(block), block.header);
                     let location = scope.file.location(location);
                     sections.remote_state = Some(Located { value, location });
-                }
-                "exclude" => {
-                    let condition = scope.attribute(&block.body, "if");
-                    sections.is_excluded = Some(condition.is_some_and(|it| may_be_true(&it)));
                 }
                 _ => {}
             }
@@ -128,28 +132,6 @@ impl Sections {
             location: generate.location.clone(),
         });
         self.generate.extend(blocks);
-    }
-
-    /// Looks for hooks and patterns in the `terraform` block that change the root module.
-    fn read_side_effects(&mut self, scope: &FileScope, body: &Body) {
-        let patterns = scope.attribute(body, "exclude_from_copy");
-        if patterns.is_some_and(|it| may_mention(&it, ".tf")) {
-            self.gap = Some(UnitGap::ChangedFiles);
-        }
-        for hook in &body.blocks {
-            let runs_before_apply = match &*hook.keyword.text {
-                "before_hook" => true,
-                "after_hook" => scope
-                    .attribute(&hook.body, "commands")
-                    .is_some_and(|it| may_mention(&it, "init") || may_mention(&it, "read-config")),
-                _ => false,
-            };
-            let command = runs_before_apply.then(|| scope.attribute(&hook.body, "execute"));
-            if let Some(command) = command.flatten() {
-                self.gap = find_hook_gap(&command).or(self.gap);
-                self.may_select_workspace |= may_mention(&command, "workspace");
-            }
-        }
     }
 
     /// The object that `read_terragrunt_config` and an exposed `include` give. A section that is not
@@ -187,6 +169,20 @@ impl Sections {
         let entries =
             entries.map(|(name, it)| ValueEntry::new(name, it.unwrap_or_else(Value::unknown)));
         Value::object(entries.collect())
+    }
+}
+
+/// Makes the expression of an unknown `enabled` its origin, so that findings can quote it.
+fn locate_condition(scope: &FileScope, block: &NestedBlock, value: &mut Value) {
+    let is_unknown = |entry: &ValueEntry| *entry.key == *"enabled" && !entry.value.is_known();
+    let condition = block.body.attribute("enabled");
+    if let Some(condition) = condition.filter(|_| value.entries().iter().any(is_unknown)) {
+        let origin = ValueOrigin::computed(scope.file.location(condition.span));
+        let mut entries = value.entries().to_vec();
+        for entry in entries.iter_mut().filter(|entry| is_unknown(entry)) {
+            entry.value.origin = Some(origin.clone());
+        }
+        *value = Value::object(entries);
     }
 }
 

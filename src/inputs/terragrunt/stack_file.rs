@@ -1,18 +1,19 @@
 //! Reads `terragrunt.stack.hcl`, as if `terragrunt stack generate` had copied its units.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::normalize;
+use crate::base::files::{file_name, normalize};
 use crate::base::limits::Limit;
 use crate::base::text::Span;
 use crate::language::eval::{Location, Value, ValueEntry};
 use crate::language::syntax::NestedBlock;
 
 use super::context::{Mount, Reads, SharedContext, UnitContext};
-use super::dependencies::find_output_references;
-use super::file::{STACK_AUTOINCLUDE_FILE, STACK_DIRECTORY, STACK_FILE, label};
+use super::file::{STACK_AUTOINCLUDE_FILE, STACK_DIRECTORY, STACK_FILE, UNIT_FILES, label};
 use super::functions::path_value;
+use super::output_references::find_output_references;
 use super::scope::FileScope;
 use super::sections::Sections;
 use super::source::SourceAddress;
@@ -182,9 +183,42 @@ fn read_components(context: &UnitContext, values: Option<Value>) -> Option<Vec<C
     let components = blocks()
         .map(|block| Component::read(&scope, block))
         .collect();
-    // A stack file that needs `values` is a template for other stack files.
-    let is_template = scope.lacks_values.get();
-    Some(if is_template { Vec::new() } else { components })
+    Some(if scope.is_template() {
+        Vec::new()
+    } else {
+        components
+    })
+}
+
+/// The directories of the units of a stack file, by label. `None` for a nested stack, and for an
+/// unknown path.
+pub(super) type StackMembers = BTreeMap<Box<str>, Option<Arc<Path>>>;
+
+/// The blocks of the stack file that the path of a dependency names. `None` if it names a unit, or
+/// if the blocks are not known.
+pub(super) fn find_stack_members(reader: &UnitContext, path: &Path) -> Option<StackMembers> {
+    if !reader.shared.has_stack_files() {
+        return None;
+    }
+    let has_file = |name: &str| reader.find_file(path, name).is_some();
+    let directory = if file_name(path) == STACK_FILE {
+        path.parent()?
+    } else {
+        (has_file(STACK_FILE) && !UNIT_FILES.into_iter().any(has_file)).then_some(path)?
+    };
+    let context = reader.with_directory(directory);
+    let components = read_components(&context, None);
+    reader.add_entries(context.take_reads());
+    let mut components = components.filter(|it| !it.is_empty())?;
+    // A unit replaces a stack with its label.
+    components.sort_by_key(|component| !component.is_stack);
+    let members = components.into_iter().map(|component| {
+        let unit = component
+            .directory(directory)
+            .filter(|_| !component.is_stack);
+        (component.name, unit.map(Arc::from))
+    });
+    Some(members.collect())
 }
 
 fn is_component(block: &NestedBlock) -> bool {
@@ -224,9 +258,12 @@ impl Component {
                     .filter(|it| is_component(it))
                     .map(|it| Self::read(scope, it)),
             ),
-            autoinclude: autoinclude.map(|body| Sections {
-                output_references: find_output_references(&scope.file.path, body),
-                ..Sections::read(scope, body)
+            autoinclude: autoinclude.map(|body| {
+                let sections = Sections::read(scope, body);
+                Sections {
+                    output_references: find_output_references(scope, body),
+                    ..sections
+                }
             }),
             ..Self::locate(scope, block)
         }

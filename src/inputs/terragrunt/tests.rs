@@ -4,5 +4,6 @@ mod downloads;
 mod editing;
 mod findings;
 mod overrides;
+mod partial_units;
 mod recorded;
 mod stacks;

@@ -15,13 +15,15 @@ use crate::language::eval::{Location, Value};
 use super::arguments::{VariableArgument, find_environment, find_variable_arguments};
 use super::backend::find_backend;
 use super::context::{Mount, Reads, SharedContext, UnitContext};
-use super::dependencies::{DeclaredDependency, find_dependencies, find_unknown_dependencies};
+use super::dependencies::{DeclaredDependency, DependencyRead, UnitDependencies};
 use super::dependent_inputs::{DependentInput, take_effective_inputs};
 use super::file::{AUTOINCLUDE_FILE, TerragruntFile, UNIT_FILES, is_entry_file};
 use super::file_cache::{PathEntry, TrackedFile};
 use super::gap::UnitGap;
 use super::generated::GeneratedFile;
 use super::merge::MergeStrategy;
+use super::output_references::SelectedName;
+use super::outputs::{FurtherOutputs, UnreadOutputs};
 use super::root_module::{RootFiles, is_module_input};
 use super::scope::FileScope;
 use super::sections::Sections;
@@ -61,9 +63,14 @@ pub(crate) struct Unit {
     /// The `.tfvars` files of the root module, by name. `None` is an unknown content.
     pub(crate) variable_files: Vec<(Box<str>, Option<Arc<ConfigFile>>)>,
     pub(crate) arguments: Vec<VariableArgument>,
-    pub(crate) dependencies: Vec<DeclaredDependency>,
+    pub(crate) dependencies: Box<[DeclaredDependency]>,
     /// The dependencies whose path or `enabled` is unknown.
-    pub(crate) unknown_dependencies: Vec<Location>,
+    pub(crate) unknown_dependencies: Box<[Location]>,
+    /// The outputs that it reads, also from dependencies that may be turned off.
+    pub(crate) output_reads: Box<[DependencyRead]>,
+    /// The units that it needs from a stack file that lacks them, with the directory of that file.
+    pub(crate) absent_units: Box<[(Arc<Path>, SelectedName)]>,
+    pub(crate) further_outputs: FurtherOutputs,
     /// Whether `skip` or `exclude` may keep it from being applied.
     pub(crate) is_excluded: bool,
     pub(crate) may_select_workspace: bool,
@@ -150,7 +157,7 @@ impl Unit {
             unit.location = location;
             unit.backend_location = None;
             unit.has_unknown_source &= !is_unread_template;
-        } else if scope.as_ref().is_some_and(|it| it.lacks_values.get()) {
+        } else if scope.as_ref().is_some_and(FileScope::is_template) {
             unit.code = UnitCode::Missing;
         }
         let includes = scope.iter().flat_map(FileScope::includes);
@@ -176,8 +183,19 @@ impl Unit {
         if let Some(gap) = sections.gap {
             context.add_gap(gap);
         }
-        let files = RootFiles::new(context, &sections);
+        let hook_gaps = sections.hooks.iter().rev().filter_map(|hook| hook.gap);
+        let omission = sections.may_omit_files.then_some(UnitGap::ChangedFiles);
+        hook_gaps
+            .chain(omission)
+            .for_each(|gap| context.add_resource_gap(gap));
+        let mut files = RootFiles::new(context, &sections);
         let module = files.to_module(context);
+        let mut further_outputs = std::mem::take(&mut files.further_outputs);
+        further_outputs.is_unknown |= context.hides_outputs();
+        let mut hooks = sections.hooks.iter();
+        if let Some(hook) = hooks.find(|hook| hook.gap == Some(UnitGap::ChangedFiles)) {
+            further_outputs.unread = Some(UnreadOutputs::Hook(Box::from(&*hook.label)));
+        }
         let environment = find_environment(context, &sections.extra_arguments, &fallback);
         let code = if files.has_own_code {
             UnitCode::Own
@@ -186,6 +204,7 @@ impl Unit {
         } else {
             UnitCode::Missing
         };
+        let dependencies = UnitDependencies::new(context, &sections);
         let source = sections.source.as_ref();
         let no_inputs = || Value::object(Vec::new());
         Self {
@@ -204,10 +223,13 @@ impl Unit {
                 &sections.extra_arguments,
                 &environment,
             ),
-            dependencies: find_dependencies(context.directory, &sections),
-            unknown_dependencies: find_unknown_dependencies(&sections),
-            is_excluded: sections.is_excluded == Some(true),
-            may_select_workspace: sections.may_select_workspace
+            dependencies: dependencies.certain.into(),
+            unknown_dependencies: dependencies.unknown.into(),
+            output_reads: dependencies.reads.into(),
+            absent_units: dependencies.absent_units.into(),
+            further_outputs,
+            is_excluded: sections.exclusion.may_prevent_apply(),
+            may_select_workspace: sections.hooks.iter().any(|it| it.may_select_workspace)
                 || environment.entry_value("TF_WORKSPACE").is_some(),
             environment,
             inputs: sections.inputs.unwrap_or_else(no_inputs),
@@ -235,6 +257,10 @@ impl Unit {
             Arc::new(Self {
                 module: Module::new(directory, files, Some(MissingFiles::Terragrunt)).into(),
                 gap: Some(UnitGap::OutdatedDownload),
+                further_outputs: FurtherOutputs {
+                    is_unknown: true,
+                    ..FurtherOutputs::default()
+                },
                 ..self.clone()
             })
         })

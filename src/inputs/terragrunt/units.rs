@@ -97,7 +97,12 @@ impl Units {
                 None => self.is_index_outdated |= self.entry_files.remove(path).is_some(),
             }
         }
+        let had_stack_files = self.files.has_stack_files();
         self.files.track(path, file);
+        if !had_stack_files && self.files.has_stack_files() {
+            // No dependency has looked for a stack file so far.
+            self.entry_files.values_mut().for_each(|file| *file = None);
+        }
     }
 
     /// Sets the stored packages. If they are new, the next update evaluates all units.

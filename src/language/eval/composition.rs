@@ -8,6 +8,9 @@ use std::sync::Arc;
 use super::value::{Location, Value, ValueData};
 use crate::language::syntax::{Template, TemplatePart};
 
+/// Branches with more pieces are dropped. Nested conditions can double their number.
+const MAX_BRANCH_PIECES: usize = 500;
+
 /// The pieces of a text, in order.
 #[derive(PartialEq, Debug)]
 pub(crate) struct Composition {
@@ -22,6 +25,39 @@ pub(crate) struct TextPiece {
     pub text: PieceText,
     /// The literal text in its template, or the expression in `${…}` or `%{…}`.
     pub location: Location,
+    /// The texts that an unknown piece can stand for.
+    pub(super) branches: Option<Arc<Branches>>,
+}
+
+/// The results of a condition that is unknown.
+#[derive(PartialEq, Eq, Hash, Debug)]
+pub(super) struct Branches {
+    condition: Location,
+    /// For `true` and for `false`. A loop has its body once, and nothing.
+    texts: [Vec<TextPiece>; 2],
+    /// The number of pieces, with those of nested branches.
+    size: usize,
+}
+
+impl Branches {
+    pub(super) fn new(condition: Location, values: [&Value; 2]) -> Option<Arc<Self>> {
+        let texts = values.map(|value| TextPiece::split(value, &condition));
+        let nested = |piece: &TextPiece| piece.branches.as_ref().map_or(0, |it| it.size);
+        let size = texts.iter().flatten().map(|it| 1 + nested(it)).sum();
+        (size <= MAX_BRANCH_PIECES).then(|| {
+            Arc::new(Self {
+                condition,
+                texts,
+                size,
+            })
+        })
+    }
+}
+
+/// Whether a part of a text has [`Branches`].
+pub(super) fn has_branches(value: &Value) -> bool {
+    let composition = value.origin.as_ref().and_then(|it| it.composition.as_ref());
+    composition.is_some_and(|it| it.pieces.iter().any(|piece| piece.branches.is_some()))
 }
 
 /// The content of a [`TextPiece`].
@@ -49,8 +85,25 @@ impl TextPiece {
             }
             _ => PieceText::UnknownValue,
         };
-        let location = location.clone();
-        vec![Self { text, location }]
+        vec![Self::new(text, location.clone())]
+    }
+
+    pub(super) fn new(text: PieceText, location: Location) -> Self {
+        Self {
+            text,
+            location,
+            branches: None,
+        }
+    }
+
+    /// The condition of the piece at `position`, and the whole text if it is true or false. `None`
+    /// if the piece has no branches.
+    pub(crate) fn expand(pieces: &[Self], position: usize) -> Option<(&Location, [Vec<Self>; 2])> {
+        let branches = pieces[position].branches.as_ref()?;
+        let (before, after) = (&pieces[..position], &pieces[position + 1..]);
+        let texts = branches.texts.each_ref();
+        let texts = texts.map(|text| [before, text, after].concat());
+        Some((&branches.condition, texts))
     }
 
     /// The text. `None` if it is unknown.

@@ -6,11 +6,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::composition::{Branches, Composition, PieceText, TextPiece, has_branches};
 use super::convert::{EvalError, EvalResult, convert, to_bool, with_unknown_type};
 use super::evaluate::{Evaluator, Frame};
 use super::types::Type;
 use super::unify::unify;
-use super::value::{KeyLookup, Marks, PartialObject, Value, ValueData};
+use super::value::{KeyLookup, Marks, PartialObject, Value, ValueData, ValueOrigin};
+use crate::base::text::Span;
 use crate::language::syntax::{
     BinaryOperator, EntryExpression, Expression, ExpressionKind, TemplatePart, UnaryOperator,
 };
@@ -59,8 +61,8 @@ pub(super) fn sensitive_mark(branch: &EvalResult) -> Marks {
 
 impl Evaluator<'_> {
     pub(super) fn eval_conditional(&self, parts: &[Expression; 3], frame: Frame<'_>) -> EvalResult {
-        let [predicate, then, otherwise] = parts;
-        let predicate = self.eval(predicate, frame)?;
+        let [condition, then, otherwise] = parts;
+        let predicate = self.eval(condition, frame)?;
         let taken = to_bool(&predicate)?;
         let taken_span = if taken == Some(true) {
             then.span
@@ -98,7 +100,10 @@ impl Evaluator<'_> {
             None => {
                 self.note_possible_error();
                 let value = match (&then.result, &otherwise.result) {
-                    (Ok(then), Ok(otherwise)) => common_value(then, otherwise, ty),
+                    (Ok(then), Ok(otherwise)) => {
+                        let common = common_value(then, otherwise, ty);
+                        self.keep_branches(common, parts, [then, otherwise])
+                    }
                     _ => Value::unknown_of(ty),
                 };
                 return Ok(value.with_marks(marks));
@@ -115,6 +120,27 @@ impl Evaluator<'_> {
             self.note_possible_error();
         }
         Ok(convert(&value, &ty)?.with_marks(marks))
+    }
+
+    /// Records the two texts that the unknown result of a conditional can be, if it may be code.
+    fn keep_branches(&self, result: Value, parts: &[Expression; 3], values: [&Value; 2]) -> Value {
+        let is_text = |value: &&Value| has_branches(value) || value.ty() == Type::Text;
+        if !self.scope.generates_code() || result.is_known() || !values.iter().any(is_text) {
+            return result;
+        }
+        let [condition, _, last] = parts;
+        let location = self.location(Span::new(
+            condition.span.range().start,
+            last.span.range().end,
+        ));
+        let pieces = vec![TextPiece {
+            branches: Branches::new(self.location(condition.span), values),
+            ..TextPiece::new(PieceText::UnknownValue, location.clone())
+        }];
+        result.with_origin(ValueOrigin {
+            composition: Some(Arc::new(Composition { pieces })),
+            ..ValueOrigin::computed(location)
+        })
     }
 
     fn eval_branch(&self, expression: &Expression, frame: Frame<'_>) -> Branch {

@@ -18,6 +18,11 @@ pub trait Scope {
     /// The scope has to detect cycles and return `None` for them.
     fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference>;
 
+    /// Whether a reference that starts with `root`, and that is not resolved, is certainly an error.
+    fn lacks_variable(&self, _root: &str) -> bool {
+        false
+    }
+
     /// The mark for a reference without a known value, which results that depend on it get too.
     /// `span` is the reference in its file.
     fn mark_unknown(&self, _root: &str, _names: &[&str], _span: Span) -> Marks {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use compact_str::CompactString;
 
 use super::budget::BYTES_PER_STEP;
-use super::composition::{Composition, PieceText, TextPiece, may_be_code};
+use super::composition::{Branches, Composition, PieceText, TextPiece, has_branches, may_be_code};
 use super::conditional::sensitive_mark;
 use super::convert::{EvalError, EvalResult, convert, to_bool};
 use super::evaluate::{Evaluator, ForVariables, Frame};
@@ -40,19 +40,20 @@ impl Evaluator<'_> {
             return self.eval(inner, frame);
         }
         let keeps_pieces = self.scope.generates_code() && may_be_code(template);
-        let value = self.eval_parts(&template.parts, keeps_pieces.then_some(span), frame)?;
+        let value = self.eval_parts(&template.parts, span, keeps_pieces, frame)?;
         Ok(self.fill_origins(value, span))
     }
 
-    /// With the span of the whole template, the origin of the result has a [`Composition`].
+    /// The origin of the result has a [`Composition`] if `keeps_pieces`, or if a part has branches.
     fn eval_parts(
         &self,
         parts: &[TemplatePart],
-        pieces_span: Option<Span>,
+        span: Span,
+        keeps_pieces: bool,
         frame: Frame<'_>,
     ) -> EvalResult {
         let mut text = TemplateText {
-            pieces: pieces_span.map(|_| Vec::new()),
+            pieces: keeps_pieces.then(Vec::new),
             ..TemplateText::default()
         };
         for part in parts {
@@ -63,7 +64,7 @@ impl Evaluator<'_> {
         } else {
             Value::text(&text.text)
         };
-        if let Some((pieces, span)) = text.pieces.zip(pieces_span) {
+        if let Some(pieces) = text.pieces {
             value.origin = Some(ValueOrigin {
                 composition: Some(Arc::new(Composition { pieces })),
                 ..ValueOrigin::computed(self.location(span))
@@ -89,11 +90,10 @@ impl Evaluator<'_> {
             }
             TemplatePart::If(condition, then, otherwise) => {
                 let span = condition.span;
-                let pieces_span = keeps_pieces.then_some(span);
                 let condition = self.eval(condition, frame)?;
                 let is_true = to_bool(&condition)?;
                 let eval_branch = |parts| {
-                    self.count_possible_errors(|| self.eval_parts(parts, pieces_span, frame))
+                    self.count_possible_errors(|| self.eval_parts(parts, span, keeps_pieces, frame))
                 };
                 let (then, otherwise) = (eval_branch(then), eval_branch(otherwise));
                 text.marks |=
@@ -103,6 +103,7 @@ impl Evaluator<'_> {
                     Some(false) => (otherwise, then),
                     None => {
                         self.skip_directive(span, text);
+                        Self::add_branches(&then.0, &otherwise.0, text);
                         return Ok(());
                     }
                 };
@@ -115,6 +116,17 @@ impl Evaluator<'_> {
                 text.marks |= collection.marks;
                 let Some(elements) = self.iterate(&collection)? else {
                     self.skip_directive(span, text);
+                    if keeps_pieces {
+                        let element = (Value::unknown(), Value::unknown());
+                        let variables = ForVariables::new((&node.key, &node.value), element, frame);
+                        let body = self.eval_parts(
+                            &node.body,
+                            span,
+                            true,
+                            frame.with_variables(&variables),
+                        );
+                        Self::add_branches(&body, &Ok(Value::text("")), text);
+                    }
                     return Ok(());
                 };
                 for element in elements {
@@ -124,7 +136,7 @@ impl Evaluator<'_> {
                     }
                     let variables = ForVariables::new((&node.key, &node.value), element, frame);
                     let frame = frame.with_variables(&variables);
-                    let body = self.eval_parts(&node.body, keeps_pieces.then_some(span), frame)?;
+                    let body = self.eval_parts(&node.body, span, keeps_pieces, frame)?;
                     self.append_value(&body, span, text)?;
                 }
             }
@@ -141,6 +153,10 @@ impl Evaluator<'_> {
     ) -> Result<(), EvalError> {
         text.marks |= value.marks;
         let converted = convert(value, &Type::Text)?;
+        if text.pieces.is_none() && !text.is_unknown && has_branches(&converted) {
+            let start = PieceText::Value(text.text.as_str().into(), None);
+            text.pieces = Some(vec![TextPiece::new(start, self.location(span))]);
+        }
         match &converted.data {
             ValueData::Text(part) => self.append_text(part, text),
             ValueData::Null(_) => return Err(EvalError),
@@ -159,10 +175,15 @@ impl Evaluator<'_> {
 
     fn add_piece(&self, piece: impl FnOnce() -> PieceText, span: Span, text: &mut TemplateText) {
         if let Some(pieces) = &mut text.pieces {
-            pieces.push(TextPiece {
-                text: piece(),
-                location: self.location(span),
-            });
+            pieces.push(TextPiece::new(piece(), self.location(span)));
+        }
+    }
+
+    /// Records the results of the directive that was just left out.
+    fn add_branches(then: &EvalResult, otherwise: &EvalResult, text: &mut TemplateText) {
+        let directive = text.pieces.as_mut().and_then(|pieces| pieces.last_mut());
+        if let (Some(directive), Ok(then), Ok(otherwise)) = (directive, then, otherwise) {
+            directive.branches = Branches::new(directive.location.clone(), [then, otherwise]);
         }
     }
 

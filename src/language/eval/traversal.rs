@@ -93,6 +93,7 @@ impl Evaluator<'_> {
                 let value = self.get_attributes(resolved.value, rest)?;
                 (value, Some(reference))
             }
+            None if self.scope.lacks_variable(variable) => return Err(EvalError),
             None => (self.unsupported(), None),
         };
         if !value.is_known() && !value.marks.has_references() {

@@ -397,6 +397,13 @@ impl Expression {
         }
     }
 
+    /// Whether it may test for an attribute, so that the read of a missing one is skipped.
+    pub(crate) fn may_test_presence(&self) -> bool {
+        let is_test = |call: &Call| matches!(&*call.name.text, "can" | "try" | "lookup" | "keys");
+        matches!(&self.kind, ExpressionKind::Call(call) if is_test(call))
+            || self.children().into_iter().any(Self::may_test_presence)
+    }
+
     /// The span, for a [literal](Self::literal) without its quotes.
     pub fn text_span(&self) -> Span {
         self.literal().map_or(self.span, |(_, inner)| inner)

@@ -127,7 +127,7 @@ mod tests {
         line.clone()
     }
 
-    const SECTIONS: [&str; 9] = [
+    const SECTIONS: [&str; 10] = [
         "checks",
         "exclude",
         "states",
@@ -135,6 +135,7 @@ mod tests {
         "variables",
         "environment",
         "scopes",
+        "harmless_hooks",
         "stack",
         "index",
     ];
@@ -159,7 +160,7 @@ mod tests {
         );
         assert_eq!(
             names("variables = {}\n$0")[4..],
-            ["environment", "scopes", "stack", "index"]
+            ["environment", "scopes", "harmless_hooks", "stack", "index"]
         );
         assert_eq!(chosen("che$0", "checks"), "checks");
         assert_eq!(chosen("  st$0at {", "states"), "  states {");

@@ -39,8 +39,11 @@ pub(crate) enum Doubt {
     UnknownInstances(ArcStr),
     #[error("the address of the state that {0} reads is not fully known")]
     UnknownState(ArcStr),
-    #[error("an unknown value decides whether Terraform evaluates the reference")]
+    #[error("an unknown value decides whether the reference is evaluated")]
     UnknownCondition,
+    /// Holds the expression of `enabled` in a `dependency` block.
+    #[error("the dependency is on only if `{0}`")]
+    UnknownEnabled(ArcStr),
     #[error("its state is empty")]
     EmptyState,
     #[error("the copy of its state lacks the name that it has found")]
@@ -96,6 +99,7 @@ impl Doubt {
             | Self::UnknownArgument(_)
             | Self::UnknownInstances(_)
             | Self::UnknownState(_)
+            | Self::UnknownEnabled(_)
             | Self::UnknownCondition => None,
         }
     }

@@ -1,6 +1,6 @@
 //! The outputs that a stack has, and those that it reads from other states.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::text::Span;
 use crate::inputs::project::{AddressGap, NodeId, RowId, StateAddress};
-use crate::inputs::terragrunt::{OutputFallback, Unit};
+use crate::inputs::terragrunt::{OutputNeed, Unit, UnreadOutputs};
 use crate::language::eval::Location;
 
 use super::change::Action;
@@ -54,6 +54,8 @@ pub(crate) struct StackOutputs {
     pub is_complete: bool,
     /// Whether the outputs in the state are known.
     pub are_recorded: bool,
+    /// For a unit that was read except for one part: that part, and the outputs of all others.
+    pub partial: Option<Box<(UnreadOutputs, BTreeSet<ArcStr>)>>,
 }
 
 /// A reference to an output of another state.
@@ -81,20 +83,28 @@ pub(crate) struct OutputRead {
 impl OutputRead {
     /// The references of a unit to the outputs of its dependencies.
     pub(crate) fn find_in_unit(unit: &Unit) -> impl Iterator<Item = Self> {
-        unit.dependencies.iter().flat_map(|dependency| {
-            let state = Arc::new(StateAddress::Unit(dependency.directory.to_path_buf()));
-            dependency.reads.iter().map(move |(read, fallback)| Self {
-                state: state.clone(),
-                name: ArcStr::from(&*read.output),
-                location: read.location.clone(),
-                reference: read.reference,
-                is_literal: true,
-                is_required: *fallback != OutputFallback::Possible,
-                doubt: None,
-                is_mocked_without_outputs: *fallback == OutputFallback::WithoutOutputs,
-                module_node: None,
-            })
+        unit.output_reads.iter().map(|read| Self {
+            state: Arc::new(StateAddress::Unit(read.directory.to_path_buf())),
+            name: ArcStr::from(&*read.output.text),
+            location: read.output.location.clone(),
+            reference: read.output.reference,
+            is_literal: true,
+            is_required: read.need == OutputNeed::Always,
+            doubt: match &read.need {
+                OutputNeed::Always | OutputNeed::Optional => None,
+                OutputNeed::IfEnabled(condition) => {
+                    Some(Doubt::UnknownEnabled(ArcStr::from(&**condition)))
+                }
+                OutputNeed::Unknown => Some(Doubt::UnknownCondition),
+            },
+            is_mocked_without_outputs: read.is_mocked_without_outputs,
+            module_node: None,
         })
+    }
+
+    /// Whether only an unknown `enabled` of its dependency decides if the reader needs the output.
+    pub(crate) fn fails_if_enabled(&self) -> bool {
+        matches!(self.doubt, Some(Doubt::UnknownEnabled(_)))
     }
 }
 
@@ -103,7 +113,10 @@ impl StackOutputs {
     pub(crate) fn predict(stack: &StackContext) -> Self {
         let state = stack.state.as_ref();
         let recorded = state.and_then(|state| state.file.outputs.as_deref());
-        let is_complete = declares_no_unseen_output(stack);
+        let further = stack.unit.as_ref().map(|unit| &unit.further_outputs);
+        let unread = further.and_then(|it| it.unread.as_ref());
+        let is_read = declares_no_unseen_output(stack);
+        let is_complete = is_read && unread.is_none();
         let undeclared = if is_complete {
             Action::Destroy
         } else {
@@ -112,13 +125,28 @@ impl StackOutputs {
         let names = recorded.into_iter().flatten();
         let mut actions: BTreeMap<_, _> = names.map(|name| (name.clone(), undeclared)).collect();
         let unrecorded = recorded.map_or(Action::Unknown, |_| Action::Create);
-        for name in stack.module().iter().flat_map(|root| root.outputs.names()) {
+        let declared = || stack.module().into_iter().flat_map(|it| it.outputs.names());
+        for name in declared() {
             match actions.get_mut(name) {
                 Some(action) => *action = Action::Keep,
                 None => _ = actions.insert(ArcStr::from(name), unrecorded),
             }
         }
-        Self::new(actions, is_complete, recorded.is_some())
+        let possible = further.into_iter().flat_map(|it| &it.names).map(|it| &**it);
+        for name in possible.clone() {
+            let action = actions.entry(name.into()).or_insert(Action::Unknown);
+            if *action == Action::Destroy {
+                *action = Action::Unknown;
+            }
+        }
+        let partial = unread.filter(|_| is_read).map(|unread| {
+            let names = declared().chain(possible).map(ArcStr::from);
+            Box::new((unread.clone(), names.collect()))
+        });
+        Self {
+            partial,
+            ..Self::new(actions, is_complete, recorded.is_some())
+        }
     }
 
     pub(crate) fn new(
@@ -134,6 +162,7 @@ impl StackOutputs {
             actions,
             is_complete,
             are_recorded,
+            partial: None,
         }
     }
 
@@ -158,6 +187,17 @@ impl StackOutputs {
             .get(name)
             .map_or(self.is_complete, |action| *action == Action::Destroy)
     }
+
+    /// The part of a unit that was not read, if no other part declares an output.
+    pub(crate) fn only_possible_source(&self, name: &str) -> Option<&UnreadOutputs> {
+        let (unread, declared) = self.partial.as_deref()?;
+        (!declared.contains(name)).then_some(unread)
+    }
+
+    /// Whether no file that was read gives the state an output after the next apply.
+    pub(crate) fn seems_to_lack(&self, name: &str) -> bool {
+        self.will_lack(name) || self.only_possible_source(name).is_some()
+    }
 }
 
 fn declares_no_unseen_output(stack: &StackContext) -> bool {
@@ -167,5 +207,11 @@ fn declares_no_unseen_output(stack: &StackContext) -> bool {
     let depends_on_unknown_tool = root.without_tofu_files.as_ref().is_some_and(|other| {
         stack.tool().is_none() && !other.outputs.names().eq(root.outputs.names())
     });
-    root.is_complete() && !root.has_invalid_blocks && !depends_on_unknown_tool
+    let has_all_files = match stack.unit.as_ref().filter(|unit| unit.gap.is_some()) {
+        Some(unit) => {
+            !unit.further_outputs.is_unknown && root.files.iter().all(|it| it.is_complete())
+        }
+        None => root.is_complete(),
+    };
+    has_all_files && !root.has_invalid_blocks && !depends_on_unknown_tool
 }

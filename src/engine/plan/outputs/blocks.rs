@@ -18,7 +18,6 @@ use crate::inputs::project::{ModuleTree, NodeId, ProviderLookup};
 use crate::language::eval::{Location, Value, ValueEntry};
 use crate::language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
 
-use super::expressions::may_test_presence;
 use super::trace::OutputTrace;
 use super::tracer::{OutputTracer, ReadMode, TraceScope, sources};
 
@@ -190,7 +189,7 @@ impl OutputTracer<'_> {
         let has_instances = self.has_instances(outer.instance, block);
         let is_guarded = |name: &str| {
             let argument = block.attribute(name);
-            argument.is_some_and(|argument| may_test_presence(&argument.value))
+            argument.is_some_and(|argument| argument.value.may_test_presence())
         };
         let is_guarded = || is_guarded("count") || is_guarded("for_each");
         outer.branch_on(has_instances.or_else(|| is_guarded().then_some(false)))

@@ -246,7 +246,7 @@ impl OutputTracer<'_> {
         });
         trial.unwrap_or_else(|| {
             let chosen = self.evaluate(condition, scope).as_bool();
-            let scope = scope.branch(chosen.is_some() || !may_test_presence(condition));
+            let scope = scope.branch(chosen.is_some() || !condition.may_test_presence());
             let [then, otherwise] = [true, false]
                 .map(|value| branch(value, &scope.branch_on(chosen.map(|it| it == value))));
             match chosen {
@@ -283,7 +283,7 @@ impl OutputTracer<'_> {
         if elements.is_empty() || is_too_long {
             let is_empty = value.is_known() && value.children().next().is_none();
             let scope =
-                scope.branch_on((is_empty || may_test_presence(collection)).then_some(false));
+                scope.branch_on((is_empty || collection.may_test_presence()).then_some(false));
             return Some(body(LoopElement::unknown(&trace), &scope));
         }
         for (key, value) in elements {
@@ -419,13 +419,6 @@ impl LoopElement {
         scope.bind(&value.text, self.value, self.trace);
         scope
     }
-}
-
-/// Whether an expression may test for an output, so that Terraform skips the read of a missing one.
-pub(super) fn may_test_presence(expression: &Expression) -> bool {
-    let is_test = |call: &Call| matches!(&*call.name.text, "can" | "try" | "lookup" | "keys");
-    matches!(&expression.kind, ExpressionKind::Call(call) if is_test(call))
-        || expression.children().into_iter().any(may_test_presence)
 }
 
 /// The first name of a reference, unless it is the variable of a loop.

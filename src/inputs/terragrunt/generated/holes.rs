@@ -27,6 +27,8 @@ pub(super) struct ParsedPieces {
     pub(super) spans: Vec<Span>,
     /// Whether a hole may add blocks, top-level arguments or a backend.
     pub(super) may_have_more: bool,
+    /// The position of the first piece that is a hole outside of all blocks' bodies.
+    pub(super) outer_hole: Option<usize>,
 }
 
 pub(super) fn parse(path: &Arc<Path>, pieces: &[TextPiece]) -> ParsedPieces {
@@ -45,9 +47,10 @@ pub(super) fn parse(path: &Arc<Path>, pieces: &[TextPiece]) -> ParsedPieces {
     let holes = pieces
         .iter()
         .zip(&spans)
-        .filter(|(it, _)| it.known_text().is_none());
-    let (mut replacements, mut may_have_more) = (Vec::new(), false);
-    for (piece, hole) in holes {
+        .enumerate()
+        .filter(|(_, (it, _))| it.known_text().is_none());
+    let (mut replacements, mut may_have_more, mut outer_hole) = (Vec::new(), false, None);
+    for (position, (piece, hole)) in holes {
         let is_directive = piece.text == PieceText::UnknownDirective;
         let block = probed.block_at(hole.start);
         let body = block
@@ -61,6 +64,7 @@ pub(super) fn parse(path: &Arc<Path>, pieces: &[TextPiece]) -> ParsedPieces {
                 .zip(block.as_ref())
                 .and_then(|(it, block)| it.block(block.id).body);
             let inner = inner.filter(|inner| inner.contains(*hole));
+            outer_hole = outer_hole.or(inner.is_none().then_some(position));
             may_have_more |=
                 inner.is_none() || block.as_ref().is_some_and(|it| it.keyword == "terraform");
             replacements.push(match (inner, block) {
@@ -76,6 +80,7 @@ pub(super) fn parse(path: &Arc<Path>, pieces: &[TextPiece]) -> ParsedPieces {
             file: probed,
             spans,
             may_have_more,
+            outer_hole,
         };
     }
     // Two spans are apart, or one contains the other. The outer one must come last.
@@ -89,6 +94,7 @@ pub(super) fn parse(path: &Arc<Path>, pieces: &[TextPiece]) -> ParsedPieces {
         file: parse(&text),
         spans,
         may_have_more,
+        outer_hole,
     }
 }
 

@@ -53,11 +53,7 @@ fn a_fallback_or_a_mock_that_counts_in_an_apply_means_no_finding() {
     for (arguments, value, is_reported) in [
         ("", "dependency.net.outputs[\"vpc_id\"]", true),
         ("", &format!("try({read}, \"\")"), false),
-        (
-            "",
-            &format!("get_env(\"A\") == \"\" ? {read} : \"\""),
-            false,
-        ),
+        ("", &format!("true ? \"\" : {read}"), false),
         (
             "",
             "lookup(dependency.net.outputs, \"vpc_id\", \"\")",
@@ -65,7 +61,7 @@ fn a_fallback_or_a_mock_that_counts_in_an_apply_means_no_finding() {
         ),
         ("skip_outputs = true", read, false),
         ("enabled = false", read, false),
-        ("enabled = get_env(\"A\") == \"\"", read, false),
+        ("enabled = get_env(\"A\") == \"\"", read, true),
         // Terragrunt uses mocks only for a state without any output.
         (mock, read, true),
         (&merged, read, false),
@@ -81,6 +77,20 @@ fn a_fallback_or_a_mock_that_counts_in_an_apply_means_no_finding() {
     }
     let without_outputs = NETWORK.replace("output \"subnet_id\"", "locals");
     assert!(codes(&[&without_outputs, RECORDED, &reader(mock, read)].concat()).is_empty());
+}
+
+#[test]
+fn an_unknown_branch_is_only_a_doubt_about_a_recorded_output() {
+    let reader = reader(
+        "",
+        "get_env(\"A\") == \"\" ? dependency.net.outputs.vpc_id : \"\"",
+    );
+    assert!(codes(&[NETWORK, &reader].concat()).is_empty());
+    let owner = NETWORK.replace(
+        "\"../modules/network\"\n",
+        "\"../modules/network\"\n            ^^^^^^^^^^^^^^^^^^ warning breaks-reader: may break app\n",
+    );
+    check(&[&owner, RECORDED, &reader].concat());
 }
 
 #[test]

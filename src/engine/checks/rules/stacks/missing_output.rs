@@ -9,13 +9,15 @@
 //!
 //! It is only information if the reader's state exists and is empty, as after `destroy`.
 //!
-//! Only a certain failure is reported. `breaks-reader` also warns of a possible one. There is no
-//! finding:
+//! Only a certain failure is reported, or one whose condition the finding
+//! [names](../terragrunt.md#outputs-of-units-that-are-known-in-part). `breaks-reader` also warns of a
+//! possible one. There is no finding:
 //!
 //! - inside `try` or `can`, for `lookup` with a default, or if `defaults` may have the name
 //! - in a branch, loop or block that Terraform skips, or may skip because a value is unknown
 //! - in a provisioner, an `import` block or an unused `provider` block
-//! - if a file of the owner cannot be read, or if it is a Terragrunt unit with unknown files
+//! - if a file of the owner cannot be read, or if it is a Terragrunt unit whose module or generated
+//!   code is unknown
 //!
 //! A declared output counts as present, even if its value is null or `nonsensitive_values` hides it.
 //!
@@ -62,6 +64,8 @@ use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
 use crate::engine::checks::{Check, CheckScope, Finding, Severity};
 use crate::engine::claims::{ClaimIndex, Conflict, MissingOutput, RowOrStack};
+use crate::inputs::project::{StackId, WORKSPACE_FILE};
+use crate::inputs::terragrunt::UnreadOutputs;
 use crate::language::eval::Location;
 
 use super::breaks_reader::outputs::owner_finding;
@@ -84,7 +88,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         let owners = claims.states.owners(&output.state);
         // If several directories write the state, one declaration may be enough.
         let mut all = owners.iter().map(|owner| &claims.facts(*owner).outputs);
-        if !all.all(|outputs| outputs.will_lack(&output.name)) {
+        if !all.all(|outputs| outputs.seems_to_lack(&output.name)) {
             continue;
         }
         // The finding of the owner is enough for readers whose states are empty.
@@ -121,30 +125,62 @@ fn reader_findings(
         None => format!("declare the output in {owner}, or read another one"),
     };
     let locations = readers_by_location(snapshot, conflict, output).into_iter();
-    let findings = locations.map(|(location, readers)| {
+    let unread = claims.facts(owner).outputs.only_possible_source(name);
+    let findings = locations.map(|(location, (is_required, readers))| {
         let names = join_first(1, readers.len(), readers.iter().map(|it| it.stack));
         let command = output.failing_command();
+        let is_excluded = |reader: &RowOrStack| {
+            let unit = snapshot.stacks.lazy(reader.stack).unit.as_ref();
+            unit.is_some_and(|unit| unit.is_excluded)
+        };
+        let is_proven = match unread {
+            None => true,
+            Some(UnreadOutputs::Hook(_)) => false,
+            // The reader may be on only where the owner has its other source.
+            Some(UnreadOutputs::Source(_)) => is_required && !readers.iter().all(is_excluded),
+        };
         CHECK
             .finding(location.clone(), &title)
+            .with_severity(if is_proven {
+                CHECK.severity
+            } else {
+                Severity::Information
+            })
             .with_label(format!("each {command} of {names} fails here{timing}"))
+            .with_notes(unread.map(|unread| describe_unread(owner, unread)))
             .with_help(&help)
             .with_conflict(snapshot, conflict, readers)
     });
     findings.collect()
 }
 
-/// Stacks that share a module read the output at the same location.
+fn describe_unread(owner: StackId, unread: &UnreadOutputs) -> String {
+    match unread {
+        UnreadOutputs::Hook(label) => format!(
+            "the hook {label} of {owner} may write a file with this output; \
+             if it writes none, list it in `harmless_hooks` in {WORKSPACE_FILE}"
+        ),
+        UnreadOutputs::Source(condition) => {
+            format!("this holds {condition}; otherwise {owner} has a `source` that was not read")
+        }
+    }
+}
+
+/// Stacks that share a module read the output at the same location. Each location also has
+/// whether a reader needs the output without a condition.
 fn readers_by_location<'a>(
     snapshot: &'a Snapshot,
     conflict: &Conflict,
     output: &'a MissingOutput,
-) -> BTreeMap<&'a Location, Vec<RowOrStack>> {
-    let mut readers: BTreeMap<_, Vec<_>> = BTreeMap::new();
+) -> BTreeMap<&'a Location, (bool, Vec<RowOrStack>)> {
+    let mut readers = BTreeMap::new();
     let parties = conflict.victims.iter().map(|victim| victim.party);
     for reader in parties.filter(|party| !party.stack.is_elsewhere()) {
         let reads = snapshot.stacks[reader.stack].reads_of_output(&output.state, &output.name);
-        for read in reads.filter(|read| read.is_required) {
-            let stacks = readers.entry(&read.location).or_default();
+        for read in reads.filter(|read| read.is_required || read.fails_if_enabled()) {
+            let entry = readers.entry(&read.location);
+            let (is_required, stacks) = entry.or_insert((false, Vec::new()));
+            *is_required |= read.is_required;
             if stacks.last() != Some(&reader) {
                 stacks.push(reader);
             }

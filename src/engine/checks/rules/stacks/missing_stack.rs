@@ -6,7 +6,8 @@
 //! - A `dependency` block or an entry of `dependencies` names a directory without a `terragrunt.hcl`.
 //!   Terragrunt then fails, or applies the units in the wrong order. There is no finding for a
 //!   dependency with `enabled = false`, in a unit that `exclude` or `skip` turns off, for a path outside
-//!   of the workspace, or for a path that a stack file may generate.
+//!   of the workspace, or for a path that a stack file may generate. A dependency on a stack file is
+//!   reported if it reads the outputs of a unit that this file lacks.
 //! - A `terraform_remote_state` or `tfe_outputs` block reads an address that no stack has any more. The
 //!   reader gets outdated outputs, or fails once the old state is deleted.
 //!
@@ -41,6 +42,8 @@
 //! }
 //! ```
 
+mod absent_units;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -65,15 +68,15 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut addresses = Vec::from_iter(snapshot.claims.states.addresses_without_owner());
+    let mut findings = absent_units::findings(snapshot);
     if addresses.is_empty() {
-        return Vec::new();
+        return merge_by_location(snapshot, findings);
     }
     addresses.sort_unstable();
     let stacks = snapshot.stacks.iter_lazy();
     let former_owners: FxHashMap<&str, &LazyStack> = stacks
         .filter_map(|stack| Some((&*stack.abandoned_address()?.digest, &**stack)))
         .collect();
-    let mut findings = Vec::new();
     for address in addresses {
         if let StateAddress::Unit(directory) = address {
             findings.extend(unit_findings(snapshot, address, directory));

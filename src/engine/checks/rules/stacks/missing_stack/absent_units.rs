@@ -1,0 +1,27 @@
+//! A unit reads the outputs of a unit that a stack file does not declare.
+
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::Finding;
+
+use super::CHECK;
+
+pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for stack in snapshot.stacks.iter_lazy() {
+        let units = stack.unit.iter().filter(|unit| !unit.is_excluded);
+        for (directory, name) in units.flat_map(|unit| &unit.absent_units) {
+            let (reader, owner) = (stack.id, snapshot.relative(directory));
+            let title = format!(
+                "{reader} reads the unit {}, which {owner} does not declare",
+                name.text
+            );
+            let mut finding = CHECK
+                .finding(name.location.clone(), title)
+                .with_label("no `unit` block of the stack file has this label, so each apply fails")
+                .with_help("correct the name, or restore the unit");
+            finding.parties.push(reader.into());
+            findings.push(finding);
+        }
+    }
+    findings
+}

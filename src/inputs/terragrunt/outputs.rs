@@ -1,0 +1,133 @@
+//! The outputs that a unit may declare in the parts of its root module that are not certain.
+//!
+//! Most reasons for an unknown apply hide resources or providers, but no output.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use crate::inputs::config::{ConfigFile, is_configuration};
+use crate::language::eval::TextPiece;
+
+use super::context::UnitContext;
+use super::sections::Located;
+use super::source::SourceAddress;
+
+/// A `source` with more alternatives is unknown.
+const MAX_SOURCES: usize = 16;
+
+/// The outputs of a unit beyond those of its module.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct FurtherOutputs {
+    /// The outputs that some branch of an unknown condition declares.
+    pub(crate) names: BTreeSet<Box<str>>,
+    pub(crate) unread: Option<UnreadOutputs>,
+    /// Whether an unknown part may declare any output.
+    pub(crate) is_unknown: bool,
+}
+
+/// A part of a unit that was not read, and may declare any output.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) enum UnreadOutputs {
+    /// The hook with this label may write files.
+    Hook(Box<str>),
+    /// Only some branches of `source` were read. Holds their conditions, as in ``if `local.dev` ``.
+    Source(Box<str>),
+}
+
+/// One value of a `source`, with the results of the conditions that choose it.
+struct SourceBranch {
+    pieces: Vec<TextPiece>,
+    conditions: Vec<(String, bool)>,
+}
+
+impl FurtherOutputs {
+    /// Adds the outputs of some code. `None` stands for any output.
+    pub(super) fn add(&mut self, names: Option<BTreeSet<Box<str>>>) {
+        self.is_unknown |= names.is_none();
+        self.names.extend(names.into_iter().flatten());
+    }
+
+    /// Adds the outputs of the local modules that an unknown `source` can name.
+    pub(super) fn add_sources(&mut self, context: &UnitContext, source: &Located) {
+        let branches = SourceBranch::list(context, source).unwrap_or_default();
+        let mut read = Vec::new();
+        for branch in &branches {
+            if let Some(directory) = branch.local_directory(context) {
+                self.add(list_module_outputs(context, &directory));
+                read.push(branch.describe());
+            }
+        }
+        self.is_unknown |= read.is_empty();
+        if read.len() < branches.len() {
+            self.unread = Some(UnreadOutputs::Source(read.join(", or ").into()));
+        }
+    }
+}
+
+impl SourceBranch {
+    fn list(context: &UnitContext, source: &Located) -> Option<Vec<Self>> {
+        let (mut found, mut open) = (Vec::new(), Vec::new());
+        open.push(Self {
+            pieces: TextPiece::split(&source.value, &source.location),
+            conditions: Vec::new(),
+        });
+        while let Some(branch) = open.pop() {
+            let mut positions = 0..branch.pieces.len();
+            let Some((condition, texts)) =
+                positions.find_map(|position| TextPiece::expand(&branch.pieces, position))
+            else {
+                found.push(branch);
+                continue;
+            };
+            let condition = context.text_at(condition)?;
+            for (pieces, result) in texts.into_iter().zip([true, false]) {
+                let mut conditions = branch.conditions.clone();
+                if !conditions.iter().any(|(text, _)| *text == condition) {
+                    conditions.push((condition.clone(), result));
+                }
+                if conditions.contains(&(condition.clone(), result)) {
+                    open.push(Self { pieces, conditions });
+                }
+            }
+            if found.len() + open.len() > MAX_SOURCES {
+                return None;
+            }
+        }
+        Some(found)
+    }
+
+    fn local_directory(&self, context: &UnitContext) -> Option<Box<Path>> {
+        let texts = self.pieces.iter().map(TextPiece::known_text);
+        let text: String = texts.collect::<Option<_>>()?;
+        let SourceAddress::Local(path) = SourceAddress::parse(&text, context.directory) else {
+            return None;
+        };
+        let entry = context.entry(&path)?;
+        (entry.exists() && !entry.is_file()).then(|| path.into())
+    }
+
+    fn describe(&self) -> String {
+        let conditions = self.conditions.iter().map(|(text, result)| {
+            let word = if *result { "if" } else { "unless" };
+            format!("{word} `{text}`")
+        });
+        Vec::from_iter(conditions).join(" and ")
+    }
+}
+
+fn list_module_outputs(context: &UnitContext, directory: &Path) -> Option<BTreeSet<Box<str>>> {
+    let mut names = BTreeSet::new();
+    for file in context.list(&*context.entry(directory)?, is_configuration) {
+        names.extend(list_outputs(&*file.content?)?);
+    }
+    Some(names)
+}
+
+/// `None` if a syntax error may hide an output.
+pub(super) fn list_outputs(file: &ConfigFile) -> Option<BTreeSet<Box<str>>> {
+    let outputs = file.blocks().filter(|block| block.keyword == "output");
+    let names = outputs.map(|block| block.label().map(Box::from));
+    file.is_complete().then(|| names.collect())?
+}
