@@ -26,6 +26,7 @@ mod unplanned;
 mod unread_paths;
 mod update;
 mod used_objects;
+mod workspace_prefixes;
 
 pub(crate) use coverage::{Coverage, Gap};
 pub use diff::SnapshotDiff;

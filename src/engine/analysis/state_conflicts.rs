@@ -21,6 +21,7 @@ use crate::inputs::terragrunt::UnitGap;
 
 use super::Snapshot;
 use super::configuration_digest::ConfigurationDigest;
+use super::workspace_prefixes::CopiedPrefixes;
 
 /// Once this many stacks conflict with all later ones, every stack has a finding. The remaining
 /// pairs are not compared, because that would take quadratic time.
@@ -67,12 +68,14 @@ impl Snapshot {
             // The newest copies of the state prove the most harm.
             writers.sort_by_key(|writer| Reverse(state_version(writer.stack)));
         }
+        let prefixes = CopiedPrefixes::find(writers.iter().map(|writer| &**writer.stack));
         let mut losses: BTreeMap<StackId, Losses> = BTreeMap::new();
         let mut conflicting = 0;
         for (position, first) in writers.iter().enumerate() {
             let mut conflicts_with_all = true;
             for second in &writers[position + 1..] {
-                let Some([by_first, by_second]) = self.compare_writers(address, first, second)
+                let Some([by_first, by_second]) =
+                    self.compare_writers(address, &prefixes, first, second)
                 else {
                     conflicts_with_all = false;
                     continue;
@@ -115,6 +118,7 @@ impl Snapshot {
     fn compare_writers(
         &self,
         address: &StateAddress,
+        prefixes: &CopiedPrefixes,
         first: &StateWriter,
         second: &StateWriter,
     ) -> Option<[Vec<Address>; 2]> {
@@ -129,7 +133,13 @@ impl Snapshot {
         }
         let mut shared = first.addresses(second).to_vec();
         shared.retain(|it| second.addresses(first).contains(it));
-        if shared.is_empty() || first.checkout.is_version_of(&second.checkout) {
+        // Workflows that select different workspaces for both keep the states apart.
+        let may_meet = [first, second]
+            .iter()
+            .any(|it| matches!(it.written, WrittenStates::AnyWorkspace));
+        let has_copied_prefix = may_meet && prefixes.is_shared_by(first.stack, second.stack);
+        if shared.is_empty() && !has_copied_prefix || first.checkout.is_version_of(&second.checkout)
+        {
             return None;
         }
         // The known states belong to `address`, not to another selected workspace.

@@ -87,6 +87,13 @@ impl StackInput {
         }
     }
 
+    /// The prefix of the states of its other Terraform workspaces, if it is in `default` and the
+    /// backend sets one.
+    pub(crate) fn workspace_key_prefix(&self) -> Option<&str> {
+        let prefix = self.backend.as_ref()?.text("workspace_key_prefix")?;
+        (*self.workspace == *DEFAULT_WORKSPACE).then(|| prefix.trim_end_matches('/'))
+    }
+
     /// Some backends have only one state.
     pub(crate) fn supports_workspaces(&self) -> bool {
         self.address_in("other") != self.address_in(DEFAULT_WORKSPACE)

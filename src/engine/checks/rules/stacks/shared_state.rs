@@ -15,9 +15,14 @@
 //! - `.terraform/environment` or workflows select different Terraform workspaces.
 //! - A directory seems to be made for workspaces, and no state shows that `default` is in use.
 //!   Signs are `terraform.workspace`, `workspace_key_prefix`, and a workflow that may select one.
+//!   But an equal `workspace_key_prefix` is reported if it seems to be copied: it ends with the name
+//!   of one of the directories, or for each copy, another directory with this key has its own prefix.
 //! - The backend is a template. It has a name that it cannot accept, such as the bucket
 //!   `UPDATE_ME`, or a placeholder with `$`, `<` or `{`.
 //! - A directory has no resources, or a stack calls it as a module.
+//!
+//! Each directory has a finding. The text output of `check` has one report for a state, and counts
+//! it once.
 //!
 //! The [organization index](../organization-index.md#a-state-that-two-repositories-write) also finds
 //! a copy in another repository.
@@ -147,12 +152,24 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
         CHECK.finding(location, title).with_note(note)
     };
     let other_location = locate_address(&snapshot.stacks[other])?;
+    let [own, others] = [id, other].map(|it| prefix_in_use(&snapshot.stacks[it]));
+    let is_prefix = own.is_some() && own == others;
+    let prefix_note =
+        "both have one `workspace_key_prefix`, so each workspace name has one state for both";
     let finding = finding
+        .with_notes(is_prefix.then_some(prefix_note))
         .with_label(format!("{id} and {other} write this state"))
         .with_related(format!("{other} has the same state"), other_location)
         .with_notes(describe_backend_files(snapshot, stack))
-        .with_help(describe_remedy(stack));
+        .with_help(describe_remedy(stack, is_prefix));
     Some(finding)
+}
+
+/// The `workspace_key_prefix` of a stack, unless a state shows that it uses `default`.
+fn prefix_in_use(stack: &Stack) -> Option<&str> {
+    stack
+        .workspace_key_prefix()
+        .filter(|_| stack.record_count() == 0)
 }
 
 /// The `remote_state` of a unit, or else the backend block.
@@ -175,15 +192,19 @@ fn describe_backend_files(snapshot: &Snapshot, stack: &Stack) -> Vec<String> {
 }
 
 /// Names the argument but not its value, which can contain credentials.
-fn describe_remedy(stack: &Stack) -> String {
+fn describe_remedy(stack: &Stack, is_prefix: bool) -> String {
     let argument = stack
         .backend
         .as_deref()
         .and_then(|it| locating_arguments(&it.kind).last());
-    let argument = argument.unwrap_or(&"path");
+    let argument = if is_prefix {
+        "workspace_key_prefix"
+    } else {
+        argument.copied().unwrap_or("path")
+    };
     let change = match stack.unit {
         Some(_) => format!("give the newer unit its own `{argument}`"),
-        None if stack.backend_arguments.contains_key(*argument) => {
+        None if stack.backend_arguments.contains_key(argument) => {
             format!(
                 "give the newer directory its own `{argument}` in the pipeline and in `backend_config`"
             )

@@ -35,6 +35,6 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_note(note)
         .with_notes(describe_backend_files(snapshot, stack))
         .with_notes(old_name)
-        .with_help(describe_remedy(stack));
+        .with_help(describe_remedy(stack, false));
     Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
 }

@@ -440,3 +440,29 @@ fn an_edit_updates_the_finding_in_the_other_directory() {
         );
     }
 }
+
+#[test]
+fn a_copied_workspace_key_prefix_is_a_shared_state() {
+    let backend = |prefix: &str| {
+        S3.replace(
+            "key =",
+            &format!("workspace_key_prefix = \"{prefix}\"\nkey ="),
+        )
+    };
+    let copied = pair(&backend("teams/orders"));
+    let other = stack("c", &backend("teams/search"), LOGS);
+    check(&[&copied, &other], WARNINGS);
+    check(&[&pair(&backend("teams/a"))], WARNINGS);
+    let help = findings(&[&*copied, &other].concat())[0].message();
+    assert!(help.contains("change `workspace_key_prefix`"), "{help}");
+
+    check(&[&stack("a", &backend("teams/orders"), AUDIT), &other], "");
+    // Most directories share the prefix, so the names of their workspaces keep them apart.
+    check(
+        &[&copied, &stack("e", &backend("teams/orders"), LOGS), &other],
+        "",
+    );
+    let select = |name| format!("#- {name}/.terraform/environment\n{name}\n");
+    check(&[&copied, &other, &select("a")], WARNINGS);
+    check(&[&copied, &other, &select("a"), &select("b")], "");
+}
