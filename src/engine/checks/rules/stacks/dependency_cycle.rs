@@ -7,7 +7,8 @@
 //! Each data source on a cycle has a finding. The text output of `check` has one report for all
 //! stacks that depend on each other, and counts it once.
 //!
-//! A `terraform_remote_state` data source is a dependency on the stack whose state it reads.
+//! A `terraform_remote_state` data source is a dependency on the stack whose state it reads. If
+//! nothing refers to such a block of the cycle, the finding names it: deleting it is safe.
 //!
 //! The finding lists the stacks of the cycle. If more than 128 stacks depend on each other, it may
 //! only count them.
@@ -58,6 +59,9 @@
 //! data.aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
 //! ```
 
+mod unused_reads;
+
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -65,6 +69,7 @@ use petgraph::algo::{astar, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
 use rustc_hash::FxBuildHasher;
 
+use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{
     Check, CheckScope, Finding, MAX_RELATED, RelatedLocation, Severity, append_omitted_count,
@@ -73,6 +78,8 @@ use crate::engine::checks::{
 use crate::engine::claims::{StackDependency, Timing};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
+
+use unused_reads::find_unused_reads;
 
 pub(crate) const CHECK: Check = Check {
     code: "dependency-cycle",
@@ -98,6 +105,8 @@ struct Cycles<'a> {
     graph: DiGraphMap<StackId, usize>,
     /// For each stack on a cycle, all stacks of that cycle.
     members: BTreeMap<StackId, Arc<[StackId]>>,
+    /// The results of [`Self::advise_deletion`].
+    deletions: RefCell<BTreeMap<StackPair, Option<String>>>,
 }
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
@@ -175,7 +184,22 @@ impl<'a> Cycles<'a> {
             graph: edges.collect(),
             members,
             pairs,
+            deletions: RefCell::default(),
         }
+    }
+
+    /// The help for a dependency that only unused blocks make.
+    fn advise_deletion(&self, snapshot: &Snapshot, pair: StackPair) -> Option<String> {
+        let describe = || {
+            let blocks = find_unused_reads(snapshot, pair)?;
+            let blocks = join_briefly(blocks.len(), &blocks);
+            Some(format!(
+                "delete {blocks} in {}, which nothing refers to",
+                pair.0
+            ))
+        };
+        let mut known = self.deletions.borrow_mut();
+        known.entry(pair).or_insert_with(describe).clone()
     }
 
     /// The path from the owner back to the reader. `None` if the search takes too long.
@@ -245,10 +269,16 @@ fn finding(
         } else {
             format!("The next apply causes a cycle with {owner}")
         };
+        let mut path = std::iter::once(dependency).chain(steps.iter().copied());
+        let deletion = path.find_map(|step| cycles.advise_deletion(snapshot, stack_pair(step)));
         CHECK
             .finding(location, title)
             .with_note("no order of applies can create these stacks from nothing")
-            .with_help("remove one of these dependencies")
+            .with_help(
+                deletion
+                    .as_deref()
+                    .unwrap_or("remove one of these dependencies"),
+            )
     } else {
         let title = format!("The next apply resolves the cycle with {owner}");
         CHECK
