@@ -4,13 +4,16 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::files::relative;
+use crate::base::files::{file_name, relative};
 use crate::inputs::config::{MissingFiles, Module};
 
 use super::discover::called_directories;
 use super::module_sources::local_directories;
 use crate::inputs::project::Workspace;
 use crate::inputs::project::loading::paths::is_editable;
+
+/// The directories with these names, and those below them, show or test modules.
+const EXAMPLE_DIRECTORIES: [&str; 3] = ["example", "examples", "testdata"];
 
 /// The facts about one module that decide whether it is a root module.
 #[derive(PartialEq)]
@@ -23,11 +26,15 @@ pub(crate) struct RootEvidence {
     pub(crate) has_resources: bool,
     /// An encrypted file may have the backend.
     has_missing_files: bool,
+    /// Whether it has `variables.tf` and `outputs.tf`, as the registries recommend for a module.
+    has_standard_files: bool,
 }
 
 impl RootEvidence {
     pub(crate) fn new(module: &Module) -> Self {
+        let has_file = |name| module.files.iter().any(|it| file_name(&it.path) == name);
         Self {
+            has_standard_files: has_file("variables.tf") && has_file("outputs.tf"),
             has_backend: module.backend().is_some(),
             has_provider: !module.providers().is_empty(),
             configures_provider: module.configures_provider(),
@@ -95,12 +102,24 @@ impl<'a> RootModules<'a> {
         let may_be_source = module.missing_files == Some(MissingFiles::Terragrunt);
         let may_be_applied = (!self.uses_backends || evidence.has_provider && !may_be_source)
             && !self.is_shared(&module.directory)
+            && !self.is_reusable(module, &name, &evidence)
             || evidence.has_missing_files
             || is_locked
             || block.is_some();
         block.is_some_and(|block| *block.label == *name)
             || layout.stack_blocks.has_scopes_for(&name)
             || may_be_applied && evidence.has_resources && !self.is_called(module)
+    }
+
+    /// Whether its path or its files mark a directory as an example, or as a module of a library.
+    fn is_reusable(&self, module: &Module, name: &str, evidence: &RootEvidence) -> bool {
+        let has_values = || {
+            let path = module.directory.join("terraform.tfvars");
+            self.workspace.config_files.contains_key(&*path)
+        };
+        let is_module = evidence.has_standard_files || name.split('/').any(|it| it == "modules");
+        name.split('/').any(|it| EXAMPLE_DIRECTORIES.contains(&it))
+            || is_module && !evidence.has_provider && !has_values()
     }
 
     /// Whether a directory has files for other stacks, or lies among called modules.
@@ -140,4 +159,37 @@ fn find_libraries(
         .into_iter()
         .filter(|(parent, members)| is_library(parent, members));
     libraries.map(|(parent, _)| parent.to_owned()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::fixture::Fixture;
+
+    #[test]
+    fn examples_and_modules_of_a_library_are_no_stacks() {
+        let provider = "provider \"aws\" {}\n";
+        let standard = "#- vpc/variables.tf\n#- vpc/outputs.tf\n";
+        #[rustfmt::skip]
+        let cases = [
+            ("vpc", String::new(), true),
+            ("vpc", standard.to_owned(), false),
+            ("vpc", format!("{provider}{standard}"), true),
+            ("vpc", format!("{standard}#- vpc/terraform.tfvars\n"), true),
+            ("vpc", format!("{standard}#- vpc/.terraform.lock.hcl\n"), true),
+            ("modules/aws/vpc", String::new(), false),
+            ("modules/vpc", provider.to_owned(), true),
+            ("examples/vpc", provider.to_owned(), false),
+            ("cmd/testdata/vpc", provider.to_owned(), false),
+            ("example", provider.to_owned(), false),
+            ("example", "terraform {\nbackend \"s3\" {}\n}\n".to_owned(), true),
+            ("example", "#- gantrycd.hcl\nstack \"example\" {}\n".to_owned(), true),
+            ("example", "#- example/terraform.tfstate\naws_vpc.v id=x\n".to_owned(), true),
+            ("test/vpc", provider.to_owned(), true),
+        ];
+        for (directory, rest, is_stack) in cases {
+            let text = format!("#- {directory}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n{rest}");
+            let count = Fixture::new(&text).snapshot().stacks.iter_lazy().count();
+            assert_eq!(count, usize::from(is_stack), "{text}");
+        }
+    }
 }
