@@ -14,6 +14,7 @@ use crate::language::eval::Location;
 
 use super::tool::{StackTool, tool_files};
 use super::tree::{ModuleTree, NodeId, ResourceId};
+use crate::inputs::project::loading::manifest::allows_only_older;
 use crate::inputs::project::loading::schemas::ProviderSchema;
 use crate::inputs::project::states::state_selection::StateSelection;
 use crate::inputs::project::{
@@ -63,6 +64,16 @@ impl StackInput {
     /// Reads from files which tool applies the stack. `None` if only `PATH` decides.
     pub(crate) fn read_tool(&self) -> Option<StackTool> {
         StackTool::find(self.tool_setting, &self.root, &self.directory)
+    }
+
+    /// Whether `required_version` or a version file asks for Terraform 0.11 or older.
+    pub(crate) fn uses_old_syntax(&self) -> bool {
+        let mut required = self
+            .module()
+            .into_iter()
+            .flat_map(|it| it.required_versions());
+        required.any(|constraint| allows_only_older(constraint, "0.12.0"))
+            || self.read_tool().is_some_and(|it| it.is_older_than((0, 12)))
     }
 
     /// The files that decide which tool applies the stack, if they exist.

@@ -61,7 +61,7 @@ impl StackTool {
         }
     }
 
-    fn is_older_than(self, version: (u32, u32)) -> bool {
+    pub(crate) fn is_older_than(self, version: (u32, u32)) -> bool {
         self.version.is_some_and(|own| own < version)
     }
 }

@@ -4,6 +4,9 @@
 //! analyses the rest of the file. In an editor this is only a hint, because Terraform's own
 //! language server reports the error, too.
 //!
+//! Terraform 0.11 has another syntax. So it is only a hint if each stack that uses the file asks for
+//! such a version, in `required_version` or `.terraform-version`.
+//!
 //! Terragrunt's files count too: those of units, stack files, and the files that they include or
 //! read as configuration.
 //!
@@ -26,12 +29,14 @@
 //! }
 //! ```
 
+use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::Arc;
 
 use crate::base::text::capitalize;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::inputs::config::ConfigFile;
 use crate::inputs::github::paths::is_settings_file;
 use crate::language::eval::Location;
 use crate::language::syntax::SyntaxError;
@@ -52,6 +57,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         .filter(|_| !is_settings_file(path))
         .filter(|_| workspace_file.is_none_or(|file| file.path != *path));
     let errors = file.into_iter().flat_map(|it| it.main_syntax_errors());
+    let is_old = LazyCell::new(|| file.is_some_and(|file| has_old_syntax(snapshot, file)));
     let findings = errors.map(|(error, span)| {
         let mut finding = CHECK
             .finding(Location::new(path, span), capitalize(&error.to_string()))
@@ -59,10 +65,28 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         if error.limit().is_some() || matches!(error, SyntaxError::InvalidYaml(_)) {
             // Terraform accepts deeper nesting than our parser, and GitHub some invalid YAML.
             finding.severity = Severity::Hint;
+        } else if *is_old {
+            finding = finding.with_severity(Severity::Hint).with_note(
+                "Terraform 0.11 may accept it, but gantrycd-ls reads only the later syntax",
+            );
         }
         finding
     });
     findings.collect()
+}
+
+/// Whether only Terraform 0.11 reads a file. A module that no stack calls may be for any stack.
+fn has_old_syntax(snapshot: &Snapshot, file: &ConfigFile) -> bool {
+    if file.syntax().is_none() || snapshot.is_terragrunt_file(&file.path) {
+        return false;
+    }
+    let users = snapshot.stacks_affected_by(&file.path);
+    if users.is_empty() {
+        return snapshot.stacks.iter_lazy().any(|it| it.uses_old_syntax());
+    }
+    users
+        .iter()
+        .all(|it| snapshot.stacks.lazy(*it).uses_old_syntax())
 }
 
 #[cfg(test)]
@@ -130,6 +154,34 @@ resource "aws_vpc" "v" {
 }
 "#,
         );
+    }
+
+    #[test]
+    fn only_a_hint_for_terraform_0_11() {
+        let old = "#- m/main.tf\nresource \"aws_vpc\" \"v\" {\n  tags {\n    a.b = 1\n  }\n}\n";
+        let caller = |name: &str, version: &str| {
+            format!(
+                "#- {name}/main.tf\nterraform {{\nrequired_version = \"{version}\"\nbackend \"s3\" {{}}\n}}\n\
+                 module \"m\" {{ source = \"../m\" }}\n"
+            )
+        };
+        for (callers, expected) in [
+            (caller("a", "= 0.11.14"), "hint"),
+            (caller("a", "~> 0.11.0"), "hint"),
+            (caller("a", "< 0.12"), "hint"),
+            (
+                caller("a", "= 0.11.14").replace("../m", "shop/m/aws"),
+                "hint",
+            ),
+            (caller("a", ">= 0.11"), "warning"),
+            (caller("a", "~> 0.11"), "warning"),
+            (caller("a", "= 0.11.14") + &caller("b", "~> 1.0"), "warning"),
+        ] {
+            let snapshot = crate::fixture::Fixture::new(&(callers.clone() + old)).snapshot();
+            let findings = crate::engine::checks::run(&snapshot, &Default::default());
+            let severities = Vec::from_iter(findings.iter().map(|it| it.severity.as_str()));
+            assert_eq!(severities, [expected], "{callers}");
+        }
     }
 
     #[test]
