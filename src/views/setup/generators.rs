@@ -1,6 +1,10 @@
 //! Recognises the tools that generate backends and variables when they run.
 
+use std::ffi::OsString;
 use std::path::Path;
+
+use parking_lot::Mutex;
+use rustc_hash::FxHashMap;
 
 /// A tool whose files gantrycd-ls does not read.
 pub(super) struct StackGenerator {
@@ -44,14 +48,37 @@ const GENERATORS: &[StackGenerator] = &[
     },
 ];
 
-impl StackGenerator {
-    /// The generator whose project contains a directory of the workspace.
-    pub(super) fn find(root: &Path, directory: &Path) -> Option<&'static Self> {
-        GENERATORS
-            .iter()
-            .find(|it| it.has_project_at(root, directory))
-    }
+/// Finds the generators of many directories, and lists each directory once.
+#[derive(Default)]
+pub(super) struct GeneratorSearch(Mutex<FxHashMap<OsString, Option<usize>>>);
 
+impl GeneratorSearch {
+    /// The generator whose project contains a directory of the workspace.
+    pub(super) fn find(&self, root: &Path, directory: &Path) -> Option<&'static StackGenerator> {
+        let mut known = self.0.lock();
+        let directories = directory.ancestors().take_while(|it| it.starts_with(root));
+        let positions = directories.filter_map(|directory| {
+            let entry = known.entry(directory.as_os_str().to_owned());
+            *entry.or_insert_with(|| find_marker(directory))
+        });
+        positions.min().map(|position| &GENERATORS[position])
+    }
+}
+
+/// The position of the first generator whose project has its root in a directory.
+fn find_marker(directory: &Path) -> Option<usize> {
+    let entries = directory.read_dir().ok()?.flatten();
+    let names = Vec::from_iter(entries.map(|entry| entry.file_name()));
+    let exists = |marker: &&str| {
+        let first = marker.split('/').next().unwrap_or(marker);
+        names.iter().any(|name| name == first) && directory.join(marker).is_file()
+    };
+    GENERATORS
+        .iter()
+        .position(|it| it.markers.iter().any(exists))
+}
+
+impl StackGenerator {
     /// The generator that may read a file.
     pub(super) fn find_reader(root: &Path, file: &Path) -> Option<&'static Self> {
         let name = file.file_name()?.to_str()?;

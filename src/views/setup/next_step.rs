@@ -14,7 +14,7 @@ use crate::inputs::settings::{Settings, StateSettings};
 use crate::inputs::terragrunt::UnitGap;
 use crate::views::report::describe_gap;
 
-use super::generators::StackGenerator;
+use super::generators::GeneratorSearch;
 use super::{Proposal, Remedy};
 
 const IMPORT_ADVICE: &str =
@@ -42,6 +42,7 @@ pub(crate) struct Advisor<'a> {
     pub(super) settings: StateSettings,
     /// `None` if `init` would complete no backend.
     pub(crate) proposal: Option<Proposal>,
+    generators: GeneratorSearch,
 }
 
 impl<'a> Advisor<'a> {
@@ -61,6 +62,7 @@ impl<'a> Advisor<'a> {
             snapshot,
             settings,
             proposal: None,
+            generators: GeneratorSearch::default(),
         }
     }
 
@@ -91,7 +93,7 @@ impl<'a> Advisor<'a> {
             {
                 NextStep::Refresh
             }
-            _ => match StackGenerator::find(&self.snapshot.root, &stack.directory) {
+            _ => match self.generators.find(&self.snapshot.root, &stack.directory) {
                 Some(generator) => NextStep::ImportGenerated(generator.name),
                 None => NextStep::Import,
             },

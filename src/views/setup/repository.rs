@@ -197,9 +197,10 @@ impl StackDirectory<'_> {
 
 fn read_value_files(snapshot: &Snapshot) -> Vec<ValueFile> {
     let paths = list_all_files(&snapshot.root, snapshot.settings());
-    let files = paths.par_iter().filter(|path| !is_template(path));
+    let files = paths.par_iter();
     files
         .filter_map(|path| ValueFile::read(snapshot, path))
+        .filter(|file| !is_template(&file.path))
         .collect()
 }
 
