@@ -33,6 +33,7 @@ mod released;
 mod released_stores;
 mod remote_state;
 mod repository;
+mod repository_kinds;
 mod scopes;
 #[cfg(target_os = "linux")]
 mod security;

@@ -9,11 +9,11 @@ use serde::Serialize;
 use crate::base::text::count_noun;
 
 use crate::engine::checks::{Finding, Severity};
-use crate::engine::claims::ObjectKey;
+use crate::engine::claims::{ConflictSubject, ObjectKey};
 use crate::inputs::project::StackId;
 
-/// One problem: all findings about one duplicate object, cycle or missing output, or any other
-/// finding alone.
+/// One problem: all findings about one duplicate object, cycle, missing output or shared state, or
+/// any other finding alone.
 pub(super) struct FindingGroup<'a> {
     /// The first of its most severe findings. One in the stack that does the harm is preferred.
     pub(super) main: &'a Finding,
@@ -40,6 +40,8 @@ enum ProblemKey<'a> {
     Cycle(StackId, &'static str),
     /// The owner and the name.
     Output(StackId, &'a str),
+    /// The first of the stacks that write the state.
+    State(StackId),
 }
 
 fn rank(finding: &Finding) -> impl Ord {
@@ -51,16 +53,26 @@ fn object_key(finding: &Finding) -> Option<(&ObjectKey, bool)> {
     Some((finding.object()?, finding.elsewhere.is_empty()))
 }
 
+/// A state that another repository writes is a problem of its own.
+fn state_key(finding: &Finding) -> Option<StackId> {
+    let conflict = finding.conflict.as_ref()?;
+    let is_state = conflict.subject == ConflictSubject::State && finding.elsewhere.is_empty();
+    is_state.then(|| conflict.parties().map(|party| party.stack).min())?
+}
+
 /// Groups findings by object.
 pub(super) fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     group_by(findings, object_key)
 }
 
-/// Groups findings by object, by cycle and by missing output.
+/// Groups findings by object, by cycle, by shared state and by missing output.
 pub(super) fn group_for_reading(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     group_by(findings, |finding| {
         if let Some(cycle) = &finding.cycle {
             return Some(ProblemKey::Cycle(cycle[0], finding.severity.as_str()));
+        }
+        if let Some(stack) = state_key(finding) {
+            return Some(ProblemKey::State(stack));
         }
         match finding.conflict.as_ref()?.missing_output() {
             Some(output) => Some(ProblemKey::Output(output.owner, &output.name)),
