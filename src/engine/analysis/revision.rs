@@ -1,10 +1,12 @@
 //! Compares the workspace with an older revision of itself.
 //!
 //! The older revision is analysed like an edit, so only the stacks that differ are planned again.
-//! The way back is a second edit. It gives some stacks [assumptions](assumptions) in place of a state.
+//! The way back is a second edit. It gives some stacks assumptions in place of a state.
 
 mod assumptions;
 mod missing_modules;
+mod orphans;
+mod readers;
 mod successors;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +18,7 @@ use crate::engine::plan::LazyStack;
 use crate::inputs::project::{StackId, StackInput, StateAddress, Workspace};
 
 use super::{Analyzer, Snapshot, SnapshotDiff};
+use orphans::{OrphanedRead, find_orphaned_reads};
 use successors::{find_successors, has_configuration};
 
 /// The differences between the stacks of an older revision and those of the workspace.
@@ -28,6 +31,7 @@ pub(crate) struct Revision {
     edited: BTreeSet<StackId>,
     /// The state addresses that stacks have certainly given up, each with the older id.
     abandoned_states: BTreeMap<StateAddress, StackId>,
+    pub(crate) orphaned_reads: BTreeSet<OrphanedRead>,
 }
 
 /// The workspace with the files of an older revision.
@@ -103,12 +107,16 @@ impl Revision {
             let address = old.find_state_address().filter(is_other);
             abandoned_states.extend(address.map(|address| (address, id)));
         }
-        Self {
+        let mut revision = Self {
             name: name.into(),
             successors,
             edited,
             abandoned_states,
-        }
+            orphaned_reads: BTreeSet::new(),
+        };
+        let deleted = Vec::from_iter(revision.deleted_stacks());
+        revision.orphaned_reads = find_orphaned_reads([older, current], &deleted);
+        revision
     }
 
     /// Today's id of an older stack. `None` if it was deleted.

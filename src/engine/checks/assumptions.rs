@@ -8,6 +8,9 @@ use crate::engine::analysis::Snapshot;
 use super::rules::stacks::missing_stack;
 use super::{Finding, Severity};
 
+pub(super) const ASSUMED_SCOPE: &str = "no other stack has an object with this name, but a scope is \
+                                        unknown; set `scopes` in gantrycd.hcl to be sure";
+
 impl Finding {
     /// Prepares a finding that only the comparison with a revision gives. Returns whether it is worth
     /// a report: assumed rows show harm between stacks, but nothing about tags.
@@ -16,6 +19,12 @@ impl Finding {
         let stacks = parties.chain(self.parties.iter().copied());
         let stacks = stacks.filter_map(|party| snapshot.stacks.get_lazy(party.stack));
         let assumed = stacks.filter(|stack| stack.assumed.is_some());
+        let has_assumed_scope = (assumed.clone()).any(|stack| {
+            stack
+                .assumed
+                .as_ref()
+                .is_some_and(|it| it.has_assumed_scope)
+        });
         let assumed = BTreeSet::from_iter(assumed.map(|stack| stack.id));
         let revision = snapshot.revision.as_ref();
         let Some(revision) = revision.filter(|_| !assumed.is_empty()) else {
@@ -32,6 +41,8 @@ impl Finding {
             revision.name,
             join_briefly(assumed.len(), &assumed)
         ));
+        self.notes
+            .extend(has_assumed_scope.then(|| ASSUMED_SCOPE.to_owned()));
         true
     }
 }

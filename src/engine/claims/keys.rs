@@ -3,8 +3,8 @@
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
-use crate::identity::Realm;
 use crate::identity::overlap::OverlapKey;
+use crate::identity::{Address, Identity, Realm};
 use crate::inputs::project::{RowId, StackId, StateAddress};
 
 /// A row of a snapshot.
@@ -49,6 +49,17 @@ pub struct ObjectKey {
     pub id: ArcStr,
     pub realm: Option<Realm>,
     pub resource_type: ArcStr,
+}
+
+impl ObjectKey {
+    /// The object that the resource at an address claims.
+    pub(crate) fn new(address: &Address, claim: &Identity) -> Self {
+        Self {
+            id: claim.id.clone(),
+            realm: claim.realm.clone(),
+            resource_type: address.resource_type.clone(),
+        }
+    }
 }
 
 /// An object or a state that several stacks can use.

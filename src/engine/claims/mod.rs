@@ -50,3 +50,4 @@ pub(crate) use published::{
 
 pub(crate) use timing::Timing;
 pub(crate) use unknown_scopes::{OtherScope, PossibleCollision};
+pub(crate) use users::ManagedId;

@@ -20,9 +20,9 @@ const MAX_CANDIDATES: usize = 4;
 /// A name of a new resource that lacks only its scope.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct UnscopedName {
-    name: UniqueName,
+    pub(super) name: UniqueName,
     address: Address,
-    key: ScopeKey,
+    pub(super) key: ScopeKey,
 }
 
 /// The scope of the other stack in a possible collision.

@@ -12,7 +12,9 @@ use crate::inputs::project::{StackInput, StackTool};
 use crate::language::eval::Value;
 
 use super::evaluation::Evaluation;
-use super::model::{DataFiles, LostIds, ProviderLogin, Stack, StackContext, are_unchanged};
+use super::model::{
+    DataFiles, LostIds, ProviderLogin, ScopeKey, Stack, StackContext, are_unchanged,
+};
 use super::outline::StackOutline;
 use super::outputs::OutputChanges;
 use super::planner::plan_in_context;
@@ -150,10 +152,31 @@ impl LazyStack {
         })
     }
 
+    /// Whether one of its provider configurations logs in like that of another stack. Without
+    /// `other_key`, any configuration of the same provider counts there.
+    pub(crate) fn has_same_login(
+        &self,
+        key: &ScopeKey,
+        other: &Self,
+        other_key: Option<&ScopeKey>,
+    ) -> bool {
+        let Some(own) = self.logins().iter().find(|login| login.key == *key) else {
+            return false;
+        };
+        let mut candidates = other.logins().iter().filter(|login| match other_key {
+            Some(other_key) => login.key == *other_key,
+            None => login.key.provider() == key.provider(),
+        });
+        other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
+    }
+
     /// Whether an argument may evaluate to one of the ids. It needs no plan, and only skips work.
     pub(crate) fn may_configure(&self, lost: &LostIds) -> bool {
-        let possible = self.possible_ids.get_or_init(|| find_possible_ids(self));
-        possible.contains(lost.full_id.as_deref(), &lost.ids)
+        (self.possible_ids()).contains(lost.full_id.as_deref(), &lost.ids)
+    }
+
+    pub(crate) fn possible_ids(&self) -> &PossibleIds {
+        self.possible_ids.get_or_init(|| find_possible_ids(self))
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use arcstr::ArcStr;
+
 use crate::identity::{Address, IdHash, IdentityRegistry, StateRow};
 use crate::inputs::project::{ReadableStates, ResourceId, RowId};
 use crate::language::eval::{Location, Value};
@@ -9,7 +11,7 @@ use crate::language::eval::{Location, Value};
 use super::evaluation::{Evaluation, LiteralEdit};
 use super::model::{
     FutureUse, IdArgument, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig, RowMention,
-    Stack, StackContext,
+    ScopeKey, Stack, StackContext,
 };
 use super::planner::with_planner;
 
@@ -40,9 +42,18 @@ pub(crate) fn declared_config(
 pub(crate) fn assume_rows(
     stack: &Stack,
     registry: &IdentityRegistry,
-    rows: &BTreeSet<RowId>,
+    addresses: &BTreeSet<Address>,
 ) -> Vec<StateRow> {
-    with_planner(stack, registry, |mut it| it.assume_rows(stack, rows)).unwrap_or_default()
+    with_planner(stack, registry, |mut it| it.assume_rows(stack, addresses)).unwrap_or_default()
+}
+
+/// The id of an object or of a data source, if only its scope is unknown, and the setting for that.
+pub(crate) fn unscoped_id(
+    stack: &Stack,
+    registry: &IdentityRegistry,
+    address: &Address,
+) -> Option<(ArcStr, ScopeKey)> {
+    with_planner(stack, registry, |it| it.unscoped_id(address))?
 }
 
 /// Whether the state shows that a root variable has its default.

@@ -65,6 +65,46 @@ fn a_reader_in_another_account_or_region_is_not_harmed() {
 }
 
 #[test]
+fn without_a_scope_the_name_must_be_unique_and_the_login_equal() {
+    let account = "allowed_account_ids = [\"111122223333\"]";
+    for (logins, has_twin, is_found) in [
+        (["", ""], false, true),
+        ([account, ""], false, true),
+        (["", account], false, true),
+        (["profile = \"a\"", "profile = \"a\""], true, true),
+        (["profile = \"a\"", "profile = \"b\""], false, false),
+        (["", ""], true, false),
+    ] {
+        let twin = if has_twin { TOPIC } else { "" };
+        let repository = Repository::new(&[("events", TOPIC), ("orders", READER), ("twin", twin)]);
+        for (stack, login) in ["events", "orders", "twin"]
+            .iter()
+            .zip([logins[0], logins[1], ""])
+        {
+            repository.edit(&format!("{stack}/setup.tf"), account, login);
+        }
+        repository.commit();
+        repository.edit("events/main.tf", "= \"sales\"", "= \"orders\"");
+        let checked = repository.run("check --since=HEAD");
+        assert_eq!(
+            checked.code,
+            Some(is_found.into()),
+            "{logins:?} {checked:?}"
+        );
+        assert_eq!(checked.out.contains("a scope is unknown"), is_found);
+    }
+}
+
+#[test]
+fn a_deleted_stack_leaves_the_readers_of_its_objects_without_an_owner() {
+    let repository = with_reader(TOPIC);
+    repository.delete_directory("events");
+    assert_eq!(repository.new_findings(), ["warning missing-stack orders"]);
+    repository.write("other/topic.tf", TOPIC);
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
 fn the_older_version_of_each_input_counts() {
     let with_name = |name: &str| TOPIC.replace("= \"sales\"", &format!("= {name}"));
     let variable = with_name("var.name") + "variable \"name\" {}\n";

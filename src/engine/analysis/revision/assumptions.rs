@@ -3,6 +3,7 @@
 //! A stack gets only the rows that the change concerns: those whose object or key it removes while
 //! another stack uses that, and the rows of these users. All other stacks keep their plans.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
@@ -11,19 +12,17 @@ use rayon::prelude::*;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{ObjectKey, RowRef};
-use crate::engine::plan::{
-    LazyStack, LostIds, NewRead, ResolvedRow, Stack, overlap_uses_of_row, rows,
-};
-use crate::identity::overlap::OverlapKey;
+use crate::engine::plan::{LazyStack, Stack, overlap_uses_of_row, rows};
 use crate::identity::{
     Address, IdOrigin, Identity, Mode, ProviderRules, ResourceType, RowAttributes, StateRow,
     find_ids,
 };
 use crate::inputs::config::Module;
-use crate::inputs::project::{AssumedState, Assumptions, RowId, StackId, StackInput};
+use crate::inputs::project::{AssumedState, Assumptions, StackId, StackInput};
 use crate::inputs::state::{RecordedRow, RowVerdict};
 
 use super::OlderSnapshot;
+use super::readers::{OlderObject, ReaderSearch};
 
 /// The parts of one stack that need assumptions.
 #[derive(Default)]
@@ -32,6 +31,8 @@ struct ConcernedParts {
     resources: BTreeSet<Address>,
     /// Its data sources, each with the object that it asks for.
     reads: BTreeMap<Address, ObjectKey>,
+    /// Whether only its name shows the object of one of these.
+    has_assumed_scope: bool,
     /// The edited defaults that its state confirms.
     defaults: BTreeSet<Box<str>>,
 }
@@ -41,8 +42,7 @@ struct ConcernSearch<'a> {
     older: &'a OlderSnapshot,
     /// The older id of each stack that may differ.
     predecessors: HashMap<StackId, StackId>,
-    /// The data sources without a row, by the id that they ask for.
-    reads: HashMap<&'a str, Vec<(StackId, &'a NewRead)>>,
+    readers: ReaderSearch<'a>,
     parts: BTreeMap<StackId, ConcernedParts>,
 }
 
@@ -78,15 +78,15 @@ impl OlderSnapshot {
             });
         }
         let old = old.force();
-        let ids = old.rows.iter_enumerated();
-        let ids = ids.filter(|(_, row)| parts.resources.contains(&row.address));
-        let ids = BTreeSet::from_iter(ids.map(|(id, _)| id));
-        let mut resources = rows::assume_rows(old, &self.snapshot.registry, &ids);
+        let mut resources = rows::assume_rows(old, &self.snapshot.registry, &parts.resources);
         resources.retain(|row| !hides_new_id(row, [old, new.force()]));
         let reads = parts.reads.into_iter().map(assume_read);
         let records = resources.into_iter().map(RecordedRow::from).chain(reads);
-        let keys = ids.iter().flat_map(|id| keys_of_row(old, *id));
-        let state = AssumedState::new(records.collect(), keys.collect(), list_outputs(old));
+        let uses = old.overlap_uses.iter();
+        let uses = uses.filter(|used| parts.resources.contains(old.address(used.row)));
+        let keys = uses.map(|used| used.key).collect();
+        let mut state = AssumedState::new(records.collect(), keys, list_outputs(old));
+        state.has_assumed_scope = parts.has_assumed_scope;
         // The assumed rows agree with the defaults, unless the stack gets other values.
         let uses_defaults = stacks.iter().all(|it| !it.completeness.inputs.is_partial());
         let root = new.module().filter(|_| uses_defaults);
@@ -102,16 +102,10 @@ impl<'a> ConcernSearch<'a> {
     fn new(older: &'a OlderSnapshot) -> Self {
         let successors = older.revision.successors.iter();
         let predecessors = successors.filter_map(|(old, new)| Some(((*new)?, *old)));
-        let mut reads: HashMap<_, Vec<_>> = HashMap::new();
-        for (stack, read) in older.current.claims.new_reads() {
-            if let Some(id) = read.id.as_deref() {
-                reads.entry(id).or_default().push((stack, read));
-            }
-        }
         Self {
             older,
             predecessors: predecessors.collect(),
-            reads,
+            readers: ReaderSearch::new([&older.snapshot, &older.current]),
             parts: BTreeMap::new(),
         }
     }
@@ -131,26 +125,29 @@ impl<'a> ConcernSearch<'a> {
         if list_outputs(old).is_some_and(|outputs| Some(outputs) != list_outputs(new)) {
             self.parts.entry(new.id).or_default();
         }
-        let addresses = new.rows.iter_enumerated();
-        let addresses: HashMap<_, _> = addresses.map(|(id, row)| (&row.address, id)).collect();
-        let managed = old.rows.iter_enumerated();
-        for (id, row) in managed.filter(|(_, row)| row.address.mode == Mode::Managed) {
-            let kept = addresses.get(&row.address).copied();
-            let kept_object = kept.and_then(|kept| planned_object(&new.rows[kept]));
-            let kept_keys = Vec::from_iter(kept.iter().flat_map(|kept| keys_of_row(new, *kept)));
-            let mut is_used = false;
-            if let Some(object) = planned_object(row).filter(|it| Some(it) != kept_object.as_ref())
+        let kept = OlderObject::list(new).map(|object| (object.address, object.key));
+        let kept = BTreeSet::from_iter(kept);
+        let mut used = Vec::new();
+        for object in OlderObject::list(old) {
+            if !kept.contains(&(object.address, object.key.clone()))
+                && (self.add_users_of_object(new.id, &object)
+                    || self.may_be_configured(new.id, &object.key))
             {
-                is_used |= self.add_users_of_object(new.id, &object);
-                is_used |= self.may_be_configured(new.id, id, &object);
+                used.push(object.address);
             }
-            for key in keys_of_row(old, id).filter(|key| !kept_keys.contains(key)) {
-                is_used |= self.add_rows(new.id, self.older.current.claims.rows_with_key(key));
+        }
+        let kept = new.overlap_uses.iter();
+        let kept = BTreeSet::from_iter(kept.map(|it| (new.address(it.row), it.key)));
+        for (address, key) in (old.overlap_uses.iter()).map(|it| (old.address(it.row), it.key)) {
+            if !kept.contains(&(address, key))
+                && self.add_rows(new.id, self.older.current.claims.rows_with_key(key))
+            {
+                used.push(address);
             }
-            if is_used {
-                let parts = self.parts.entry(new.id).or_default();
-                parts.resources.insert(row.address.clone());
-            }
+        }
+        if !used.is_empty() {
+            let parts = self.parts.entry(new.id).or_default();
+            parts.resources.extend(used.into_iter().cloned());
         }
     }
 
@@ -172,10 +169,16 @@ impl<'a> ConcernSearch<'a> {
             }
             let row = &new.rows[id];
             if let Some(claim) = row.recorded_claim() {
-                self.add_users_of_object(new.id, &object_key(row, claim));
+                let object = OlderObject {
+                    owner: old.id,
+                    address: &row.address,
+                    key: ObjectKey::new(&row.address, claim),
+                    missing_scope: None,
+                };
+                self.add_users_of_object(new.id, &object);
             }
-            for key in keys_of_row(new, id) {
-                self.add_rows(new.id, current.claims.rows_with_key(key));
+            for used in overlap_uses_of_row(&new.overlap_uses, id) {
+                self.add_rows(new.id, current.claims.rows_with_key(used.key));
             }
         }
         if !defaults.is_empty() {
@@ -183,21 +186,20 @@ impl<'a> ConcernSearch<'a> {
         }
     }
 
-    /// Returns whether another stack manages or reads the object.
-    fn add_users_of_object(&mut self, owner: StackId, object: &ObjectKey) -> bool {
-        let current = &self.older.current;
-        let mut is_used = self.add_rows(owner, current.claims.rows_with_object(object));
-        for (reader, read) in self.reads.get(&*object.id).into_iter().flatten() {
-            if *reader != owner
-                && read.address.resource_type == object.resource_type
-                && is_in_realm(current.stacks.lazy(*reader), object)
-            {
-                let parts = self.parts.entry(*reader).or_default();
-                parts.reads.insert(read.address.clone(), object.clone());
-                is_used = true;
-            }
+    /// Returns whether another stack manages or reads the object. `owner` is today's id of its stack.
+    fn add_users_of_object(&mut self, owner: StackId, object: &OlderObject) -> bool {
+        let has_rows = self.add_rows(
+            owner,
+            self.older.current.claims.rows_with_object(&object.key),
+        );
+        let reads = self.readers.find(object, Some(owner));
+        let key = LazyCell::new(|| find_assumed_key(&self.older.snapshot, object));
+        for found in &reads {
+            let parts = self.parts.entry(found.stack).or_default();
+            (parts.reads).extend((*key).clone().map(|key| (found.read.address.clone(), key)));
+            parts.has_assumed_scope |= found.is_scope_assumed;
         }
-        is_used
+        has_rows || !reads.is_empty()
     }
 
     /// Returns whether one of the rows is in another stack than `owner`.
@@ -214,18 +216,14 @@ impl<'a> ConcernSearch<'a> {
     }
 
     /// Whether another stack may have the id of an object in its state or in an argument.
-    fn may_be_configured(&self, owner: StackId, row: RowId, object: &ObjectKey) -> bool {
+    fn may_be_configured(&self, owner: StackId, object: &ObjectKey) -> bool {
         let mut ids = Vec::new();
         find_ids(&object.id, &mut |id, _| ids.push(id));
-        let lost = LostIds {
-            row,
-            ids: ids.into(),
-            full_id: Some(object.id.clone()),
-        };
         let current = &self.older.current;
         let mut others = current.stacks.iter_lazy().filter(|it| it.id != owner);
-        lost.ids.iter().any(|id| current.claims.is_mentioned(*id))
-            || !lost.ids.is_empty() && others.any(|stack| stack.may_configure(&lost))
+        ids.iter().any(|id| current.claims.is_mentioned(*id))
+            || !ids.is_empty()
+                && others.any(|it| it.possible_ids().contains(Some(object.id.as_str()), &ids))
     }
 }
 
@@ -260,15 +258,15 @@ fn hides_new_id(assumed: &StateRow, stacks: [&Stack; 2]) -> bool {
         && matches!(stacks.map(find_id), [Some(old), Some(new)] if old != new)
 }
 
-/// A data source reads from a realm only if its stack has that realm.
-fn is_in_realm(reader: &LazyStack, object: &ObjectKey) -> bool {
-    let outline = &reader.outline;
-    match &object.realm {
-        Some(realm) => {
-            outline.realms.contains(realm) || outline.realms_without_row.contains(realm.as_str())
-        }
-        None => true,
+/// The key that an object has in the assumed state of its stack.
+fn find_assumed_key(older: &Snapshot, object: &OlderObject) -> Option<ObjectKey> {
+    if object.missing_scope.is_none() {
+        return Some(object.key.clone());
     }
+    let addresses = BTreeSet::from([object.address.clone()]);
+    let row = rows::assume_rows(&older.stacks[object.owner], &older.registry, &addresses).pop()?;
+    let claim = older.registry.claim(&row, false).ok()?;
+    Some(ObjectKey::new(object.address, &claim))
 }
 
 /// The row of a data source that has found an object.
@@ -294,23 +292,6 @@ fn assume_read((address, object): (Address, ObjectKey)) -> RecordedRow {
 fn list_outputs(stack: &Stack) -> Option<Box<[ArcStr]>> {
     let names = stack.outputs.planned().map(ArcStr::from);
     stack.outputs.is_complete.then(|| names.collect())
-}
-
-fn keys_of_row(stack: &Stack, row: RowId) -> impl Iterator<Item = OverlapKey> {
-    let uses = overlap_uses_of_row(&stack.overlap_uses, row).iter();
-    uses.map(|used| used.key)
-}
-
-fn planned_object(row: &ResolvedRow) -> Option<ObjectKey> {
-    row.planned_claim().map(|claim| object_key(row, claim))
-}
-
-fn object_key(row: &ResolvedRow, claim: &Identity) -> ObjectKey {
-    ObjectKey {
-        id: claim.id.clone(),
-        realm: claim.realm.clone(),
-        resource_type: row.address.resource_type.clone(),
-    }
 }
 
 /// The variables that have a default in both versions of a module, with another text.

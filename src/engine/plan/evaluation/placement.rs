@@ -314,6 +314,8 @@ impl<'a> Evaluation<'a> {
         part: PlacementPart,
     ) -> impl Iterator<Item = (&'a StateRow, &'a str)> {
         let rows = self.stack.records().map(|record| &record.row);
+        // An assumed row has the placement of a provider block that may be gone.
+        let rows = rows.take_while(|_| self.stack.assumed.is_none());
         rows.filter(|row| rules.has_source(&row.provider))
             .filter_map(move |row| Some((row, rules.behavior.recorded_placement(row, part)?)))
     }

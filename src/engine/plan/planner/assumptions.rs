@@ -1,17 +1,21 @@
 //! Finds out what holds after the apply of a configuration: the rows in its state, and the defaults
 //! that it uses.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use arcstr::ArcStr;
 use index_vec::IndexVec;
 
-use crate::engine::plan::evaluation::Evaluation;
-use crate::engine::plan::model::{ResolvedRow, Stack, StackPlan, TagMention};
+use crate::engine::plan::evaluation::{Evaluation, PlannedObject};
+use crate::engine::plan::model::{ScopeKey, Stack, StackPlan, TagMention};
 use crate::engine::plan::overlaps::StackConfiguration;
 use crate::engine::plan::tag_support::takes_tags;
 use crate::identity::overlap::OverlapType;
-use crate::identity::{Address, Identity, Mode, ProviderRules, RowAttributes, SENSITIVE, StateRow};
-use crate::inputs::project::RowId;
+use crate::identity::stand_in::{UNKNOWN_PART, stand_in};
+use crate::identity::{
+    Address, Identity, Mode, PlacementPart, ProviderRules, RowAttributes, SENSITIVE, StateRow,
+};
 
 use super::Planner;
 use super::ids::{NameProof, find_id_change, has_other_id};
@@ -19,30 +23,43 @@ use super::lookup_names::is_instantiated;
 
 impl Planner<'_> {
     /// The rows that the apply of new resources writes. It leaves out those that are not certain.
-    pub(crate) fn assume_rows(&mut self, stack: &Stack, rows: &BTreeSet<RowId>) -> Vec<StateRow> {
+    pub(crate) fn assume_rows(
+        &mut self,
+        stack: &Stack,
+        addresses: &BTreeSet<Address>,
+    ) -> Vec<StateRow> {
         let no_rows = IndexVec::new();
         let mentions_gantrycd = self.tag_mention == TagMention::InCode;
         let configuration =
             StackConfiguration::new(self.stack, &no_rows, self.evaluations, mentions_gantrycd);
-        let rows = rows.iter().map(|row| &stack.rows[*row]);
-        let assumed = rows.filter_map(|row| {
-            let mut assumed = self.assume_row(row)?;
-            add_key_attributes(&configuration, &row.address, &mut assumed.attributes);
-            Some(assumed)
+        let rows = stack.rows.iter();
+        let claims = rows.filter_map(|row| Some((&row.address, row.planned_claim()?)));
+        let claims = BTreeMap::from_iter(claims);
+        let assumed = addresses.iter().filter_map(|address| {
+            let mut row = self.assume_row(address, claims.get(address).copied())?;
+            add_key_attributes(&configuration, address, &mut row.attributes);
+            Some(row)
         });
         assumed.collect()
     }
 
-    fn assume_row(&mut self, row: &ResolvedRow) -> Option<StateRow> {
-        let (address, id) = (&row.address, row.resource_id?);
+    /// `planned` is the identity of the new resource.
+    fn assume_row(&mut self, address: &Address, planned: Option<&Identity>) -> Option<StateRow> {
+        let id = self.find_resource(address)?;
         if address.mode == Mode::Data || !self.is_certainly_created(address) {
             return None;
         }
+        // An id with this scope equals no id of another stack.
+        let own_scope = stand_in(&format!("scope-of-{}", self.stack.name));
+        let with_id = self.predict_attributes(address).or_else(|| {
+            let (attributes, _) = self.predict_in_scope(address, &own_scope)?;
+            planned.is_none().then_some(attributes)
+        });
         let configured = self.reader.resource_config(id, address, None);
         let source = configured.provider.source.as_deref()?;
         let attributes = RowAttributes {
             survives_destroy: self.may_survive_destroy(address)?,
-            ..self.predict_attributes(address).unwrap_or_default()
+            ..with_id.unwrap_or_default()
         };
         let mut assumed = StateRow {
             skip_destroy: !self.lifecycle_flag(id, ("destroy", true))?,
@@ -56,7 +73,38 @@ impl Planner<'_> {
         let is_ignored = self.stack.is_ignored(Some(id));
         let claim = self.registry.claim(&assumed, is_ignored).ok();
         let object = |claim: &Identity| (claim.id.clone(), claim.realm.clone());
-        (claim.as_ref().map(object) == row.planned_claim().map(object)).then_some(assumed)
+        let claim = claim.filter(|claim| !claim.id.contains(&own_scope));
+        (claim.as_ref().map(object) == planned.map(object)).then_some(assumed)
+    }
+
+    pub(crate) fn unscoped_id(&self, address: &Address) -> Option<(ArcStr, ScopeKey)> {
+        let (attributes, key) = self.predict_in_scope(address, UNKNOWN_PART)?;
+        let provider = (self.evaluation).placed_provider(&self.evaluation.resource_at(address)?)?;
+        let row = StateRow::new(address.clone(), provider.source.as_str().into(), attributes);
+        Some((self.registry.look_up(&row, false).ok()?.id, key))
+    }
+
+    /// The attributes with the id that an object would have in a scope, and the setting that it lacks.
+    fn predict_in_scope(
+        &self,
+        address: &Address,
+        scope: &str,
+    ) -> Option<(RowAttributes, ScopeKey)> {
+        self.evaluations.prove(Option::is_some, |evaluation| {
+            let object = evaluation.object_at(address)?;
+            let provider = evaluation.placed_provider(&object.resource)?;
+            let key = provider.missing_scope()?.clone();
+            let placement = |part| {
+                let assumed = || (part == PlacementPart::Account).then(|| Arc::from(scope));
+                object.placement(part).or_else(assumed)
+            };
+            let argument = |name: &str| object.argument(name);
+            let behavior = object.id_provider()?;
+            Some((
+                behavior.predict_id(&address.resource_type, &argument, &placement)?,
+                key,
+            ))
+        })
     }
 
     /// Whether an argument may make the provider keep the object.

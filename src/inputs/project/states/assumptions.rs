@@ -25,6 +25,8 @@ pub(crate) struct AssumedState {
     file: Arc<State>,
     /// The slots, lists and parents of its rows.
     pub(crate) keys: BTreeSet<OverlapKey>,
+    /// Whether a data source has found its object only by its name, because a scope is unknown.
+    pub(crate) has_assumed_scope: bool,
 }
 
 impl PartialEq for AssumedState {
@@ -47,6 +49,7 @@ impl AssumedState {
         Self {
             file: file.into(),
             keys,
+            has_assumed_scope: false,
         }
     }
 }

@@ -15,6 +15,9 @@
 //! older revision of [`check --since`](../since.md). So a state of another repository is never
 //! reported. The finding ends when `refresh` replaces or deletes that copy.
 //!
+//! `check --since` also reports a data source that reads an object of a deleted stack, unless another
+//! stack manages that object.
+//!
 //! It is only information if the reader's state exists and is empty, as after `destroy`.
 //!
 //! # Example
@@ -51,9 +54,11 @@ use rustc_hash::FxHashMap;
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::assumptions::ASSUMED_SCOPE;
+use crate::engine::checks::rules::stacks::harm_wording::with_article;
 use crate::engine::checks::{Check, CheckScope, Finding, Severity, no_fixes};
 use crate::engine::claims::{RowOrStack, RowRef};
-use crate::engine::plan::{IdentityAfter, LazyStack};
+use crate::engine::plan::{IdentityAfter, LazyStack, object_noun};
 use crate::inputs::project::{StackId, StateAddress};
 use crate::inputs::terragrunt::DeclaredDependency;
 use crate::language::eval::Location;
@@ -69,6 +74,7 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut addresses = Vec::from_iter(snapshot.claims.states.addresses_without_owner());
     let mut findings = absent_units::findings(snapshot);
+    findings.extend(object_findings(snapshot));
     if addresses.is_empty() {
         return merge_by_location(snapshot, findings);
     }
@@ -200,6 +206,31 @@ fn state_findings(
             .with_help(&help);
         let stored = former.revision.is_none().then_some(owner);
         finding.further_sources.extend(stored);
+        Some(finding)
+    });
+    findings.collect()
+}
+
+/// The data sources that read an object of a stack which the change under review deletes.
+fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
+    let Some(revision) = &snapshot.revision else {
+        return Vec::new();
+    };
+    let findings = revision.orphaned_reads.iter().filter_map(|read| {
+        let (reader, owner) = (read.reader, read.owner);
+        let object = with_article(object_noun(&read.address.resource_type));
+        let location = snapshot.resource_location(&snapshot.stacks[reader], read.block)?;
+        let mut finding = CHECK
+            .finding(
+                location,
+                format!("{reader} reads {object} of the deleted stack {owner}"),
+            )
+            .with_label(format!("each plan fails once {owner} is destroyed"))
+            .with_note(format!("this holds if {} was applied", revision.name))
+            .with_notes(read.is_scope_assumed.then_some(ASSUMED_SCOPE))
+            .with_help("manage the object in another stack, or stop reading it");
+        finding.parties.push(reader.into());
+        finding.address = Some(read.address.to_string());
         Some(finding)
     });
     findings.collect()

@@ -84,15 +84,12 @@ fn has_same_login(
     (stack, key): (StackId, &ScopeKey),
     (other, other_scope): (StackId, OtherScope),
 ) -> bool {
-    let [own, others] = [stack, other].map(|id| snapshot.stacks.lazy(id).logins());
-    let Some(own) = own.iter().find(|login| login.key == *key) else {
-        return false;
+    let other_key = match other_scope {
+        OtherScope::Unknown(key) => Some(key),
+        OtherScope::Known(_) => None,
     };
-    let mut candidates = others.iter().filter(|login| match other_scope {
-        OtherScope::Unknown(other_key) => login.key == *other_key,
-        OtherScope::Known(_) => login.key.provider() == key.provider(),
-    });
-    others.is_empty() || candidates.any(|login| login.digest == own.digest)
+    let [own, other] = [stack, other].map(|id| snapshot.stacks.lazy(id));
+    own.has_same_login(key, other, other_key)
 }
 
 struct ScopeWording<'a> {
