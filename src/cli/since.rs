@@ -84,17 +84,17 @@ impl ChangeSince {
         prepare: impl Fn(&mut Finding),
     ) -> Vec<Finding> {
         let cache = loaded.finding_cache();
-        let mut all = Findings::with_cache(&loaded.snapshot, &Settings::default(), cache.as_ref());
+        let all = Findings::with_cache(&loaded.snapshot, &Settings::default(), cache.as_ref());
         let proven = Baseline::new(&loaded.snapshot, &list_findings(&all, &loaded.snapshot));
 
         let older = self.analyse_older(loaded);
         self.warn_of_missing_modules(&older);
-        let mut known = update_findings(&mut all, &older.snapshot, &older.diff);
+        let mut known = update_findings(all.clone(), &older.snapshot, &older.diff);
         known.retain(|finding| self.is_from_revision(&older, finding));
         let known = OlderFindings::new(&older, known);
 
         let (snapshot, diff) = (loaded.analyzer).assume_applied(&mut loaded.workspace, &older);
-        let mut findings = update_findings(&mut all, &snapshot, &diff);
+        let mut findings = update_findings(all, &snapshot, &diff);
         let mut is_proven = proven.find_known(&snapshot, &findings).into_iter();
         findings.retain_mut(|it| is_proven.next() == Some(true) || it.limit_to_revision(&snapshot));
         findings.iter_mut().for_each(prepare);
@@ -142,10 +142,10 @@ impl ChangeSince {
     }
 }
 
-fn update_findings(all: &mut Findings, snapshot: &Snapshot, diff: &SnapshotDiff) -> Vec<Finding> {
+fn update_findings(mut all: Findings, snapshot: &Snapshot, diff: &SnapshotDiff) -> Vec<Finding> {
     all.update_single_stack(snapshot, diff, &Settings::default());
     all.update_cross_stack(snapshot);
-    list_findings(all, snapshot)
+    list_findings(&all, snapshot)
 }
 
 fn list_findings(all: &Findings, snapshot: &Snapshot) -> Vec<Finding> {

@@ -1,7 +1,7 @@
 //! Compares the workspace with an older revision of itself.
 //!
 //! The older revision is analysed like an edit, so only the stacks that differ are planned again.
-//! The way back is a second edit. It gives some stacks assumptions in place of a state.
+//! The current analysis stays as it is, until some of its stacks get assumptions in place of a state.
 
 mod assumptions;
 mod missing_modules;
@@ -15,7 +15,7 @@ use std::sync::Arc;
 use crate::base::files::Overlay;
 use crate::engine::claims::RowRef;
 use crate::engine::plan::LazyStack;
-use crate::inputs::project::{StackId, StackInput, StateAddress, Workspace};
+use crate::inputs::project::{PendingChanges, StackId, StackInput, StateAddress, Workspace};
 
 use super::{Analyzer, Snapshot, SnapshotDiff};
 use orphans::{OrphanedRead, find_orphaned_reads};
@@ -43,7 +43,8 @@ pub(crate) struct OlderSnapshot {
 }
 
 impl Analyzer {
-    /// Analyses the workspace with the older versions of some files.
+    /// Analyses the workspace with the older versions of some files. The workspace keeps these until
+    /// [`Self::assume_applied`].
     pub(crate) fn analyse_revision(
         &mut self,
         workspace: &mut Workspace,
@@ -56,7 +57,7 @@ impl Analyzer {
         let readers = readers.map(|stack| stack.id);
         workspace.pending_changes.stacks.extend(readers);
         workspace.use_overlay(overlay);
-        let (snapshot, diff) = self.update(workspace);
+        let (snapshot, diff) = self.clone().update(workspace);
         let revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
         OlderSnapshot {
             snapshot,
@@ -72,8 +73,10 @@ impl Analyzer {
         workspace: &mut Workspace,
         older: &OlderSnapshot,
     ) -> (Snapshot, SnapshotDiff) {
-        workspace.pending_changes.stacks.extend(&older.diff.stacks);
         workspace.use_overlay(Overlay::default());
+        workspace.update_units();
+        // This analyzer has never seen the older files.
+        workspace.pending_changes = PendingChanges::default();
         workspace.set_assumptions(older.find_assumptions());
         let (mut snapshot, mut diff) = self.update(workspace);
         snapshot.revision = Some(older.revision.clone());

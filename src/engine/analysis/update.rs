@@ -39,7 +39,7 @@ pub fn analyze(workspace: &mut Workspace) -> Snapshot {
 }
 
 /// Analyses a workspace again after each change, and reuses what the change leaves valid.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Analyzer {
     cache: Option<AnalysisCache>,
     other_stacks: Arc<OtherStacks>,
@@ -124,6 +124,7 @@ impl Analyzer {
 }
 
 /// The last snapshot and its inputs.
+#[derive(Clone)]
 struct AnalysisCache {
     snapshot: Snapshot,
     modules: HashMap<Arc<Path>, Arc<Module>>,

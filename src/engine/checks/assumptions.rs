@@ -1,6 +1,6 @@
 //! Limits the findings that rest on the assumption that an older revision was applied.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
@@ -18,14 +18,9 @@ impl Finding {
         let parties = self.conflict.iter().flat_map(|conflict| conflict.parties());
         let stacks = parties.chain(self.parties.iter().copied());
         let stacks = stacks.filter_map(|party| snapshot.stacks.get_lazy(party.stack));
-        let assumed = stacks.filter(|stack| stack.assumed.is_some());
-        let has_assumed_scope = (assumed.clone()).any(|stack| {
-            stack
-                .assumed
-                .as_ref()
-                .is_some_and(|it| it.has_assumed_scope)
-        });
-        let assumed = BTreeSet::from_iter(assumed.map(|stack| stack.id));
+        let assumed = stacks.filter_map(|stack| Some((stack.id, stack.assumed.as_ref()?)));
+        let assumed = BTreeMap::from_iter(assumed);
+        let has_assumed_scope = assumed.values().any(|state| state.has_assumed_scope);
         let revision = snapshot.revision.as_ref();
         let Some(revision) = revision.filter(|_| !assumed.is_empty()) else {
             return true;
@@ -39,7 +34,7 @@ impl Finding {
         self.notes.push(format!(
             "this holds if {} was applied: no state of {} is known",
             revision.name,
-            join_briefly(assumed.len(), &assumed)
+            join_briefly(assumed.len(), assumed.keys())
         ));
         self.notes
             .extend(has_assumed_scope.then(|| ASSUMED_SCOPE.to_owned()));

@@ -69,7 +69,7 @@ impl FindingsByFile {
 type FindingsBySource = BTreeMap<Arc<FindingSource>, Vec<Arc<Finding>>>;
 
 /// Findings that can be replaced by source. Changes are visible in `by_file` after a `commit`.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct FindingStore {
     pub(super) by_file: FindingsByFile,
     by_source: FxHashMap<Arc<Path>, FindingsBySource>,

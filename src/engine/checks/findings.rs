@@ -23,6 +23,7 @@ use super::stack_findings::{MergedFindings, Reporter, StackFindings};
 use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
 
 /// All findings of a workspace.
+#[derive(Clone)]
 pub(crate) struct Findings {
     settings: Settings,
     /// The checks that the settings leave on.

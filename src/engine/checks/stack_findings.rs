@@ -29,7 +29,7 @@ pub(super) struct FindingKey {
 }
 
 /// The result of one stack or file for a location.
-#[derive(PartialEq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 enum Verdict {
     /// A finding, and the number of resources that it was reported for.
     Problem(Box<Finding>, usize),
@@ -196,7 +196,7 @@ impl Finding {
 }
 
 /// The findings of all stacks.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct MergedFindings {
     keys_by_reporter: HashMap<Reporter, Vec<FindingKey>>,
     verdicts: HashMap<FindingKey, BTreeMap<Reporter, Verdict>>,

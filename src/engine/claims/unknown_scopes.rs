@@ -21,7 +21,7 @@ const MAX_CANDIDATES: usize = 4;
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct UnscopedName {
     pub(super) name: UniqueName,
-    address: Address,
+    pub(super) address: Address,
     pub(super) key: ScopeKey,
 }
 

@@ -1,41 +1,43 @@
 //! Lists the rows and data sources that use an object or a key, whether or not they are harmed.
 
 use crate::engine::plan::{NewRead, ScopeKey, UniqueName};
-use crate::identity::IdHash;
 use crate::identity::overlap::OverlapKey;
+use crate::identity::{Address, IdHash};
 use crate::inputs::project::StackId;
 
 use super::facts::UseRole;
-use super::{ClaimIndex, ObjectKey, RowRef};
+use super::{ClaimIndex, ObjectKey, RowRef, StackFacts};
 
 /// The id of an object that a stack manages, now or after its next apply.
 pub(crate) struct ManagedId<'a> {
     pub stack: StackId,
-    pub resource_type: &'a str,
+    pub address: &'a Address,
     pub id: &'a str,
     /// The setting that would give the unknown part of the id.
     pub missing_scope: Option<&'a ScopeKey>,
 }
 
+impl StackFacts {
+    pub(crate) fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
+        let objects = self.objects.iter();
+        let objects = objects.filter(|object| matches!(object.role, UseRole::Manager(_)));
+        let known = objects.map(|object| (&object.address, &object.id, None));
+        let unscoped = self.unscoped_names.iter().filter_map(|it| match &it.name {
+            UniqueName::Id { id, .. } => Some((&it.address, id, Some(&it.key))),
+            UniqueName::Slot(_) => None,
+        });
+        (known.chain(unscoped)).map(|(address, id, missing_scope)| ManagedId {
+            stack: self.id,
+            address,
+            id,
+            missing_scope,
+        })
+    }
+}
+
 impl ClaimIndex {
     pub(crate) fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
-        self.all_facts().flat_map(|facts| {
-            let objects = facts.objects.iter();
-            let objects = objects.filter(|object| matches!(object.role, UseRole::Manager(_)));
-            let known = objects.map(|it| (&it.address.resource_type, &it.id, None));
-            let unscoped = facts.unscoped_names.iter().filter_map(|it| match &it.name {
-                UniqueName::Id {
-                    id, resource_type, ..
-                } => Some((resource_type, id, Some(&it.key))),
-                UniqueName::Slot(_) => None,
-            });
-            (known.chain(unscoped)).map(|(resource_type, id, missing_scope)| ManagedId {
-                stack: facts.id,
-                resource_type,
-                id,
-                missing_scope,
-            })
-        })
+        self.all_facts().flat_map(StackFacts::managed_ids)
     }
 
     /// The rows that manage or read an object.

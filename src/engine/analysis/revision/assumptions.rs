@@ -12,10 +12,9 @@ use rayon::prelude::*;
 
 use crate::engine::analysis::Snapshot;
 use crate::engine::claims::{ObjectKey, RowRef};
-use crate::engine::plan::{LazyStack, Stack, overlap_uses_of_row, rows};
+use crate::engine::plan::{LazyStack, Stack, StackOutputs, overlap_uses_of_row, rows};
 use crate::identity::{
-    Address, IdOrigin, Identity, Mode, ProviderRules, ResourceType, RowAttributes, StateRow,
-    find_ids,
+    Address, IdOrigin, Identity, ProviderRules, ResourceType, RowAttributes, StateRow, find_ids,
 };
 use crate::inputs::config::Module;
 use crate::inputs::project::{AssumedState, Assumptions, StackId, StackInput};
@@ -52,7 +51,7 @@ impl OlderSnapshot {
         for &id in &self.revision.edited {
             if let Some(stacks @ [old, new]) = search.find_versions(id) {
                 if needs_assumed_state(stacks, &self.current) {
-                    search.add_stack_without_state(old.force(), new.force());
+                    search.add_stack_without_state(old.force(), id);
                 } else if new.state.is_some() {
                     search.add_stack_with_state(old.force(), new.force());
                 }
@@ -85,7 +84,7 @@ impl OlderSnapshot {
         let uses = old.overlap_uses.iter();
         let uses = uses.filter(|used| parts.resources.contains(old.address(used.row)));
         let keys = uses.map(|used| used.key).collect();
-        let mut state = AssumedState::new(records.collect(), keys, list_outputs(old));
+        let mut state = AssumedState::new(records.collect(), keys, list_outputs(&old.outputs));
         state.has_assumed_scope = parts.has_assumed_scope;
         // The assumed rows agree with the defaults, unless the stack gets other values.
         let uses_defaults = stacks.iter().all(|it| !it.completeness.inputs.is_partial());
@@ -121,32 +120,35 @@ impl<'a> ConcernSearch<'a> {
         ])
     }
 
-    fn add_stack_without_state(&mut self, old: &Stack, new: &Stack) {
-        if list_outputs(old).is_some_and(|outputs| Some(outputs) != list_outputs(new)) {
-            self.parts.entry(new.id).or_default();
+    /// `id` is today's id of the stack. Mostly its facts are enough, so that it needs no plan.
+    fn add_stack_without_state(&mut self, old: &Stack, id: StackId) {
+        let current = &self.older.current;
+        let facts = current.claims.facts(id);
+        if list_outputs(&old.outputs).is_some_and(|it| Some(it) != list_outputs(&facts.outputs)) {
+            self.parts.entry(id).or_default();
         }
-        let kept = OlderObject::list(new).map(|object| (object.address, object.key));
-        let kept = BTreeSet::from_iter(kept);
+        let kept = BTreeSet::from_iter(facts.managed_ids().map(|it| (it.address, it.id)));
         let mut used = Vec::new();
         for object in OlderObject::list(old) {
-            if !kept.contains(&(object.address, object.key.clone()))
-                && (self.add_users_of_object(new.id, &object)
-                    || self.may_be_configured(new.id, &object.key))
+            if !kept.contains(&(object.address, object.key.id.as_str()))
+                && (self.add_users_of_object(id, &object)
+                    || self.may_be_configured(id, &object.key))
             {
                 used.push(object.address);
             }
         }
-        let kept = new.overlap_uses.iter();
-        let kept = BTreeSet::from_iter(kept.map(|it| (new.address(it.row), it.key)));
-        for (address, key) in (old.overlap_uses.iter()).map(|it| (old.address(it.row), it.key)) {
-            if !kept.contains(&(address, key))
-                && self.add_rows(new.id, self.older.current.claims.rows_with_key(key))
+        for overlap in old.overlap_uses.iter() {
+            let address = old.address(overlap.row);
+            let rows = || current.claims.rows_with_key(overlap.key);
+            if rows().any(|row| row.stack != id)
+                && !rows().any(|row| row.stack == id && current.address(row) == address)
             {
+                self.add_rows(id, rows());
                 used.push(address);
             }
         }
         if !used.is_empty() {
-            let parts = self.parts.entry(new.id).or_default();
+            let parts = self.parts.entry(id).or_default();
             parts.resources.extend(used.into_iter().cloned());
         }
     }
@@ -289,9 +291,9 @@ fn assume_read((address, object): (Address, ObjectKey)) -> RecordedRow {
 }
 
 /// The sorted outputs of a stack. `None` if it may have more.
-fn list_outputs(stack: &Stack) -> Option<Box<[ArcStr]>> {
-    let names = stack.outputs.planned().map(ArcStr::from);
-    stack.outputs.is_complete.then(|| names.collect())
+fn list_outputs(outputs: &StackOutputs) -> Option<Box<[ArcStr]>> {
+    let names = outputs.planned().map(ArcStr::from);
+    outputs.is_complete.then(|| names.collect())
 }
 
 /// The variables that have a default in both versions of a module, with another text.

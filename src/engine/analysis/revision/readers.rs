@@ -88,7 +88,7 @@ impl<'a> ReaderSearch<'a> {
         let objects = [older, current].map(|snapshot| {
             let mut objects: HashMap<_, Vec<_>> = HashMap::new();
             for object in (snapshot.claims.managed_ids()).take_while(|_| !reads.is_empty()) {
-                let name = (object.resource_type, last_name(object.id));
+                let name = (object.address.resource_type.as_str(), last_name(object.id));
                 if reads.contains_key(&name) {
                     objects.entry(name).or_default().push(object);
                 }
