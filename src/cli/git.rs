@@ -60,7 +60,7 @@ pub(super) enum GitError {
 impl GitChange {
     /// Compares the repository around a directory with the merge base of `HEAD` and `revision`.
     pub(super) fn read(directory: &Path, revision: &str) -> Result<Self, GitError> {
-        let mut git = Repository {
+        let mut git = GitRepository {
             program: find_program("git").ok_or(GitError::NotInstalled)?,
             root: directory.to_owned(),
         };
@@ -71,7 +71,7 @@ impl GitChange {
     }
 }
 
-struct Repository {
+struct GitRepository {
     program: PathBuf,
     root: PathBuf,
 }
@@ -83,7 +83,7 @@ struct OlderBlob {
     is_link: bool,
 }
 
-impl Repository {
+impl GitRepository {
     fn find_merge_base(&self, revision: &str) -> Result<String, GitError> {
         let Some(commit) = self.resolve(revision) else {
             return Err(GitError::UnknownRevision {

@@ -104,10 +104,10 @@ impl Revision {
                 new.filter(|it| is_edited([old, it], overlay))
                     .map(|it| it.id),
             );
-            let is_other = |address: &StateAddress| {
+            let is_given_up = |address: &StateAddress| {
                 new.is_none_or(|new| new.find_state_address().is_some_and(|it| it != *address))
             };
-            let address = old.find_state_address().filter(is_other);
+            let address = old.find_state_address().filter(is_given_up);
             abandoned_states.extend(address.map(|address| (address, id)));
         }
         let mut revision = Self {

@@ -23,7 +23,7 @@ pub(super) fn find_successors(
             .iter()
             .filter_map(|id| snapshot.stacks.get_lazy(*id));
         let stacks = stacks.filter(|stack| has_configuration(stack));
-        Vec::from_iter(stacks.map(|stack| Candidate {
+        Vec::from_iter(stacks.map(|stack| UnpairedStack {
             stack,
             address: stack.find_state_address(),
         }))
@@ -42,20 +42,20 @@ pub(super) fn find_successors(
     pairs.successors
 }
 
-struct Candidate<'a> {
+struct UnpairedStack<'a> {
     stack: &'a StackInput,
     address: Option<StateAddress>,
 }
 
 /// The stacks of both revisions that have no partner yet, and the pairs so far.
 struct StackPairs<'a> {
-    older: Vec<Candidate<'a>>,
-    current: Vec<Candidate<'a>>,
+    older: Vec<UnpairedStack<'a>>,
+    current: Vec<UnpairedStack<'a>>,
     successors: BTreeMap<StackId, Option<StackId>>,
 }
 
 impl StackPairs<'_> {
-    fn join_equal<Key: Ord>(&mut self, key: impl Fn(&Candidate) -> Option<Key>) {
+    fn join_equal<Key: Ord>(&mut self, key: impl Fn(&UnpairedStack) -> Option<Key>) {
         let current = self.current.iter().rev();
         let current = current.filter_map(|new| Some((key(new)?, new.stack.id)));
         let mut by_key = BTreeMap::from_iter(current);

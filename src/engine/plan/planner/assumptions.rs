@@ -184,7 +184,7 @@ fn add_key_attributes(
         return;
     };
     for path in known.stored_attributes(Mode::Managed) {
-        if path == "arn" || attributes.text(path).is_some() {
+        if attributes.text(path).is_some() {
             continue;
         }
         let values = configuration.argument(address, path);
