@@ -24,6 +24,7 @@ mod rows;
 pub(crate) mod saved_plan;
 mod sensitive;
 mod show_json;
+mod surrogates;
 mod v4;
 
 use std::io::{BufRead, Read};
@@ -215,7 +216,14 @@ impl From<StateRow> for RecordedRow {
 /// # Errors
 /// If the file is not a state, or its JSON has a syntax error.
 pub fn read(bytes: &[u8]) -> Result<State, ReadError> {
-    let mut json = &*text::to_utf8(bytes);
+    let json = text::to_utf8(bytes);
+    read_utf8(&json).or_else(|error| match surrogates::replace_lone_ones(&json) {
+        Some(json) => read_utf8(&json),
+        None => Err(error),
+    })
+}
+
+fn read_utf8(mut json: &[u8]) -> Result<State, ReadError> {
     let skipped_lines = find_json(&mut json)?;
     let (keys, length): (TopLevelKeys, _) = match str::from_utf8(json) {
         // One check of the whole text is faster than one for each key.

@@ -1,0 +1,45 @@
+//! Mends JSON with half of a surrogate pair, such as `\ud800`. Terraform reads such an escape as U+FFFD,
+//! but `serde_json` refuses it.
+
+use std::sync::LazyLock;
+
+use regex::bytes::{Captures, Regex};
+
+/// Matches an escaped backslash, a whole pair, or a lone half, which is the only group.
+static ESCAPES: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"(?-u)\\\\|\\u(?i:d[89ab]\w\w)\\u(?i:d[c-f]\w\w)|(\\u(?i:d[89a-f]\w\w))";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
+/// `None` if the text has no lone half. All positions in it stay the same.
+pub(super) fn replace_lone_ones(json: &[u8]) -> Option<Vec<u8>> {
+    let mended = ESCAPES.replace_all(json, |escape: &Captures| match escape.get(1) {
+        Some(_) => br"\ufffd".to_vec(),
+        None => escape[0].to_vec(),
+    });
+    (*mended != *json).then(|| mended.into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::inputs::state::read;
+
+    fn state(text: &str) -> String {
+        format!(
+            r#"{{"version": 4, "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v",
+            "instances": [{{"attributes": {{"other": "{text}", "arn": "{text}"}}}}]}}]}}"#
+        )
+    }
+
+    #[test]
+    fn only_a_lone_half_is_replaced() {
+        let state = read(state(r"\ud800 \uDC00 \ud83d\ude00 \\ud800").as_bytes()).unwrap();
+        let arn = state.rows[0].row.attributes.arn.as_deref();
+        assert_eq!(arn, Some("\u{fffd} \u{fffd} \u{1f600} \\ud800"));
+    }
+
+    #[test]
+    fn other_errors_stay() {
+        assert!(read(state(r"\ud800 \x").as_bytes()).is_err());
+    }
+}
