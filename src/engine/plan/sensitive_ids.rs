@@ -10,10 +10,13 @@ use crate::identity::{IdOrigin, SENSITIVE};
 use super::{LazyStack, Stacks};
 
 impl LazyStack {
+    pub(super) fn has_sensitive_names(&self) -> bool {
+        (self.state.as_ref()).is_some_and(|state| state.file.has_sensitive_names)
+    }
+
     /// The recorded ids with a sensitive name. The stack is planned only if it has some.
     pub(crate) fn sensitive_ids(&self) -> impl Iterator<Item = &ArcStr> {
-        let state = self.state.as_ref().filter(|it| it.file.has_sensitive_names);
-        let stack = state.map(|_| self.force());
+        let stack = self.has_sensitive_names().then(|| self.force());
         let rows = stack.into_iter().flat_map(|it| it.records().zip(&it.rows));
         let rows = rows.filter(|(record, _)| record.row.attributes.has_sensitive_name);
         let ids = rows.flat_map(|(record, row)| {

@@ -41,10 +41,17 @@ impl Stacks {
         if sorted.len() != self.len() || !sorted.iter().zip(self.iter_lazy()).all(is_same) {
             return Self::new(sorted);
         }
+        let keeps_ids = sorted.iter().zip(self.iter_lazy()).all(|(new, old)| {
+            Arc::ptr_eq(new, old) || !new.has_sensitive_names() && !old.has_sensitive_names()
+        });
         Self {
             positions: self.positions.clone(),
             sorted: sorted.into(),
-            sensitive_ids: Arc::default(),
+            sensitive_ids: if keeps_ids {
+                self.sensitive_ids.clone()
+            } else {
+                Arc::default()
+            },
         }
     }
 
