@@ -40,6 +40,7 @@ impl Snapshot {
             claims.shared.extend(further.shared);
             claims.dependencies_changed |= further.dependencies_changed;
         }
+        claims.shared.extend(self.update_searched_stacks());
         claims
             .shared
             .extend(self.find_configured_losses(previous, &changed));

@@ -4,16 +4,20 @@
 //! changes all of these objects. They are then compared with the objects after the apply.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use arcstr::ArcStr;
+use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
-use crate::engine::claims::{Conflict, ConflictSubject, RowRef, Timing, Victim};
+use crate::base::cache::Digest;
+use crate::engine::claims::{Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim};
 use crate::engine::plan::{
     Criterion, LazyStack, ObjectProperties, SearchScope, SearchableObject, recorded_scope,
 };
 use crate::identity::Mode;
 use crate::identity::search::{FILTER_BLOCK, SearchType};
+use crate::inputs::project::{RowId, StackId};
 
 use super::Snapshot;
 
@@ -26,6 +30,31 @@ struct SearchQuestion {
 }
 
 impl Snapshot {
+    /// Gives the index the changed rows of each stack in which a search has found an object. Returns
+    /// the keys of their findings.
+    pub(super) fn update_searched_stacks(&mut self) -> Vec<SharedKey> {
+        let stacks = self.claims.unexamined_searched_stacks().into_par_iter();
+        let rows = stacks.map(|stack| (stack, self.find_rows_leaving_searches(stack)));
+        self.claims.examine_searched_stacks(rows.collect())
+    }
+
+    /// Plans a cached stack only if the cache lacks the result.
+    fn find_rows_leaving_searches(&self, stack: StackId) -> Arc<[RowId]> {
+        let stack = self.stacks.lazy(stack);
+        let key = stack
+            .digest
+            .map(|digest| Digest::new(("searched rows", digest)));
+        let entry = self.outputs.cache.as_deref().zip(key);
+        if let Some(rows) = entry.and_then(|(cache, key)| cache.get(key)) {
+            return rows;
+        }
+        let objects = stack.force().searchable_objects(&self.registry);
+        if let Some((cache, key)) = entry.filter(|_| objects.files.is_empty()) {
+            cache.insert(key, &objects.changed_rows);
+        }
+        objects.changed_rows.clone()
+    }
+
     /// Adds the searches that lose the object of a row, and find no other one.
     pub(super) fn add_broken_searches(&self, owner: RowRef, conflicts: &mut Vec<Conflict>) {
         // Many stacks ask the same question.
@@ -100,7 +129,7 @@ impl Snapshot {
         if criteria.iter().any(|it| it.is_contradicted_by(&before)) {
             return None;
         }
-        let objects = stack.searchable_objects(&self.registry);
+        let objects = &stack.searchable_objects(&self.registry).all;
         let Some(after) = objects.iter().find(|object| object.row == Some(owner.row)) else {
             return Some(None);
         };
@@ -119,7 +148,7 @@ impl Snapshot {
         let record = self.stack(first).record(first.row);
         let scope = record.map(|it| recorded_scope(&it.row)).unwrap_or_default();
         let any_object = |stack: &LazyStack, is_found: &dyn Fn(&SearchableObject) -> bool| {
-            let mut objects = stack.force().searchable_objects(&self.registry).iter();
+            let mut objects = stack.force().searchable_objects(&self.registry).all.iter();
             objects.any(|object| object.object_type == question.object_type && is_found(object))
         };
         let criteria = || question.criteria.iter();

@@ -16,6 +16,7 @@ use crate::inputs::project::StackId;
 use super::facts::{ObjectUse, UseRole};
 use super::families::Families;
 use super::object_uses::ObjectUses;
+use super::searches::SearchedStacks;
 use super::state_owners::StateUsers;
 use super::table::{ClaimEntry, ClaimTable, SortedEntries, object_hash};
 use super::{Conflict, Duplicate, ObjectKey, SharedKey, StackDependency, StackFacts};
@@ -36,8 +37,7 @@ pub(crate) struct ClaimIndex {
     pub(super) losing_stacks: OrdSet<StackId>,
     /// Like `entries`, for the ids that searches have found, and for their possible owners.
     pub(super) search_entries: ClaimTable,
-    /// The stacks with an object that searches may no longer find.
-    pub(super) stacks_leaving_searches: OrdSet<StackId>,
+    pub(super) searched_stacks: SearchedStacks,
     pub(super) stacks_with_short_ids: OrdSet<StackId>,
     pub(crate) overlaps: OrdMap<OverlapKey, Arc<[Conflict]>>,
     pub(crate) states: StateUsers,
@@ -132,7 +132,9 @@ impl ClaimIndex {
     ) -> ClaimIndexDiff {
         let mut diff = ClaimIndexDiff::default();
         let (mut changes, mut has_possible_reads) = (Vec::new(), false);
+        diff.shared.extend(self.search_keys());
         for (stack, new) in stacks {
+            self.searched_stacks.forget_rows(stack, new.is_none());
             let old = self.stacks.get(&stack).cloned();
             // The blocks of the stack may have moved, also if its facts are equal.
             let watched = self.watched_objects.get(&stack).into_iter().flatten();
@@ -149,10 +151,8 @@ impl ClaimIndex {
                 changes.push(FactsChange { stack, old, new });
             }
         }
-        diff.shared.extend(self.search_keys());
         if !changes.is_empty() {
             self.apply_changes(&changes, &mut diff);
-            diff.shared.extend(self.search_keys());
         }
         if has_possible_reads {
             let states = self.states_that_lose_outputs().cloned();

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
 
 use crate::engine::plan::{IdentityAfter, Stack};
@@ -14,13 +15,46 @@ use super::index::FactsChange;
 use super::table::{ClaimEntry, SortedEntries};
 use super::{ClaimIndex, RowRef, SharedKey, StackFacts};
 
-/// The results of a stack's searches, and its objects that searches may no longer find.
+/// The results of a stack's searches.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct SearchFacts {
     /// Sorted by row.
     pub(super) results: Box<[SearchResult]>,
-    /// The rows whose object is removed or loses a property. Sorted.
-    changed_rows: Box<[RowId]>,
+}
+
+/// The stacks in which a search has found an object. They are few, and only their tags are evaluated.
+#[derive(Clone, Default, Debug)]
+pub(super) struct SearchedStacks {
+    /// A stack stays here after its last search is gone.
+    all: OrdSet<StackId>,
+    /// The stacks whose changed rows are unknown, because they are new or were edited.
+    unexamined: OrdSet<StackId>,
+    /// The rows whose object is removed or loses a property. Each list is sorted and not empty.
+    changed_rows: OrdMap<StackId, Arc<[RowId]>>,
+}
+
+impl SearchedStacks {
+    fn add(&mut self, stack: StackId) {
+        if self.all.insert(stack).is_none() {
+            self.unexamined.insert(stack);
+        }
+    }
+
+    /// Drops the changed rows of a stack that was edited or deleted.
+    pub(super) fn forget_rows(&mut self, stack: StackId, is_deleted: bool) {
+        if self.all.remove(&stack).is_some() {
+            self.changed_rows.remove(&stack);
+            self.unexamined.remove(&stack);
+            if !is_deleted {
+                self.add(stack);
+            }
+        }
+    }
+
+    fn is_changed(&self, row: RowRef) -> bool {
+        let rows = self.changed_rows.get(&row.stack);
+        rows.is_some_and(|rows| rows.binary_search(&row.row).is_ok())
+    }
 }
 
 /// The objects that a data source found in its last apply.
@@ -54,11 +88,8 @@ impl SearchFacts {
                 is_gone: row.change.identity_after == IdentityAfter::Gone,
             })
         });
-        let rows = stack.rows.iter_enumerated();
-        let changed = rows.filter_map(|(id, row)| row.may_leave_searches().then_some(id));
         Self {
             results: results.collect(),
-            changed_rows: changed.collect(),
         }
     }
 }
@@ -82,21 +113,46 @@ impl ClaimIndex {
         }
         self.search_entries
             .replace(&SortedEntries::new(old), &SortedEntries::new(new));
-        for change in changes {
-            change.update_set(&mut self.stacks_leaving_searches, |facts| {
-                !facts.searches.changed_rows.is_empty()
-            });
+        let changed = changes.iter().map(|change| change.stack);
+        let searching = changed
+            .chain(readers.iter().copied())
+            .filter(|it| self.has_stack(*it));
+        let owners = searching.flat_map(|stack| {
+            let results = self.facts(stack).searches.results.iter();
+            results.map(move |result| (stack, result))
+        });
+        let owners = owners.flat_map(|(stack, result)| self.found_owners(stack, result));
+        for stack in BTreeSet::from_iter(owners.map(|owner| owner.stack)) {
+            self.searched_stacks.add(stack);
         }
         readers
+    }
+
+    pub(crate) fn unexamined_searched_stacks(&self) -> Vec<StackId> {
+        self.searched_stacks.unexamined.iter().copied().collect()
+    }
+
+    /// Sets the changed rows of the [unexamined stacks](Self::unexamined_searched_stacks). Returns all
+    /// [search keys](Self::search_keys).
+    pub(crate) fn examine_searched_stacks(
+        &mut self,
+        stacks: Vec<(StackId, Arc<[RowId]>)>,
+    ) -> Vec<SharedKey> {
+        for (stack, rows) in stacks {
+            self.searched_stacks.unexamined.remove(&stack);
+            if !rows.is_empty() {
+                self.searched_stacks.changed_rows.insert(stack, rows);
+            }
+        }
+        self.search_keys().collect()
     }
 
     /// The keys of the found objects that an apply changes. An object of any stack may take their
     /// place, so each edit can change their findings.
     pub(super) fn search_keys(&self) -> impl Iterator<Item = SharedKey> {
-        let changed = self.stacks_leaving_searches.iter().flat_map(|&stack| {
-            let rows = self.facts(stack).searches.changed_rows.iter();
-            rows.map(move |&row| RowRef { stack, row })
-        });
+        let changed = self.searched_stacks.changed_rows.iter();
+        let changed =
+            changed.flat_map(|(&stack, rows)| rows.iter().map(move |&row| RowRef { stack, row }));
         let found = changed.filter(|owner| self.searches_of(*owner).next().is_some());
         found.map(|owner| self.loss_key(owner))
     }
@@ -127,10 +183,7 @@ impl ClaimIndex {
     /// The data sources whose found objects all change, with the sorted rows of these objects. A data
     /// source is returned only for the first of these rows, so that a list has one finding.
     pub(crate) fn endangered_searches(&self, owner: RowRef) -> Vec<(RowRef, Vec<RowRef>)> {
-        let is_changed = |row: &RowRef| {
-            let changed = &self.facts(row.stack).searches.changed_rows;
-            changed.binary_search(&row.row).is_ok()
-        };
+        let is_changed = |row: &RowRef| self.searched_stacks.is_changed(*row);
         let readers = self.searches_of(owner).take_while(|_| is_changed(&owner));
         let endangered = BTreeSet::from_iter(readers)
             .into_iter()

@@ -59,7 +59,8 @@ pub(crate) use row::rule_input;
 pub(crate) use scopes::{KeyScope, NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName};
 pub(super) use search::SCOPE_PARTS;
 pub(crate) use search::{
-    Criterion, ObjectProperties, Search, SearchScope, SearchableObject, recorded_scope,
+    Criterion, ObjectProperties, Search, SearchScope, SearchableObject, SearchableObjects,
+    recorded_scope,
 };
 pub(crate) use search_index::{IndexedName, IndexedNameKind, SearchIndex};
 pub(crate) use servers::RowServers;

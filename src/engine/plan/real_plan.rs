@@ -98,7 +98,6 @@ pub(super) fn resolve_rows(
         }
         row.change = resolve_change(&mut resolver, entry, row);
         row.is_uncertain = row.change.action == Action::Unknown;
-        row.loses_property = entry.loses_property();
         if let Some((evaluation, record)) = evaluation.as_ref().zip(stack.record(position)) {
             row.ignored_removal = find_ignored_removal(stack, registry, evaluation, (record, row));
         }

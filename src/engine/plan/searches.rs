@@ -1,5 +1,5 @@
-//! Answers the queries about searches. They run only if an apply changes all objects that a search
-//! has found.
+//! Answers the queries about searches. They run only for stacks that search, or whose objects a
+//! search has found.
 
 use rustc_hash::FxHashMap;
 
@@ -8,7 +8,8 @@ use crate::identity::{IdentityRegistry, Mode};
 use crate::inputs::project::RowId;
 
 use super::model::{
-    Doubt, ObjectProperties, Search, SearchScope, SearchableObject, Stack, recorded_scope,
+    Doubt, FileStamps, ObjectProperties, Search, SearchScope, SearchableObject, SearchableObjects,
+    Stack, recorded_scope,
 };
 use super::planner::with_planner;
 
@@ -27,14 +28,17 @@ impl Stack {
         )
     }
 
-    /// The objects that a search can find after the next apply. The recorded ones come first, sorted
-    /// by row.
-    pub(crate) fn searchable_objects(&self, registry: &IdentityRegistry) -> &[SearchableObject] {
+    pub(crate) fn searchable_objects(&self, registry: &IdentityRegistry) -> &SearchableObjects {
         self.indexes.searchable_objects.get_or_init(|| {
-            let (mut updated, new) = match self.saved_plan() {
-                Some(_) => self.changes_in_plan(),
+            let (changes, files) = match self.saved_plan() {
+                Some(_) => (self.changes_in_plan(), FileStamps::default()),
                 None => self.predict_changes(registry),
             };
+            let ObjectChanges {
+                mut updated,
+                changed_rows,
+                new,
+            } = changes;
             let kept = self.records_enumerated().filter_map(|(id, record)| {
                 let address = &record.row.address;
                 let object_type = SearchType::find(&address.resource_type)?.finds;
@@ -47,16 +51,22 @@ impl Stack {
                         .unwrap_or_else(|| ObjectProperties::recorded(&record.row)),
                 })
             });
-            kept.chain(new).collect()
+            SearchableObjects {
+                all: kept.chain(new).collect(),
+                changed_rows: changed_rows.into(),
+                files,
+            }
         })
     }
 
-    fn predict_changes(&self, registry: &IdentityRegistry) -> ObjectChanges {
+    fn predict_changes(&self, registry: &IdentityRegistry) -> (ObjectChanges, FileStamps) {
         let changes = with_planner(self, registry, |planner| {
             let updated = self.records_enumerated().filter_map(|(id, record)| {
                 Some((id, planner.updated_properties(&self.rows[id], record)?))
             });
-            (updated.collect(), planner.new_searchable_objects(self))
+            let mut changes = ObjectChanges::new(self, updated.collect());
+            changes.new = planner.new_searchable_objects(self, &changes.changed_rows);
+            (changes, planner.take_read_files())
         });
         changes.unwrap_or_default()
     }
@@ -74,7 +84,10 @@ impl Stack {
                 properties: entry.new_properties()?,
             })
         });
-        (updated.collect(), new.collect())
+        ObjectChanges {
+            new: new.collect(),
+            ..ObjectChanges::new(self, updated.collect())
+        }
     }
 
     /// The scope of all recorded objects that show one. A plan has no account for a new object.
@@ -87,5 +100,29 @@ impl Stack {
     }
 }
 
-/// The properties of updated rows, and the new objects.
-type ObjectChanges = (FxHashMap<RowId, ObjectProperties>, Vec<SearchableObject>);
+/// The effect of an apply on the objects that searches can find.
+#[derive(Default)]
+struct ObjectChanges {
+    updated: FxHashMap<RowId, ObjectProperties>,
+    changed_rows: Vec<RowId>,
+    new: Vec<SearchableObject>,
+}
+
+impl ObjectChanges {
+    /// The changes of the recorded objects.
+    fn new(stack: &Stack, updated: FxHashMap<RowId, ObjectProperties>) -> Self {
+        let changed = stack.records_enumerated().filter(|(id, record)| {
+            let properties = updated
+                .get(id)
+                .zip(record.row.attributes.properties.as_deref());
+            properties.is_some_and(|(updated, recorded)| updated.loses_any(recorded))
+                || stack.rows[*id].change.action.removes_object()
+                    && SearchType::find(&record.row.address.resource_type).is_some()
+        });
+        Self {
+            changed_rows: changed.map(|(id, _)| id).collect(),
+            updated,
+            new: Vec::new(),
+        }
+    }
+}

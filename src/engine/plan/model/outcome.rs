@@ -13,8 +13,9 @@ pub struct PlannedOutcome {
     pub(crate) is_uncertain: bool,
     /// The configuration of the resource, if it was needed.
     pub config: Option<ResourceConfig>,
-    /// The row with its planned tags, if these decide its identity.
-    pub(crate) planned_row: Option<StateRow>,
+    /// The row with its planned tags, if these decide its identity. Only an explanation has it if the
+    /// tags stay.
+    pub(crate) planned_row: Option<Box<StateRow>>,
 }
 
 impl PlannedOutcome {

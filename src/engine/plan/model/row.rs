@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use crate::identity::search::SearchType;
 use crate::identity::{
     Address, IdHash, Identity, IdentityRegistry, IdentityResult, Mode, NoIdentity, RuleInput,
 };
@@ -26,8 +25,6 @@ pub struct ResolvedRow {
     pub change: Change,
     /// Whether a value that is unknown here may make the next apply remove its object.
     pub(crate) is_uncertain: bool,
-    /// Whether its object stays, but loses a tag or an attribute by which a search can find it.
-    pub(crate) loses_property: bool,
     /// The id by which an import or a data source names an object whose identity is unknown here.
     pub(crate) short_id: Option<Box<IdHash>>,
     /// For a data source: the identity of the object that it reads.
@@ -85,7 +82,6 @@ impl ResolvedRow {
             ignored_removal: None,
             change,
             is_uncertain: false,
-            loses_property: false,
             short_id: None,
             lookup: None,
             lookup_name: None,
@@ -160,12 +156,6 @@ impl ResolvedRow {
             Action::Unknown => self.change.identity_after != IdentityAfter::Gone,
             Action::Destroy | Action::Replace | Action::Forget => false,
         }
-    }
-
-    /// Whether a search that has found its object may not find it after the next apply.
-    pub(crate) fn may_leave_searches(&self) -> bool {
-        let has_searches = || SearchType::find(&self.address.resource_type).is_some();
-        self.loses_property || self.change.action.removes_object() && has_searches()
     }
 
     /// For a data source: the identity that it reads after the next apply.

@@ -8,6 +8,7 @@ use crate::identity::{PlacementPart, ProviderRules, StateRow};
 use crate::inputs::project::RowId;
 
 use super::doubt::Doubt;
+use super::footprint::FileStamps;
 
 /// The criteria of a data source, which are the same as in its last apply.
 #[derive(Debug)]
@@ -56,6 +57,17 @@ pub(crate) struct SearchableObject {
 pub(crate) fn recorded_scope(row: &StateRow) -> SearchScope {
     let behavior = ProviderRules::behavior_for(&row.provider);
     SCOPE_PARTS.map(|part| behavior.recorded_placement(row, part).map(Arc::from))
+}
+
+/// The objects of one stack that searches can find after its next apply.
+#[derive(Debug)]
+pub(crate) struct SearchableObjects {
+    /// The recorded ones come first, sorted by row.
+    pub all: Box<[SearchableObject]>,
+    /// The rows whose object is removed or loses a property. Sorted.
+    pub changed_rows: Arc<[RowId]>,
+    /// The files that their evaluation read.
+    pub files: FileStamps,
 }
 
 impl Criterion {

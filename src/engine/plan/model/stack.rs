@@ -23,7 +23,7 @@ use super::possible_read::PossibleRead;
 use super::related_removals::RelatedRemovals;
 use super::row::ResolvedRow;
 use super::scopes::{NewName, ShownScope};
-use super::search::SearchableObject;
+use super::search::SearchableObjects;
 use super::search_index::SearchIndex;
 use super::servers::RowServers;
 use super::successor::{Successor, SuccessorIndex};
@@ -99,7 +99,7 @@ pub(in crate::engine::plan) struct LazyIndexes {
     pub future_uses: OnceLock<(FutureUses, FileStamps)>,
     unplanned_successors: OnceLock<SuccessorIndex>,
     pub new_addresses: OnceLock<NewAddresses>,
-    pub searchable_objects: OnceLock<Box<[SearchableObject]>>,
+    pub searchable_objects: OnceLock<SearchableObjects>,
     related_removals: OnceLock<RelatedRemovals>,
     /// The positions in `output_reads`, sorted by name.
     reads_by_name: OnceLock<Box<[usize]>>,
@@ -165,6 +165,7 @@ impl Stack {
         let later = [
             self.indexes.id_arguments.get().map(|(_, files)| files),
             self.indexes.future_uses.get().map(|(_, files)| files),
+            self.indexes.searchable_objects.get().map(|it| &it.files),
         ];
         are_unchanged(&self.footprint.files)
             && later.into_iter().flatten().all(are_unchanged)

@@ -115,15 +115,13 @@ impl Planner<'_> {
             return PlannedOutcome::kept(PlanReason::IgnoresChanges);
         }
         let (after, planned) = match self.updated_tags(resource, configured) {
-            Ok((own, all)) if record.row.has_tags(&own, &all) => {
-                (record.row.clone(), IdentityAfter::Unchanged)
-            }
+            Ok((own, all)) if record.row.has_tags(&own, &all) => (None, IdentityAfter::Unchanged),
             Ok((own, all)) => {
                 let after = record.row.with_tags(own, all);
                 let claim = self
                     .registry
                     .claim(&after, self.stack.is_ignored(resource.row.resource_id));
-                (after, resource.row.change_to(claim))
+                (Some(after.into()), resource.row.change_to(claim))
             }
             Err(reason) => return PlannedOutcome::kept(reason),
         };
@@ -136,7 +134,7 @@ impl Planner<'_> {
             Action::Update
         };
         PlannedOutcome {
-            planned_row: Some(after),
+            planned_row: after,
             ..PlannedOutcome::new(action, planned, PlanReason::Configured)
         }
     }
@@ -177,7 +175,7 @@ impl Planner<'_> {
             unchanged => unchanged,
         };
         PlannedOutcome {
-            planned_row: (planned != IdentityAfter::UnknownId).then_some(after),
+            planned_row: (planned != IdentityAfter::UnknownId).then(|| after.into()),
             ..PlannedOutcome::new(action, planned, reason)
         }
     }

@@ -64,7 +64,6 @@ impl Planner<'_> {
         );
         row.lookup_name = self.lookup_name(&row, Some(record));
         row.short_id = self.find_unrecorded_short_id(&row);
-        row.loses_property = self.loses_property(&row, record);
         (row, outcome.config)
     }
 
@@ -153,10 +152,13 @@ impl Planner<'_> {
         let change = row.change.clone();
         let mut outcome = match stack.record(at).filter(|_| change.reason().is_some()) {
             // The planned tags behind a prediction are not stored.
-            Some(record) => PlannedOutcome {
-                change,
-                ..self.planned_outcome(at, record, row)
-            },
+            Some(record) => {
+                let mut outcome = self.planned_outcome(at, record, row);
+                if outcome.change.reason() == Some(PlanReason::Configured) {
+                    (outcome.planned_row).get_or_insert_with(|| record.row.clone().into());
+                }
+                PlannedOutcome { change, ..outcome }
+            }
             None => change.into(),
         };
         if let (None, Some(resource_id)) = (&outcome.config, row.resource_id) {

@@ -11,7 +11,7 @@ use crate::engine::plan::model::{
 use crate::identity::search::{GENERATED_ATTRIBUTE, Property, PropertyKind, SearchType, TextHash};
 use crate::identity::{Address, Mode};
 use crate::inputs::config::IgnoredPart;
-use crate::inputs::project::ResourceId;
+use crate::inputs::project::{ResourceId, RowId};
 use crate::inputs::state::RecordedRow;
 use crate::language::eval::{KeyLookup, Type, Value, ValueData};
 
@@ -42,18 +42,17 @@ impl Planner<'_> {
         }))
     }
 
-    pub(super) fn loses_property(&self, row: &ResolvedRow, record: &RecordedRow) -> bool {
-        let recorded = record.row.attributes.properties.as_deref();
-        let both = self.updated_properties(row, record).zip(recorded);
-        both.is_some_and(|(updated, recorded)| updated.loses_any(recorded))
-    }
-
-    /// The objects that the next apply may create. `stack` is the result of this planner.
-    pub(crate) fn new_searchable_objects(&self, stack: &Stack) -> Vec<SearchableObject> {
+    /// The objects that the next apply may create. `stack` is the result of this planner, and
+    /// `changed` are its rows that searches may no longer find.
+    pub(crate) fn new_searchable_objects(
+        &self,
+        stack: &Stack,
+        changed: &[RowId],
+    ) -> Vec<SearchableObject> {
         let recorded = stack.records_enumerated().map(|(id, _)| &stack.rows[id]);
         let kept = recorded.filter(|row| row.keeps_object());
         let kept = FxHashSet::from_iter(kept.map(ResolvedRow::planned_address));
-        let mut objects = self.objects_in_unread_modules(stack);
+        let mut objects = self.objects_in_unread_modules(stack, changed);
         for (module_node, node) in self.tree.current_nodes() {
             for (resource, block) in node.module.resources().iter().enumerate() {
                 if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
@@ -95,8 +94,8 @@ impl Planner<'_> {
         }
     }
 
-    fn objects_in_unread_modules(&self, stack: &Stack) -> Vec<SearchableObject> {
-        let changed = stack.rows.iter().filter(|row| row.may_leave_searches());
+    fn objects_in_unread_modules(&self, stack: &Stack, changed: &[RowId]) -> Vec<SearchableObject> {
+        let changed = changed.iter().map(|row| &stack.rows[*row]);
         let types = BTreeSet::from_iter(changed.map(|row| &*row.address.resource_type));
         let successors = self.successors_in_unread_modules(&types).into_iter();
         let objects = successors.filter_map(|successor| {

@@ -23,14 +23,6 @@ impl ResourceChange {
         properties.generate_id();
         Some(properties)
     }
-
-    /// Whether the plan removes a property of an object that stays, or gives it another value.
-    pub(super) fn loses_property(&self) -> bool {
-        let before = self.before.as_ref();
-        let recorded = before.and_then(|before| before.row.attributes.properties.as_deref());
-        let both = self.updated_properties().zip(recorded);
-        both.is_some_and(|(updated, recorded)| updated.loses_any(recorded))
-    }
 }
 
 impl ChangedObject {
