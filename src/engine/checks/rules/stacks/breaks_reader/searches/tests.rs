@@ -1,6 +1,9 @@
+use std::fs;
+
 use serde_json::{Value, json};
 
-use crate::engine::checks::{self, Finding, Severity};
+use crate::engine::analysis::Analyzer;
+use crate::engine::checks::{self, Finding, Findings, Severity};
 use crate::fixture::{Fixture, check};
 
 const EC2: &str = "arn:aws:ec2:eu-west-1:111122223333";
@@ -331,6 +334,37 @@ fn a_real_plan_has_the_tags_after_the_apply() {
             titles_with_plan(actions, after, unknown),
             expected,
             "{case}"
+        );
+    }
+}
+
+#[test]
+fn the_finding_follows_the_tag_the_file_behind_it_and_the_search() {
+    let from_file = vpc("x", "tags = { Name = file(\"name.txt\") }");
+    let fixture = Fixture::new(&single(&vpc("x", MAIN), MAIN, ""));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let settings = Default::default();
+    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
+    let state = fs::read_to_string(fixture.path("b/terraform.tfstate")).unwrap();
+    for (file, text, is_hidden) in [
+        ("a/main.tf", &*vpc("x", CORE), true),
+        ("a/name.txt", "main", true),
+        ("a/main.tf", &from_file, false),
+        ("a/name.txt", "another", true),
+        ("b/terraform.tfstate", r#"{"version": 4}"#, false),
+        ("b/terraform.tfstate", &state, true),
+        ("a/main.tf", &vpc("x", MAIN), false),
+    ] {
+        fs::write(fixture.path(file), text).unwrap();
+        workspace.reload();
+        let (snapshot, diff) = analyzer.update(&mut workspace);
+        findings.update_single_stack(&snapshot, &diff, &settings);
+        findings.update_cross_stack(&snapshot);
+        let mut found = findings.by_file().all();
+        assert_eq!(
+            found.any(|it| it.title == HIDES),
+            is_hidden,
+            "{file}: {text}"
         );
     }
 }
