@@ -167,7 +167,9 @@ impl OlderSnapshot {
 /// A stack that the cache left unplanned reads no files.
 fn reads_changed_file(stack: &LazyStack, overlay: &Overlay) -> bool {
     let planned = stack.if_planned().into_iter();
-    let mut paths = planned.flat_map(|stack| stack.footprint.files.keys());
+    let mut paths = planned
+        .flat_map(|stack| stack.read_files())
+        .flat_map(|files| files.keys());
     paths.any(|path| overlay.affects(path))
 }
 

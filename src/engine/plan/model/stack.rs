@@ -162,14 +162,17 @@ impl Stack {
     }
 
     pub(crate) fn file_dependencies_unchanged(&self) -> bool {
+        self.read_files().all(are_unchanged) && self.suits_tool(|| self.read_tool())
+    }
+
+    /// The files that its plan has read, and those that later queries have read.
+    pub(crate) fn read_files(&self) -> impl Iterator<Item = &FileStamps> {
         let later = [
             self.indexes.id_arguments.get().map(|(_, files)| files),
             self.indexes.future_uses.get().map(|(_, files)| files),
             self.indexes.searchable_objects.get().map(|it| &it.files),
         ];
-        are_unchanged(&self.footprint.files)
-            && later.into_iter().flatten().all(are_unchanged)
-            && self.suits_tool(|| self.read_tool())
+        later.into_iter().flatten().chain([&self.footprint.files])
     }
 
     /// The states whose outputs it may evaluate, sorted.
