@@ -178,6 +178,14 @@ mod tests {
     }
 
     #[test]
+    fn a_repeated_environment_variable_is_no_mistake() {
+        let text = "#- gantrycd.hcl\nenvironment = { A = \"1\", A = \"2\" }\n";
+        let snapshot = Fixture::new(text).snapshot();
+        assert!(crate::engine::checks::run(&snapshot, &Settings::default()).is_empty());
+        assert_eq!(snapshot.settings().environment("a")["A"], "2");
+    }
+
+    #[test]
     fn escapes_in_labels_and_texts_are_decoded() {
         let text = r#"#- gantrycd.hcl
 environment = { A = "$${b} \u00e9\n" }

@@ -1,7 +1,5 @@
 //! Checks one value against the type of its key.
 
-use std::collections::HashSet;
-
 use hcl::Value;
 
 use crate::inputs::settings::constants::{constant_text, find_unknown};
@@ -160,18 +158,16 @@ impl<'a> SettingsValidator<'a> {
         is_object
     }
 
-    /// Reads an object whose keys the user chooses. `read` gets each entry with its value.
+    /// Reads an object whose keys the user chooses. `read` gets each entry with its value. As in
+    /// HCL, the last value of a repeated key counts.
     pub(super) fn read_map(
         &mut self,
         object: &'a Expression,
         read: impl Fn(&mut Self, SettingsItem<'a>, &'a Expression) -> Option<Value>,
     ) -> Value {
-        let mut seen = HashSet::new();
         let mut entries = Vec::new();
         for item in self.object_items(object.entries()) {
-            if !seen.insert(item.name) {
-                self.report_repeated_key(&item);
-            } else if let ItemContent::Value(written) = item.content
+            if let ItemContent::Value(written) = item.content
                 && let Some(value) = read(self, item, written)
             {
                 self.path.push(item.name);
