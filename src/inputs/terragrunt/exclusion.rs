@@ -11,14 +11,14 @@ const APPLY_ACTIONS: [&str; 3] = ["apply", "all", "all_except_output"];
 
 /// Each field is `None` if no file sets it.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Exclusion {
+pub(super) struct UnitExclusion {
     may_skip: Option<bool>,
     /// Whether `if` of the `exclude` block may be true.
     may_exclude: Option<bool>,
     may_list_apply: Option<bool>,
 }
 
-impl Exclusion {
+impl UnitExclusion {
     pub(super) fn read(scope: &FileScope, body: &Body) -> Self {
         let block = body.blocks("exclude").next();
         let argument = |name| scope.attribute(&block?.body, name);

@@ -6,7 +6,7 @@ use crate::language::eval::{Location, Value, ValueData, ValueEntry, ValueOrigin}
 use crate::language::syntax::{Body, NestedBlock};
 
 use super::dependent_inputs::{DependentInput, find_dependent_inputs};
-use super::exclusion::Exclusion;
+use super::exclusion::UnitExclusion;
 use super::file::label;
 use super::gap::UnitGap;
 use super::hooks::Hook;
@@ -45,7 +45,7 @@ pub(super) struct Sections {
     /// The lists in `dependencies` blocks.
     pub(super) dependency_paths: Vec<Located>,
     pub(super) output_references: Vec<OutputReference>,
-    pub(super) exclusion: Exclusion,
+    pub(super) exclusion: UnitExclusion,
     pub(super) hooks: Vec<Hook>,
     /// Whether `exclude_from_copy` may leave out files of the root module.
     pub(super) may_omit_files: bool,
@@ -66,7 +66,7 @@ impl Sections {
             dependent_inputs: find_dependent_inputs(scope, body),
             download_directory: scope.attribute(body, "download_dir"),
             remote_state: located(body, "remote_state"),
-            exclusion: Exclusion::read(scope, body),
+            exclusion: UnitExclusion::read(scope, body),
             ..Self::default()
         };
         if let Some(generate) = located(body, "generate") {

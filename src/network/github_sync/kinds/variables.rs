@@ -22,12 +22,12 @@ use super::{KindId, Prune, SettingKind};
 pub(super) struct VariablesKind;
 
 /// The values of one scope, by stored name.
-type ScopeValues = BTreeMap<String, String>;
+type VariableValues = BTreeMap<String, String>;
 
 impl SettingKind for VariablesKind {
     type Desired = Vec<ManagedScope>;
     /// The values of each requested scope.
-    type Current = Vec<ScopeValues>;
+    type Current = Vec<VariableValues>;
 
     const ID: KindId = KindId::Variables;
     const DEPENDS_ON: &'static [KindId] = &[KindId::Environments];
@@ -62,7 +62,7 @@ impl SettingKind for VariablesKind {
 }
 
 /// An environment that does not exist yet has no variables.
-fn read_scope(api: &dyn SettingsApi, scope: &SettingScope) -> ApiResult<ScopeValues> {
+fn read_scope(api: &dyn SettingsApi, scope: &SettingScope) -> ApiResult<VariableValues> {
     let variables = api.list_variables(scope)?.into_iter().flatten();
     let entries = variables.map(|variable| (stored_variable_name(&variable.name), variable.value));
     Ok(entries.collect())
@@ -90,7 +90,11 @@ pub(super) fn export_scope(api: &dyn SettingsApi, scope: &SettingScope) -> ApiRe
     Ok(items.collect())
 }
 
-fn diff_scope(managed: &ManagedScope, current: &ScopeValues, prune: Prune) -> Vec<SettingChange> {
+fn diff_scope(
+    managed: &ManagedScope,
+    current: &VariableValues,
+    prune: Prune,
+) -> Vec<SettingChange> {
     let change = |name, path, before: Option<String>, after: Option<String>| SettingChange {
         kind: KindId::Variables,
         action: match (&before, &after) {
