@@ -152,11 +152,17 @@ fn affected_prints_a_matrix_and_the_files_that_it_cannot_assign() {
     });
     assert_eq!(
         affected("a/main.tf"),
-        json!({ "version": 1, "stacks": [stack], "unused_files": [], "order_cycles": [] })
+        json!({
+            "version": 1, "stacks": [stack], "unused_files": [],
+            "deleted_stacks": [], "order_cycles": [],
+        })
     );
     assert_eq!(
         affected("other/prod.tfvars"),
-        json!({ "version": 1, "stacks": [], "unused_files": ["other/prod.tfvars"], "order_cycles": [] })
+        json!({
+            "version": 1, "stacks": [], "unused_files": ["other/prod.tfvars"],
+            "deleted_stacks": [], "order_cycles": [],
+        })
     );
 }
 
