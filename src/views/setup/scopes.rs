@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use crate::base::cache::Digest;
+use crate::base::text::join_with;
 use crate::base::text::{count_noun, without_hash_comments};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::scope_fix::{NewScopes, add_scopes, scope_block};
@@ -70,24 +71,32 @@ impl Proposal {
     pub(crate) fn add_scopes(&mut self, snapshot: &Snapshot) -> Option<SettingsEdit> {
         let evidence = ScopeEvidence::new(snapshot);
         let mut guesses: BTreeMap<ScopeGuess, BTreeSet<&str>> = BTreeMap::new();
+        let (mut open_keys, mut open_stacks) = (BTreeSet::new(), BTreeSet::new());
         for stack in snapshot.stacks.iter_lazy() {
             let names = stack.force().new_names.iter();
             for key in BTreeSet::from_iter(names.flat_map(|name| &name.missing_scope)) {
                 match evidence.guess(stack, key) {
                     Some(guess) => _ = guesses.entry(guess).or_default().insert(&stack.name),
-                    None => self.ask(describe_question(key), &stack.name),
+                    None => {
+                        open_keys.insert(key);
+                        open_stacks.insert(&stack.name);
+                    }
                 }
             }
+        }
+        let question = describe_question(&open_keys);
+        for stack in open_stacks {
+            self.ask(&question, stack);
         }
         write_guesses(snapshot, &guesses)
     }
 }
 
-fn describe_question(key: &ScopeKey) -> String {
+fn describe_question(keys: &BTreeSet<&ScopeKey>) -> String {
     format!(
-        "No file shows where the provider `{}` works, so the names of new resources are not \
-         compared. Set `scopes` to an id, or to a label that you choose",
-        key.as_str()
+        "No file shows the scope of {}, so the names of new resources are not compared. Set \
+         `scopes` to an id, or to a label that you choose",
+        join_with("and", keys.iter().map(|key| format!("`{}`", key.as_str())))
     )
 }
 
