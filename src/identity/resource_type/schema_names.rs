@@ -50,7 +50,9 @@ pub(crate) fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
         }
         match name {
             _ if own.is_empty() && !has_own_rules(name, row) => {}
-            "google_iam_policy" => blocks.push((format!("data.{name}"), own)),
+            "aws_ssoadmin_instances" | "google_iam_policy" => {
+                blocks.push((format!("data.{name}"), own))
+            }
             _ => blocks.push((name.to_owned(), own)),
         }
     }
