@@ -211,6 +211,11 @@ impl ResourceType {
         Some(self.attributes_with_id(&id.ok()?))
     }
 
+    /// Whether all regions have the same objects of this type.
+    pub(crate) fn is_global(&self) -> bool {
+        self.id_lacks.contains(&PlacementPart::Region)
+    }
+
     pub(crate) fn has_short_id(&self) -> bool {
         self.short_id.is_some()
     }

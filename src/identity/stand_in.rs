@@ -4,9 +4,15 @@
 //! row of the organization index may have one.
 
 use std::fmt::Write as _;
+use std::hash::Hash;
+
+use crate::base::cache::Digest;
 
 const START: char = '‹';
 const END: char = '›';
+
+/// Starts the stand-in for the result of a data source. No other stand-in has a `?`.
+const LOOKUP_START: &str = "‹?";
 
 /// Stands for an unknown part of the placement of one provider configuration.
 pub(crate) const UNKNOWN_PART: &str = "‹›";
@@ -22,6 +28,16 @@ pub(crate) fn stand_in(name: &str) -> String {
     }
     text.push(END);
     text
+}
+
+/// Stands for the id of the object that a data source finds with this question.
+pub(crate) fn lookup_stand_in(question: impl Hash) -> String {
+    format!("{LOOKUP_START}{}{END}", Digest::new(question).to_hex())
+}
+
+/// Whether a text has a [`lookup_stand_in`]. It may then equal a text that looks different.
+pub(crate) fn has_lookup_stand_in(text: &str) -> bool {
+    !text.is_ascii() && text.contains(LOOKUP_START)
 }
 
 pub(crate) fn is_stand_in(text: &str) -> bool {

@@ -171,11 +171,12 @@ impl Stack {
         if row.address.mode == Mode::Data || is_deposed || self.is_ignored(row.resource_id) {
             return ResourceCoverage::LeftOut;
         }
-        let is_known = row.recorded_claim().or(row.planned_claim()).is_some()
-            || row.short_id.is_some()
-            || !overlap_uses_of_row(&self.overlap_uses, id).is_empty();
-        let mut gap = None;
-        if !is_known {
+        let uses = overlap_uses_of_row(&self.overlap_uses, id);
+        let has_id =
+            row.recorded_claim().or(row.planned_claim()).is_some() || row.short_id.is_some();
+        let has_only_lookups = !has_id && uses.iter().all(|used| used.has_lookup());
+        let mut gap = has_only_lookups.then_some(GapReason::NoState);
+        if !has_id && uses.is_empty() {
             let resource_type = &row.address.resource_type;
             let source = match record {
                 Some(record) => record.row.provider.clone(),

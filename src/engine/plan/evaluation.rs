@@ -11,6 +11,7 @@ mod equal_expressions;
 mod failures;
 mod instances;
 mod literals;
+mod lookups;
 mod nested_blocks;
 mod object_references;
 mod patterns;

@@ -9,6 +9,7 @@ use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher13;
 use smallvec::{SmallVec, smallvec};
 
+use crate::identity::stand_in::has_lookup_stand_in;
 use crate::identity::template::{NormalForm, ValueTemplate, normalize};
 use crate::identity::{IdHash, PlacementPart, Realm};
 
@@ -163,7 +164,7 @@ impl OverlapRule {
         let parts: Vec<_> = self
             .entry
             .iter()
-            .map(|part| part.evaluate(source, key_value))
+            .map(|part| part.evaluate(source, entry_value))
             .collect();
         let mut entries: Vec<Vec<Option<&str>>> = vec![Vec::new()];
         for values in &parts {
@@ -224,6 +225,7 @@ fn describe_input(input: KeyInput, forms: &[NormalForm], source: KeySource) -> O
     };
     let value = source(input).into_iter().next()??;
     let is_shown = !is_hashed(&value)
+        && !has_lookup_stand_in(&value)
         && !is_personal(&value, forms)
         && !normalize(value.clone(), forms).is_empty();
     is_shown.then(|| format!("{name} {value:?}"))
@@ -247,6 +249,14 @@ pub(super) fn stored_value<'a>(text: &'a str, forms: &[NormalForm]) -> Option<Co
 /// Whether a recorded value is only the hash of the real one.
 pub(super) fn is_hashed(text: &str) -> bool {
     text.starts_with(HASH_PREFIX)
+}
+
+/// A list removes an entry that differs from its own, and the stand-in for a lookup cannot prove that.
+fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
+    if has_lookup_stand_in(&text) {
+        return smallvec![None];
+    }
+    key_value(text, forms)
 }
 
 /// The normal form of a value, or the hash of that form if the value may name a person.

@@ -14,6 +14,17 @@ use crate::language::syntax::{Expression, ExpressionKind, NestedBlock, parse_exp
 
 use super::{BlockRef, ConfigFile};
 
+/// Terraform reads these arguments and nested blocks itself, so the provider never gets them.
+pub(crate) const META_ARGUMENTS: [&str; 7] = [
+    "connection",
+    "count",
+    "depends_on",
+    "for_each",
+    "lifecycle",
+    "provider",
+    "provisioner",
+];
+
 /// A block, and the blocks of override files that change it.
 #[derive(Clone, Debug)]
 pub struct MergedBlock {
@@ -99,6 +110,16 @@ impl MergedBlock {
                     .map(|it| it.name.text.as_str().into()),
             );
         }
+        names
+    }
+
+    /// For a resource: the names of the arguments and nested blocks that its provider gets.
+    pub(crate) fn provider_arguments(&self) -> BTreeSet<Box<str>> {
+        let mut names = self.attribute_names();
+        for body in self.parts().map(BlockRef::body) {
+            names.extend(body.blocks.iter().map(|it| it.effective_keyword().into()));
+        }
+        names.retain(|name| !META_ARGUMENTS.contains(&&**name));
         names
     }
 

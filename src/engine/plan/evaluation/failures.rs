@@ -3,27 +3,18 @@
 use std::collections::BTreeSet;
 
 use crate::identity::naming::NamedObjects;
-use crate::inputs::config::{Argument, MergedBlock};
+use crate::inputs::config::{Argument, META_ARGUMENTS, MergedBlock};
 use crate::language::eval::{Location, Type, Value, ValueData, try_evaluate};
 use crate::language::syntax::{Body, Expression, NestedBlock};
 
 use super::scope::EvaluationScope;
 use super::{BlockInstances, Evaluation, InstanceId, Repetition};
 
-/// The parts of a block that are no values, or that a plan may skip. JSON has nested blocks as
-/// arguments, and `//` as a comment.
-const SKIPPED_PARTS: &[&str] = &[
-    "count",
-    "for_each",
-    "provider",
-    "providers",
-    "depends_on",
-    "lifecycle",
-    "provisioner",
-    "connection",
-    "dynamic",
-    "//",
-];
+/// Whether a part of a block is no value, or a plan may skip it. JSON has nested blocks as arguments,
+/// and `//` as a comment.
+fn is_skipped(name: &str) -> bool {
+    META_ARGUMENTS.contains(&name) || matches!(name, "providers" | "dynamic" | "//")
+}
 
 impl Evaluation<'_> {
     /// Evaluates all blocks that certainly have an instance. Also checks the types for variables,
@@ -107,7 +98,7 @@ impl FailureFinder<'_> {
         };
         let (names, base) = (block.attribute_names(), block.base());
         for repetition in &known.all {
-            for name in names.iter().filter(|it| !SKIPPED_PARTS.contains(&&***it)) {
+            for name in names.iter().filter(|it| !is_skipped(it)) {
                 let argument = block
                     .attribute(name)
                     .filter(|it| !may_have_dynamic_block(it));
@@ -133,7 +124,7 @@ impl FailureFinder<'_> {
         refuses: ArgumentTest,
     ) {
         let (keyword, body) = (block.effective_keyword(), &block.body);
-        if SKIPPED_PARTS.contains(&keyword) {
+        if is_skipped(keyword) {
             return;
         }
         if !block.is_dynamic() {

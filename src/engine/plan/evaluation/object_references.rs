@@ -67,10 +67,11 @@ impl<'a> Evaluation<'a> {
             }
             (_, None) => {
                 let recorded = objects.get(&self.instance_address(resource)?).copied();
-                let is_new = recorded.is_none() && mode == Mode::Managed;
-                let predicted = is_new
-                    .then(|| self.object(resource.clone()).predict_id())
-                    .flatten();
+                let predicted = match (recorded, mode) {
+                    (Some(_), _) => None,
+                    (None, Mode::Managed) => self.object(resource.clone()).predict_id(),
+                    (None, Mode::Data) => return self.looked_up_reference(resource, name),
+                };
                 OverlapType::recorded_reference(recorded.or(predicted.as_ref())?, name)
                     .map(Value::text)
             }

@@ -1,7 +1,7 @@
 //! Resolves references to resources and module outputs.
 
 use crate::identity::{InstanceKey, Mode};
-use crate::inputs::config::MergedBlock;
+use crate::inputs::config::{META_ARGUMENTS, MergedBlock};
 use crate::language::eval::{ResolvedReference, Value, ValueData, ValueEntry};
 
 use super::computed::computed_attributes;
@@ -101,8 +101,7 @@ impl Evaluation<'_> {
         resource: &MergedBlock,
         attribute: &str,
     ) -> Value {
-        const META: &[&str] = &["count", "for_each", "provider", "depends_on"];
-        if META.contains(&attribute) {
+        if META_ARGUMENTS.contains(&attribute) {
             return Value::unknown();
         }
         let computed = || {

@@ -33,7 +33,7 @@ pub(crate) struct OverlapUse {
 }
 
 /// The parts of a use that most uses lack.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct UseDetails {
     /// The entries of a list, or those that a child stands for.
     pub entries: Box<[ListEntry]>,
@@ -41,6 +41,8 @@ pub(crate) struct UseDetails {
     pub description: Box<str>,
     /// Set for a slot whose key has a scope, and for any key with a label.
     pub scope: Option<KeyScope>,
+    /// Whether a stand-in for the result of a data source was needed. No state has such a key.
+    pub has_lookup: bool,
 }
 
 impl OverlapUse {
@@ -48,8 +50,7 @@ impl OverlapUse {
     pub(crate) fn from_published(row: RowId, published: &PublishedOverlap) -> Option<Self> {
         let details = (!published.entries.is_empty()).then(|| UseDetails {
             entries: published.entries[..].into(),
-            description: Box::default(),
-            scope: None,
+            ..UseDetails::default()
         });
         Some(Self {
             row,
@@ -83,6 +84,11 @@ impl OverlapUse {
     /// Whether the key has a label, so that it means nothing to other repositories.
     pub(crate) fn has_label(&self) -> bool {
         self.scope().is_some_and(|it| is_stand_in(&it.scope))
+    }
+
+    /// See [`UseDetails::has_lookup`].
+    pub(crate) fn has_lookup(&self) -> bool {
+        self.details.as_ref().is_some_and(|it| it.has_lookup)
     }
 
     /// The same use in a realm.

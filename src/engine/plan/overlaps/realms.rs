@@ -53,10 +53,12 @@ impl<'a> RealmFinder<'a> {
         Self {
             stack,
             configuration: configured.map(|(it, tree)| {
-                (
-                    it,
-                    StackConfigReader::new(tree, it.evaluations.with_defaults),
-                )
+                let evaluation = if stack.completeness.lacks_var_files() {
+                    it.evaluations.without_defaults
+                } else {
+                    it.evaluations.with_defaults
+                };
+                (it, StackConfigReader::new(tree, evaluation))
             }),
             providers: FxHashMap::default(),
         }

@@ -13,7 +13,7 @@ use crate::identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
 };
-use crate::identity::stand_in::{UNKNOWN_PART, is_stand_in};
+use crate::identity::stand_in::{UNKNOWN_PART, has_lookup_stand_in, is_stand_in};
 use crate::identity::template::as_flag;
 use crate::identity::{
     Address, IdHash, IdentityRegistry, Mode, PlacementPart, ProviderRules, ResourceType, SENSITIVE,
@@ -91,6 +91,7 @@ impl<'a> OverlapFinder<'a> {
             stack: self.stack,
             configuration: self.configuration,
             row,
+            has_lookup: Cell::new(false),
         };
         if let Some(published) = self.stack.published_overlaps(row.position) {
             return uses.extend(published.iter().filter_map(|it| reader.published_use(it)));
@@ -149,6 +150,8 @@ struct RowReader<'a, 'c> {
     stack: &'a StackContext,
     configuration: Option<&'a StackConfiguration<'c>>,
     row: &'a OverlapRow<'a>,
+    /// See [`UseDetails::has_lookup`].
+    has_lookup: Cell<bool>,
 }
 
 impl<'a> RowReader<'a, '_> {
@@ -206,6 +209,7 @@ impl<'a> RowReader<'a, '_> {
                 scope,
                 entries: entries.into(),
                 description: description.unwrap_or_default().into(),
+                has_lookup: self.has_lookup.get(),
             });
             uses.push(OverlapUse {
                 row: self.row.position,
@@ -282,8 +286,7 @@ impl<'a> RowReader<'a, '_> {
             let cleared = (action == Action::Destroy && rule.clears).then(Vec::new);
             used.details = Some(Arc::new(UseDetails {
                 entries: self.list_entries(rule).or(cleared)?.into(),
-                description: Box::default(),
-                scope: None,
+                ..UseDetails::default()
             }));
         }
         used.action = self.limit_removal(rule, action);
@@ -449,7 +452,11 @@ impl<'a> RowReader<'a, '_> {
     fn new_argument(&self, path: &str) -> KeyValues<'a> {
         let configured = || Some(self.configuration?.argument(self.row.address, path));
         let planned = self.argument_in_plan(path).filter(|it| !it.contains(&None));
-        planned.or_else(configured).unwrap_or_else(values::unknown)
+        let found = planned.or_else(configured).unwrap_or_else(values::unknown);
+        if found.iter().flatten().any(|it| has_lookup_stand_in(it)) {
+            self.has_lookup.set(true);
+        }
+        found
     }
 
     /// The argument of an object that stays. `None` if the apply may ignore it.

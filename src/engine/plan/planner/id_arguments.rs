@@ -3,24 +3,12 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde_json::Value as Json;
 
-use crate::engine::plan::evaluation::BlockInstance;
 use crate::engine::plan::model::{IdArgument, Stack};
 use crate::identity::{Address, IdHash, Mention, MentionKind, Mode, can_mention, find_ids};
 use crate::inputs::config::MergedBlock;
 use crate::language::eval::{Location, Value};
 
 use super::Planner;
-
-/// Terraform reads these itself, so the provider never gets them.
-const META_ARGUMENTS: [&str; 7] = [
-    "connection",
-    "count",
-    "depends_on",
-    "for_each",
-    "lifecycle",
-    "provider",
-    "provisioner",
-];
 
 impl Planner<'_> {
     /// Evaluates all arguments, which is slow. Sorted by id, and without the stack's own objects.
@@ -67,8 +55,8 @@ impl Planner<'_> {
             return Vec::new();
         };
         let mut mentions = Vec::new();
-        for name in argument_names(&instance) {
-            if META_ARGUMENTS.contains(&&*name) || !can_mention(&address.resource_type, &name) {
+        for name in instance.block.provider_arguments() {
+            if !can_mention(&address.resource_type, &name) {
                 continue;
             }
             let ids = find_ids_in(&evaluation.argument_or_blocks(&instance, &name));
@@ -80,14 +68,6 @@ impl Planner<'_> {
         }
         mentions
     }
-}
-
-/// The names of the arguments and of the nested blocks.
-fn argument_names(instance: &BlockInstance) -> impl Iterator<Item = Box<str>> + use<> {
-    let mut names = instance.block.attribute_names();
-    let body = instance.block.base().body();
-    names.extend(body.blocks.iter().map(|it| it.effective_keyword().into()));
-    names.into_iter()
 }
 
 /// The value of an argument, or the keyword of the first nested block with this name.

@@ -127,6 +127,7 @@ impl<'a> Planner<'a> {
             Some((Mode::Managed, ..)) => true,
             Some((Mode::Data, data_type, _)) => {
                 self.stack.completeness.is_root_module()
+                    && !self.stack.completeness.lacks_var_files()
                     && !block.base().is_opted_out()
                     && (lookup_argument(block).is_some_and(|name| block.contains_word(name))
                         || ResourceType::find(data_type).has_short_id())
@@ -259,7 +260,11 @@ impl<'a> Planner<'a> {
         let attributes = self.predict_attributes(&address);
         if attributes.is_some() || self.needs_tags() {
             let configured = self.reader.instance_config(id, instance, None);
-            let claim = self.declared_claim(&address, &configured, attributes);
+            let claim = if self.stack.completeness.lacks_var_files() {
+                self.claim_without_defaults(id, &address, attributes)
+            } else {
+                self.declared_claim(&address, &configured, attributes)
+            };
             if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
                 let change = Change {
                     on_conflict: self.on_conflict(&address),
@@ -285,6 +290,19 @@ impl<'a> Planner<'a> {
             new.without_identity
                 .push(ResolvedRow::planned(address, change, Some(id)));
         }
+    }
+
+    /// The identity that a new resource will claim, whichever values the variables get.
+    fn claim_without_defaults(
+        &mut self,
+        id: ResourceId,
+        address: &Address,
+        attributes: Option<RowAttributes>,
+    ) -> Option<Identity> {
+        let reader = &mut self.reader_without_defaults;
+        let configured = reader.resource_config(id, address, None);
+        let claim = self.declared_claim(address, &configured, attributes);
+        claim.filter(|_| self.is_declared(address))
     }
 
     /// The identity that a new resource will claim: a declared id, or the id in `attributes`.

@@ -85,10 +85,13 @@ impl Completeness {
 
     /// Whether the configuration is applied as it is, without a caller that gives it values.
     pub(crate) fn is_root_module(self) -> bool {
-        !matches!(
-            self.inputs,
-            Extent::Partial(InputsGap::MayBeModule | InputsGap::MissingVarFiles)
-        )
+        self.inputs != Extent::Partial(InputsGap::MayBeModule)
+    }
+
+    /// Whether it is one environment of a directory, and its own values are not known. No default
+    /// counts then, not even in a tag.
+    pub(crate) fn lacks_var_files(self) -> bool {
+        self.inputs == Extent::Partial(InputsGap::MissingVarFiles)
     }
 
     /// Whether the stack certainly creates real objects. A `provider` block is no proof, because

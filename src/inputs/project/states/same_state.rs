@@ -34,6 +34,9 @@ pub(crate) enum SameStateReason {
     DefaultWorkspace,
     /// The state in its directory may belong to its backend file.
     BackendFile,
+    /// It is another environment of the other stack's directory. Neither a state nor a variable file
+    /// shows that it is applied too, so its backend may serve only for plans.
+    OtherEnvironment,
     /// The other stack calls it as a module, and Terraform ignores the backend of a called module.
     CalledModule,
     /// It is the other stack's directory in a git worktree or a clone below the root.
@@ -53,6 +56,7 @@ pub(crate) struct StateIdentity {
     pub(crate) unit_address: Option<StateAddress>,
     backend: Option<BackendDigest>,
     may_have_partial_backend: bool,
+    lacks_var_files: bool,
     /// The file with the state, or with its inventory. `None` without a state.
     file: Option<Arc<Path>>,
     lineage: Option<Box<str>>,
@@ -125,6 +129,7 @@ impl StateIdentity {
             unit_address: stack.unit_address(),
             backend: stack.backend.as_deref().map(BackendDigest::new),
             may_have_partial_backend: stack.may_have_partial_backend(),
+            lacks_var_files: stack.completeness.lacks_var_files(),
             file: state.map(|state| state.path.clone()),
             lineage: state.and_then(|state| state.file.lineage.clone()),
             is_applied: state.is_some() && stack.records().len() > 0 || stack.plan.is_some(),
@@ -147,6 +152,7 @@ impl StateIdentity {
             unit_address: None,
             backend: None,
             may_have_partial_backend: false,
+            lacks_var_files: false,
             file: Some(path),
             lineage: None,
             is_applied: true,
@@ -224,9 +230,10 @@ impl StateIdentity {
                 .then_some(SameStateReason::StateOnly)
         } else if self.directory == other.directory && self.origin.suffix().is_none() {
             Some(SameStateReason::DefaultWorkspace)
+        } else if self.directory == other.directory && other.origin.suffix().is_none() {
+            (self.origin.is_backend_file()).then_some(SameStateReason::BackendFile)
         } else if self.directory == other.directory {
-            (self.origin.is_backend_file() && other.origin.suffix().is_none())
-                .then_some(SameStateReason::BackendFile)
+            (self.lacks_var_files).then_some(SameStateReason::OtherEnvironment)
         } else if other.modules.contains(&self.directory) && self.unit_address.is_none() {
             Some(SameStateReason::CalledModule)
         } else {
@@ -253,7 +260,14 @@ impl StateIdentity {
         match reason {
             // Of two stacks without a state, the first counts.
             SameStateReason::Address | SameStateReason::Backend => {
-                self.file.is_none() && (other.file.is_some() || other.stack < self.stack)
+                // Stacks with their own `workspace_key_prefix` share only the unused `default`.
+                let patterns =
+                    (self.workspace_pattern.as_ref()).zip(other.workspace_pattern.as_ref());
+                let is_second = other.stack < self.stack && patterns.is_none_or(|(a, b)| a == b);
+                self.file.is_none() && (other.file.is_some() || is_second)
+            }
+            SameStateReason::OtherEnvironment => {
+                other.is_applied || !other.lacks_var_files || other.stack < self.stack
             }
             _ if claim.is_declared => false,
             SameStateReason::StateOnly | SameStateReason::Checkout => claim.has_same_address,

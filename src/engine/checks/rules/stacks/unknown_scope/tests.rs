@@ -341,3 +341,5 @@ fn a_host_name_of_azure_needs_no_subscription() {
     let files = applied("a", &[&one], row) + &stack("b", &[&other]);
     assert_eq!(findings(&files, ""), "b same-slot");
 }
+
+mod copies;

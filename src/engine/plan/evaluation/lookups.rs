@@ -1,0 +1,85 @@
+//! Names the object that a data source finds, in a stack without a state.
+//!
+//! Some ids follow from the arguments. For the others, a stand-in takes the place of the id: equal
+//! arguments find the same object in one scope and region.
+
+use crate::identity::overlap::OverlapType;
+use crate::identity::stand_in::lookup_stand_in;
+use crate::identity::{PlacementPart, ResourceType, RowAttributes};
+use crate::language::eval::{Value, value_to_json};
+
+use super::planned_object::ConfiguredObject;
+use super::{BlockInstance, Evaluation, PlannedObject};
+
+impl Evaluation<'_> {
+    /// An attribute by which other blocks refer to the object of a data source.
+    pub(super) fn looked_up_reference(&self, data: &BlockInstance, name: &str) -> Option<Value> {
+        let has_state = self.stack.state.is_some() && self.stack.assumed.is_none();
+        if has_state || !data.block.is_complete() {
+            return None;
+        }
+        let lookup = Lookup::new(self.object(data.clone()));
+        if let Some(attributes) = lookup.predict_id() {
+            return OverlapType::recorded_reference(&attributes, name).map(Value::text);
+        }
+        match name.rsplit('_').next()? {
+            "id" | "arn" => Some(Value::text(&lookup.stand_in()?)),
+            "arns" => Some(Value::texts([&*lookup.stand_in()?])),
+            _ => None,
+        }
+    }
+}
+
+/// One instance of a data source.
+struct Lookup<'a> {
+    object: ConfiguredObject<'a>,
+    /// Those that are not null, sorted by name.
+    arguments: Vec<(Box<str>, Value)>,
+}
+
+impl<'a> Lookup<'a> {
+    fn new(object: ConfiguredObject<'a>) -> Self {
+        let names = object.resource.block.provider_arguments().into_iter();
+        let arguments = names.filter_map(|name| {
+            let value = object.argument(&name);
+            (!value.is_null()).then_some((name, value))
+        });
+        Self {
+            arguments: arguments.collect(),
+            object,
+        }
+    }
+
+    /// The id, if the data source sets exactly the arguments in it. A further argument may select
+    /// another account. A missing one, such as the path of a role, can have any value.
+    fn predict_id(&self) -> Option<RowAttributes> {
+        let behavior = self.object.id_provider()?;
+        let known = ResourceType::find(self.object.resource_type());
+        let set = || self.arguments.iter().map(|(name, _)| &**name);
+        let inherited = PlacementPart::ALL.map(|part| behavior.placement_argument(part));
+        let is_given = |name| set().any(|it| it == name) || inherited.contains(&Some(name));
+        let is_in_id = |name| known.used_arguments().any(|it| it == name);
+        let is_exact = known.used_arguments().all(is_given) && set().all(is_in_id);
+        is_exact.then(|| self.object.predict_id())?
+    }
+
+    /// `None` if an argument or the placement is unknown, or if the provider may use an emulator.
+    fn stand_in(&self) -> Option<String> {
+        let (object, data_type) = (&self.object, self.object.resource_type());
+        let behavior = object.id_provider()?;
+        let scope = (object.placement(PlacementPart::Account)).or_else(|| object.label())?;
+        let is_regional = behavior.placement_argument(PlacementPart::Region).is_some()
+            && !ResourceType::find(data_type).is_global();
+        let region = if is_regional {
+            Some(object.placement(PlacementPart::Region)?)
+        } else {
+            None
+        };
+        let arguments = self.arguments.iter().map(|(name, value)| {
+            let is_visible = value.is_wholly_known() && !value.all_marks().is_sensitive();
+            Some((name, value_to_json(value).filter(|_| is_visible)?))
+        });
+        let arguments: Vec<_> = arguments.collect::<Option<_>>()?;
+        Some(lookup_stand_in((data_type, scope, region, arguments)))
+    }
+}
