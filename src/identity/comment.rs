@@ -49,6 +49,10 @@ static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
 /// Finds all directives in a comment. They may be surrounded by other text.
 pub(crate) fn parse_directives(comment: &str) -> Vec<IgnoreDirective> {
     let mut directives = Vec::new();
+    // The pattern is slow, and matches nearly all prose.
+    if !comment.contains(IDENTITY_TAG) && !comment.to_ascii_lowercase().contains("ignore") {
+        return directives;
+    }
     let mut start = 0;
     while let Some(found) = DIRECTIVE.captures_at(comment, start) {
         let directive = parse_directive(comment, &found);

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use serde::de::value::Error as FormError;
 use smallvec::SmallVec;
 
+use crate::base::text::split_at_byte;
 use crate::language::eval::{TextPattern, Value};
 
 use super::PlacementPart;
@@ -101,16 +102,18 @@ impl IdForm {
         Ok(id)
     }
 
-    /// The names in an id. The placement is left out: projects and regions have several spellings.
-    pub(super) fn names_in<'a>(
-        &'static self,
-        id: &'a str,
-    ) -> impl Iterator<Item = RecordedName<'a>> {
-        let values = self.split(id).into_iter().flatten();
-        values
+    /// Adds the names in an id. The placement is left out: projects and regions have several
+    /// spellings.
+    pub(super) fn add_names<'a>(&'static self, id: &'a str, names: &mut RecordedNames<'a>) {
+        for &(template, text) in self.split(id).as_deref().unwrap_or_default() {
             // Providers before 3.0 added `:*` to the ARN of a log group.
-            .filter(|(template, text)| placement_part(template).is_none() && !text.ends_with(":*"))
-            .filter_map(|(template, text)| RecordedName::new(template, text, self.is_path))
+            if placement_part(template).is_none()
+                && !text.ends_with(":*")
+                && let Some(name) = RecordedName::new(template, text, self.is_path)
+            {
+                names.push(name);
+            }
+        }
     }
 
     pub(super) fn placement_in<'a>(&self, id: &'a str, part: PlacementPart) -> Option<&'a str> {
@@ -172,9 +175,8 @@ fn length_in_path(template: &ValueTemplate, text: &str, separator: &str) -> Opti
 /// The length of the value at the start of `text`. `None` if its end is not certain.
 fn length_in_arn(template: &ValueTemplate, text: &str, following: &[FormPart]) -> Option<usize> {
     if let Some(part) = placement_part(template) {
-        return text
-            .find(':')
-            .filter(|length| *length > 0 || part != PlacementPart::Region);
+        let (field, _) = split_at_byte(text, b':')?;
+        return (!field.is_empty() || part != PlacementPart::Region).then_some(field.len());
     }
     let (name, _) = match following {
         [] => (text, ""),

@@ -123,9 +123,9 @@ impl<'a> NormalId<'a> {
     /// Hashes a start of the id, unless it stands for several objects or is a sentence.
     fn hash_until(&self, end: usize) -> Option<IdHash> {
         let text = &self.text[..end];
-        let is_exact = !text
-            .bytes()
-            .any(|it| matches!(it, 0..=b' ' | b'*' | b'?' | b'{'));
+        // Unlike `all`, `fold` lets the compiler test many bytes at once.
+        let is_plain = |it: u8| (it > b' ') & (it != b'*') & (it != b'?') & (it != b'{');
+        let is_exact = text.bytes().fold(true, |all, byte| all & is_plain(byte));
         is_exact.then(|| IdHash::new(text, self.is_regional))
     }
 

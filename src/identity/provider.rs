@@ -4,6 +4,7 @@ use super::behavior::DefaultBehavior;
 use super::mention::IdRules;
 use super::tables::TABLES;
 use super::{IdSource, IdentityRule, Mode, ProviderBehavior, TagScheme, aws, azurerm, google};
+use crate::base::text::split_at_byte;
 
 /// All known providers. Those with identity rules come first.
 pub(crate) const PROVIDERS: &[ProviderRules] = &[
@@ -118,9 +119,7 @@ impl ProviderRules {
 
     /// Whether a full source names this provider, or a mirror of it.
     pub(crate) fn has_source(&self, source: &str) -> bool {
-        source
-            .split_once('/')
-            .is_some_and(|(_, name)| self.sources.contains(&name))
+        split_at_byte(source, b'/').is_some_and(|(_, name)| self.sources.contains(&name))
     }
 
     /// Its full source in Terraform's registry. `None` for an unknown provider.

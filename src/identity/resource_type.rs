@@ -268,7 +268,9 @@ impl ResourceType {
                     .filter(|_| !text.is_empty() && text != SENSITIVE)
             }));
         } else if let Some(id) = self.recorded_id(row) {
-            names.extend(self.id.iter().flat_map(|form| form.names_in(id)));
+            self.id
+                .iter()
+                .for_each(|form| form.add_names(id, &mut names));
         }
         names.retain(|name| !self.uncompared.contains(&name.argument));
         names

@@ -16,6 +16,7 @@ use serde::Deserialize;
 use serde::de::value::Error as FormError;
 use smallvec::{SmallVec, smallvec};
 
+use crate::base::text::split_at_byte;
 use crate::language::eval::{KeyLookup, Value, ValueData};
 
 use super::PlacementPart;
@@ -87,6 +88,9 @@ impl ValueTemplate {
                     TemplateTerm::Input(input, forms) => {
                         for value in source(*input) {
                             match value {
+                                Some(text) if values.is_empty() => {
+                                    values = apply_forms(text, forms)
+                                }
                                 Some(text) => values.extend(apply_forms(text, forms)),
                                 None => values.push(None),
                             }
@@ -137,7 +141,7 @@ fn parse_term(text: &'static str) -> Result<TemplateTerm, FormError> {
 
 /// One known value, or none.
 pub(crate) fn known<'a>(text: Option<impl Into<Cow<'a, str>>>) -> KeyValues<'a> {
-    text.map(|text| Some(text.into())).into_iter().collect()
+    text.map_or_else(KeyValues::new, |text| KeyValues::from([Some(text.into())]))
 }
 
 pub(crate) fn unknown<'a>() -> KeyValues<'a> {
@@ -153,7 +157,7 @@ pub(crate) fn as_flag(values: &KeyValues) -> Option<bool> {
 
 /// Splits a path into its argument and the rest.
 pub(crate) fn split_path(path: &str) -> (&str, &str) {
-    path.split_once('.').unwrap_or((path, ""))
+    split_at_byte(path, b'.').unwrap_or((path, ""))
 }
 
 /// The texts at a path such as `condition.title`, in all elements of the lists on the way.
@@ -169,7 +173,7 @@ pub(crate) fn at_path<'a>(value: &Value, path: &str) -> KeyValues<'a> {
                 .collect()
         }
         _ if name.is_empty() => match value.to_visible_text() {
-            Some(text) => known(Some(text.to_string()).filter(|text| !text.is_empty())),
+            Some(text) => known(Some(String::from(&*text)).filter(|text| !text.is_empty())),
             None => unknown(),
         },
         ValueData::Object(_) | ValueData::Map(..) | ValueData::Partial(_) => {

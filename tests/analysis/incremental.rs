@@ -279,12 +279,16 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
             stack: stack.id,
             row,
         };
-        let instead = it.refactoring_block.as_ref().map(|it| it.block().header);
+        let instead = it
+            .extras
+            .refactoring_block
+            .as_ref()
+            .map(|it| it.block().header);
         let claims = (
             &it.claim,
             &it.change,
             &it.lookup,
-            &it.moved_to,
+            &it.extras.moved_to,
             it.resource_id,
         );
         let (place, group) = (snapshot.location(row), snapshot.duplicate_of(row));

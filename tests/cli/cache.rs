@@ -107,6 +107,31 @@ fn a_replaced_state_with_the_same_size_and_time_is_read_again() {
 
 #[cfg(unix)]
 #[test]
+fn a_destroyed_id_is_found_in_the_current_arguments_of_a_cached_stack() {
+    const DESTROYED: &str = "vpc-0123456789abcdef0";
+    let workspace = Workspace::new();
+    workspace.write("a/terraform.tfstate", &state(DESTROYED));
+    workspace.write("a/main.tf", "terraform {}\n");
+    workspace.write(
+        "b/subnet.tf",
+        &format!(
+            "variable \"at\" {{}}\nresource \"aws_subnet\" \"s\" {{\n  \
+             vpc_id = [\"{DESTROYED}\", \"vpc-0fedcba9876543210\"][var.at]\n}}\n"
+        ),
+    );
+    for (position, is_used) in [(1, false), (0, true)] {
+        workspace.write("b/terraform.tfvars", &format!("at = {position}\n"));
+        wait_until_cacheable();
+        let fresh = workspace.run(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))]);
+        assert_eq!(fresh.contains("aws_subnet.s"), is_used, "{fresh}");
+        // The first run fills the cache, and the second reads it.
+        assert_eq!(workspace.run(&[]), fresh);
+        assert_eq!(workspace.run(&[]), fresh);
+    }
+}
+
+#[cfg(unix)]
+#[test]
 fn no_value_and_no_key_of_an_output_is_stored() {
     let workspace = Workspace::new();
     let outputs = r#"{"outputs": {

@@ -52,7 +52,7 @@ fn resources_move_to_the_addresses_that_terraform_plans() {
     let (mut unknown, mut wrong) = (Vec::new(), Vec::new());
     for (at, row) in stack.rows.iter_enumerated() {
         let before = stack.address(at).to_string();
-        let after = match (&row.change.identity_after, &row.moved_to) {
+        let after = match (&row.change.identity_after, &row.extras.moved_to) {
             (IdentityAfter::Gone, _) => None,
             (_, Some(moved)) => Some(moved.to_string()),
             (_, None) => Some(before.clone()),
@@ -60,7 +60,7 @@ fn resources_move_to_the_addresses_that_terraform_plans() {
         match theirs.get(&before) {
             Some(expected) if *expected == after => {}
             // the analysis does not know that the resource will be removed
-            Some(None) if row.moved_to.is_none() => unknown.push(before),
+            Some(None) if row.extras.moved_to.is_none() => unknown.push(before),
             expected => wrong.push(format!("{before}: {after:?}, not {expected:?}")),
         }
     }

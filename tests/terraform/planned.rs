@@ -68,7 +68,7 @@ pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
             }
             _ => "unknown".to_owned(),
         };
-        let address = row.moved_to.as_deref().unwrap_or(stack.address(at));
+        let address = row.extras.moved_to.as_deref().unwrap_or(stack.address(at));
         (address.to_string(), (identity, row.change.action))
     })
     .collect()

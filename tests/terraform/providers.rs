@@ -179,8 +179,8 @@ fn providers(stack: &Stack) -> BTreeMap<String, String> {
             let wanted = it.module.provider_of(resource).unwrap();
             let (_, _, name) = resource.base().block().resource().unwrap();
             let provider = match tree.lookup_provider(node, wanted) {
-                ProviderLookup::Block { node, provider, .. } => {
-                    let alias = provider.attribute("alias");
+                ProviderLookup::Block { node, position, .. } => {
+                    let alias = tree.provider(node, position).attribute("alias");
                     let alias = alias.and_then(|it| Some(format!(".{}", it.value.literal()?.0)));
                     format!("{}{}", default_of(tree, node), alias.unwrap_or_default())
                 }

@@ -2,6 +2,7 @@
 //! edit, and the difference between two of them.
 
 mod configuration_digest;
+mod configured_ids;
 mod conflicts;
 mod coverage;
 mod deleted_blocks;

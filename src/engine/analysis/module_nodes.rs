@@ -38,14 +38,21 @@ fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, ModuleNodeRef)> {
 
 /// Builds the index from all stacks. The nodes of a module are sorted by stack.
 pub(super) fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
-    let mut module_nodes: FxHashMap<Arc<Path>, Vec<ModuleNodeRef>> = FxHashMap::default();
+    // The nodes of a module share its path. A pointer is much faster to hash.
+    let mut by_pointer = FxHashMap::default();
     for (directory, node) in stacks.iter_lazy().flat_map(|it| nodes_by_directory(it)) {
-        module_nodes.entry(directory).or_default().push(node);
+        let entry = by_pointer.entry(Arc::as_ptr(&directory));
+        entry.or_insert((directory, Vec::new())).1.push(node);
     }
-    module_nodes
-        .into_iter()
-        .map(|(directory, module_nodes)| (directory, module_nodes.into()))
-        .collect()
+    let mut by_path: FxHashMap<Arc<Path>, Vec<ModuleNodeRef>> = FxHashMap::default();
+    for (directory, nodes) in by_pointer.into_values() {
+        by_path.entry(directory).or_default().extend(nodes);
+    }
+    let sorted = by_path.into_iter().map(|(directory, mut nodes)| {
+        nodes.sort_unstable();
+        (directory, nodes.into())
+    });
+    sorted.collect()
 }
 
 /// Updates the index after the stack at position `at` changed.

@@ -114,8 +114,7 @@ impl Snapshot {
     fn output_changes(&self, owner: StackId) -> &OutputChanges {
         let stack = self.stacks.lazy(owner);
         stack.output_changes.get_or_init(|| {
-            let key = stack.digest.map(|digest| Digest::new(("outputs", digest)));
-            let entry = self.outputs.cache.as_deref().zip(key);
+            let entry = self.cache_entry("outputs", stack);
             if let Some(lasting) = entry.and_then(|(cache, key)| cache.get(key)) {
                 return OutputChanges::with_lasting_shapes(lasting);
             }

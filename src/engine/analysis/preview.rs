@@ -45,12 +45,11 @@ impl Snapshot {
         input.tree = Some(Arc::new(before.tree.as_ref()?.with_module(&module)));
         let stack = plan_stack(input, &self.registry, before.if_planned().map(|it| &**it));
         let facts = Arc::new(StackFacts::new(&stack));
-        let mut stacks = Vec::from_iter(self.stacks.iter_lazy().cloned());
-        stacks[self.stacks.position(id)] = LazyStack::planned(stack, &self.registry, None).into();
+        let stack = LazyStack::planned(stack, &self.registry, None);
 
         let mut snapshot = self.clone();
         snapshot.files.insert(file.path.clone(), file.clone());
-        snapshot.stacks = self.stacks.updated(stacks);
+        snapshot.stacks = self.stacks.with_versions([stack.into()]);
         snapshot.elsewhere = None;
         snapshot.update_indexes(&self.stacks, vec![facts]);
         Some(Preview {

@@ -10,7 +10,6 @@ use arcstr::ArcStr;
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
-use crate::base::cache::Digest;
 use crate::engine::claims::{Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim};
 use crate::engine::plan::{
     Criterion, LazyStack, ObjectProperties, SearchScope, SearchableObject, recorded_scope,
@@ -41,10 +40,7 @@ impl Snapshot {
     /// Plans a cached stack only if the cache lacks the result.
     fn find_rows_leaving_searches(&self, stack: StackId) -> Arc<[RowId]> {
         let stack = self.stacks.lazy(stack);
-        let key = stack
-            .digest
-            .map(|digest| Digest::new(("searched rows", digest)));
-        let entry = self.outputs.cache.as_deref().zip(key);
+        let entry = self.cache_entry("searched rows", stack);
         if let Some(rows) = entry.and_then(|(cache, key)| cache.get(key)) {
             return rows;
         }
@@ -66,7 +62,7 @@ impl Snapshot {
             };
             let is_removed = self.row(owner).change.action.removes_object();
             // A data source that asks by name is among the readers of a removed object.
-            if is_removed && self.row(reader).lookup_name.is_some() {
+            if is_removed && self.row(reader).extras.lookup_name.is_some() {
                 continue;
             }
             let Some(search) = self.stack(reader).find_search(&self.registry, reader.row) else {

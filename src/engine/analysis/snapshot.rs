@@ -321,10 +321,10 @@ impl Snapshot {
         block: &BlockHeader,
     ) -> Option<ResourceId> {
         let module = &self.module_node(at).module;
-        Some(ResourceId {
-            module_node: at.node,
-            resource: module.declared_resource_index(file, block)?,
-        })
+        Some(ResourceId::new(
+            at.node,
+            module.declared_resource_index(file, block)?,
+        ))
     }
 
     /// The rows of a resource block, sorted by stack.
@@ -364,6 +364,7 @@ impl Snapshot {
     /// The address of a row after `moved` blocks.
     pub(crate) fn planned_address(&self, row: RowRef) -> &Address {
         self.row(row)
+            .extras
             .moved_to
             .as_deref()
             .unwrap_or(self.address(row))
@@ -467,7 +468,7 @@ impl Snapshot {
         }
         let stack = self.stack(row);
         let (address, row) = (self.address(row), self.row(row));
-        match (row.resource_id, &row.refactoring_block) {
+        match (row.resource_id, &row.extras.refactoring_block) {
             (Some(resource_id), _) => self.resource_location(stack, resource_id),
             (None, Some(block)) if stack.unit.is_some() => {
                 self.shown_location(stack, NodeId::ROOT, block.header_location())

@@ -95,6 +95,14 @@ impl<'a> StackCache<'a> {
 }
 
 impl Snapshot {
+    /// The cache, and the key for one kind of result that depends only on a stack.
+    pub(super) fn cache_entry(&self, kind: &str, stack: &LazyStack) -> Option<(&Cache, Digest)> {
+        Some((
+            self.outputs.cache.as_deref()?,
+            Digest::new((kind, stack.digest?)),
+        ))
+    }
+
     /// Saves the cache after the first checks.
     pub(crate) fn save_cache(&self, cache: &Cache) {
         for file in self.files.values() {

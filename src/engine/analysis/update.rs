@@ -5,7 +5,7 @@
 //! else is reused. Stacks are discovered again only if the edit could add or remove one, or if the
 //! files in the workspace changed.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -139,6 +139,8 @@ struct AnalysisCache {
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
     label_ids: LabelIds,
+    /// Whether a stack has had `.tofu` files. Only these make a tool skip files.
+    has_tofu_files: bool,
 }
 
 /// The files of one module, by path. `None` for an unreadable one.
@@ -180,24 +182,29 @@ impl DiscoveryKey {
     }
 }
 
-/// A stack of the next snapshot, before it is planned.
-enum StackUpdate {
-    Unchanged(Arc<LazyStack>),
-    /// Its inputs may have changed.
-    Recompute(Arc<StackDefinition>, Option<Arc<ModuleTree>>),
+/// The stacks whose inputs may have changed.
+struct StackUpdates<T> {
+    stacks: Vec<T>,
+    /// Whether these are all stacks, in order. Otherwise, the other stacks of the last snapshot stay.
+    are_all: bool,
 }
 
-/// A stack with its inputs. The inputs still lack the states of the other stacks.
-enum ResolvedStack {
-    Unchanged(Arc<LazyStack>),
-    Changed(Box<StackInput>),
-}
+/// A stack whose variables and backend are not resolved yet.
+type DiscoveredStack = (Arc<StackDefinition>, Option<Arc<ModuleTree>>);
 
-impl ResolvedStack {
-    fn input(&self) -> &StackInput {
-        match self {
-            Self::Unchanged(stack) => stack,
-            Self::Changed(input) => input,
+impl<T: Send> StackUpdates<T> {
+    fn some(stacks: impl IntoIterator<Item = T>) -> Self {
+        Self {
+            stacks: stacks.into_iter().collect(),
+            are_all: false,
+        }
+    }
+
+    /// Runs in parallel. For a single stack, rayon starts no thread.
+    fn map<U: Send>(self, update: impl Fn(T) -> U + Send + Sync) -> StackUpdates<U> {
+        StackUpdates {
+            stacks: self.stacks.into_par_iter().map(update).collect(),
+            are_all: self.are_all,
         }
     }
 }
@@ -232,6 +239,7 @@ impl AnalysisCache {
             is_partial: false,
             active_stacks: Vec::new(),
             label_ids: LabelIds::new(),
+            has_tofu_files: false,
         }
     }
 
@@ -348,13 +356,13 @@ impl AnalysisCache {
         )))
     }
 
-    /// Lists the stacks, and which of them must be planned again.
+    /// Lists the stacks that may need a new plan.
     fn discover_stacks(
         &mut self,
         workspace: &Workspace,
         changes: &PendingChanges,
         module_changes: &ModuleChanges,
-    ) -> Vec<StackUpdate> {
+    ) -> StackUpdates<DiscoveredStack> {
         let was_partial = std::mem::replace(&mut self.is_partial, !workspace.is_loaded());
         if module_changes.affects_discovery
             || changes.states_or_listing
@@ -368,13 +376,13 @@ impl AnalysisCache {
         self.find_changed_stacks(workspace, changes, &module_changes.directories)
     }
 
-    /// Lists the stacks of the last snapshot. `changed_modules` are directories.
+    /// Selects among the stacks of the last snapshot. `changed_modules` are directories.
     fn find_changed_stacks(
         &self,
         workspace: &Workspace,
         changes: &PendingChanges,
         changed_modules: &BTreeSet<Arc<Path>>,
-    ) -> Vec<StackUpdate> {
+    ) -> StackUpdates<DiscoveredStack> {
         let nodes = changed_modules
             .iter()
             .flat_map(|it| self.snapshot.nodes_of_directory(it));
@@ -387,7 +395,14 @@ impl AnalysisCache {
         let github = self.snapshot.github();
         let affects_variables = changes_variables(workspace, changes);
         let mut trees = StackTrees::new(workspace, &self.modules);
-        let stacks = self.snapshot.stacks.iter_lazy().map(|stack| {
+        let stacks = &self.snapshot.stacks;
+        let mut candidates = BTreeSet::from_iter(&with_changed_module | &with_changed_file);
+        candidates.extend(&changes.stacks);
+        if changes.units || affects_variables {
+            candidates = stacks.ids().collect();
+        }
+        StackUpdates::some(candidates.into_iter().filter_map(|id| {
+            let stack = stacks.get_lazy(id)?;
             if let Some(old) = stack.unit.as_ref().filter(|_| changes.units)
                 && let Some(unit) = workspace
                     .unit(&stack.directory)
@@ -396,7 +411,7 @@ impl AnalysisCache {
             {
                 let definition = Arc::new(stack.with_unit(unit));
                 let tree = trees.get(&definition);
-                return StackUpdate::Recompute(definition, tree);
+                return Some((definition, tree));
             }
             if !with_changed_module.contains(&stack.id) {
                 let may_have_other_inputs = affects_variables
@@ -405,13 +420,12 @@ impl AnalysisCache {
                     || with_changed_file.contains(&stack.id)
                     || changes.stacks.contains(&stack.id);
                 if !may_have_other_inputs {
-                    return StackUpdate::Unchanged(stack.clone());
+                    return None;
                 }
                 trees.reuse(stack);
             }
-            StackUpdate::Recompute(stack.definition.clone(), trees.get(stack))
-        });
-        stacks.collect()
+            Some((stack.definition.clone(), trees.get(stack)))
+        }))
     }
 
     fn find_changed_file_dependencies(&self) -> FxHashSet<StackId> {
@@ -438,7 +452,7 @@ impl AnalysisCache {
         workspace: &Workspace,
         changes: &PendingChanges,
         module_changes: &ModuleChanges,
-    ) -> Vec<StackUpdate> {
+    ) -> StackUpdates<DiscoveredStack> {
         let mut trees = StackTrees::new(workspace, &self.modules);
         for stack in (self.snapshot.stacks.iter_lazy()).filter(|_| !changes.manifests) {
             if !module_changes.is_set_changed || !trees.may_gain_module(stack) {
@@ -452,52 +466,46 @@ impl AnalysisCache {
         trees.build_missing(&stacks);
         let updates = stacks.into_iter().map(|stack| {
             let tree = trees.get(&stack);
-            StackUpdate::Recompute(Arc::new(stack), tree)
+            (Arc::new(stack), tree)
         });
-        updates.collect()
+        StackUpdates {
+            stacks: updates.collect(),
+            are_all: true,
+        }
     }
 
     fn resolve_inputs(
         &self,
         workspace: &Workspace,
-        stacks: Vec<StackUpdate>,
-    ) -> Vec<ResolvedStack> {
-        let is_recomputed = |update: &&StackUpdate| matches!(update, StackUpdate::Recompute(..));
-        let resolve = |update| match update {
-            StackUpdate::Unchanged(stack) => ResolvedStack::Unchanged(stack),
-            StackUpdate::Recompute(stack, tree) => {
-                let input = self.snapshot.sources.resolve(workspace, stack, tree);
-                let input = input.with_assumptions(workspace);
-                let input = input.with_computed_calls(workspace, &self.modules);
-                ResolvedStack::Changed(input.with_old_copies_outdated().into())
-            }
-        };
-        if stacks.iter().filter(is_recomputed).count() < 2 {
-            stacks.into_iter().map(resolve).collect()
-        } else {
-            stacks.into_par_iter().map(resolve).collect()
-        }
+        stacks: StackUpdates<DiscoveredStack>,
+    ) -> StackUpdates<StackInput> {
+        stacks.map(|(stack, tree)| {
+            let input = self.snapshot.sources.resolve(workspace, stack, tree);
+            let input = input.with_assumptions(workspace);
+            let input = input.with_computed_calls(workspace, &self.modules);
+            input.with_old_copies_outdated()
+        })
     }
 
     /// Lists the readable states again if a stack has a new state. Its readers then count as changed.
-    fn update_readable_states(&mut self, stacks: &mut [ResolvedStack]) {
+    fn update_readable_states(&mut self, updates: &mut StackUpdates<StackInput>) {
         let previous = &self.snapshot.stacks;
-        let offers_other_state = |stack: &ResolvedStack| match stack {
-            ResolvedStack::Unchanged(_) => false,
-            ResolvedStack::Changed(input) => (previous.get_lazy(input.id))
-                .is_none_or(|old| old.offered_states().ne(input.offered_states())),
+        let offers_other_state = |input: &StackInput| {
+            let old = previous.get_lazy(input.id);
+            old.is_none_or(|old| old.offered_states().ne(input.offered_states()))
         };
-        if stacks.len() == previous.len() && !stacks.iter().any(offers_other_state) {
+        let is_count_changed = updates.are_all && updates.stacks.len() != previous.len();
+        if !is_count_changed && !updates.stacks.iter().any(offers_other_state) {
             return;
         }
-        let states = ReadableStates::new(stacks.iter().map(ResolvedStack::input));
-        for stack in stacks {
-            if let ResolvedStack::Unchanged(reader) = stack
-                && states.select(&reader.outline.read_states) != reader.readable_states
-            {
-                *stack = ResolvedStack::Changed(stack.input().clone().into());
-            }
-        }
+        let mut inputs = BTreeMap::from_iter(updates.stacks.iter().map(|it| (it.id, it)));
+        let others = previous.iter_lazy().filter(|_| !updates.are_all);
+        let mut others = Vec::from_iter(others.filter(|it| !inputs.contains_key(&it.id)));
+        inputs.extend(others.iter().map(|&stack| (stack.id, &***stack)));
+        let states = ReadableStates::new(inputs.values().copied());
+        others.retain(|it| states.select(&it.outline.read_states) != it.readable_states);
+        let readers = others.into_iter().map(|reader| StackInput::clone(reader));
+        updates.stacks.extend(readers);
         self.snapshot.outputs.states = states;
     }
 
@@ -506,12 +514,19 @@ impl AnalysisCache {
         &mut self,
         workspace: &Workspace,
         changes: &PendingChanges,
-        stacks: Vec<StackUpdate>,
+        stacks: StackUpdates<DiscoveredStack>,
     ) -> Vec<Arc<StackFacts>> {
         let mut stacks = self.resolve_inputs(workspace, stacks);
         self.update_readable_states(&mut stacks);
         self.snapshot.outputs.cache.clone_from(&workspace.cache);
+        let has_scopes = !self.label_ids.is_empty()
+            || stacks.stacks.iter().any(|input| !input.scopes.is_empty());
+        let may_change_labels =
+            has_scopes || stacks.are_all || changes_variables(workspace, changes);
         let mut facts = self.plan_resolved_stacks(workspace, changes, stacks);
+        if !may_change_labels {
+            return facts;
+        }
         let label_ids = self.snapshot.find_label_ids();
         if label_ids != self.label_ids {
             self.label_ids = label_ids;
@@ -524,33 +539,23 @@ impl AnalysisCache {
         facts
     }
 
-    fn find_stacks_with_new_label_ids(&self) -> Vec<ResolvedStack> {
-        let stacks = self.snapshot.stacks.iter_lazy().map(|stack| {
-            if stack.scopes == stack.scopes.with_label_ids(&self.label_ids) {
-                ResolvedStack::Unchanged(stack.clone())
-            } else {
-                ResolvedStack::Changed(StackInput::clone(stack).into())
-            }
-        });
-        stacks.collect()
+    fn find_stacks_with_new_label_ids(&self) -> StackUpdates<StackInput> {
+        let stacks = self.snapshot.stacks.iter_lazy();
+        let stacks = stacks.filter(|it| it.scopes != it.scopes.with_label_ids(&self.label_ids));
+        StackUpdates::some(stacks.map(|stack| StackInput::clone(stack)))
     }
 
     fn plan_resolved_stacks(
         &mut self,
         workspace: &Workspace,
         changes: &PendingChanges,
-        stacks: Vec<ResolvedStack>,
+        stacks: StackUpdates<StackInput>,
     ) -> Vec<Arc<StackFacts>> {
         let snapshot = &self.snapshot;
-        let is_changed = |stack: &&ResolvedStack| matches!(stack, ResolvedStack::Changed(_));
-        let recompute_count = stacks.iter().filter(is_changed).count();
+        let recompute_count = stacks.stacks.len();
         let cache = StackCache::new(workspace, snapshot);
 
-        let update_stack = |stack: ResolvedStack| {
-            let mut input = match stack {
-                ResolvedStack::Unchanged(stack) => return (stack, None),
-                ResolvedStack::Changed(input) => *input,
-            };
+        let planned = stacks.map(|mut input| {
             input.scopes = input.scopes.with_label_ids(&self.label_ids);
             let (states, previous) = (&snapshot.outputs.states, snapshot.stacks.get_lazy(input.id));
             let previous = previous.filter(|_| !changes.stacks.contains(&input.id));
@@ -576,14 +581,13 @@ impl AnalysisCache {
                 stack.drop_root_bodies();
             }
             (Arc::new(stack), Some(Arc::new(facts)))
-        };
-        // Starting a thread costs more than planning one stack.
-        let (stacks, facts): (Vec<_>, Vec<_>) = if recompute_count < 2 {
-            stacks.into_iter().map(update_stack).unzip()
+        });
+        let (stacks, facts): (Vec<_>, Vec<_>) = planned.stacks.into_iter().unzip();
+        self.snapshot.stacks = if planned.are_all {
+            Stacks::new(stacks)
         } else {
-            stacks.into_par_iter().map(update_stack).unzip()
+            self.snapshot.stacks.with_versions(stacks)
         };
-        self.snapshot.stacks = self.snapshot.stacks.updated(stacks);
         facts.into_iter().flatten().collect()
     }
 
@@ -613,6 +617,15 @@ impl AnalysisCache {
 
     /// Finds the files that no stack reads. Adds those that join or leave this set to the diff.
     fn update_skipped_files(&mut self, diff: &mut SnapshotDiff) {
+        let stacks = diff
+            .stacks
+            .iter()
+            .filter_map(|id| self.snapshot.stacks.get_lazy(*id));
+        let mut trees = stacks.flat_map(|stack| &stack.tree);
+        if !self.has_tofu_files && !trees.any(|tree| tree.has_tofu_files) {
+            return;
+        }
+        self.has_tofu_files = true;
         let skipped = self.snapshot.find_skipped_files(self.modules.values());
         diff.files.extend(
             skipped

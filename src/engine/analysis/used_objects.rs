@@ -6,15 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
-use rayon::prelude::*;
 
 use crate::engine::claims::{
-    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, RowOrStack, RowRef, SharedKey, Timing,
-    Victim, WeakUse,
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, RowOrStack, RowRef, Timing, Victim, WeakUse,
 };
-use crate::engine::plan::{Action, Doubt, FutureUse, LostIds, RowMention, Stacks, rows};
+use crate::engine::plan::{Action, Doubt, FutureUse, LostIds, RowMention, rows};
 use crate::identity::{MentionKind, ResourceType};
-use crate::inputs::project::StackId;
 
 use super::Snapshot;
 
@@ -186,23 +183,5 @@ impl Snapshot {
                 }
             }
         }
-    }
-
-    /// The losses whose ids a changed stack may have, or may have had, in an argument.
-    pub(super) fn find_configured_losses(
-        &self,
-        previous: &Stacks,
-        changed: &BTreeSet<StackId>,
-    ) -> Vec<SharedKey> {
-        let versions = changed.iter();
-        let versions = versions.flat_map(|&id| [previous.get_lazy(id), self.stacks.get_lazy(id)]);
-        let versions = Vec::from_iter(versions.flatten());
-        let losses = Vec::from_iter(self.claims.losses()).into_par_iter();
-        // Starting a thread costs more than the search in one edited stack.
-        let losses = losses.with_min_len(if changed.len() > 1 { 1 } else { usize::MAX });
-        losses
-            .filter(|(_, lost)| versions.iter().any(|stack| stack.may_configure(lost)))
-            .map(|(owner, _)| self.claims.loss_key(owner))
-            .collect()
     }
 }

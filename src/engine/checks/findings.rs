@@ -265,6 +265,7 @@ impl Findings {
         keys: Vec<SharedKey>,
         cache: Option<&FindingCache>,
     ) {
+        snapshot.prepare_conflicts(&keys);
         let check_key = |key: SharedKey| {
             let run_all = || {
                 let conflicts = snapshot.conflicts(&key);

@@ -136,6 +136,12 @@ impl StackFacts {
         &rest[..rest.iter().take_while(|object| object.row == row).count()]
     }
 
+    /// Whether two versions of a stack write the same state and use the same servers. Otherwise, all
+    /// their uses count as changed.
+    pub(super) fn has_same_state_and_servers(&self, other: &Self) -> bool {
+        self.state == other.state && self.servers == other.servers
+    }
+
     /// The reason why the stack may survive the removal of an object or an output that it reads.
     pub(crate) fn reader_doubt(&self, doubt: Option<&Doubt>) -> Option<HarmDoubt> {
         if self.has_empty_state {
@@ -273,6 +279,7 @@ impl ObjectReader {
     fn new(stack: &Stack, row: RowId, timing: Timing) -> Self {
         Self {
             name: stack.rows[row]
+                .extras
                 .lookup_name
                 .clone()
                 .filter(|_| timing.is_planned()),

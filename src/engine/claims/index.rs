@@ -270,7 +270,7 @@ struct ObjectUpdate {
     readers: Vec<StackId>,
 }
 
-type OptionalFacts = Option<Arc<StackFacts>>;
+pub(super) type OptionalFacts = Option<Arc<StackFacts>>;
 
 /// The object uses of the rows that an update changes. One value has the old uses or the new ones.
 struct DifferingUses {
@@ -312,9 +312,7 @@ fn differing_uses<'a>(
     facts: &'a StackFacts,
     other: Option<&'a StackFacts>,
 ) -> impl Iterator<Item = &'a ObjectUse> {
-    // If the stack now writes a different state or uses other servers, all its uses count as
-    // changed.
-    let other = other.filter(|other| other.state == facts.state && other.servers == facts.servers);
+    let other = other.filter(|other| other.has_same_state_and_servers(facts));
     let rows = facts.objects.chunk_by(|a, b| a.row == b.row);
     rows.filter(move |uses| other.is_none_or(|other| other.uses_of_row(uses[0].row) != *uses))
         .flatten()

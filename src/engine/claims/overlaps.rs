@@ -1,5 +1,6 @@
 //! Finds the resources of different stacks that fight over a slot, a list or a parent.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use rayon::prelude::*;
@@ -8,7 +9,7 @@ use crate::engine::plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
 use crate::identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
 use crate::inputs::project::OtherClaim;
 
-use super::index::FactsChange;
+use super::index::{FactsChange, OptionalFacts};
 use super::table::{ClaimEntry, SortedEntries};
 use super::{
     ClaimIndex, Conflict, ConflictSubject, Harm, HarmDoubt, RowRef, StackFacts, Timing, Usage,
@@ -26,20 +27,22 @@ impl ClaimIndex {
     /// Updates the table of keys and the overlaps. The facts must be the new ones already. Returns
     /// the keys whose overlaps changed.
     pub(super) fn update_overlaps(&mut self, changes: &[FactsChange]) -> Vec<OverlapKey> {
-        let old = changes.iter().filter_map(|change| change.old.as_deref());
-        let new = changes.iter().filter_map(|change| change.new.as_deref());
-        let [old_entries, new_entries] = [
-            SortedEntries::new(old.clone().flat_map(key_entries).collect()),
-            SortedEntries::new(new.clone().flat_map(key_entries).collect()),
-        ];
+        let old = changes
+            .iter()
+            .flat_map(|it| differing_entries(&it.old, &it.new));
+        let new = changes
+            .iter()
+            .flat_map(|it| differing_entries(&it.new, &it.old));
+        let old_entries = SortedEntries::new(old.clone().collect());
+        let new_entries = SortedEntries::new(new.collect());
         self.key_entries.replace(&old_entries, &new_entries);
 
-        // The identities and the state of a stack decide too, so equal uses can have other results.
+        let old_keys = old.map(|entry| entry.hash.into());
         let shared = [old_entries, new_entries].map(|it| self.key_entries.filter_shared(&it));
         let shared = shared.iter().flatten().map(|entry| entry.hash.into());
         let keys: BTreeSet<_> = shared
             .filter(|key| self.has_several_stacks(*key))
-            .chain(old.chain(new).flat_map(|it| self.overlapping_keys(it)))
+            .chain(old_keys.filter(|key| self.overlaps.contains_key(key)))
             .collect();
         let changed: Vec<_> = keys
             .into_par_iter()
@@ -86,7 +89,17 @@ impl ClaimIndex {
 
     fn find_overlaps(&self, key: OverlapKey) -> Vec<Conflict> {
         let users: Vec<_> = self.key_users(key).collect();
+        // Hundreds of stacks can share a slot without harm. They need no comparison in pairs.
+        let unsettled = users.iter().copied().filter(|it| !it.keeps_unique_name());
+        let unsettled = LazyCell::new(|| Vec::from_iter(unsettled));
+        if users
+            .iter()
+            .all(|user| user.has_only_identity_of(&users[0]))
+        {
+            return Vec::new();
+        }
         let causes = users.iter().filter_map(|cause| match cause.used.role() {
+            OverlapRole::Slot if cause.keeps_unique_name() => cause.slot_overlap(&unsettled),
             OverlapRole::Slot => cause.slot_overlap(&users),
             OverlapRole::List => cause.list_overlap(&users),
             OverlapRole::Parent => cause.parent_overlap(&users),
@@ -96,12 +109,32 @@ impl ClaimIndex {
     }
 }
 
-fn key_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
-    facts.overlap_uses.iter().map(|used| ClaimEntry {
-        hash: used.key.into(),
-        is_reader: false,
-        stack: facts.id,
-        row: used.row,
+/// The entries of the rows whose overlaps may differ between two versions of a stack.
+fn differing_entries<'a>(
+    facts: &'a OptionalFacts,
+    other: &'a OptionalFacts,
+) -> impl Iterator<Item = ClaimEntry> + Clone {
+    facts.iter().flat_map(move |facts| {
+        let other = other
+            .as_ref()
+            .filter(|it| it.has_same_state_and_servers(facts));
+        // The identity of a row decides too, so equal uses can have other results.
+        let is_same = move |uses: &[OverlapUse]| {
+            let row = uses[0].row;
+            other.is_some_and(|other| {
+                overlap_uses_of_row(&other.overlap_uses, row) == uses
+                    && other.uses_of_row(row) == facts.uses_of_row(row)
+            })
+        };
+        let rows = facts.overlap_uses.chunk_by(|a, b| a.row == b.row);
+        rows.filter(move |uses| !is_same(uses))
+            .flatten()
+            .map(|used| ClaimEntry {
+                hash: used.key.into(),
+                is_reader: false,
+                stack: facts.id,
+                row: used.row,
+            })
     })
 }
 
@@ -250,6 +283,17 @@ impl<'a> KeyUser<'a> {
             is_declared: false,
         };
         self.used.is_new() && self.stack.state.may_repeat(&other.stack.state, claim)
+    }
+
+    /// Whether it is a recorded object that keeps a unique name. Two of these never harm each other.
+    fn keeps_unique_name(&self) -> bool {
+        let used = self.used;
+        used.effect == OverlapEffect::Fails && used.stays() && !used.is_new() && self.has_id()
+    }
+
+    /// Whether `other` has exactly one identity, and this row has it too.
+    fn has_only_identity_of(&self, other: &Self) -> bool {
+        other.stack.uses_of_row(other.used.row).len() == 1 && self.has_identity_of(other)
     }
 
     fn has_id(&self) -> bool {

@@ -27,7 +27,7 @@ impl ShortIds {
     pub(super) fn new(stack: &Stack) -> Self {
         let rows = stack.rows.iter_enumerated();
         Self {
-            named: (rows.filter_map(|(id, row)| Some((id, **row.short_id.as_ref()?)))).collect(),
+            named: (rows.filter_map(|(id, row)| Some((id, row.extras.short_id?)))).collect(),
             resolved: Vec::new(),
         }
     }

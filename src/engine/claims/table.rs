@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::hash::BuildHasher;
 use std::sync::Arc;
 
+use imbl::Vector;
 use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
 
@@ -63,11 +64,11 @@ impl SortedEntries {
 
 /// Sorted by hash, role, stack and row.
 #[derive(Clone, Debug)]
-pub(super) struct ClaimTable(Arc<Vec<Arc<[ClaimEntry]>>>);
+pub(super) struct ClaimTable(Vector<Arc<[ClaimEntry]>>);
 
 impl Default for ClaimTable {
     fn default() -> Self {
-        Self(Arc::new(vec![Arc::default(); 1 << SHARD_BITS]))
+        Self(vec![Arc::default(); 1 << SHARD_BITS].into())
     }
 }
 
@@ -127,7 +128,7 @@ impl ClaimTable {
             (shard, Arc::from(entries))
         });
         for (shard, entries) in shards.collect::<Vec<_>>() {
-            Arc::make_mut(&mut self.0)[shard] = entries;
+            self.0[shard] = entries;
         }
     }
 }
@@ -167,7 +168,7 @@ mod tests {
         assert_eq!(before.0, table(&all).0, "a clone is left alone");
         let same_hash = shards.with_hash(3 << 50);
         assert!(same_hash.iter().all(|entry| entry.hash == 3 << 50) && same_hash.contains(&new[1]));
-        assert_eq!(shards.0.concat().len(), 330);
+        assert_eq!(Vec::from_iter(shards.0).concat().len(), 330);
     }
 
     #[test]

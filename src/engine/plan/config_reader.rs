@@ -77,7 +77,7 @@ impl<'a> StackConfigReader<'a> {
             instance.unwrap_or_else(|| self.evaluation.any_instance(resource_id.module_node));
         let resource = &self.tree.nodes()[resource_id.module_node]
             .module
-            .resources()[resource_id.resource];
+            .resources()[resource_id.position()];
         let instance = self
             .evaluation
             .block_instance(instance, resource, &address.key);
@@ -114,7 +114,12 @@ impl<'a> StackConfigReader<'a> {
         instance: InstanceId,
         repetition: &Repetition,
     ) -> Arc<SectionTags> {
+        let is_ordinary = |key: &str| {
+            !scheme.keys().contains(&key) && LookalikeKey::detect(key, scheme).is_none()
+        };
+        let are_ordinary = |tags: &_| self.evaluation.has_only_keys(instance, tags, &is_ordinary);
         match block.attribute(name) {
+            Some(tags) if block.is_complete() && are_ordinary(&tags.value) => self.no_tags.clone(),
             Some(tags) => {
                 let tags = self.evaluation.evaluate(instance, repetition, tags);
                 let tags = SectionTags::from_map(&tags, scheme, self.evaluation);

@@ -173,7 +173,7 @@ impl Stack {
         }
         let uses = overlap_uses_of_row(&self.overlap_uses, id);
         let has_id =
-            row.recorded_claim().or(row.planned_claim()).is_some() || row.short_id.is_some();
+            row.recorded_claim().or(row.planned_claim()).is_some() || row.extras.short_id.is_some();
         let has_only_lookups = !has_id && uses.iter().all(|used| used.has_lookup());
         let mut gap = has_only_lookups.then_some(GapReason::NoState);
         if !has_id && uses.is_empty() {

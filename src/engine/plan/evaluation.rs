@@ -12,6 +12,7 @@ mod failures;
 mod instances;
 mod literals;
 mod lookups;
+mod map_keys;
 mod nested_blocks;
 mod object_references;
 mod patterns;
@@ -36,6 +37,7 @@ use index_vec::IndexVec;
 use rustc_hash::FxHashMap;
 
 use crate::base::text::Span;
+use crate::identity::ModulePath;
 use crate::inputs::config::{Argument, ConfigFile, MergedBlock};
 use crate::inputs::project::{InputVariables, ModuleTree, NodeId};
 use crate::language::eval::{Marks, Value, ValueEntry, evaluate};
@@ -43,6 +45,7 @@ use crate::language::syntax::{BlockId, Expression};
 
 use super::model::{DataFiles, FileStamps, StackContext, UnknownReference};
 
+use blocks::ProviderBlocks;
 use instances::{ModuleInstance, RepetitionKey};
 use placement::PlacementCache;
 use scope::EvaluationScope;
@@ -76,12 +79,16 @@ pub(crate) struct Evaluation<'a> {
     /// Has the Terraform workspace, the tool and the state.
     stack: &'a StackContext,
     placements: PlacementCache,
+    /// Shared by the evaluations of a stack, because no value decides them.
+    provider_blocks: Rc<ProviderBlocks>,
     /// `None` unless references to objects are resolved.
     lasting_objects: Option<LastingObjects<'a>>,
     symbol_patterns: patterns::SymbolPatterns,
     instances: RefCell<IndexVec<InstanceId, ModuleInstance>>,
     /// By parent instance, node and key.
     instance_ids: RefCell<FxHashMap<(InstanceId, NodeId, RepetitionKey), InstanceId>>,
+    /// The last path that was looked up. Most questions in a row are about one resource.
+    last_instance: RefCell<Option<(ModulePath, InstanceId)>>,
     /// By module node. `None` if its instances are unknown.
     instance_paths: RefCell<FxHashMap<NodeId, Option<InstancePaths>>>,
     /// Shared by all blocks with neither `count` nor `for_each`.
@@ -133,11 +140,13 @@ impl<'a> Evaluation<'a> {
             inputs,
             stack,
             placements: PlacementCache::default(),
+            provider_blocks: Rc::default(),
             lasting_objects: None,
             symbol_patterns: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),
             instances: RefCell::new(index_vec::index_vec![root]),
             instance_ids: RefCell::default(),
+            last_instance: RefCell::default(),
             instance_paths: RefCell::default(),
             block_instances: RefCell::default(),
             instance_count: Cell::new(0),
@@ -158,6 +167,7 @@ impl<'a> Evaluation<'a> {
     pub(super) fn with_inputs(&self, inputs: &'a InputVariables) -> Self {
         Self {
             limits: self.limits.clone(),
+            provider_blocks: self.provider_blocks.clone(),
             ..Self::new(self.tree, inputs, self.stack)
         }
     }

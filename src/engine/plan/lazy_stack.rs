@@ -3,10 +3,8 @@
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use rustc_hash::FxHashSet;
-
 use crate::base::cache::Digest;
-use crate::identity::IdentityRegistry;
+use crate::identity::{IdHash, IdentityRegistry};
 use crate::inputs::config::PossibleIds;
 use crate::inputs::project::{StackInput, StackTool};
 use crate::language::eval::Value;
@@ -31,6 +29,8 @@ pub(crate) struct LazyStack {
     logins: OnceLock<Box<[ProviderLogin]>>,
     /// Set when a stack that reads its outputs first needs them.
     pub(crate) output_changes: OnceLock<OutputChanges>,
+    /// The sorted ids of other objects in its arguments. Set when an apply removes one that it may have.
+    pub(crate) configured_ids: OnceLock<Box<[IdHash]>>,
 }
 
 enum Planning {
@@ -63,6 +63,7 @@ impl LazyStack {
             outline: StackOutline::new(&stack, registry),
             digest,
             output_changes: OnceLock::new(),
+            configured_ids: OnceLock::new(),
             planning: Planning::Done(stack.into()),
             possible_ids: OnceLock::new(),
             logins: OnceLock::new(),
@@ -80,6 +81,7 @@ impl LazyStack {
             outline,
             digest: Some(digest),
             output_changes: OnceLock::new(),
+            configured_ids: OnceLock::new(),
             planning: Planning::Deferred {
                 registry: registry.clone(),
                 tool,
@@ -172,7 +174,10 @@ impl LazyStack {
 
     /// Whether an argument may evaluate to one of the ids. It needs no plan, and only skips work.
     pub(crate) fn may_configure(&self, lost: &LostIds) -> bool {
-        (self.possible_ids()).contains(lost.full_id.as_deref(), &lost.ids)
+        match self.configured_ids.get() {
+            Some(ids) => lost.ids.iter().any(|id| ids.binary_search(id).is_ok()),
+            None => (self.possible_ids()).contains(lost.full_id.as_deref(), &lost.ids),
+        }
     }
 
     pub(crate) fn possible_ids(&self) -> &PossibleIds {
@@ -183,10 +188,8 @@ impl LazyStack {
 /// Searches the files and the variables of a stack.
 fn find_possible_ids(stack: &StackInput) -> PossibleIds {
     let mut ids = PossibleIds::default();
-    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
-    let mut seen = FxHashSet::default();
-    let nodes = nodes.filter(|node| seen.insert(Arc::as_ptr(&node.module)));
-    for file in nodes.flat_map(|node| &node.module.files) {
+    let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
+    for file in modules.flat_map(|module| &module.files) {
         ids.add(file.possible_ids());
     }
     let mut values: Vec<&Value> = stack.input_variables.values.values().collect();

@@ -73,8 +73,9 @@ fn read_state(stack: &Stack) -> RecordedIds {
         let values = rows().filter_map(|(_, row)| {
             ProviderRules::behavior_for(&row.provider).recorded_placement(row, part)
         });
-        let values = BTreeSet::from_iter(values);
-        values.into_iter().map(Into::into).collect()
+        let mut distinct = BTreeSet::new();
+        distinct.extend(values);
+        distinct.into_iter().map(Into::into).collect()
     });
     let ids = all.into_iter().filter(|(id, _)| compared[id.index()]);
     RecordedIds {
@@ -174,7 +175,7 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
         (action, _) if action.removes_object() => None,
         _ => return None,
     };
-    if is_ignored(stack, row) && row.ignored_removal.is_none() {
+    if is_ignored(stack, row) && row.extras.ignored_removal.is_none() {
         return None;
     }
     let ids = owned.ids_of_row(at);

@@ -19,6 +19,7 @@ mod possible_read;
 mod reason;
 mod related_removals;
 mod row;
+mod row_extras;
 mod scopes;
 mod search;
 mod search_index;

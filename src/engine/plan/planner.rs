@@ -95,7 +95,8 @@ fn plan_without_configuration(stack: &StackContext, registry: &IdentityRegistry)
     };
     for (row, record) in plan.rows.iter_mut().zip(stack.records()) {
         let object = row.planned_lookup();
-        row.lookup_name = object.map(|object| LookupName::without_configuration(object, record));
+        let lookup_name = object.map(|object| LookupName::without_configuration(object, record));
+        row.extras.update(|it| it.lookup_name = lookup_name);
     }
     plan
 }
@@ -226,7 +227,7 @@ impl<'a> Planner<'a> {
 }
 
 fn find_tag_mention(tree: &ModuleTree, inputs: &InputVariables) -> TagMention {
-    let modules = || tree.nodes().iter().map(|node| &node.module);
+    let modules = || tree.distinct_modules();
     if modules().any(|module| module.may_use_gantrycd_tag() || module.may_decode_data())
         || inputs.values.values().any(value_mentions_gantrycd)
     {

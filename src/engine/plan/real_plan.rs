@@ -59,12 +59,13 @@ pub(super) fn resolve_rows(
 ) -> StackPlan {
     let mut rows = IndexVec::<RowId, _>::with_capacity(stack.records().len() + plan.changes.len());
     rows.extend(stack.records().map(|record| {
-        let (resource_id, refactoring_block) = find_blocks(&record.row.address);
-        ResolvedRow {
+        let (resource_id, block) = find_blocks(&record.row.address);
+        let mut row = ResolvedRow {
             change: no_change(),
-            refactoring_block,
             ..ResolvedRow::recorded(registry, record, resource_id, stack.is_ignored(resource_id))
-        }
+        };
+        row.extras.update(|it| it.refactoring_block = block);
+        row
     }));
 
     let mut inputs = (*stack.input_variables).clone();
@@ -81,11 +82,10 @@ pub(super) fn resolve_rows(
     let (mut resolved, mut positions) = (StackPlan::default(), Vec::new());
     for entry in &plan.changes {
         let position = entry.row.map(RowId::new).unwrap_or_else(|| {
-            let (resource_id, refactoring_block) = find_blocks(&entry.address);
-            rows.push(ResolvedRow {
-                refactoring_block,
-                ..ResolvedRow::planned(entry.address.clone(), no_change(), resource_id)
-            })
+            let (resource_id, block) = find_blocks(&entry.address);
+            let mut row = ResolvedRow::planned(entry.address.clone(), no_change(), resource_id);
+            row.extras.update(|it| it.refactoring_block = block);
+            rows.push(row)
         });
         positions.push(position);
         let row = &mut rows[position];
@@ -99,7 +99,8 @@ pub(super) fn resolve_rows(
         row.change = resolve_change(&mut resolver, entry, row);
         row.is_uncertain = row.change.action == Action::Unknown;
         if let Some((evaluation, record)) = evaluation.as_ref().zip(stack.record(position)) {
-            row.ignored_removal = find_ignored_removal(stack, registry, evaluation, (record, row));
+            let ignored_removal = find_ignored_removal(stack, registry, evaluation, (record, row));
+            row.extras.update(|it| it.ignored_removal = ignored_removal);
         }
     }
     resolved.successors = resolver.find_successors(&rows, &positions);

@@ -267,6 +267,7 @@ output "name" {
         let mut out = String::new();
         for (at, row) in stack.rows.iter_enumerated() {
             let refactoring = row
+                .extras
                 .refactoring_block
                 .as_ref()
                 .map(|block| block.block().header);
@@ -276,7 +277,7 @@ output "name" {
                 &row.lookup,
                 row.config_index,
             );
-            let declaration = (&row.moved_to, row.resource_id, refactoring);
+            let declaration = (&row.extras.moved_to, row.resource_id, refactoring);
             _ = writeln!(out, "{} {identities:?} {declaration:?}", stack.address(at));
         }
         for resource in &stack.resource_configs {

@@ -10,8 +10,8 @@ use crate::language::eval::{Location, Value};
 
 use super::evaluation::{Evaluation, LiteralEdit};
 use super::model::{
-    FutureUse, IdArgument, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig, RowMention,
-    ScopeKey, Stack, StackContext,
+    FileStamps, FutureUse, IdArgument, NewAddresses, PlannedOutcome, ReadTarget, ResourceConfig,
+    RowMention, ScopeKey, Stack, StackContext,
 };
 use super::planner::with_planner;
 
@@ -109,14 +109,24 @@ pub(crate) fn new_addresses<'a>(stack: &'a Stack, registry: &IdentityRegistry) -
     })
 }
 
-/// The arguments of a stack that evaluate to a value with an id. An id from an output does not count:
-/// the apply that removes the object changes the output too.
+/// The arguments of a stack that evaluate to a value with this id.
 pub(crate) fn id_arguments<'a>(
     stack: &'a Stack,
     registry: &IdentityRegistry,
     id: IdHash,
 ) -> &'a [IdArgument] {
-    let (arguments, _) = stack.indexes.id_arguments.get_or_init(|| {
+    let (arguments, _) = all_id_arguments(stack, registry);
+    let rest = &arguments[arguments.partition_point(|it| it.mention.id < id)..];
+    &rest[..rest.partition_point(|it| it.mention.id == id)]
+}
+
+/// The arguments with any id, sorted by id, and the files that they read. An id from an output does not
+/// count: the apply that removes the object changes the output too.
+pub(crate) fn all_id_arguments<'a>(
+    stack: &'a Stack,
+    registry: &IdentityRegistry,
+) -> &'a (Vec<IdArgument>, FileStamps) {
+    stack.indexes.id_arguments.get_or_init(|| {
         let without_outputs = (!stack.readable_states.is_empty()).then(|| {
             let mut input = stack.input.clone();
             input.readable_states = ReadableStates::default();
@@ -126,9 +136,7 @@ pub(crate) fn id_arguments<'a>(
             (it.find_id_arguments(stack), it.take_read_files())
         })
         .unwrap_or_default()
-    });
-    let rest = &arguments[arguments.partition_point(|it| it.mention.id < id)..];
-    &rest[..rest.partition_point(|it| it.mention.id == id)]
+    })
 }
 
 /// Whether a recorded mention lasts, and the location of its argument. `None` without configuration.

@@ -24,7 +24,7 @@ pub struct Stacks {
 }
 
 impl Stacks {
-    fn new(sorted: Vec<Arc<LazyStack>>) -> Self {
+    pub(crate) fn new(sorted: Vec<Arc<LazyStack>>) -> Self {
         debug_assert!(sorted.is_sorted_by(|a, b| a.id < b.id));
         let positions = sorted.iter().map(|stack| stack.id).zip(0..);
         Self {
@@ -34,25 +34,17 @@ impl Stacks {
         }
     }
 
-    /// Like [`Self::new`]. It shares the positions if the ids are the same.
-    pub(crate) fn updated(&self, sorted: Vec<Arc<LazyStack>>) -> Self {
-        let is_same =
-            |(a, b): (&Arc<LazyStack>, &Arc<LazyStack>)| Arc::ptr_eq(a, b) || a.id == b.id;
-        if sorted.len() != self.len() || !sorted.iter().zip(self.iter_lazy()).all(is_same) {
-            return Self::new(sorted);
+    /// The same list with new versions of some stacks.
+    pub(crate) fn with_versions(&self, versions: impl IntoIterator<Item = Arc<LazyStack>>) -> Self {
+        let mut stacks = self.clone();
+        for new in versions {
+            if new.has_sensitive_names() || self.lazy(new.id).has_sensitive_names() {
+                stacks.sensitive_ids = Arc::default();
+            }
+            let position = self.position(new.id);
+            Arc::make_mut(&mut stacks.sorted)[position] = new;
         }
-        let keeps_ids = sorted.iter().zip(self.iter_lazy()).all(|(new, old)| {
-            Arc::ptr_eq(new, old) || !new.has_sensitive_names() && !old.has_sensitive_names()
-        });
-        Self {
-            positions: self.positions.clone(),
-            sorted: sorted.into(),
-            sensitive_ids: if keeps_ids {
-                self.sensitive_ids.clone()
-            } else {
-                Arc::default()
-            },
-        }
+        stacks
     }
 
     pub(crate) fn has_same_ids(&self, other: &Self) -> bool {

@@ -1,6 +1,7 @@
 //! Decides whether an ARN identifies one object in one account. An ARN without an account is
 //! refused, unless AWS never writes one for this kind of resource.
 
+use crate::base::text::split_at_byte;
 use crate::identity::stand_in::is_stand_in;
 
 /// The fields of an ARN that identifies one object.
@@ -21,10 +22,10 @@ pub(crate) struct Arn<'a> {
 impl<'a> Arn<'a> {
     /// Splits an ARN into its fields without checking them, which is much faster.
     pub fn split(text: &'a str) -> Option<Self> {
-        let (partition, rest) = split_field(text.strip_prefix("arn:")?)?;
-        let (service, rest) = split_field(rest)?;
-        let (region, rest) = split_field(rest)?;
-        let (account, resource) = split_field(rest)?;
+        let (partition, rest) = split_at_byte(text.strip_prefix("arn:")?, b':')?;
+        let (service, rest) = split_at_byte(rest, b':')?;
+        let (region, rest) = split_at_byte(rest, b':')?;
+        let (account, resource) = split_at_byte(rest, b':')?;
         Some(Self {
             partition,
             service,
@@ -56,7 +57,8 @@ impl<'a> Arn<'a> {
         if service.is_empty() || !service.bytes().all(in_service) {
             return Err("its service is invalid");
         }
-        if !region.is_empty() && !is_region(region, region_prefixes) && !is_stand_in(region) {
+        let is_region = region_prefix(region).is_some_and(|it| region_prefixes.contains(&it));
+        if !region.is_empty() && !is_region && !is_stand_in(region) {
             return Err("its region is not in its partition");
         }
         if resource.is_empty() {
@@ -106,12 +108,6 @@ impl<'a> Arn<'a> {
     }
 }
 
-/// Splits at the first colon. For short fields, this is faster than `split_once`.
-fn split_field(text: &str) -> Option<(&str, &str)> {
-    let end = text.as_bytes().iter().position(|byte| *byte == b':')?;
-    Some((&text[..end], &text[end + 1..]))
-}
-
 /// The partitions, with the prefixes of their regions.
 const PARTITIONS: &[(&str, &[&str])] = &[
     (
@@ -129,9 +125,8 @@ const PARTITIONS: &[(&str, &[&str])] = &[
 
 /// The partition of a region. `None` if AWS has no region of this shape.
 pub(super) fn partition_of_region(region: &str) -> Option<&'static str> {
-    let (partition, _) = PARTITIONS
-        .iter()
-        .find(|(_, prefixes)| is_region(region, prefixes))?;
+    let prefix = region_prefix(region)?;
+    let (partition, _) = PARTITIONS.iter().find(|(_, it)| it.contains(&prefix))?;
     Some(partition)
 }
 
@@ -140,21 +135,14 @@ pub(super) fn is_account(text: &str) -> bool {
     text.len() == 12 && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// `PREFIX-\w+-\d+`
-fn is_region(region: &str, prefixes: &[&str]) -> bool {
-    let word = |b: u8| b.is_ascii_alphanumeric() || b == b'_';
-    prefixes.iter().any(|prefix| {
-        region
-            .strip_prefix(prefix)
-            .and_then(|rest| rest.strip_prefix('-'))
-            .and_then(|rest| rest.split_once('-'))
-            .is_some_and(|(area, number)| {
-                !area.is_empty()
-                    && area.bytes().all(word)
-                    && !number.is_empty()
-                    && number.bytes().all(|b| b.is_ascii_digit())
-            })
-    })
+/// The prefix in `PREFIX-\w+-\d+`.
+fn region_prefix(region: &str) -> Option<&str> {
+    let mut parts = region.as_bytes().rsplitn(3, |byte| *byte == b'-');
+    let (number, area, prefix) = (parts.next()?, parts.next()?, parts.next()?);
+    let is_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
+    let is_valid = (!area.is_empty() && area.iter().all(is_word))
+        && (!number.is_empty() && number.iter().all(u8::is_ascii_digit));
+    is_valid.then(|| &region[..prefix.len()])
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 use crate::engine::plan::{Action, IdentityAfter};
 use crate::fixture::{Fixture, check};
 use crate::identity::template::{KeyInput, at_path, split_path};
-use crate::identity::{Arn, ResourceType};
+use crate::identity::{Arn, RecordedNames, ResourceType};
 use crate::language::eval::{Type, Value, ValueEntry};
 
 use super::IdForm;
@@ -292,7 +292,8 @@ fn a_form_reads_nested_blocks() {
     });
     assert_eq!(id.unwrap(), "things/default/a");
 
-    let names = Vec::from_iter(form.names_in("things/default/a"));
+    let mut names = RecordedNames::new();
+    form.add_names("things/default/a", &mut names);
     assert!(names.iter().all(|name| name.argument == "metadata"));
     let differs = |new| names.iter().any(|name| name.differs_from(&blocks(new)));
     assert_eq!((differs("a"), differs("b")), (false, true));

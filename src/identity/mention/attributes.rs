@@ -77,7 +77,8 @@ pub fn can_mention(resource_type: &str, attribute: &str) -> bool {
     attribute != "id"
         && !is_computed(resource_type, attribute)
         && !is_ignored_key(attribute)
-        && !is_type_without_objects(resource_type)
+        && (ProviderRules::for_type(resource_type).has_identities()
+            || !is_type_without_objects(resource_type))
 }
 
 /// Whether an attribute at any depth below a top-level block can mention an object.

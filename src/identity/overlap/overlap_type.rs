@@ -81,9 +81,10 @@ impl OverlapType {
 
     /// The values that the state reader kept for an attribute. A sensitive value is unknown.
     pub(crate) fn recorded_values<'a>(attributes: &'a RowAttributes, name: &str) -> KeyValues<'a> {
-        let texts = attributes.text(name).into_iter();
-        let elements = texts.flat_map(|text| text.split(ELEMENT_SEPARATOR));
-        elements
+        let Some(text) = attributes.text(name) else {
+            return KeyValues::new();
+        };
+        text.split(ELEMENT_SEPARATOR)
             .filter(|text| !text.is_empty())
             .map(|text| (text != SENSITIVE).then_some(text.into()))
             .collect()

@@ -72,6 +72,7 @@ pub(in crate::identity) fn normalize<'a>(
     let mut values: KeyValues = smallvec![Some(text)];
     for form in forms {
         values = match &values[..] {
+            [Some(text)] if *form == NormalForm::Lower && is_lower_ascii(text) => continue,
             [Some(text)] => form.apply(text),
             several => {
                 let apply = |value: &Option<Cow<str>>| {
@@ -82,6 +83,10 @@ pub(in crate::identity) fn normalize<'a>(
         };
     }
     values
+}
+
+fn is_lower_ascii(text: &str) -> bool {
+    text.is_ascii() && !text.bytes().any(|byte| byte.is_ascii_uppercase())
 }
 
 impl NormalForm {

@@ -14,8 +14,13 @@ use crate::language::syntax::Body;
 /// It is set in every outline, so that 0 stands for a missing one.
 const IS_KNOWN: u64 = 1;
 const HAS_ERRORS: u64 = 2;
-/// The number of low bits that are flags. The other bits stand for names.
-const FLAG_BITS: u64 = 2;
+/// The names that each lookup of an instance asks for. They share their bits with no other name.
+const COUNT: u64 = 4;
+const FOR_EACH: u64 = 8;
+const LIFECYCLE: u64 = 16;
+const PROVIDER: u64 = 32;
+/// The number of low bits that are flags. The other bits stand for all other names.
+const FLAG_BITS: u64 = 6;
 
 /// A Bloom filter of the arguments and nested blocks of one body.
 #[derive(Clone, Copy)]
@@ -40,6 +45,11 @@ impl BlockOutline {
         self.0 & name_bit(name) != 0
     }
 
+    /// Whether the body has nothing that can repeat or disable its block.
+    pub(super) fn is_single(self) -> bool {
+        self.0 & (HAS_ERRORS | COUNT | FOR_EACH | LIFECYCLE) == 0
+    }
+
     pub(super) fn has_errors(self) -> bool {
         self.0 & HAS_ERRORS != 0
     }
@@ -47,7 +57,13 @@ impl BlockOutline {
 
 #[inline]
 fn name_bit(name: &str) -> u64 {
-    1 << (FLAG_BITS + FxBuildHasher.hash_one(name) % (u64::from(u64::BITS) - FLAG_BITS))
+    match name {
+        "count" => COUNT,
+        "for_each" => FOR_EACH,
+        "lifecycle" => LIFECYCLE,
+        "provider" => PROVIDER,
+        _ => 1 << (FLAG_BITS + FxBuildHasher.hash_one(name) % (u64::from(u64::BITS) - FLAG_BITS)),
+    }
 }
 
 /// The outlines of one file, by the index of their block.

@@ -39,7 +39,7 @@ pub struct ConfigFile {
     outlines: BlockOutlines,
     syntax_errors: OnceLock<Box<[SyntaxError]>>,
     pub(super) mentions: Mentions,
-    possible_ids: OnceLock<PossibleIds>,
+    possible_ids: OnceLock<Box<PossibleIds>>,
     digest: OnceLock<Digest>,
 }
 
@@ -393,7 +393,7 @@ impl ConfigFile {
     /// The ids of objects that the expressions of the file may evaluate to.
     pub(crate) fn possible_ids(&self) -> &PossibleIds {
         self.possible_ids
-            .get_or_init(|| PossibleIds::find(self.source().text()))
+            .get_or_init(|| PossibleIds::find(self.source().text()).into())
     }
 
     /// Whether the file may have a `backend` block. In JSON, escapes can hide the word.

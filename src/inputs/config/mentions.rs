@@ -99,7 +99,7 @@ impl Module {
         let is_parsed =
             |file: &ConfigFile| file.syntax().is_some() && file.syntax_errors().is_empty();
         locals.iter().any(|name| {
-            self.used_names().contains("local", name)
+            self.uses_local(name)
                 || self.missing_files.is_some()
                 || !self.files.iter().all(|file| is_parsed(file))
         })

@@ -164,15 +164,16 @@ impl MergedBlock {
         dynamic: bool,
     ) -> Vec<(&Arc<ConfigFile>, Arc<NestedBlock>)> {
         for part in self.parts().rev() {
-            let body = part.body_with(keyword);
-            let mut blocks = body.map(|it| it.blocks.clone()).unwrap_or_default();
-            blocks.retain(|block| block.effective_keyword() == keyword);
-            if !blocks.is_empty() {
-                blocks.retain(|block| block.is_dynamic() == dynamic);
-                return blocks
-                    .into_iter()
-                    .map(|block| (&part.file, block))
-                    .collect();
+            let Some(body) = part.body_with(keyword) else {
+                continue;
+            };
+            let blocks = body.blocks.iter();
+            let mut blocks = blocks
+                .filter(|it| it.effective_keyword() == keyword)
+                .peekable();
+            if blocks.peek().is_some() {
+                let blocks = blocks.filter(|block| block.is_dynamic() == dynamic);
+                return blocks.map(|block| (&part.file, block.clone())).collect();
             }
         }
         Vec::new()
@@ -231,6 +232,11 @@ impl MergedBlock {
             file: ignored.file,
             value,
         })
+    }
+
+    /// Whether it has exactly one instance, as far as that shows without its body.
+    pub(crate) fn is_certainly_single(&self) -> bool {
+        !self.has_overrides() && self.block.file.outline(self.block.id()).is_single()
     }
 
     /// Whether no part has a syntax error. Otherwise an argument that is missing may be in the broken

@@ -11,6 +11,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::base::cache::Digest;
 use crate::base::files::file_name;
+use crate::base::text::split_at_byte;
 use crate::identity::Mode;
 use crate::language::syntax::NestedBlock;
 
@@ -326,7 +327,8 @@ impl Module {
         let (mode, resource_type, name) = block.resource()?;
         let index = self.resource_index(mode, resource_type, name)?;
         let base = self.resources[index].base();
-        (base.file.path == file.path && base.id() == block.id).then_some(index)
+        (base.id() == block.id && (std::ptr::eq(&*base.file, file) || base.file.path == file.path))
+            .then_some(index)
     }
 
     /// Provider blocks, in order.
@@ -334,13 +336,13 @@ impl Module {
         &self.providers
     }
 
-    /// The provider blocks of the provider at `source` with this alias, whatever their local names.
-    /// `None` if there may be others.
+    /// The positions of the blocks of the provider at `source` with this alias, whatever their local
+    /// names. `None` if there may be others.
     pub(crate) fn providers_for_source(
         &self,
         source: &str,
         alias: Option<&str>,
-    ) -> Option<Vec<&MergedBlock>> {
+    ) -> Option<Vec<usize>> {
         let mut files = self.files.iter();
         if self.missing_files.is_some()
             || files.any(|file| file.may_have_unparsed_block("provider"))
@@ -348,11 +350,11 @@ impl Module {
             return None;
         }
         let mut found = Vec::new();
-        for (provider, own_alias) in self.providers.iter().zip(&self.facts.aliases) {
+        for (position, provider) in self.providers.iter().enumerate() {
             if self.provider_source(provider_name(provider))? == source
-                && own_alias.matches(alias)?
+                && self.facts.aliases[position].matches(alias)?
             {
-                found.push(provider);
+                found.push(position);
             }
         }
         Some(found)
@@ -450,7 +452,7 @@ impl Module {
             return ProviderRef::from_expression(&argument.value);
         }
         let (_, resource_type, _) = resource.base().resource()?;
-        let name = resource_type.split('_').next()?;
+        let name = split_at_byte(resource_type, b'_').map_or(resource_type, |(name, _)| name);
         resource.is_complete().then(|| ProviderRef::from_name(name))
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use compact_str::CompactString;
-use memchr::memmem::Finder;
+use memchr::memmem::{Finder, find_iter};
 use parking_lot::Mutex;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -55,6 +55,21 @@ impl Module {
     /// The references of all blocks. Those in a local count only if a block uses that local.
     pub(crate) fn used_names(&self) -> &UsedNames {
         self.used_names.get_or_init(|| self.find_used_names())
+    }
+
+    /// Like [`Self::used_names`] for one local. Usually, the first block that names it decides.
+    pub(super) fn uses_local(&self, name: &str) -> bool {
+        let reference = format!("local.{name}");
+        let first_block = self.files.iter().find_map(|file| {
+            let offsets = find_iter(file.source().text().as_bytes(), &reference);
+            let mut blocks = offsets.filter_map(|offset| file.block_at(offset as u32));
+            Some(file.body(blocks.find(|block| block.keyword != "locals")?.id))
+        });
+        let mut values = Vec::new();
+        first_block.inspect(|body| add_values(body, &mut values));
+        let mut is_local = |root: &str, used: &str| (root, used) == ("local", name);
+        values.iter().any(|it| has_reference(it, &mut is_local))
+            || self.used_names().contains("local", name)
     }
 
     fn find_used_names(&self) -> UsedNames {

@@ -15,6 +15,7 @@ use super::json::{Field, FromJson, Key};
 use super::key_attributes::KeyAttribute;
 use super::mentions::CandidateMentions;
 use super::properties::PropertySources;
+use crate::base::text::split_at_byte;
 use crate::identity::mention::{IdFinder, find_further_ids};
 use crate::identity::overlap::OverlapType;
 use crate::identity::search::{FILTER_BLOCK, Property, SearchType, TextHash};
@@ -166,7 +167,7 @@ impl CandidateAttributes {
             if path == "arn" || attributes.others.get(path).is_some() {
                 continue;
             }
-            let (block, nested_name) = path.split_once('.').unwrap_or_default();
+            let (block, nested_name) = split_at_byte(path, b'.').unwrap_or_default();
             let key = |name| find(&self.keys, name).and_then(Field::value).into_iter();
             let text = find(&self.texts, path).and_then(Field::value);
             let values = (text.map(ArcStr::as_str).into_iter())

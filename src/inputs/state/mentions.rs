@@ -2,6 +2,7 @@
 
 use compact_str::CompactString;
 use serde::de::MapAccess;
+use smallvec::SmallVec;
 
 use crate::identity::mention::{
     FoundId, IdFinder, can_mention, can_mention_nested, find_own_ids, may_contain_id,
@@ -17,7 +18,7 @@ const FOUND_OBJECTS: [&str; 4] = ["id", "arn", "ids", "arns"];
 pub(super) struct CandidateMentions {
     ids: Vec<FoundId>,
     /// For each id, its top-level attribute.
-    attributes: Vec<CompactString>,
+    attributes: SmallVec<[CompactString; 4]>,
 }
 
 impl CandidateMentions {
@@ -28,7 +29,9 @@ impl CandidateMentions {
         object: &mut A,
     ) -> Result<bool, A::Error> {
         let is_null = object.next_value_seed(IdFinder::new(&mut self.ids))?;
-        self.name_new_ids(attribute);
+        if self.attributes.len() < self.ids.len() {
+            self.name_new_ids(attribute);
+        }
         Ok(is_null)
     }
 
@@ -54,7 +57,6 @@ impl CandidateMentions {
         self.name_new_ids(attribute);
     }
 
-    #[inline]
     fn name_new_ids(&mut self, attribute: &str) {
         while self.attributes.len() < self.ids.len() {
             self.attributes.push(attribute.into());
@@ -79,7 +81,7 @@ impl CandidateMentions {
             attribute: attribute.into(),
             kind: found.kind,
         };
-        let mut mentions = Vec::new();
+        let mut mentions = SmallVec::<[_; 4]>::new();
         for (attribute, found) in self.attributes.iter().zip(&self.ids) {
             let key = &found.key;
             if counts(attribute)
@@ -101,7 +103,9 @@ impl CandidateMentions {
             mentions.sort_unstable();
             mentions.dedup();
         }
-        mentions.into()
+        let mut exact = Vec::with_capacity(mentions.len());
+        exact.extend(mentions);
+        exact.into()
     }
 }
 

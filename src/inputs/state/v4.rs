@@ -12,6 +12,7 @@ use super::interner::Interner;
 use super::json::{Field, FromJson, json_object};
 use super::rows::ReadRows;
 use super::sensitive::SensitivePaths;
+use crate::base::text::split_at_byte;
 use crate::identity::{Address, InstanceKey, Mode, StateRow};
 
 /// The rows of `resources`. Each entry becomes rows as soon as it is read, because it needs far more
@@ -169,10 +170,8 @@ pub(super) fn deposed_key(field: Field<ArcStr>) -> Option<Option<ArcStr>> {
 /// The source in `module.m.provider["registry.terraform.io/hashicorp/aws"].alias`. Terraform 0.12
 /// wrote `provider.aws`, which has no source and is returned unchanged.
 fn provider_source(provider: &str) -> &str {
-    let quoted = provider
-        .split_once('"')
-        .filter(|(before, _)| before.ends_with('['));
-    match quoted.and_then(|(_, after)| after.split_once('"')) {
+    let quoted = split_at_byte(provider, b'"').filter(|(before, _)| before.ends_with('['));
+    match quoted.and_then(|(_, after)| split_at_byte(after, b'"')) {
         Some((source, after)) if after.starts_with(']') => source,
         _ => provider,
     }

@@ -82,7 +82,7 @@ impl ReaderDoubts {
                     Doubt::for_syntax_error(stack, &block.base().file.path)
                 };
                 Some(&*self.unknown_state.insert(doubt))
-            } else if let Some(name) = &row.lookup_name {
+            } else if let Some(name) = &row.extras.lookup_name {
                 name.doubt.as_ref()
             } else {
                 self.unread_code

@@ -110,7 +110,7 @@ impl<'a> Explanation<'a> {
         };
         let block = match resource_id {
             Some(id) => Some(stack.resource(id).base().clone()),
-            None => row.and_then(|row| row.refactoring_block.as_deref().cloned()),
+            None => row.and_then(|row| row.extras.refactoring_block.as_deref().cloned()),
         };
         let is_opted_out = block.as_ref().is_some_and(|block| block.is_opted_out());
         let record = target.row.and_then(|it| stack.record(it.row));

@@ -172,7 +172,7 @@ fn planned_json(snapshot: &Snapshot, explanation: &Explanation) -> Option<Value>
         "why": explanation.plan_reason.map_or("plan", |reason| reason.name()),
         "action": row.change.action.as_str(),
         "cause": row.change.evidence.describe_cause(),
-        "moved_to": row.moved_to.as_ref().map(|it| it.to_string()),
+        "moved_to": row.extras.moved_to.as_ref().map(|it| it.to_string()),
         "looks_up": looks_up.map(|identity| identity_json(Some(identity))),
         "steps": steps.unwrap_or_default(),
     });

@@ -232,7 +232,8 @@ impl<'a> ResourceQuery<'a> {
     ) -> Vec<ResourceMatch> {
         let stack_data = &self.snapshot.stacks[stack];
         let rows = stack_data.rows.iter_enumerated().filter(|(at, row)| {
-            is_wanted(stack_data.address(*at)) || row.moved_to.as_deref().is_some_and(&is_wanted)
+            is_wanted(stack_data.address(*at))
+                || row.extras.moved_to.as_deref().is_some_and(&is_wanted)
         });
         rows.map(|(row, _)| self.row_match(RowRef { stack, row }, Relation::Requested))
             .collect()

@@ -29,13 +29,13 @@ impl RemovalEdits {
     pub(super) fn add(&mut self, snapshot: &Snapshot, at: RowRef) -> Option<()> {
         let (stack, row) = (snapshot.stack(at), snapshot.row(at));
         let address = row.planned_address();
-        if self.has_call_of(address) && row.refactoring_block.is_none() {
+        if self.has_call_of(address) && row.extras.refactoring_block.is_none() {
             return Some(());
         }
         if row.change.action != Action::Destroy || !can_forget(stack) {
             return None;
         }
-        if row.refactoring_block.is_none()
+        if row.extras.refactoring_block.is_none()
             && let Some(call) = GoneCall::find(stack, address)
         {
             return self.add_call(snapshot, stack, call);
@@ -48,7 +48,7 @@ impl RemovalEdits {
         if self.addresses.contains(&whole) {
             return Some(());
         }
-        let edit = match (row.resource_id, &row.refactoring_block) {
+        let edit = match (row.resource_id, &row.extras.refactoring_block) {
             (Some(id), _) => Some(replace_unused_block(snapshot, at, id, &resource)?),
             (None, Some(removed)) => Some(turn_off_destroy(removed)?),
             (None, None) => None,

@@ -28,7 +28,7 @@ pub(crate) fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
 /// The help for a finding that [`keep_fix`] resolves.
 pub(crate) fn describe_keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<&'static str> {
     let kept = KeptObjects::find(snapshot, row)?;
-    let help = match (kept.is_moved, &snapshot.row(row).refactoring_block) {
+    let help = match (kept.is_moved, &snapshot.row(row).extras.refactoring_block) {
         (true, _) => "keep it with a `moved` block",
         (false, Some(_)) => "keep it with `destroy = false` in the `removed` block",
         (false, None) => "keep it with a `removed` block and `destroy = false`",

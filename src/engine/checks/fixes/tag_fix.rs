@@ -137,8 +137,7 @@ impl<'a> TaggableResource<'a> {
         }
         let is_taggable = |row: &RowRef| {
             let stack = snapshot.stack(*row);
-            let config_index = snapshot.row(*row).config_index;
-            let configured = config_index.map(|index| &stack.resource_configs[index]);
+            let configured = stack.row_config(row.row);
             let recorded = stack.record(row.row).map(|it| &*it.row.provider);
             let source = recorded.or_else(|| configured?.provider.source.as_deref());
             let duplicates = snapshot.duplicate_of(*row);

@@ -1,5 +1,9 @@
 //! Evaluates one instance of a block: its arguments, its nested blocks and its provider.
 
+use std::cell::RefCell;
+
+use rustc_hash::FxHashMap;
+
 use crate::base::text::Span;
 use crate::identity::{Address, InstanceKey};
 use crate::inputs::config::{ConfigFile, MergedBlock, ProviderInstance, ProviderRef};
@@ -26,6 +30,9 @@ pub(in crate::engine::plan) enum ServingBlock<'a> {
     Unknown,
 }
 
+/// The result of each reference to a provider in a module.
+pub(super) type ProviderBlocks = RefCell<FxHashMap<(NodeId, ProviderRef), ProviderLookup>>;
+
 impl<'a> Evaluation<'a> {
     /// The instance of a block with this key.
     pub(in crate::engine::plan) fn block_instance<'b>(
@@ -47,7 +54,7 @@ impl<'a> Evaluation<'a> {
         id: ResourceId,
     ) -> BlockInstance<'a> {
         BlockInstance {
-            block: &self.tree.nodes()[id.module_node].module.resources()[id.resource],
+            block: &self.tree.nodes()[id.module_node].module.resources()[id.position()],
             module_instance: self.any_instance(id.module_node),
             repetition: Repetition::Unknown,
         }
@@ -152,15 +159,22 @@ impl<'a> Evaluation<'a> {
         wanted: Option<&ProviderRef>,
     ) -> ServingBlock<'a> {
         let lookup = |provider: &ProviderRef| {
-            self.tree
-                .lookup_provider(self.module_node(instance), provider.clone())
+            let (node, mut known) = (
+                self.module_node(instance),
+                self.provider_blocks.borrow_mut(),
+            );
+            let find = || self.tree.lookup_provider(node, provider.clone());
+            known
+                .entry((node, provider.clone()))
+                .or_insert_with(find)
+                .clone()
         };
         let (node, provider, key) = match wanted.map(lookup) {
             Some(ProviderLookup::Block {
                 node,
-                provider,
+                position,
                 instance,
-            }) => (node, provider, instance),
+            }) => (node, self.tree.provider(node, position), instance),
             Some(ProviderLookup::Implicit) => return ServingBlock::Implicit,
             Some(ProviderLookup::Unknown) | None => return ServingBlock::Unknown,
         };

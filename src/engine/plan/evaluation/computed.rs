@@ -77,51 +77,47 @@ impl Evaluation<'_> {
         resource_type: &str,
         scheme: &TagScheme,
     ) -> Option<Value> {
-        let source = &self.placed_provider(resource)?.source;
+        let provider = self.placed_provider(resource)?;
         let block = resource.block;
-        if !takes_tags(self.stack, resource_type, source)?
+        if !takes_tags(self.stack, resource_type, &provider.source)?
             || block.may_ignore_changes(&|name, _| name == scheme.own || name == scheme.sent)
         {
             return None;
         }
-        let ignores_no_tags = |provider: &BlockInstance| {
-            let is_unset = |name| {
-                self.nested_argument(provider, "ignore_tags", name)
-                    .is_null()
-            };
-            is_unset("keys") && is_unset("key_prefixes")
-        };
-        let wanted = self.provider_of(resource);
-        let default = match self.serving_block(resource.module_instance, wanted.as_ref()) {
-            ServingBlock::Known(provider) if ignores_no_tags(&provider) => {
-                Some(self.default_tags(&provider, scheme))
-            }
-            ServingBlock::Implicit => None,
-            _ => return None,
-        };
-        let mut entries = Vec::new();
-        for tags in default
-            .into_iter()
-            .chain([self.argument(resource, scheme.own)])
-        {
-            let is_map = matches!(tags.data, ValueData::Object(_) | ValueData::Map(..));
-            if !(is_map || tags.is_null())
-                || !tags
-                    .children()
-                    .all(|tag| tag.is_null() || tag.as_text().is_some())
-                || tags.all_marks().is_sensitive()
-            {
-                return None;
-            }
-            entries.extend(
-                tags.entries()
-                    .iter()
-                    .filter(|it| !it.value.is_null())
-                    .cloned(),
-            );
-        }
-        Some(Value::partial(entries, false))
+        let inherit = || self.inherited_tags(resource, scheme).filter(are_known_tags);
+        let inherited = self.compute_once(
+            &self.placements.inherited_tags,
+            provider.key.clone(),
+            inherit,
+        )?;
+        let own = Some(self.argument(resource, scheme.own)).filter(are_known_tags)?;
+        let entries = inherited.entries().iter().chain(own.entries());
+        let entries = entries.filter(|entry| !entry.value.is_null());
+        Some(Value::partial(entries.cloned().collect(), false))
     }
+
+    /// The default tags of the provider of a resource. `None` if that provider may ignore tags.
+    fn inherited_tags(&self, resource: &BlockInstance, scheme: &TagScheme) -> Option<Value> {
+        let wanted = self.provider_of(resource);
+        match self.serving_block(resource.module_instance, wanted.as_ref()) {
+            ServingBlock::Known(block) => {
+                let is_unset = |name| self.nested_argument(&block, "ignore_tags", name).is_null();
+                let ignores_no_tags = is_unset("keys") && is_unset("key_prefixes");
+                ignores_no_tags.then(|| self.default_tags(&block, scheme))
+            }
+            ServingBlock::Implicit => Some(Value::null(Type::Unknown)),
+            ServingBlock::Unknown => None,
+        }
+    }
+}
+
+/// Whether a value is null, or a map whose tags are all known and not sensitive.
+fn are_known_tags(tags: &Value) -> bool {
+    matches!(
+        tags.data,
+        ValueData::Object(_) | ValueData::Map(..) | ValueData::Null(_)
+    ) && (tags.children()).all(|tag| tag.is_null() || tag.as_text().is_some())
+        && !tags.all_marks().is_sensitive()
 }
 
 #[cfg(test)]

@@ -114,11 +114,18 @@ impl Evaluation<'_> {
     /// The module instance with this path in the state. `None` if the configuration does not have
     /// it.
     pub(in crate::engine::plan) fn find_instance(&self, path: &ModulePath) -> Option<InstanceId> {
-        path.steps()
-            .iter()
-            .try_fold(InstanceId::ROOT, |caller, step| {
-                self.called_instance(caller, step)
-            })
+        if let Some((last, instance)) = &*self.last_instance.borrow()
+            && last == path
+        {
+            return Some(*instance);
+        }
+        let call = |caller, step| self.called_instance(caller, step);
+        let instance = path.steps().iter().try_fold(InstanceId::ROOT, call)?;
+        // Within an expression, a cycle may have hidden the instances of a call.
+        if self.active_expressions.borrow().is_empty() {
+            self.last_instance.replace(Some((path.clone(), instance)));
+        }
+        Some(instance)
     }
 
     /// The instance that one step of a path leads to.
@@ -154,7 +161,7 @@ impl Evaluation<'_> {
         node: NodeId,
     ) -> Option<InstanceId> {
         loop {
-            let current = self.instance_data(instance);
+            let current = &self.instances.borrow()[instance];
             if current.module_node == node {
                 return Some(instance);
             }
@@ -256,6 +263,9 @@ impl Evaluation<'_> {
         instance: InstanceId,
         block: &MergedBlock,
     ) -> BlockInstances {
+        if instance == InstanceId::ROOT && block.is_certainly_single() {
+            return self.single_instance.clone();
+        }
         self.compute_once(&self.block_instances, block_key(instance, block), || {
             // The root module's blocks do not count here: the size of its files bounds their number.
             let has_room = instance == InstanceId::ROOT || self.add_instances(1);

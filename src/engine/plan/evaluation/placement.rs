@@ -14,7 +14,7 @@ use crate::identity::{
 };
 use crate::inputs::config::{ProviderRef, provider_name};
 use crate::inputs::settings::ScopeSetting;
-use crate::language::eval::Location;
+use crate::language::eval::Value;
 
 use super::{BlockInstance, Evaluation, InstanceId, Repetition, ServingBlock};
 
@@ -34,8 +34,8 @@ pub(in crate::engine::plan) struct PlacedProvider {
     pub(super) inherited_scope: RefCell<Option<CommonValue>>,
 }
 
-/// The module instance, header and key of a provider block. `None` without a block.
-type ProviderKey = Option<(InstanceId, Location, Option<InstanceKey>)>;
+/// The module instance, position and key of a provider block. `None` without a block.
+type ProviderKey = Option<(InstanceId, usize, Option<InstanceKey>)>;
 
 /// A module instance, and a reference to a provider in it.
 type ProviderInModule = (InstanceId, ProviderRef);
@@ -51,6 +51,8 @@ pub(super) struct PlacementCache {
     providers: RefCell<FxHashMap<ProviderInModule, Option<Rc<PlacedProvider>>>>,
     /// The same configurations by their block. Many modules use one.
     blocks: RefCell<FxHashMap<ProviderKey, Rc<PlacedProvider>>>,
+    /// The tags that each configuration gives to all its resources.
+    pub(super) inherited_tags: RefCell<FxHashMap<ProviderKey, Option<Value>>>,
     of_stack: RefCell<FxHashMap<PartKey, CommonValue>>,
     /// Whether a search found no block that inherits its provider's placement.
     pub(super) lacks_witness: Cell<bool>,
@@ -95,7 +97,7 @@ impl<'a> Evaluation<'a> {
         let source = module.provider_source(&wanted.name)?;
         let rules = ProviderRules::in_any_registry(&source)?;
         let serving = self.serving_block(instance, Some(wanted));
-        let key = provider_key(&serving)?;
+        let key = self.provider_key(&serving)?;
         if let Some(known) = self.placements.blocks.borrow().get(&key)
             && known.source == source
         {
@@ -291,7 +293,7 @@ impl<'a> Evaluation<'a> {
             };
             let wanted = self.provider_of(&resource);
             if let Some(key) =
-                provider_key(&self.serving_block(resource.module_instance, wanted.as_ref()))
+                self.provider_key(&self.serving_block(resource.module_instance, wanted.as_ref()))
             {
                 let common = values.entry(key).or_insert_with(|| Some(value.into()));
                 common.take_if(|common| **common != *value);
@@ -319,20 +321,21 @@ impl<'a> Evaluation<'a> {
         rows.filter(|row| rules.has_source(&row.provider))
             .filter_map(move |row| Some((row, rules.behavior.recorded_placement(row, part)?)))
     }
-}
 
-/// `None` if the block or its instance is unknown.
-fn provider_key(serving: &ServingBlock) -> Option<ProviderKey> {
-    match serving {
-        ServingBlock::Known(provider) if !matches!(provider.repetition, Repetition::Unknown) => {
-            let header = provider.block.base().header_location();
-            Some(Some((
-                provider.module_instance,
-                header,
-                provider.repetition.key().cloned(),
-            )))
+    /// `None` if the block or its instance is unknown.
+    fn provider_key(&self, serving: &ServingBlock) -> Option<ProviderKey> {
+        match serving {
+            ServingBlock::Known(provider)
+                if !matches!(provider.repetition, Repetition::Unknown) =>
+            {
+                let (instance, key) = (provider.module_instance, provider.repetition.key());
+                let module = &self.tree.nodes()[self.module_node(instance)].module;
+                let mut blocks = module.providers().iter();
+                let position = blocks.position(|block| std::ptr::eq(block, provider.block))?;
+                Some(Some((instance, position, key.cloned())))
+            }
+            ServingBlock::Implicit => Some(None),
+            _ => None,
         }
-        ServingBlock::Implicit => Some(None),
-        _ => None,
     }
 }

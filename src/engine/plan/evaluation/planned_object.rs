@@ -79,12 +79,8 @@ impl Evaluation<'_> {
 
 impl PlannedObject for ConfiguredObject<'_> {
     fn resource_type(&self) -> &str {
-        self.resource
-            .block
-            .base()
-            .block()
-            .label()
-            .unwrap_or_default()
+        let resource = self.resource.block.base().resource();
+        resource.map_or("", |(_, resource_type, _)| resource_type)
     }
 
     fn argument(&self, name: &str) -> Value {

@@ -1,17 +1,14 @@
 //! A resource with its recorded and its planned identity.
 
-use std::sync::Arc;
-
 use crate::identity::{
-    Address, IdHash, Identity, IdentityRegistry, IdentityResult, Mode, NoIdentity, RuleInput,
+    Address, Identity, IdentityRegistry, IdentityResult, Mode, NoIdentity, RuleInput,
 };
-use crate::inputs::config::BlockRef;
 use crate::inputs::project::ResourceId;
 use crate::inputs::state::RecordedRow;
 
 use super::change::{Action, Change, IdentityAfter};
-use super::lookup_name::LookupName;
 use super::reason::PlanReason;
+use super::row_extras::SparseExtras;
 
 /// A resource in the state, or one that the next apply adds to it.
 #[derive(Clone, Debug)]
@@ -20,25 +17,16 @@ pub struct ResolvedRow {
     pub address: Address,
     /// The recorded identity, or why there is none. `None` for a resource that does not exist yet.
     pub claim: Option<Result<Identity, NoIdentity>>,
-    /// The identity that an ignore comment hides, if the next apply removes its object.
-    pub(crate) ignored_removal: Option<Box<Identity>>,
     pub change: Change,
     /// Whether a value that is unknown here may make the next apply remove its object.
     pub(crate) is_uncertain: bool,
-    /// The id by which an import or a data source names an object whose identity is unknown here.
-    pub(crate) short_id: Option<Box<IdHash>>,
     /// For a data source: the identity of the object that it reads.
     pub lookup: Option<Box<Identity>>,
-    /// For a data source: the name or id by which it asks for its object. `None` if it searches.
-    pub(crate) lookup_name: Option<Arc<LookupName>>,
-    /// The new address, if a `moved` block changes it.
-    pub moved_to: Option<Box<Address>>,
     /// The block that declares it.
     pub resource_id: Option<ResourceId>,
-    /// The `removed` or `import` block, if there is no `resource` block.
-    pub refactoring_block: Option<Box<BlockRef>>,
     /// The position of its configuration in [`Stack::resource_configs`](super::Stack::resource_configs).
-    pub(crate) config_index: Option<usize>,
+    pub(in crate::engine::plan) config_index: Option<u32>,
+    pub extras: SparseExtras,
 }
 
 impl ResolvedRow {
@@ -79,22 +67,18 @@ impl ResolvedRow {
         Self {
             address,
             claim: None,
-            ignored_removal: None,
             change,
             is_uncertain: false,
-            short_id: None,
             lookup: None,
-            lookup_name: None,
-            moved_to: None,
             resource_id,
-            refactoring_block: None,
             config_index: None,
+            extras: SparseExtras::default(),
         }
     }
 
     /// The address after `moved` blocks.
     pub(crate) fn planned_address(&self) -> &Address {
-        self.moved_to.as_deref().unwrap_or(&self.address)
+        self.extras.moved_to.as_deref().unwrap_or(&self.address)
     }
 
     /// Compares a planned identity with the recorded one.
@@ -135,7 +119,7 @@ impl ResolvedRow {
     /// The identity that it claims in the state.
     pub(crate) fn recorded_claim(&self) -> Option<&Identity> {
         let claim = self.claim.as_ref()?.as_ref().ok();
-        claim.or(self.ignored_removal.as_deref())
+        claim.or(self.extras.ignored_removal.as_deref())
     }
 
     /// The identity that it claims after the next apply.
@@ -169,7 +153,7 @@ impl ResolvedRow {
 
     /// For a data source: whether it certainly asks for its object by name or id.
     pub(crate) fn has_certain_lookup(&self) -> bool {
-        let name = self.lookup_name.as_ref();
+        let name = self.extras.lookup_name.as_ref();
         name.is_some_and(|name| name.doubt.is_none())
     }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use compact_str::CompactString;
 use serde::{Deserialize, Serialize};
 
 use crate::base::cache::Digest;
@@ -82,7 +83,7 @@ pub(crate) struct NewName {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct KeyScope {
     /// An id, or the stand-in for a label.
-    pub scope: Box<str>,
+    pub scope: CompactString,
     /// For a slot: its key if the scope were unknown.
     pub unscoped_key: Option<OverlapKey>,
 }

@@ -182,7 +182,12 @@ impl Stack {
 
     /// The evaluated tags of a row, if the plan needed them.
     pub(crate) fn row_config(&self, row: RowId) -> Option<&ResourceConfig> {
-        Some(&self.resource_configs[self.rows[row].config_index?])
+        self.config_of(&self.rows[row])
+    }
+
+    /// The same for one of [`Self::rows`].
+    pub(crate) fn config_of(&self, row: &ResolvedRow) -> Option<&ResourceConfig> {
+        Some(&self.resource_configs[row.config_index? as usize])
     }
 
     /// The rows that a resource block declares.

@@ -345,7 +345,9 @@ impl OutputTracer<'_> {
             resources
                 .filter_map(|resource| node.module.provider_of(resource))
                 .any(|wanted| match self.tree.lookup_provider(at, wanted) {
-                    ProviderLookup::Block { provider, .. } => std::ptr::eq(provider, block),
+                    ProviderLookup::Block { node, position, .. } => {
+                        std::ptr::eq(self.tree.provider(node, position), block)
+                    }
                     ProviderLookup::Implicit | ProviderLookup::Unknown => false,
                 })
         })

@@ -46,8 +46,18 @@ impl<'a> StackConfiguration<'a> {
     }
 
     /// The argument of an existing resource. Its state is stronger evidence than a default.
-    pub(super) fn certain_argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
-        read_argument(self.evaluations.without_defaults, address, path)
+    pub(super) fn certain_argument<'v>(
+        &self,
+        block: &MergedBlock,
+        address: &Address,
+        path: &str,
+    ) -> KeyValues<'v> {
+        let evaluation = self.evaluations.without_defaults;
+        let Some(module) = evaluation.find_instance(&address.module) else {
+            return values::unknown();
+        };
+        let resource = evaluation.block_instance(module, block, &address.key);
+        read_path(evaluation, &resource, path)
     }
 
     pub(in crate::engine::plan) fn argument<'v>(

@@ -147,9 +147,9 @@ impl<'a, 'c> NameReader<'a, 'c> {
 
     /// The hash must outlive this evaluation, so it has no id of a module instance.
     fn hash_configuration(&self) -> u64 {
-        let block = self.provider.key.as_ref().map(|(instance, header, key)| {
+        let block = self.provider.key.as_ref().map(|(instance, position, key)| {
             let module = (*instance != InstanceId::ROOT).then_some(&self.address.module);
-            (module, header, key)
+            (module, position, key)
         });
         hash((&self.provider.source, block))
     }

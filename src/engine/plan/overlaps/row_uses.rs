@@ -1,6 +1,6 @@
 //! Applies the rules of a type to one row.
 
-use std::cell::{Cell, LazyCell};
+use std::cell::{Cell, LazyCell, RefCell};
 use std::sync::Arc;
 
 use smallvec::SmallVec;
@@ -92,6 +92,7 @@ impl<'a> OverlapFinder<'a> {
             configuration: self.configuration,
             row,
             has_lookup: Cell::new(false),
+            evaluated: RefCell::default(),
         };
         if let Some(published) = self.stack.published_overlaps(row.position) {
             return uses.extend(published.iter().filter_map(|it| reader.published_use(it)));
@@ -152,6 +153,8 @@ struct RowReader<'a, 'c> {
     row: &'a OverlapRow<'a>,
     /// See [`UseDetails::has_lookup`].
     has_lookup: Cell<bool>,
+    /// The arguments and placements so far. The rules of a type read the same few again and again.
+    evaluated: RefCell<SmallVec<[(KeyInput, KeyValues<'a>); 4]>>,
 }
 
 impl<'a> RowReader<'a, '_> {
@@ -433,18 +436,20 @@ impl<'a> RowReader<'a, '_> {
             KeyInput::Provider(path) => self
                 .configuration
                 .map_or_else(values::unknown, |it| it.provider_argument(address, path)),
-            KeyInput::Attribute(path) if self.is_new_object() => self.new_argument(path),
+            KeyInput::Attribute(path) if self.is_new_object() => {
+                self.evaluate_once(input, || self.new_argument(path))
+            }
             KeyInput::Placement(part) if self.is_new_object() => self.placement(part),
             KeyInput::Id if self.is_new_object() => {
                 values::provider_id(self.row.resolved.planned_claim())
             }
-            KeyInput::Attribute(path) => {
+            KeyInput::Attribute(path) => self.evaluate_once(input, || {
                 let recorded = self.recorded(input);
                 let edited = self.edited_argument(path);
                 edited
                     .filter(|it| values::differs(it, &recorded))
                     .unwrap_or(recorded)
-            }
+            }),
             KeyInput::Placement(_) | KeyInput::Id => self.recorded(input),
         }
     }
@@ -465,12 +470,10 @@ impl<'a> RowReader<'a, '_> {
             return self.argument_in_plan(path);
         }
         let (block, (name, _)) = (self.row.resolved.resource_id?, values::split_path(path));
-        let is_ignored = self
-            .stack
-            .resource(block)
-            .may_ignore_changes(&|it, _| it == name);
+        let block = self.stack.resource(block);
+        let is_ignored = block.may_ignore_changes(&|it, _| it == name);
         let configuration = self.configuration.filter(|_| !is_ignored)?;
-        Some(configuration.certain_argument(self.row.address, path))
+        Some(configuration.certain_argument(block, self.row.address, path))
     }
 
     fn argument_in_plan(&self, path: &str) -> Option<KeyValues<'a>> {
@@ -485,11 +488,23 @@ impl<'a> RowReader<'a, '_> {
     }
 
     fn placement(&self, part: PlacementPart) -> KeyValues<'a> {
-        let planned = self
-            .row
-            .change
-            .and_then(|change| change.object.placement(part));
-        let value = planned.or_else(|| self.configuration?.placement(self.row.address, part));
-        values::known(value.map(|text| text.to_string()))
+        self.evaluate_once(KeyInput::Placement(part), || {
+            let planned = self.row.change.and_then(|it| it.object.placement(part));
+            let value = planned.or_else(|| self.configuration?.placement(self.row.address, part));
+            values::known(value.as_deref().map(String::from))
+        })
+    }
+
+    fn evaluate_once(
+        &self,
+        input: KeyInput,
+        evaluate: impl FnOnce() -> KeyValues<'a>,
+    ) -> KeyValues<'a> {
+        if let Some((_, known)) = self.evaluated.borrow().iter().find(|(it, _)| *it == input) {
+            return known.clone();
+        }
+        let found = evaluate();
+        self.evaluated.borrow_mut().push((input, found.clone()));
+        found
     }
 }

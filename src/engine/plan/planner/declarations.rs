@@ -27,10 +27,7 @@ impl<'a> Planner<'a> {
         let module = &self.tree.nodes()[node].module;
         let (resource_type, name) = (&*address.resource_type, &*address.name);
         let resource = module.resource_index(address.mode, resource_type, name)?;
-        Some(ResourceId {
-            module_node: node,
-            resource,
-        })
+        Some(ResourceId::new(node, resource))
     }
 
     /// Whether a module call above gained or lost `count`, and it is unknown whether the tool moves
@@ -100,7 +97,7 @@ impl<'a> Planner<'a> {
             let is_broken = !self.resource(id).is_complete();
             return is_broken.then(|| self.explain_broken_block(id));
         }
-        if row.refactoring_block.is_some() || self.is_undeclared(address) {
+        if row.extras.refactoring_block.is_some() || self.is_undeclared(address) {
             return None;
         }
         let mut node = NodeId::ROOT;

@@ -158,7 +158,9 @@ impl Planner<'_> {
         };
         let instance = || self.evaluation.resource_at(row.planned_address());
         row.change.identity_after != IdentityAfter::Unchanged
-            || row.lookup.is_some() && row.lookup_name.is_none() && instance().is_some_and(has_name)
+            || row.lookup.is_some()
+                && row.extras.lookup_name.is_none()
+                && instance().is_some_and(has_name)
     }
 }
 

@@ -15,7 +15,8 @@ impl Planner<'_> {
         });
         for (at, row) in plan.rows.iter_mut_enumerated() {
             if let Some(record) = self.stack.record(at) {
-                row.lookup_name = self.lookup_name(row, Some(record));
+                let lookup_name = self.lookup_name(row, Some(record));
+                row.extras.update(|it| it.lookup_name = lookup_name);
             }
             if let Some(id) = row.resource_id
                 && self.needs_tags()

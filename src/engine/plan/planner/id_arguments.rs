@@ -1,12 +1,15 @@
 //! Finds the ids that the arguments of a stack evaluate to. They count also without a state.
 
 use rustc_hash::{FxHashMap, FxHashSet};
+use serde::de::DeserializeSeed as _;
 use serde_json::Value as Json;
 
 use crate::engine::plan::model::{IdArgument, Stack};
-use crate::identity::{Address, IdHash, Mention, MentionKind, Mode, can_mention, find_ids};
+use crate::identity::mention::IdFinder;
+use crate::identity::{Address, IdHash, Mention, MentionKind, Mode, can_mention};
 use crate::inputs::config::MergedBlock;
 use crate::language::eval::{Location, Value};
+use crate::language::syntax::{Expression, ExpressionKind};
 
 use super::Planner;
 
@@ -20,13 +23,14 @@ impl Planner<'_> {
         for (node, module_node) in self.tree.current_nodes() {
             let modules = self.evaluation.module_instances(node);
             for block in module_node.module.resources() {
-                if block.base().is_opted_out() {
+                let names = names_with_possible_ids(block);
+                if names.is_empty() {
                     continue;
                 }
                 for (address, _) in self.instances_in(block, &modules).0 {
                     let row = rows.get(&address).copied();
                     let is_recorded = row.is_some_and(|row| stack.record(row).is_some());
-                    let mut mentions = self.find_mentions(&address);
+                    let mut mentions = self.find_mentions(&address, &names);
                     mentions.retain(|mention| !own.contains(&mention.id));
                     if mentions.is_empty() || !is_recorded && !self.is_certainly_created(&address) {
                         continue;
@@ -47,27 +51,46 @@ impl Planner<'_> {
         found
     }
 
-    fn find_mentions(&self, address: &Address) -> Vec<Mention> {
+    fn find_mentions(&self, address: &Address, names: &[Box<str>]) -> Vec<Mention> {
         // The pipeline may pass another id than the default of a variable.
         let evaluation = self.without_defaults;
-        let managed = Some(address).filter(|address| address.mode == Mode::Managed);
-        let Some(instance) = managed.and_then(|address| evaluation.resource_at(address)) else {
+        let Some(instance) = evaluation.resource_at(address) else {
             return Vec::new();
         };
         let mut mentions = Vec::new();
-        for name in instance.block.provider_arguments() {
-            if !can_mention(&address.resource_type, &name) {
-                continue;
-            }
-            let ids = find_ids_in(&evaluation.argument_or_blocks(&instance, &name));
+        for name in names {
+            let ids = find_ids_in(&evaluation.argument_or_blocks(&instance, name));
             mentions.extend(ids.into_iter().map(|(id, kind)| Mention {
                 id,
-                attribute: (*name).into(),
+                attribute: (**name).into(),
                 kind,
             }));
         }
         mentions
     }
+}
+
+/// The arguments and nested blocks of a block that may mention an object.
+fn names_with_possible_ids(block: &MergedBlock) -> Vec<Box<str>> {
+    let resource = block
+        .base()
+        .resource()
+        .filter(|_| !block.base().is_opted_out());
+    let Some((Mode::Managed, resource_type, _)) = resource else {
+        return Vec::new();
+    };
+    let lacks_ids = |value: &Expression| match value.literal() {
+        Some((text, _)) => IdFinder::search_text(text).is_empty(),
+        None => matches!(
+            value.kind,
+            ExpressionKind::Bool(_) | ExpressionKind::Number(_)
+        ),
+    };
+    let names = block.provider_arguments().into_iter();
+    names
+        .filter(|name| !block.attribute(name).is_some_and(|it| lacks_ids(&it.value)))
+        .filter(|name| can_mention(resource_type, name))
+        .collect()
 }
 
 /// The value of an argument, or the keyword of the first nested block with this name.
@@ -82,9 +105,10 @@ pub(super) fn find_argument(block: &MergedBlock, name: &str) -> Option<Location>
 
 /// The ids in the known parts of a value, by the rules for states. Sorted, each once.
 pub(super) fn find_ids_in(value: &Value) -> Vec<(IdHash, MentionKind)> {
-    let mut ids = Vec::new();
-    let document = Json::Array(vec![known_texts(value)]).to_string();
-    find_ids(&document, &mut |id, kind| ids.push((id, kind)));
+    let mut found = Vec::new();
+    // The finder accepts any value.
+    _ = IdFinder::new(&mut found).deserialize(known_texts(value));
+    let mut ids = Vec::from_iter(found.iter().map(|it| (it.id, it.kind)));
     ids.sort_unstable();
     ids.dedup();
     ids

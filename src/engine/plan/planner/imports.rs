@@ -132,14 +132,15 @@ impl<'a> Planner<'a> {
                     IdentityAfter::UnknownId,
                     PlanReason::Imported,
                 );
-                (change, Some(short_id.into()))
+                (change, Some(short_id))
             }
         };
-        Some(ResolvedRow {
-            refactoring_block: resource_id.is_none().then(|| import.block.clone().into()),
-            short_id,
-            ..ResolvedRow::planned(address, change, resource_id)
-        })
+        let mut row = ResolvedRow::planned(address, change, resource_id);
+        row.extras.update(|it| {
+            it.refactoring_block = resource_id.is_none().then(|| import.block.clone().into());
+            it.short_id = short_id;
+        });
+        Some(row)
     }
 
     /// Whether an import works without a block that was read. `-generate-config-out` writes one in the

@@ -29,7 +29,7 @@ impl Planner<'_> {
         let destroyed = stack.records_enumerated().filter(|(id, record)| {
             let row = &stack.rows[*id];
             row.change.action == Action::Destroy
-                && row.refactoring_block.is_none()
+                && row.extras.refactoring_block.is_none()
                 && record.row.deposed.is_none()
         });
         let destroyed = Vec::from_iter(destroyed.map(|(id, _)| id));
@@ -61,10 +61,7 @@ impl Planner<'_> {
                 if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
                     && types.contains(resource_type)
                 {
-                    let (instances, _) = self.instances(ResourceId {
-                        module_node,
-                        resource,
-                    });
+                    let (instances, _) = self.instances(ResourceId::new(module_node, resource));
                     created.extend(instances.into_iter().map(|(address, _)| address));
                 }
             }

@@ -33,7 +33,9 @@ impl Planner<'_> {
             };
             known.insert(row.planned_address());
             let may_ask_for_another = match row.change.identity_after {
-                IdentityAfter::Unchanged => row.lookup.is_some() && row.lookup_name.is_none(),
+                IdentityAfter::Unchanged => {
+                    row.lookup.is_some() && row.extras.lookup_name.is_none()
+                }
                 IdentityAfter::Reads(_) => true,
                 _ => false,
             };
@@ -57,10 +59,7 @@ impl Planner<'_> {
             let blocks = node.module.data_sources();
             blocks.filter_map(move |(resource, block)| {
                 let (_, data_type, _) = block.base().resource()?;
-                has_predictable_id(data_type).then_some(ResourceId {
-                    module_node,
-                    resource,
-                })
+                has_predictable_id(data_type).then_some(ResourceId::new(module_node, resource))
             })
         })
     }

@@ -41,7 +41,7 @@ impl NewRows {
         for (_, row) in reusable.new_rows() {
             match row.resource_id.filter(|id| id.module_node == node) {
                 Some(_) if row.has_only_keys() => self.without_identity.push(row.clone()),
-                Some(_) if row.planned_lookup().is_some() || row.short_id.is_some() => {
+                Some(_) if row.planned_lookup().is_some() || row.extras.short_id.is_some() => {
                     self.readers.push(row.clone())
                 }
                 _ => {}
@@ -85,10 +85,7 @@ impl<'a> Planner<'a> {
             let evaluation = self.evaluation;
             let modules = LazyCell::new(|| evaluation.module_instances(module_node));
             for (resource, block) in node.module.resources().iter().enumerate() {
-                let id = ResourceId {
-                    module_node,
-                    resource,
-                };
+                let id = ResourceId::new(module_node, resource);
                 let rows = blocks.get(&id).map_or(&[][..], |rows| rows);
                 if !self.needs_instances(block) || self.keeps_all_instances(block, rows, &modules) {
                     continue;
@@ -246,7 +243,8 @@ impl<'a> Planner<'a> {
             PlanReason::IdArgument,
         );
         let mut row = ResolvedRow::planned(address, change, Some(id));
-        row.lookup_name = self.lookup_name(&row, None);
+        let lookup_name = self.lookup_name(&row, None);
+        row.extras.update(|it| it.lookup_name = lookup_name);
         Some(row)
     }
 

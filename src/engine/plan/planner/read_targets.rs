@@ -17,10 +17,7 @@ impl StackContext {
         nodes.flat_map(|(module_node, node)| {
             let blocks = node.module.data_sources();
             let readers = blocks.filter(|(_, block)| OutputSource::from_block(block).is_some());
-            readers.map(move |(resource, _)| ResourceId {
-                module_node,
-                resource,
-            })
+            readers.map(move |(resource, _)| ResourceId::new(module_node, resource))
         })
     }
 }

@@ -50,20 +50,25 @@ impl Planner<'_> {
             resource_id,
             self.stack.is_ignored(resource_id),
         );
-        row.moved_to = moved_to.map(Box::new);
+        row.extras.update(|it| it.moved_to = moved_to.map(Box::new));
         if resource_id.is_none() {
-            row.refactoring_block = self.removed_block(row.planned_address()).map(Box::new);
+            let refactoring_block = self.removed_block(row.planned_address()).map(Box::new);
+            row.extras
+                .update(|it| it.refactoring_block = refactoring_block);
         }
         let outcome = self.planned_outcome(at, record, &row);
         (row.change, row.is_uncertain) = (outcome.change, outcome.is_uncertain);
-        row.ignored_removal = find_ignored_removal(
+        let ignored_removal = find_ignored_removal(
             self.stack,
             self.registry,
             self.without_defaults,
             (record, &row),
         );
-        row.lookup_name = self.lookup_name(&row, Some(record));
-        row.short_id = self.find_unrecorded_short_id(&row);
+        row.extras.update(|it| it.ignored_removal = ignored_removal);
+        let lookup_name = self.lookup_name(&row, Some(record));
+        row.extras.update(|it| it.lookup_name = lookup_name);
+        let short_id = self.find_unrecorded_short_id(&row);
+        row.extras.update(|it| it.short_id = short_id);
         (row, outcome.config)
     }
 
@@ -82,7 +87,7 @@ impl Planner<'_> {
                 address,
                 resource_id,
             }),
-            None if row.refactoring_block.is_some() => {
+            None if row.extras.refactoring_block.is_some() => {
                 PlannedOutcome::destroyed(PlanReason::Removed)
             }
             None if self.is_undeclared(address) => {

@@ -56,7 +56,7 @@ impl Planner<'_> {
         removal: Action,
     ) -> Option<Protection> {
         // A `removed` block wins over everything that was declared before.
-        let is_destroyed = match &row.refactoring_block {
+        let is_destroyed = match &row.extras.refactoring_block {
             Some(removed) => self.removed_block_destroys(removed)?,
             None => self.is_destruction_allowed(record, row.resource_id, removal)?,
         };

@@ -58,10 +58,7 @@ impl Planner<'_> {
                 if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
                     && let Some(search_type) = SearchType::find(resource_type)
                 {
-                    let id = ResourceId {
-                        module_node,
-                        resource,
-                    };
+                    let id = ResourceId::new(module_node, resource);
                     let instances = self.new_instances(id, &kept).into_iter();
                     objects.extend(instances.map(|it| self.new_object(it, search_type)));
                 }

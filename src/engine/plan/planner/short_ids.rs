@@ -63,17 +63,16 @@ impl Planner<'_> {
             IdentityAfter::Reads(None),
             PlanReason::IdArgument,
         );
-        Some(ResolvedRow {
-            short_id: Some(short_id.into()),
-            ..ResolvedRow::planned(address, change, Some(id))
-        })
+        let mut row = ResolvedRow::planned(address, change, Some(id));
+        row.extras.update(|it| it.short_id = Some(short_id));
+        Some(row)
     }
 
     /// The short id that a recorded data source asks for, unless its identity shows that object.
-    pub(super) fn find_unrecorded_short_id(&self, row: &ResolvedRow) -> Option<Box<IdHash>> {
+    pub(super) fn find_unrecorded_short_id(&self, row: &ResolvedRow) -> Option<IdHash> {
         let address = row.planned_address();
         if address.mode == Mode::Managed
-            || row.lookup_name.is_some()
+            || row.extras.lookup_name.is_some()
             || row.change.identity_after == IdentityAfter::Gone
             || !ResourceType::find(&address.resource_type).has_short_id()
             || self.stack.is_ignored(row.resource_id)
@@ -82,7 +81,7 @@ impl Planner<'_> {
             return None;
         }
         let instance = self.instance_without_defaults(address, row.resource_id?)?;
-        wanted_short_id(self.without_defaults, &instance).map(Box::new)
+        wanted_short_id(self.without_defaults, &instance)
     }
 }
 

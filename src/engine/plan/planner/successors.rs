@@ -41,10 +41,7 @@ impl Planner<'_> {
                 if let Some((Mode::Managed, resource_type, name)) = block.base().resource()
                     && types.contains(resource_type)
                 {
-                    let id = ResourceId {
-                        module_node,
-                        resource,
-                    };
+                    let id = ResourceId::new(module_node, resource);
                     self.add_successors(id, (resource_type, name), &recorded, &mut successors);
                 }
             }

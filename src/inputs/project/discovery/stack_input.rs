@@ -92,8 +92,8 @@ impl StackInput {
 
     /// Drops the parsed bodies of all modules' blocks.
     pub(crate) fn drop_parsed_bodies(&self) {
-        let nodes = self.tree.iter().flat_map(|it| it.nodes());
-        let files = nodes.flat_map(|it| &it.module.files);
+        let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
+        let files = modules.flat_map(|module| &module.files);
         files.for_each(|it| it.drop_bodies());
     }
 
@@ -104,7 +104,7 @@ impl StackInput {
 
     /// The block of a resource.
     pub fn resource(&self, resource_id: ResourceId) -> &MergedBlock {
-        &self.node_module(resource_id.module_node).resources()[resource_id.resource]
+        &self.node_module(resource_id.module_node).resources()[resource_id.position()]
     }
 
     /// The module of a node in the stack's tree.

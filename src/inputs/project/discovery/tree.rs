@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
 use index_vec::{IndexSlice, IndexVec};
@@ -39,7 +39,20 @@ impl NodeId {
 pub struct ResourceId {
     pub(crate) module_node: NodeId,
     /// Position in the module's resources.
-    pub resource: usize,
+    position: u32,
+}
+
+impl ResourceId {
+    pub(crate) fn new(module_node: NodeId, position: usize) -> Self {
+        Self {
+            module_node,
+            position: position as u32,
+        }
+    }
+
+    pub(crate) fn position(self) -> usize {
+        self.position as usize
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -300,6 +313,13 @@ impl ModuleTree {
         &self.nodes
     }
 
+    /// Each module once, the root module first.
+    pub(crate) fn distinct_modules(&self) -> impl Iterator<Item = &Arc<Module>> {
+        let mut seen = FxHashSet::default();
+        let modules = self.nodes.iter().map(|node| &node.module);
+        modules.filter(move |module| seen.insert(Arc::as_ptr(module)))
+    }
+
     pub fn root_module(&self) -> &Arc<Module> {
         &self.nodes[NodeId::ROOT].module
     }
@@ -378,12 +398,17 @@ impl ModuleTree {
 
     /// Finds the provider configuration that serves a resource: a block in this module or in a
     /// caller, by inheritance or `providers` maps.
-    pub fn lookup_provider(&self, node: NodeId, wanted: ProviderRef) -> ProviderLookup<'_> {
+    pub fn lookup_provider(&self, node: NodeId, wanted: ProviderRef) -> ProviderLookup {
         self.find_provider(node, wanted)
             .unwrap_or(ProviderLookup::Unknown)
     }
 
-    fn find_provider(&self, mut node: NodeId, wanted: ProviderRef) -> Option<ProviderLookup<'_>> {
+    /// The block that a [`ProviderLookup::Block`] names.
+    pub fn provider(&self, node: NodeId, position: usize) -> &MergedBlock {
+        &self.nodes[node].module.providers()[position]
+    }
+
+    fn find_provider(&self, mut node: NodeId, wanted: ProviderRef) -> Option<ProviderLookup> {
         // Each module has its own local names for providers.
         let mut source = self.nodes[node].module.provider_source(&wanted.name)?;
         let mut alias = wanted.alias;
@@ -398,13 +423,13 @@ impl ModuleTree {
                 [only] => Some(only),
                 _ => return None,
             };
-            let block = own.map(|provider| ProviderLookup::Block {
+            let block = own.map(|position| ProviderLookup::Block {
                 node,
-                provider,
+                position,
                 instance: instance.clone(),
             });
             let (caller, call) = match &here.caller {
-                Some(passed) if own.is_none_or(is_proxy) => passed,
+                Some(passed) if own.is_none_or(|it| is_proxy(self.provider(node, it))) => passed,
                 _ => return block.or(alias.is_none().then_some(ProviderLookup::Implicit)),
             };
             match passed_provider(&here.module, call, &source, alias.as_deref())? {
@@ -449,12 +474,13 @@ fn passed_provider(
 
 /// The provider configuration that serves a resource.
 #[derive(Clone, Debug)]
-pub enum ProviderLookup<'a> {
+pub enum ProviderLookup {
     /// A `provider` block.
     Block {
         /// The node with the block.
         node: NodeId,
-        provider: &'a MergedBlock,
+        /// The position among the provider blocks of its module.
+        position: usize,
         /// The instance of a block with `for_each`.
         instance: ProviderInstance,
     },

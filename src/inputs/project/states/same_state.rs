@@ -4,7 +4,6 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
 use std::sync::Arc;
 
-use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::inputs::config::BackendConfig;
@@ -116,10 +115,8 @@ impl StateIdentity {
     pub(crate) fn new(stack: &StackInput, address: Option<StateAddress>) -> Self {
         let state = stack.stored_state().or(stack.state.as_ref());
         let state = state.filter(|_| stack.assumed.is_none());
-        let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
-        let mut seen = FxHashSet::default();
-        let modules = nodes.filter(|node| seen.insert(Arc::as_ptr(&node.module)));
-        let modules = modules.map(|node| node.module.directory.clone());
+        let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
+        let modules = modules.map(|module| module.directory.clone());
         Self {
             stack: stack.id,
             directory: stack.directory.clone(),

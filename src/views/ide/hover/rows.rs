@@ -87,11 +87,8 @@ impl HoverPrinter<'_> {
 
     /// Where the configuration has the realm that a row got from its default tags.
     fn default_realm_location(&self, at: RowRef, realm: &Realm) -> Option<Location> {
-        let config = self.snapshot.row(at).config_index?;
-        let tag = &self.snapshot.stack(at).resource_configs[config]
-            .provider
-            .default_tags
-            .realm;
+        let config = self.snapshot.stack(at).row_config(at.row)?;
+        let tag = &config.provider.default_tags.realm;
         let location = tag.location();
         location
             .filter(|_| tag.text() == Some(realm.as_str()))

@@ -49,10 +49,7 @@ impl HoverPrinter<'_> {
             let Some(resource) = module.declared_resource_index(file, block) else {
                 continue;
             };
-            let id = ResourceId {
-                module_node: at.node,
-                resource,
-            };
+            let id = ResourceId::new(at.node, resource);
             let stack = &snapshot.stacks[at.stack];
             for reason in MissingOwner::explain(snapshot, stack, id, None) {
                 stacks.entry(reason).or_default().insert(&*stack.name);

@@ -47,7 +47,7 @@ impl ReportPrinter<'_> {
         };
         self.write_inner_field("after apply", &text);
         let row = explanation.report.as_ref().map(|it| it.row);
-        if let Some(address) = row.and_then(|row| self.snapshot.row(row).moved_to.as_ref()) {
+        if let Some(address) = row.and_then(|row| self.snapshot.row(row).extras.moved_to.as_ref()) {
             self.write_inner_field("", &format!("moved to {address}"));
         }
         for (limit, location) in self.snapshot.stacks[explanation.stack].exceeded_limits() {

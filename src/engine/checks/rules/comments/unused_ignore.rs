@@ -114,7 +114,7 @@ fn refusal_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIde
         return None;
     }
     if record.row.attributes.tags_all.is_some() {
-        let configured = &stack.resource_configs[snapshot.row(row_ref).config_index?];
+        let configured = stack.row_config(row_ref.row)?;
         let (own, all) = configured
             .own_tags
             .planned_over(&configured.provider.default_tags)?;

@@ -139,7 +139,7 @@ fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option<UnreachedT
         return None;
     }
     let stack = snapshot.stack(row_ref);
-    let configured = &stack.resource_configs[row.config_index?];
+    let configured = stack.config_of(row)?;
     if configured.provider.default_tags.is_empty()
         && configured.written_tags().all(|(_, tag)| tag.key.is_none())
     {

@@ -43,7 +43,7 @@ use crate::engine::checks::fixes::{self, tag_fix};
 use crate::engine::checks::{Check, CheckScope, Finding, Fix, Severity, StackFindings};
 use crate::engine::claims::RowRef;
 use crate::engine::plan::{ProviderConfig, SectionTags, Stack};
-use crate::identity::{Arn, EMULATOR_ACCOUNT, IdOrigin, ProviderRules};
+use crate::identity::{Arn, EMULATOR_ACCOUNT, IdOrigin, Identity, ProviderRules};
 use crate::inputs::project::{ProviderLookup, StackId, is_editable};
 use crate::language::eval::Location;
 
@@ -122,11 +122,17 @@ fn has_no_declaration(tags: &SectionTags) -> bool {
     tags.realm.is_absent() && tags.identity.opts_out() == Some(false)
 }
 
+fn is_in_emulator(identity: &Identity) -> bool {
+    Arn::split(&identity.id).is_some_and(|arn| arn.account == EMULATOR_ACCOUNT)
+}
+
 /// Reports the first resource of a stack that is in the account of emulators and has no realm.
 fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
+    let resolved = &snapshot.stacks[stack].rows;
     let rows = snapshot.stacks[stack].records_enumerated();
+    let rows = rows.filter(|(row, _)| resolved[*row].recorded_claim().is_some_and(is_in_emulator));
     let rows = rows.map(|(row, _)| RowRef { stack, row });
-    let mut rows: Vec<_> = rows.filter(|it| is_emulated(snapshot, *it)).collect();
+    let mut rows: Vec<_> = rows.filter(|it| lacks_realm(snapshot, *it)).collect();
     rows.sort_by_cached_key(|row| snapshot.address(*row).to_string());
     let with_location = |row: &RowRef| Some((*row, provider_location(snapshot, *row)?));
     let (row, location) = rows.iter().find_map(with_location)?;
@@ -141,15 +147,14 @@ fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
     Some(finding.with_row(snapshot, row))
 }
 
-fn is_emulated(snapshot: &Snapshot, row_ref: RowRef) -> bool {
+fn lacks_realm(snapshot: &Snapshot, row_ref: RowRef) -> bool {
     let row = snapshot.row(row_ref);
     let stack = snapshot.stack(row_ref);
     let (Some(recorded), Some(planned)) = (row.recorded_claim(), row.planned_claim()) else {
         return false;
     };
-    let configured = row.config_index.map(|index| &stack.resource_configs[index]);
-    Arn::parse(&recorded.id).is_ok_and(|arn| arn.account == EMULATOR_ACCOUNT)
-        && recorded.origin == IdOrigin::Discovered
+    let configured = stack.config_of(row);
+    recorded.origin == IdOrigin::Discovered
         && recorded.realm.is_none()
         && planned.realm.is_none()
         // If default_tags have a realm, declaration-does-not-reach reports the resource.
@@ -164,8 +169,8 @@ fn provider_location(snapshot: &Snapshot, row_ref: RowRef) -> Option<Location> {
     let module = &tree.nodes()[resource_id.module_node].module;
     let provider = module.provider_of(stack.resource(resource_id));
     let provider = provider.map(|it| tree.lookup_provider(resource_id.module_node, it));
-    if let Some(ProviderLookup::Block { provider, .. }) = provider {
-        let location = provider.base().header_location();
+    if let Some(ProviderLookup::Block { node, position, .. }) = provider {
+        let location = tree.provider(node, position).base().header_location();
         if is_editable(&location.path) {
             return Some(location);
         }

@@ -158,7 +158,7 @@ fn realm_locations(snapshot: &Snapshot, id: StackId, realm: &str) -> BTreeSet<Lo
         if resolved.planned_claim()?.realm.as_ref()?.as_str() != realm {
             return None;
         }
-        let config = resolved.config_index.map(|at| &stack.resource_configs[at]);
+        let config = stack.config_of(resolved);
         match config.and_then(|config| config.realm_tag().as_realm(config.scheme)) {
             Some((written, Some(location))) if written == realm => Some(location),
             _ => snapshot.location(RowRef { stack: id, row }),

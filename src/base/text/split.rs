@@ -1,0 +1,37 @@
+//! Splits short texts, such as the fields of an id.
+
+use wide::u8x16;
+
+/// Like [`str::split_once`] for an ASCII separator, and several times faster if it is near the start.
+#[inline]
+pub(crate) fn split_at_byte(text: &str, separator: u8) -> Option<(&str, &str)> {
+    let end = find_byte(text.as_bytes(), separator)?;
+    Some((&text[..end], &text[end + 1..]))
+}
+
+#[inline]
+fn find_byte(bytes: &[u8], wanted: u8) -> Option<usize> {
+    let (chunks, rest) = bytes.as_chunks();
+    for (index, chunk) in chunks.iter().enumerate() {
+        let found = u8x16::new(*chunk).cmp_eq(u8x16::splat(wanted)).move_mask();
+        if found != 0 {
+            return Some(index * chunk.len() + found.trailing_zeros() as usize);
+        }
+    }
+    Some(bytes.len() - rest.len() + rest.iter().position(|byte| *byte == wanted)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::split_at_byte;
+
+    #[test]
+    fn it_splits_like_the_standard_library() {
+        for length in 0..40 {
+            for rest in ["", ":", "é:é", ":more than:sixteen bytes"] {
+                let text = "a".repeat(length) + rest;
+                assert_eq!(split_at_byte(&text, b':'), text.split_once(':'));
+            }
+        }
+    }
+}

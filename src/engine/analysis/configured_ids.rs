@@ -1,0 +1,74 @@
+//! Lists the ids in the arguments of stacks, if an apply removes an id that they may have.
+//!
+//! That needs all arguments of a stack, which takes as long as its plan. So the stacks are evaluated
+//! side by side, and the cache keeps their ids.
+
+use std::collections::BTreeSet;
+
+use rayon::prelude::*;
+use rustc_hash::FxHashSet;
+
+use crate::engine::claims::SharedKey;
+use crate::engine::plan::{LazyStack, LostIds, Stacks, rows};
+use crate::identity::IdHash;
+use crate::inputs::project::StackId;
+
+use super::{MAX_ACTIVE_STACKS, Snapshot};
+
+impl Snapshot {
+    /// Does the slow part of [`Self::conflicts`] for many keys at once. It changes no result.
+    pub(crate) fn prepare_conflicts(&self, keys: &[SharedKey]) {
+        let (keys, losses) = (FxHashSet::from_iter(keys), self.claims.losses());
+        let losses = losses.take_while(|_| !keys.is_empty());
+        let losses = losses.filter(|(owner, _)| keys.contains(&self.claims.loss_key(*owner)));
+        let losses = Vec::from_iter(losses.map(|(_, lost)| lost));
+        if losses.is_empty() {
+            return;
+        }
+        let stacks = self.stacks.iter_lazy().filter(|it| it.plan.is_none());
+        let stacks = Vec::from_iter(stacks.filter(|it| it.configured_ids.get().is_none()));
+        stacks.par_iter().for_each(|stack| {
+            if let Some(ids) = self.find_configured_ids(stack, &losses) {
+                _ = stack.configured_ids.set(ids);
+                if stacks.len() > MAX_ACTIVE_STACKS && stack.if_planned().is_some() {
+                    stack.drop_root_bodies();
+                }
+            }
+        });
+    }
+
+    /// `None` if the cache lacks them, and the text of the stack rules out all lost ids.
+    fn find_configured_ids(&self, stack: &LazyStack, losses: &[&LostIds]) -> Option<Box<[IdHash]>> {
+        let entry = self.cache_entry("configured ids", stack);
+        if let Some(ids) = entry.and_then(|(cache, key)| cache.get(key)) {
+            return Some(ids);
+        }
+        if !losses.iter().any(|lost| stack.may_configure(lost)) {
+            return None;
+        }
+        let (arguments, files) = rows::all_id_arguments(stack.force(), &self.registry);
+        let mut ids = Vec::from_iter(arguments.iter().map(|argument| argument.mention.id));
+        ids.dedup();
+        if let Some((cache, key)) = entry.filter(|_| files.is_empty()) {
+            cache.insert(key, &ids);
+        }
+        Some(ids.into())
+    }
+
+    /// The losses whose ids a changed stack may have, or may have had, in an argument.
+    pub(super) fn find_configured_losses(
+        &self,
+        previous: &Stacks,
+        changed: &BTreeSet<StackId>,
+    ) -> Vec<SharedKey> {
+        let versions = changed.iter();
+        let versions = versions.flat_map(|&id| [previous.get_lazy(id), self.stacks.get_lazy(id)]);
+        let versions = Vec::from_iter(versions.flatten());
+        let losses = self.claims.losses().filter(|(_, lost)| {
+            changed.len() > MAX_ACTIVE_STACKS || versions.iter().any(|it| it.may_configure(lost))
+        });
+        losses
+            .map(|(owner, _)| self.claims.loss_key(owner))
+            .collect()
+    }
+}

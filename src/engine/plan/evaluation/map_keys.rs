@@ -1,0 +1,32 @@
+//! Reads the keys of a map without its values. Most maps of tags show by their keys that they have no
+//! gantrycd tag.
+
+use crate::language::eval::ValueData;
+use crate::language::syntax::{Expression, ExpressionKind};
+
+use super::patterns::named_symbol;
+use super::{Evaluation, InstanceId};
+
+impl Evaluation<'_> {
+    /// Whether an expression certainly is a map whose keys all pass a test.
+    pub(in crate::engine::plan) fn has_only_keys(
+        &self,
+        instance: InstanceId,
+        map: &Expression,
+        accepts: &dyn Fn(&str) -> bool,
+    ) -> bool {
+        if let ExpressionKind::Object(entries) = &map.kind {
+            let mut keys = entries.iter().map(|entry| entry.key.literal());
+            return keys.all(|key| key.is_some_and(|(key, _)| accepts(key)));
+        }
+        if let Some(call) = map.call_of("merge").filter(|call| !call.expands_last) {
+            let mut parts = call.arguments.iter();
+            return parts.all(|part| self.has_only_keys(instance, part, accepts));
+        }
+        let value = named_symbol(map).and_then(|symbol| self.symbol_value(instance, symbol));
+        value.is_some_and(|value| {
+            matches!(value.data, ValueData::Object(_) | ValueData::Map(..))
+                && value.entries().iter().all(|entry| accepts(&entry.key))
+        })
+    }
+}

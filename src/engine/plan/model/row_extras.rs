@@ -1,0 +1,69 @@
+//! The fields of a [`ResolvedRow`](super::ResolvedRow) that most rows leave empty.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use crate::identity::{Address, IdHash, Identity};
+use crate::inputs::config::BlockRef;
+
+use super::lookup_name::LookupName;
+
+/// What only a few rows have.
+#[derive(Clone, Debug)]
+pub struct RowExtras {
+    /// The identity that an ignore comment hides, if the next apply removes its object.
+    pub(crate) ignored_removal: Option<Box<Identity>>,
+    /// The id by which an import or a data source names an object whose identity is unknown here.
+    pub(crate) short_id: Option<IdHash>,
+    /// For a data source: the name or id by which it asks for its object. `None` if it searches.
+    pub(crate) lookup_name: Option<Arc<LookupName>>,
+    /// The new address, if a `moved` block changes it.
+    pub moved_to: Option<Box<Address>>,
+    /// The `removed` or `import` block, if there is no `resource` block.
+    pub refactoring_block: Option<Box<BlockRef>>,
+}
+
+impl RowExtras {
+    const EMPTY: Self = Self {
+        ignored_removal: None,
+        short_id: None,
+        lookup_name: None,
+        moved_to: None,
+        refactoring_block: None,
+    };
+
+    fn is_empty(&self) -> bool {
+        matches!(
+            self,
+            Self {
+                ignored_removal: None,
+                short_id: None,
+                lookup_name: None,
+                moved_to: None,
+                refactoring_block: None,
+            }
+        )
+    }
+}
+
+/// [`RowExtras`] that need one word while they are empty.
+#[derive(Clone, Debug, Default)]
+pub struct SparseExtras(Option<Box<RowExtras>>);
+
+impl SparseExtras {
+    /// Changes fields. It allocates only if one of them has a value afterwards.
+    pub(in crate::engine::plan) fn update(&mut self, change: impl FnOnce(&mut RowExtras)) {
+        let mut extras = self.0.take().map_or(RowExtras::EMPTY, |extras| *extras);
+        change(&mut extras);
+        self.0 = (!extras.is_empty()).then(|| extras.into());
+    }
+}
+
+impl Deref for SparseExtras {
+    type Target = RowExtras;
+
+    fn deref(&self) -> &RowExtras {
+        static EMPTY: RowExtras = RowExtras::EMPTY;
+        self.0.as_deref().unwrap_or(&EMPTY)
+    }
+}
