@@ -101,7 +101,8 @@ impl ChangeSince {
 
         let mut is_known = known.find_known(&snapshot, &findings).into_iter();
         let is_old = |finding: &mut Finding| {
-            is_known.next() == Some(true)
+            let was_imported = |conflict| older.was_imported(&snapshot, conflict);
+            (is_known.next() == Some(true) || finding.conflict.as_deref().is_some_and(was_imported))
                 && !finding.stops_apply()
                 && !is_harm_of_plan(&snapshot, finding)
         };

@@ -23,7 +23,9 @@ pub use attributes::{can_mention, is_echo};
 pub(crate) use attributes::{can_mention_nested, is_ignored_key, is_kept_if_unset};
 pub(crate) use document::{FoundId, IdFinder, is_unrepresentable, may_contain_id};
 pub(super) use own_ids::FurtherId;
-pub(crate) use own_ids::{ID_ATTRIBUTES, find_further_ids, find_lost_ids, find_own_ids};
+pub(crate) use own_ids::{
+    ID_ATTRIBUTES, ID_LIST_ATTRIBUTE, find_further_ids, find_lost_ids, find_own_ids,
+};
 
 /// Stands for an id in its normal form. Inventories and the organization index store it, so it must
 /// never change.

@@ -1,11 +1,15 @@
 //! Finds the ids that the labels in `scopes` stand for.
 //!
 //! The state of a stack wins over its label. So the other stacks with that label need its id, or
-//! they would never meet that stack.
+//! they would never meet that stack. The same holds for the id in an `import` block.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use rustc_hash::FxHashMap;
+
+use crate::engine::claims::StackFacts;
 use crate::engine::plan::ShownScope;
 use crate::identity::ProviderRules;
 use crate::inputs::project::StackId;
@@ -25,19 +29,48 @@ pub(crate) struct ScopeContradiction<'a> {
 type ShownIds<'a> = BTreeMap<(&'a str, &'a Arc<str>), BTreeMap<&'a Arc<str>, StackId>>;
 
 impl Snapshot {
-    /// The labels for which all stacks show the same id.
-    pub(super) fn find_label_ids(&self) -> LabelIds {
-        let labels = self.shown_ids().into_iter();
-        let ids = labels.filter_map(|((provider, label), ids)| {
+    /// The labels for which all stacks show the same id. `new_facts` are not in the claims yet.
+    pub(super) fn find_label_ids(&self, new_facts: &[Arc<StackFacts>]) -> LabelIds {
+        let mut labels = group_by_label(self.certain_scopes());
+        for (key @ (_, label), ids) in group_by_label(self.shown_scopes()) {
+            if let Entry::Vacant(entry) = labels.entry(key)
+                && !ids
+                    .keys()
+                    .any(|id| self.occurs_without_label(id, label, new_facts))
+            {
+                entry.insert(ids);
+            }
+        }
+        let ids = labels.into_iter().filter_map(|((provider, label), ids)| {
             let id = ids.keys().next().filter(|_| ids.len() == 1)?;
             Some(((provider.into(), label.clone()), Arc::clone(id)))
         });
         ids.collect()
     }
 
+    /// Whether another setting, or a stack without this label, has the id of a scope. An import may
+    /// be copied from there, so it must not join the two scopes.
+    fn occurs_without_label(&self, id: &str, label: &str, new_facts: &[Arc<StackFacts>]) -> bool {
+        let lacks_label = |shown: &ShownScope| shown.setting.value.as_deref() != Some(label);
+        let shown = self.shown_scopes().filter(|(_, shown)| lacks_label(shown));
+        let mut ids = shown
+            .map(|(_, shown)| &*shown.id)
+            .chain(self.settings().all_scopes());
+        let new_facts = FxHashMap::from_iter(new_facts.iter().map(|facts| (facts.id, facts)));
+        let others = self
+            .stacks
+            .iter_lazy()
+            .filter(|it| !it.scopes.has_label(label));
+        let mut others = others.filter_map(|stack| match new_facts.get(&stack.id) {
+            Some(facts) => Some(Arc::clone(facts)),
+            None => self.claims.shared_facts(stack.id),
+        });
+        ids.any(|other| other.eq_ignore_ascii_case(id)) || others.any(|it| it.may_use_scope(id))
+    }
+
     pub(crate) fn scope_contradictions(&self) -> Vec<ScopeContradiction<'_>> {
-        let labels = self.shown_ids();
-        let contradictions = self.shown_scopes().filter_map(|(stack, shown)| {
+        let labels = group_by_label(self.certain_scopes());
+        let contradictions = self.certain_scopes().filter_map(|(stack, shown)| {
             let value = shown.setting.value.as_ref()?;
             let other = match labels.get(&(shown.key.provider(), value)) {
                 Some(ids) => {
@@ -61,18 +94,9 @@ impl Snapshot {
         self.settings().all_scopes().collect()
     }
 
-    fn shown_ids(&self) -> ShownIds<'_> {
-        let mut labels = ShownIds::new();
-        for (stack, shown) in self.shown_scopes() {
-            let provider = shown.key.provider();
-            let behavior = ProviderRules::for_type(provider).behavior;
-            let value = shown.setting.value.as_ref();
-            if let Some(label) = value.filter(|it| !behavior.is_scope_id(it)) {
-                let ids = labels.entry((provider, label)).or_default();
-                ids.entry(&shown.id).or_insert(stack);
-            }
-        }
-        labels
+    /// The scopes that provider blocks and states show.
+    fn certain_scopes(&self) -> impl Iterator<Item = (StackId, &ShownScope)> {
+        self.shown_scopes().filter(|(_, shown)| !shown.is_imported)
     }
 
     fn shown_scopes(&self) -> impl Iterator<Item = (StackId, &ShownScope)> {
@@ -81,4 +105,18 @@ impl Snapshot {
             scopes.map(|shown| (stack.id, shown))
         })
     }
+}
+
+fn group_by_label<'a>(scopes: impl Iterator<Item = (StackId, &'a ShownScope)>) -> ShownIds<'a> {
+    let mut labels = ShownIds::new();
+    for (stack, shown) in scopes {
+        let provider = shown.key.provider();
+        let behavior = ProviderRules::for_type(provider).behavior;
+        let value = shown.setting.value.as_ref();
+        if let Some(label) = value.filter(|it| !behavior.is_scope_id(it)) {
+            let ids = labels.entry((provider, label)).or_default();
+            ids.entry(&shown.id).or_insert(stack);
+        }
+    }
+    labels
 }

@@ -4,6 +4,7 @@
 //! The current analysis stays as it is, until some of its stacks get assumptions in place of a state.
 
 mod assumptions;
+mod imports;
 mod missing_modules;
 mod orphans;
 mod readers;
@@ -52,6 +53,7 @@ impl Analyzer {
         overlay: Overlay,
     ) -> OlderSnapshot {
         let (current, _) = self.update(workspace);
+        self.fix_label_ids();
         let stacks = current.stacks.iter_lazy();
         let readers = stacks.filter(|stack| reads_changed_file(stack, &overlay));
         let readers = readers.map(|stack| stack.id);

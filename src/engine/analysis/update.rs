@@ -52,6 +52,13 @@ impl Analyzer {
         self.other_stacks = new.clone();
     }
 
+    /// Keeps the ids of labels as they are, so that an object has one id in all revisions.
+    pub(super) fn fix_label_ids(&mut self) {
+        if let Some(cache) = &mut self.cache {
+            cache.has_fixed_label_ids = true;
+        }
+    }
+
     /// Analyses what changed since the last call. Returns the new snapshot, and how it differs from
     /// the last one.
     pub fn update(&mut self, workspace: &mut Workspace) -> (Snapshot, SnapshotDiff) {
@@ -139,6 +146,7 @@ struct AnalysisCache {
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
     label_ids: LabelIds,
+    has_fixed_label_ids: bool,
     /// Whether a stack has had `.tofu` files. Only these make a tool skip files.
     has_tofu_files: bool,
 }
@@ -239,6 +247,7 @@ impl AnalysisCache {
             is_partial: false,
             active_stacks: Vec::new(),
             label_ids: LabelIds::new(),
+            has_fixed_label_ids: false,
             has_tofu_files: false,
         }
     }
@@ -520,14 +529,15 @@ impl AnalysisCache {
         self.update_readable_states(&mut stacks);
         self.snapshot.outputs.cache.clone_from(&workspace.cache);
         let has_scopes = !self.label_ids.is_empty()
+            || self.snapshot.settings().all_scopes().next().is_some()
             || stacks.stacks.iter().any(|input| !input.scopes.is_empty());
         let may_change_labels =
             has_scopes || stacks.are_all || changes_variables(workspace, changes);
         let mut facts = self.plan_resolved_stacks(workspace, changes, stacks);
-        if !may_change_labels {
+        if !may_change_labels || self.has_fixed_label_ids {
             return facts;
         }
-        let label_ids = self.snapshot.find_label_ids();
+        let label_ids = self.snapshot.find_label_ids(&facts);
         if label_ids != self.label_ids {
             self.label_ids = label_ids;
             let stacks = self.find_stacks_with_new_label_ids();

@@ -73,6 +73,15 @@ impl UnscopedName {
     }
 }
 
+impl StackFacts {
+    /// Whether an identity or a key of the stack contains the id of a scope.
+    pub(crate) fn may_use_scope(&self, id: &str) -> bool {
+        let id = id.to_ascii_lowercase();
+        let mut keys = self.overlap_uses.iter().filter_map(|used| used.scope());
+        self.objects.iter().any(|object| object.id.contains(&id)) || keys.any(|it| it.scope == id)
+    }
+}
+
 impl ClaimIndex {
     /// The largest possible collision of each stack. `may_share` decides whether a provider
     /// configuration of a stack may have the scope of another stack.

@@ -9,6 +9,9 @@ use crate::identity::{Address, Mode, ProviderRules, ResourceType, RowAttributes,
 /// The attributes in which providers write the id of an object.
 pub(crate) const ID_ATTRIBUTES: [&str; 3] = ["arn", "id", "self_link"];
 
+/// The attribute in which a data source lists the ids that it finds.
+pub(crate) const ID_LIST_ATTRIBUTE: &str = "arns";
+
 /// Sorted, each once.
 type OwnIds = SmallVec<[IdHash; 4]>;
 

@@ -83,17 +83,18 @@ impl StackScopes {
         settings.any(|setting| setting.value.is_some() && setting.source != ScopeSource::Workspace)
     }
 
+    pub(crate) fn has_label(&self, label: &str) -> bool {
+        let mut settings = self.by_key.values();
+        settings.any(|setting| setting.value.as_deref() == Some(label))
+    }
+
     pub(crate) fn label_id(&self, provider: &str, label: &Arc<str>) -> Option<&Arc<str>> {
         self.label_ids.get(&(provider.into(), label.clone()))
     }
 
     /// The same scopes with the ids of their labels.
     pub(crate) fn with_label_ids(&self, all: &LabelIds) -> Self {
-        let is_used = |label: &Arc<str>| {
-            let mut settings = self.by_key.values();
-            settings.any(|setting| setting.value.as_ref() == Some(label))
-        };
-        let used = all.iter().filter(|((_, label), _)| is_used(label));
+        let used = all.iter().filter(|((_, label), _)| self.has_label(label));
         Self {
             by_key: self.by_key.clone(),
             label_ids: used.map(|(key, id)| (key.clone(), id.clone())).collect(),

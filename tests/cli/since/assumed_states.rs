@@ -254,3 +254,33 @@ fn a_real_state_wins() {
     );
     assert_eq!(repository.new_findings(), BREAKS);
 }
+
+#[test]
+fn a_topic_moves_between_stacks_with_one_label() {
+    let import = format!("import {{\n  to = aws_sns_topic.sales\n  id = \"{TOPIC_ARN}\"\n}}\n");
+    let repository = Repository::new(&[("a", TOPIC), ("b", ""), ("c", "")]);
+    for stack in ["a", "b", "c"] {
+        repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "#");
+    }
+    repository.write("gantrycd.hcl", "scopes = { aws = \"prod\" }\n");
+    repository.commit();
+    let has_duplicate = |stack: &str| {
+        let end = format!("duplicate-identity {stack}");
+        repository
+            .new_findings()
+            .iter()
+            .any(|it| it.ends_with(&end))
+    };
+
+    repository.write("b/main.tf", format!("{TOPIC}{import}"));
+    assert!(has_duplicate("b"));
+    repository.write("a/main.tf", "");
+    assert!(has_duplicate("a"), "it destroys the imported topic");
+    repository.write("a/main.tf", TOPIC);
+    repository.commit();
+
+    repository.write("b/main.tf", TOPIC);
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.write("c/main.tf", TOPIC);
+    assert!(has_duplicate("c"));
+}

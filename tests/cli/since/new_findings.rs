@@ -194,3 +194,18 @@ fn an_edited_default_counts_if_the_state_agrees_with_the_old_one() {
         assert_eq!(repository.new_findings(), expected, "{old}");
     }
 }
+
+#[test]
+fn a_duplicate_stays_old_when_its_import_block_is_deleted() {
+    let account = "resource \"azurerm_cosmosdb_account\" \"a\" {\n  name = \"shop\"\n}\n";
+    let import =
+        "import {\n  to = azurerm_cosmosdb_account.a\n  id = var.id\n}\nvariable \"id\" {}\n";
+    let repository = Repository::new(&[("a", account), ("b", &format!("{account}{import}"))]);
+    repository.write("b/main.tf", account);
+    assert_eq!(repository.findings("").len(), 2);
+    assert_eq!(repository.findings("--since HEAD"), NOTHING);
+
+    // This state shows that the import was not applied.
+    repository.import_state("b", &[("aws_sns_topic.t", json!({ "arn": TOPIC_ARN }))]);
+    assert_ne!(repository.findings("--since HEAD"), NOTHING);
+}

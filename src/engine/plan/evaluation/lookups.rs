@@ -3,6 +3,7 @@
 //! Some ids follow from the arguments. For the others, a stand-in takes the place of the id: equal
 //! arguments find the same object in one scope and region.
 
+use crate::identity::mention::{ID_ATTRIBUTES, ID_LIST_ATTRIBUTE};
 use crate::identity::overlap::OverlapType;
 use crate::identity::stand_in::lookup_stand_in;
 use crate::identity::{PlacementPart, ResourceType, RowAttributes};
@@ -23,8 +24,8 @@ impl Evaluation<'_> {
             return OverlapType::recorded_reference(&attributes, name).map(Value::text);
         }
         match name.rsplit('_').next()? {
-            "id" | "arn" => Some(Value::text(&lookup.stand_in()?)),
-            "arns" => Some(Value::texts([&*lookup.stand_in()?])),
+            end if ID_ATTRIBUTES.contains(&end) => Some(Value::text(&lookup.stand_in()?)),
+            ID_LIST_ATTRIBUTE => Some(Value::texts([&*lookup.stand_in()?])),
             _ => None,
         }
     }

@@ -107,6 +107,23 @@ impl Evaluation<'_> {
         scope
     }
 
+    /// The scope that a row will show once it is imported, if its provider has a setting.
+    pub(in crate::engine::plan) fn find_imported_scope(
+        &self,
+        row: &StateRow,
+    ) -> Option<ShownScope> {
+        let id = recorded_scope(row).filter(|_| !self.stack.scopes.is_empty())?;
+        let rules = ProviderRules::for_type(&row.address.resource_type);
+        let block = self.inheriting_block(rules, row, PlacementPart::Account)?;
+        let provider = self.placed_provider(&block)?;
+        Some(ShownScope {
+            key: provider.scope_key.clone()?,
+            setting: provider.setting.clone()?,
+            id: id.into(),
+            is_imported: true,
+        })
+    }
+
     /// The configurations of the clouds in the root module, also those without a block.
     fn root_providers(&self) -> Vec<ProviderRef> {
         let blocks = self.tree.root_module().providers().iter();
@@ -206,6 +223,7 @@ impl Evaluations<'_> {
                 key: provider.scope_key.clone()?,
                 setting: provider.setting.clone()?,
                 id: id?,
+                is_imported: false,
             })
         });
         shown.collect()

@@ -30,12 +30,14 @@ impl ScopeKey {
     }
 }
 
-/// A setting for a provider configuration whose block or state shows its scope too.
+/// A setting for a provider configuration whose block, state or import shows its scope too.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct ShownScope {
     pub key: ScopeKey,
     pub setting: ScopeSetting,
     pub id: Arc<str>,
+    /// Whether the id is from an `import` block, which can be left over from another scope.
+    pub is_imported: bool,
 }
 
 /// How a provider configuration of the root module logs in.

@@ -7,10 +7,12 @@ use rustc_hash::FxHashSet;
 
 use crate::engine::plan::evaluation::{BlockInstances, InstanceId, Repetition};
 use crate::engine::plan::model::{
-    Action, Change, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, SectionTags, StackPlan,
+    Action, Change, IdentityAfter, PlanReason, ResolvedRow, ResourceConfig, SectionTags,
+    ShownScope, StackPlan,
 };
 use crate::identity::{
-    Address, IdSource, Identity, InstanceKey, ModulePath, ResourceType, RowAttributes, opts_out,
+    Address, IdSource, Identity, InstanceKey, ModulePath, ResourceType, RowAttributes, StateRow,
+    opts_out,
 };
 use crate::inputs::config::{BlockRef, MergedBlock, MoveEndpoint, ProviderRef};
 use crate::inputs::project::NodeId;
@@ -49,12 +51,15 @@ impl<'a> Planner<'a> {
                 };
                 // If the id is only a name, the arguments of the resource may still decide its identity.
                 imported.insert(address.clone());
-                if let Some(row) = self.plan_import(&import, &repetition, address) {
+                if let Some(row) =
+                    self.plan_import(&import, &repetition, address, &mut plan.shown_scopes)
+                {
                     taken.insert(row.address.clone());
                     plan.rows.push(row);
                 }
             }
         }
+        plan.shown_scopes.dedup();
         imported
     }
 
@@ -100,6 +105,7 @@ impl<'a> Planner<'a> {
         import: &ModuleImport,
         repetition: &Repetition,
         address: Address,
+        shown_scopes: &mut Vec<ShownScope>,
     ) -> Option<ResolvedRow> {
         if self.evaluation.may_be_in_other_cloud(&address) {
             return None;
@@ -116,6 +122,10 @@ impl<'a> Planner<'a> {
         }
         let configured = resource_id.map(|id| self.reader.resource_config(id, &address, None));
         let configured = configured.as_ref();
+        if let Some(source) = configured.and_then(|it| it.provider.source.as_deref()) {
+            let row = StateRow::new(address.clone(), source.into(), imported.clone());
+            shown_scopes.extend(self.without_defaults.find_imported_scope(&row));
+        }
         let claim = self
             .imported_claim(&address, configured, imported)
             .or_else(|| {

@@ -64,7 +64,8 @@ impl Planner<'_> {
             next += usize::from(has_uses);
             has_uses
         });
-        plan.shown_scopes = self.evaluations.find_shown_scopes();
+        plan.shown_scopes
+            .extend(self.evaluations.find_shown_scopes());
         configuration.record_dependencies();
         plan.rows.extend(without_identity);
     }

@@ -129,3 +129,65 @@ fn a_copy_with_its_own_workspace_prefix_is_another_stack() {
     let files = pair(&[POLICY]).replace("key = ", "key = \"k\"\nworkspace_key_prefix = ");
     assert_eq!(findings(&files, SCOPES), DUPLICATE);
 }
+
+fn import(to: &str, id: &str) -> String {
+    format!("import {{\nto = {to}\nid = \"{id}\"\n}}")
+}
+
+#[test]
+fn an_import_shows_the_id_of_its_label() {
+    const GROUP: &str = "resource \"azurerm_resource_group\" \"g\" { name = \"shop\" }";
+    for (block, to, id) in [
+        (
+            POLICY,
+            "aws_iam_policy.p",
+            "arn:aws:iam::111122223333:policy/uploads",
+        ),
+        (
+            TOPIC,
+            "google_pubsub_topic.t",
+            "projects/acme-prod/topics/sales",
+        ),
+        (
+            GROUP,
+            "azurerm_resource_group.g",
+            "/subscriptions/aaaaaaaa-2222-3333-4444-555555555555/resourceGroups/shop",
+        ),
+    ] {
+        let files = stack("a", &[block]) + &stack("b", &[block, &import(to, id)]);
+        let settings = "scopes = { aws = \"X\", azurerm = \"X\", google = \"X\" }";
+        assert_eq!(findings(&files, settings), DUPLICATE, "{to}");
+    }
+}
+
+#[test]
+fn a_copied_import_does_not_join_two_scopes() {
+    let other = "resource \"aws_iam_policy\" \"o\" { name = \"other\" }";
+    let import = import("aws_iam_policy.o", "arn:aws:iam::111122223333:policy/other");
+    let copy = stack("b", &[POLICY, other, &import]);
+    for (original, scopes) in [
+        (applied("a", &[POLICY], POLICY_ROW), ""),
+        (applied("a", &[POLICY], POLICY_ROW), SCOPES),
+        (stack("a", &[POLICY]), "scopes = { aws = \"111122223333\" }"),
+    ] {
+        let settings = format!("{scopes}\nstack \"b\" {{ scopes = {{ aws = \"y\" }} }}");
+        assert_eq!(findings(&(original + &copy), &settings), "", "{scopes}");
+    }
+}
+
+#[test]
+fn a_state_wins_over_an_import() {
+    let import = import(
+        "aws_iam_policy.p",
+        "arn:aws:iam::444455556666:policy/uploads",
+    );
+    let files = applied("a", &[POLICY], POLICY_ROW)
+        + &stack("b", &[POLICY])
+        + &stack("c", &[POLICY, &import]);
+    let found = findings(&files, SCOPES);
+    assert!(
+        found.starts_with("a ") && found.contains("b duplicate-identity"),
+        "{found}"
+    );
+    assert!(!found.contains("workspace-file"), "{found}");
+}

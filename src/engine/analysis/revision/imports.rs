@@ -1,0 +1,59 @@
+//! Recognises a duplicate whose `import` block the change deletes.
+//!
+//! Without a state, the imported resource looks new again, so its conflict has another harm.
+
+use crate::engine::claims::{Conflict, ConflictSubject, Harm, RowRef};
+use crate::engine::plan::{Action, overlap_uses_of_row};
+use crate::identity::stand_in::is_stand_in;
+
+use super::{OlderSnapshot, Snapshot};
+
+impl OlderSnapshot {
+    /// Whether all parties of a conflict in `snapshot` had its object in the older revision, where a
+    /// stack without a state imported it.
+    pub(crate) fn was_imported(&self, snapshot: &Snapshot, conflict: &Conflict) -> bool {
+        if conflict.harm.is_none_or(Harm::is_loss) || !conflict.is_about_managed_object() {
+            return false;
+        }
+        let imports = conflict.parties().map(|party| {
+            let action = self.find_older_action(snapshot, party.row()?, &conflict.subject)?;
+            Some(action == Action::Import && self.snapshot.stacks.lazy(party.stack).state.is_none())
+        });
+        let imports: Option<Vec<bool>> = imports.collect();
+        imports.is_some_and(|imports| imports.contains(&true))
+    }
+
+    /// `None` if the older revision lacks the resource, or if that had another object.
+    fn find_older_action(
+        &self,
+        snapshot: &Snapshot,
+        row: RowRef,
+        subject: &ConflictSubject,
+    ) -> Option<Action> {
+        let stack = self.snapshot.stacks.get_lazy(row.stack)?.force();
+        let mut rows = stack.rows.iter_enumerated();
+        let (id, old) = rows.find(|(_, old)| old.address == *snapshot.address(row))?;
+        let has_subject = match subject {
+            // An import has the id of the scope, where a new resource has its label.
+            ConflictSubject::Duplicate(object) => {
+                may_be_same_id(&object.id, &old.planned_claim()?.id)
+            }
+            ConflictSubject::Overlap(used) => {
+                let mut uses = overlap_uses_of_row(&stack.overlap_uses, id).iter();
+                uses.any(|old| old.key == used.key)
+            }
+            _ => false,
+        };
+        has_subject.then_some(old.change.action)
+    }
+}
+
+/// Whether two ids differ only where the first has a stand-in.
+fn may_be_same_id(new: &str, old: &str) -> bool {
+    let [new, old] = [new, old].map(|id| Vec::from_iter(id.split([':', '/'])));
+    new.len() == old.len()
+        && new
+            .iter()
+            .zip(old)
+            .all(|(new, old)| *new == old || is_stand_in(new))
+}
