@@ -46,7 +46,7 @@ export const github: Test[] = [
     async () => {
       await expectDiagnostics(SETTINGS, ['Error malformed-realm 4:69-4:76']);
       await writeUntil(CACHE, read(CACHE).replace('old', 'newer'), () => showsValueOnGithub(SETTINGS, 'newer'));
-      assert.deepEqual(await completions(SETTINGS, 'value'), ['name', 'value']);
+      assert.deepEqual(await completions(SETTINGS, 'value'), ['value']);
       const references = await ask<vscode.Location[]>('Reference', SETTINGS, 'REALM');
       assert.deepEqual(references.map(it => it.uri.path), [uri(SETTINGS).path, uri(WORKFLOW).path]);
       await (await open(SETTINGS)).edit(edit => edit.insert(new vscode.Position(3, 51), '1'));
