@@ -18,8 +18,10 @@ use super::{MAX_ACTIVE_STACKS, Snapshot};
 impl Snapshot {
     /// Does the slow part of [`Self::conflicts`] for many keys at once. It changes no result.
     pub(crate) fn prepare_conflicts(&self, keys: &[SharedKey]) {
+        if keys.is_empty() {
+            return;
+        }
         let (keys, losses) = (FxHashSet::from_iter(keys), self.claims.losses());
-        let losses = losses.take_while(|_| !keys.is_empty());
         let losses = losses.filter(|(owner, _)| keys.contains(&self.claims.loss_key(*owner)));
         let losses = Vec::from_iter(losses.map(|(_, lost)| lost));
         if losses.is_empty() {

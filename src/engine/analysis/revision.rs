@@ -53,7 +53,7 @@ impl Analyzer {
         overlay: Overlay,
     ) -> OlderSnapshot {
         let (current, _) = self.update(workspace);
-        self.fix_label_ids();
+        self.freeze_label_ids();
         let stacks = current.stacks.iter_lazy();
         let readers = stacks.filter(|stack| reads_changed_file(stack, &overlay));
         let readers = readers.map(|stack| stack.id);

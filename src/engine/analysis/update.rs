@@ -53,9 +53,9 @@ impl Analyzer {
     }
 
     /// Keeps the ids of labels as they are, so that an object has one id in all revisions.
-    pub(super) fn fix_label_ids(&mut self) {
+    pub(super) fn freeze_label_ids(&mut self) {
         if let Some(cache) = &mut self.cache {
-            cache.has_fixed_label_ids = true;
+            cache.has_frozen_label_ids = true;
         }
     }
 
@@ -146,7 +146,7 @@ struct AnalysisCache {
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
     label_ids: LabelIds,
-    has_fixed_label_ids: bool,
+    has_frozen_label_ids: bool,
     /// Whether a stack has had `.tofu` files. Only these make a tool skip files.
     has_tofu_files: bool,
 }
@@ -247,7 +247,7 @@ impl AnalysisCache {
             is_partial: false,
             active_stacks: Vec::new(),
             label_ids: LabelIds::new(),
-            has_fixed_label_ids: false,
+            has_frozen_label_ids: false,
             has_tofu_files: false,
         }
     }
@@ -534,7 +534,7 @@ impl AnalysisCache {
         let may_change_labels =
             has_scopes || stacks.are_all || changes_variables(workspace, changes);
         let mut facts = self.plan_resolved_stacks(workspace, changes, stacks);
-        if !may_change_labels || self.has_fixed_label_ids {
+        if !may_change_labels || self.has_frozen_label_ids {
             return facts;
         }
         let label_ids = self.snapshot.find_label_ids(&facts);

@@ -87,7 +87,7 @@ pub(crate) struct Evaluation<'a> {
     instances: RefCell<IndexVec<InstanceId, ModuleInstance>>,
     /// By parent instance, node and key.
     instance_ids: RefCell<FxHashMap<(InstanceId, NodeId, RepetitionKey), InstanceId>>,
-    /// The last path that was looked up. Most questions in a row are about one resource.
+    /// The last path that was looked up. The next lookup is usually for the same one.
     last_instance: RefCell<Option<(ModulePath, InstanceId)>>,
     /// By module node. `None` if its instances are unknown.
     instance_paths: RefCell<FxHashMap<NodeId, Option<InstancePaths>>>,

@@ -46,7 +46,7 @@ impl RowExtras {
     }
 }
 
-/// [`RowExtras`] that need one word while they are empty.
+/// [`RowExtras`] that take only the size of a pointer while they are empty.
 #[derive(Clone, Debug, Default)]
 pub struct SparseExtras(Option<Box<RowExtras>>);
 
