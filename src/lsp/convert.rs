@@ -2,12 +2,11 @@
 
 use tower_lsp::ls_types as lsp;
 
-use crate::base::text::{self, Encoding, Source, Span};
+use crate::base::text::{self, Encoding, Source, Span, escape_control_characters};
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::{Finding, Severity};
 use crate::language::eval::Location;
 use crate::views::ide::{self, Completion, CompletionKind};
-use crate::views::report::markdown::prose;
 
 use super::help_pages;
 use super::session::Session;
@@ -56,6 +55,9 @@ pub(super) fn diagnostic(
         .then(|| help_pages::uri(finding.code))
         .flatten();
     let is_unnecessary = finding.is_unnecessary && capabilities.unnecessary_tag;
+    let lines = finding
+        .editor_lines()
+        .map(|line| escape_control_characters(&snapshot.stacks.hide_sensitive_ids(line)));
     Some(lsp::Diagnostic {
         range: range(source, finding.location.span, capabilities.encoding),
         severity: Some(match finding.severity_in_editor() {
@@ -67,9 +69,7 @@ pub(super) fn diagnostic(
         code: Some(lsp::NumberOrString::String(finding.code.into())),
         source: Some("gantrycd".into()),
         code_description: help_page.map(|uri| lsp::CodeDescription { href: uri.clone() }),
-        message: snapshot
-            .stacks
-            .hide_sensitive_ids(finding.multiline_message()),
+        message: Vec::from_iter(lines).join("\n"),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
         related_information: capabilities.related_information.then(|| related.collect()),
         data: finding
@@ -90,16 +90,7 @@ pub(super) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
     };
     let settings = &file.view.editor_settings;
     let hover = ide::hover(file.snapshot, settings, &file.path, offset, &link)?;
-    let findings = file.workspace.findings.in_file(&file.path);
-    let harm = findings
-        .filter(|finding| finding.location.span == hover.span)
-        .filter_map(Finding::headline)
-        .map(prose);
-    let paragraphs: Vec<_> = harm.chain([hover.markdown]).collect();
-    let text = file
-        .snapshot
-        .stacks
-        .hide_sensitive_ids(paragraphs.join("\n\n"));
+    let text = file.snapshot.stacks.hide_sensitive_ids(hover.markdown);
     Some(lsp::Hover {
         contents: lsp::HoverContents::Markup(markdown(text)),
         range: Some(file.range(hover.span)),

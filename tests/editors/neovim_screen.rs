@@ -68,8 +68,8 @@ fn check_harm_on_screen(neovim: &Path) {
     editor.wait_for("The next apply destroys a bucket of live/legacy");
     editor.press(&["2GK"]);
     editor.wait_for("Also claimed by");
-    editor.wait_until("the hover names the harm too", |screen| {
-        screen.matches("destroys a bucket of live/legacy").count() == 2
+    editor.wait_until("the hover does not repeat the harm", |screen| {
+        screen.matches("destroys a bucket of live/legacy").count() == 1
     });
 }
 

@@ -244,7 +244,7 @@ fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
     let found = client.receive_diagnostics("gantrycd.hcl");
     assert_eq!(
         found.diagnostics[0]["message"],
-        "`refresh_on_save` can only be set in an editor's settings\nnote: it is ignored"
+        "`refresh_on_save` can only be set in an editor's settings\nit is ignored"
     );
     client.open("a/main.tf");
     save(&mut client, &world);

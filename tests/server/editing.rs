@@ -1104,7 +1104,7 @@ fn gantrycd_hcl_has_diagnostics_hover_and_fixes() {
     assert_eq!(pushed.to_string(), "  error workspace-file 1:2-1:19\n");
     assert_eq!(
         pushed.diagnostics[0]["message"],
-        "There is no check `duplicate-identty`\nnote: it is ignored\n\
+        "There is no check `duplicate-identty`\nit is ignored\n\
          help: did you mean `duplicate-identity`?"
     );
     let actions = client.code_actions(SETTINGS, [1, 5, 1, 5], Some(&["quickfix"]));
@@ -1436,7 +1436,7 @@ fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
         assert_eq!(
             pushed.diagnostics[0]["message"],
             "The state live/legacy/terraform.tfstate of live/legacy cannot be read\ntruncated: the \
-             file ends before its JSON does\nnote: the last state that could be read is used instead"
+             file ends before its JSON does; the last state that could be read is used instead"
         );
         let (text, _) = hover(&mut client, "live/legacy/main.tf", 3, 0);
         assert!(text.starts_with(&format!("Identity `{UPLOADS}`")), "{text}");

@@ -188,7 +188,7 @@ impl SummaryPage<'_> {
                 );
             }
         }
-        for note in &finding.notes {
+        for note in finding.notes() {
             add_detail("note", Some(note));
         }
         if let Some(help) = &finding.help {

@@ -73,7 +73,7 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec
         let omitted = format!("and {} more", locations.len() - MAX_LOCATIONS);
         last = last.element(Level::NOTE.no_name().message(omitted));
     }
-    let notes = finding.notes.iter().map(|note| footer(Level::NOTE, note));
+    let notes = finding.notes().map(|note| footer(Level::NOTE, note));
     let help = finding.help.iter().map(|help| footer(Level::HELP, help));
     groups.push(
         last.elements(cycle_note(problem))

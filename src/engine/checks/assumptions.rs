@@ -31,13 +31,14 @@ impl Finding {
         if !self.has_custom_severity {
             self.severity = self.severity.min(Severity::Warning);
         }
-        self.notes.push(format!(
+        self.add_note(format!(
             "this holds if {} was applied: no state of {} is known",
             revision.name,
             join_briefly(assumed.len(), assumed.keys())
         ));
-        self.notes
-            .extend(has_assumed_scope.then(|| ASSUMED_SCOPE.to_owned()));
+        if has_assumed_scope {
+            self.add_note(ASSUMED_SCOPE.to_owned());
+        }
         true
     }
 }

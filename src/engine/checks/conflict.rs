@@ -32,11 +32,10 @@ impl Finding {
             Some(output) => Some(format!("output.{}", output.name)),
             None => parties[0].row().and_then(|row| snapshot.address_text(row)),
         };
-        self.notes
-            .extend(describe_ignore_comment(snapshot, conflict));
         self.parties = parties;
         self.conflict = Some(Arc::new(conflict.clone()));
-        self.with_doubts(conflict)
+        self.with_notes(describe_ignore_comment(snapshot, conflict))
+            .with_doubts(conflict)
             .with_unstable_outputs(snapshot, conflict)
             .with_parties_elsewhere(snapshot, conflict)
     }
@@ -124,9 +123,9 @@ impl Finding {
             Severity::Information
         });
         let notes = self.elsewhere.iter().take(MAX_NOTES);
-        self.notes.extend(notes.map(|row| describe_source(row)));
+        let sources = Vec::from_iter(notes.map(|row| describe_source(row)));
         let outdated = snapshot.index_outdated_by();
-        self.with_notes(
+        self.with_notes(sources).with_notes(
             outdated.map(|age| format!("the index does not answer; its last answer is {age} old")),
         )
     }

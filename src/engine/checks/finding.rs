@@ -56,7 +56,7 @@ pub struct Finding {
     /// Describes the underlined text.
     pub(crate) label: Option<String>,
     /// Consequences and further facts.
-    pub(crate) notes: Vec<String>,
+    pub(super) notes: Vec<FindingNote>,
     /// Tells the user what to do.
     pub(crate) help: Option<String>,
     /// The text to underline.
@@ -104,6 +104,23 @@ pub(super) enum FixData {
     Choices(Vec<Fix>),
     /// The finding is about a realm tag with this key.
     RealmKey(Box<str>),
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub(super) struct FindingNote {
+    pub(super) text: String,
+    pub(super) audience: Audience,
+}
+
+/// The outputs that show a note.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub(super) enum Audience {
+    /// For a cause, and for each reason to doubt the finding.
+    All,
+    /// For a detail. An editor has it in a related location, the hover or the help page.
+    Reports,
+    /// For the short form of a detail.
+    Editors,
 }
 
 /// A location that explains a finding.
@@ -156,7 +173,7 @@ impl Finding {
             Some(label) => format!("{}: {label}", self.title),
             None => self.title.clone(),
         };
-        let notes = self.notes.iter().map(|note| format!("Note: {note}"));
+        let notes = self.notes().map(|note| format!("Note: {note}"));
         let help = self.help.iter().map(|help| format!("Help: {help}"));
         let parts = once(start).chain(notes).chain(help);
         parts.map(end_sentence).collect::<Vec<_>>().join(" ")
@@ -165,10 +182,30 @@ impl Finding {
     /// The title, label, notes and help, each on its own line.
     pub(crate) fn multiline_message(&self) -> String {
         let start = once(&self.title).chain(&self.label).cloned();
-        let notes = self.notes.iter().map(|note| format!("note: {note}"));
+        let notes = self.notes().map(|note| format!("note: {note}"));
         let help = self.help.iter().map(|help| format!("help: {help}"));
         let lines: Vec<_> = start.chain(notes).chain(help).collect();
         lines.join("\n")
+    }
+
+    /// The title, the cause and the help: at most three lines.
+    pub(crate) fn editor_lines(&self) -> impl Iterator<Item = String> {
+        let label = self.label.as_deref().into_iter();
+        let cause = Vec::from_iter(label.chain(self.notes_for(Audience::Editors)));
+        let cause = (!cause.is_empty()).then(|| cause.join("; "));
+        let help = self.help.as_ref().map(|help| format!("help: {help}"));
+        once(self.title.clone()).chain(cause).chain(help)
+    }
+
+    /// The notes of a full report.
+    pub(crate) fn notes(&self) -> impl Iterator<Item = &str> {
+        self.notes_for(Audience::Reports)
+    }
+
+    fn notes_for(&self, audience: Audience) -> impl Iterator<Item = &str> {
+        let notes = self.notes.iter();
+        let shown = notes.filter(move |note| [Audience::All, audience].contains(&note.audience));
+        shown.map(|note| &*note.text)
     }
 
     /// The quick fixes, the most likely first. `snapshot` is the one with the finding.
@@ -227,9 +264,33 @@ impl Finding {
         self.with_notes([note])
     }
 
-    pub(super) fn with_notes(mut self, notes: impl IntoIterator<Item: Into<String>>) -> Self {
-        self.notes.extend(notes.into_iter().map(Into::into));
+    pub(super) fn with_notes(self, notes: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.with_notes_for(Audience::All, notes)
+    }
+
+    /// Adds a note that editors leave out.
+    pub(super) fn with_detail(self, detail: impl Into<String>) -> Self {
+        self.with_details([detail])
+    }
+
+    pub(super) fn with_details(self, details: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.with_notes_for(Audience::Reports, details)
+    }
+
+    pub(super) fn with_notes_for(
+        mut self,
+        audience: Audience,
+        texts: impl IntoIterator<Item: Into<String>>,
+    ) -> Self {
+        let texts = texts.into_iter().map(Into::into);
+        self.notes
+            .extend(texts.map(|text| FindingNote { text, audience }));
         self
+    }
+
+    pub(super) fn add_note(&mut self, text: String) {
+        let audience = Audience::All;
+        self.notes.push(FindingNote { text, audience });
     }
 
     pub(super) fn with_choices(mut self, fixes: impl IntoIterator<Item = Fix>) -> Self {

@@ -325,7 +325,7 @@ impl Findings {
             state_age::append_published_age(&self.settings.states, finding);
             append_outdated_copies(snapshot, finding);
             if let Some(generator) = snapshot.generator(&finding.location.path) {
-                finding.notes.push(generator.describe());
+                finding.add_note(generator.describe());
             }
         }
         findings

@@ -19,7 +19,7 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     let stacks = sources.into_iter().map(|id| snapshot.stacks.lazy(id));
     for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
         let name = &stack.name;
-        finding.notes.push(format!(
+        finding.add_note(format!(
             "the directory of {name} is gone or has no configuration. If {name} was destroyed, \
              delete its cached state with `gantrycd-ls refresh --force {name}`"
         ));

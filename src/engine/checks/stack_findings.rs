@@ -285,7 +285,7 @@ impl MergedFindings {
         if resources > 1 {
             let stacks = count_noun(stacks, "stack");
             let note = format!("this affects {resources} resources in {stacks}");
-            merged.notes.push(note);
+            merged.add_note(note);
         }
         let mut seen = HashSet::new();
         let related = merged.related.into_iter();

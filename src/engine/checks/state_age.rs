@@ -50,7 +50,7 @@ pub(super) fn append_state_age(
     };
     let age = format_age(age);
     let names = join_briefly(old.len(), old.iter().map(|it| it.name.to_string()));
-    finding.notes.push(if old.len() == 1 {
+    finding.add_note(if old.len() == 1 {
         format!("the cached state of {names} is {age} old")
     } else {
         format!("the cached states of {names} are up to {age} old")
@@ -62,7 +62,7 @@ pub(super) fn append_published_age(settings: &StateSettings, finding: &mut Findi
     let oldest = finding.elsewhere.iter().map(|row| published_age(row)).max();
     if let Some(days) = oldest.and_then(|age| settings.exceeded_days(age)) {
         let note = format!("a published state is older than `states.max_age_days` ({days})");
-        finding.notes.push(note);
+        finding.add_note(note);
     }
 }
 
@@ -102,8 +102,8 @@ mod tests {
         let findings = run(&Fixture::new(&text).snapshot(), &editor);
         assert_eq!(findings.len(), 2, "{findings:#?}");
         let notes = findings.iter().map(|finding| {
-            let note = finding.notes.iter().find(|note| note.ends_with(" old"));
-            note.map_or("", String::as_str)
+            let note = finding.notes().find(|note| note.ends_with(" old"));
+            note.unwrap_or_default()
         });
         let notes: Vec<_> = notes.collect();
         assert_eq!(notes[0], notes[1]);

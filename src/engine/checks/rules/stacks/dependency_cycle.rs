@@ -273,7 +273,7 @@ fn finding(
         let deletion = path.find_map(|step| cycles.advise_deletion(snapshot, stack_pair(step)));
         CHECK
             .finding(location, title)
-            .with_note("no order of applies can create these stacks from nothing")
+            .with_detail("no order of applies can create these stacks from nothing")
             .with_help(
                 deletion
                     .as_deref()

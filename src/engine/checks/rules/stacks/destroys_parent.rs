@@ -87,7 +87,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let key = wording.key_after("with");
     let finding = wording
         .finding(&CHECK, title, &format!("is in the {noun}"))
-        .with_note(format!("the {noun}{key} contains {}", wording.row_names()))
+        .with_detail(format!("the {noun}{key} contains {}", wording.row_names()))
         .with_note(result)
         .with_help(format!("change {stacks} first, or keep the {noun}"));
     Some(wording.with_removal(finding))

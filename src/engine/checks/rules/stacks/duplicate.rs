@@ -86,12 +86,12 @@ pub(crate) fn findings(
             texts,
             row: claim.row,
             location,
+            facts,
         };
         let mut finding = wording
             .finding()
-            .with_notes(&settings)
+            .with_details(&settings)
             .with_notes(&uninstalled);
-        finding.notes.insert(0, facts);
         let declaration = related_block(snapshot, claim.row, location);
         let located = others().filter_map(|other| Some((other, other.location.as_ref()?)));
         let related = declaration

@@ -123,7 +123,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
 {files}"#
             ));
             let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
-            findings[0].notes[2..].concat()
+            String::from_iter(findings[0].notes().skip(2))
         };
         let advice = "the module is not installed, so ignore comments in it were not read; run \
                       `gantrycd-ls refresh --modules`";

@@ -142,7 +142,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     Some(
         finding
             .with_label(format!("`{list}` owns each {noun}{object}"))
-            .with_note(format!("the list lacks {}", wording.row_names()))
+            .with_detail(format!("the list lacks {}", wording.row_names()))
             .with_help(help),
     )
 }

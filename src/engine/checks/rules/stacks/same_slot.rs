@@ -90,7 +90,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             }))
             .with_help(format!("manage the {noun} in only one stack, or use another one")),
         _ => finding
-            .with_note("each apply in one stack overwrites the changes of the other")
+            .with_detail("each apply in one stack overwrites the changes of the other")
             .with_help(
                 "replace one block by a `removed` block with `destroy = false`; a plain deletion would destroy the object",
             ),

@@ -160,7 +160,7 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
         .with_notes(is_prefix.then_some(prefix_note))
         .with_label(format!("{id} and {other} write this state"))
         .with_related(format!("{other} has the same state"), other_location)
-        .with_notes(describe_backend_files(snapshot, stack))
+        .with_details(describe_backend_files(snapshot, stack))
         .with_help(describe_remedy(stack, is_prefix));
     Some(finding)
 }

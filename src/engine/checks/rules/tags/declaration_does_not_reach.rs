@@ -195,7 +195,7 @@ fn finding(snapshot: &Snapshot, row_ref: RowRef, tag: &UnreachedTag) -> Option<F
     let mut finding = CHECK
         .finding(snapshot.location(row_ref)?, title)
         .with_label(format!("{resource_type} {tagging} ({})", tag.evidence))
-        .with_note(format!("its identity is {id} without a realm"))
+        .with_detail(format!("its identity is {id} without a realm"))
         .with_help("to exclude it, add an ignore comment");
     finding.further_sources = vec![row_ref.stack];
     let related = match &tag.provider {

@@ -177,7 +177,7 @@ fn finding(
             .with_help("use only `a-z`, `0-9`, `_` and `-`"),
         None => finding
             .with_label(error.to_string())
-            .with_note(consequence)
+            .with_detail(consequence)
             .with_help(if scheme.has_strict_values {
                 "use 1 to 63 characters of `a-z 0-9 _ -`"
             } else {
@@ -973,7 +973,7 @@ resource "acme_zone" "unsupported" {
                 "{stacks}#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  count = {count}\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"a/b\" }}\n}}\n"
             ));
             let findings = crate::engine::checks::run(&fixture.snapshot(), &Default::default());
-            findings[0].notes[1..].concat()
+            String::from_iter(findings[0].notes().skip(1))
         };
         assert_eq!(
             ending(crate::fixture::TWO_STACKS, 3),

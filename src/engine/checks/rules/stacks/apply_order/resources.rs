@@ -66,7 +66,7 @@ pub(super) fn finding(
     let block = snapshot.change_location(cause);
     let mut finding = CHECK
         .finding(block.or_else(|| snapshot.state_location(cause))?, title)
-        .with_note(format!("the change of {users} is not applied yet"))
+        .with_detail(format!("the change of {users} is not applied yet"))
         .with_note(format!("in the other order, {risk}"))
         .with_victims(&conflict, |it| format!("{} changes first", describe(it)));
     if !matches!(

@@ -2,6 +2,7 @@
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::finding::Audience;
 use crate::engine::checks::fixes::keep_fix::{is_kept_by_move, keep_fix};
 use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
 use crate::engine::checks::{Finding, Severity};
@@ -74,9 +75,13 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .finding(block.or_else(|| snapshot.state_location(owner))?, title)
         .with_severity(severity)
         .with_label(describe_change(snapshot, owner))
-        .with_notes(object)
-        .with_note(format!("{}; {consequence}", describe(first)))
-        .with_notes(further.map(|victim| describe(victim)))
+        .with_details(object)
+        .with_detail(format!("{}; {consequence}", describe(first)))
+        .with_details(further.map(|victim| describe(victim)))
+        .with_notes_for(
+            Audience::Editors,
+            (is_emptied || !is_read).then_some(consequence),
+        )
         .with_help(help)
         .with_fix(keep_fix(snapshot, owner).filter(|_| is_moved || !is_emptied))
         .with_victims(conflict, describe);

@@ -71,7 +71,7 @@ pub(crate) fn owner_finding(
     check
         .finding(location, title)
         .with_label(label)
-        .with_note(format!(
+        .with_detail(format!(
             "after the apply, each {} of {} {fails}",
             output.failing_command(),
             join_briefly(readers.len(), &readers)

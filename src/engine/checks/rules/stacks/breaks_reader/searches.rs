@@ -64,7 +64,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .finding(location.or_else(|| snapshot.state_location(owner))?, title)
         .with_severity(Severity::Warning)
         .with_label(label)
-        .with_notes(others)
+        .with_details(others)
         .with_note(format!(
             "{}, and no other {noun} matches; {consequence}",
             describe(first)

@@ -2,6 +2,7 @@
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
+use crate::engine::checks::finding::Audience;
 use crate::engine::checks::fixes::keep_fix::describe_keep_fix;
 use crate::engine::checks::rules::stacks::harm_wording::{describe_change, with_article};
 use crate::engine::checks::{Check, Finding, Severity};
@@ -23,6 +24,8 @@ pub(super) struct DuplicateWording<'a> {
     pub(super) texts: &'a DuplicateTexts,
     pub(super) row: RowRef,
     pub(super) location: &'a Location,
+    /// The addresses of the claims, and their identity.
+    pub(super) facts: String,
 }
 
 impl DuplicateWording<'_> {
@@ -112,7 +115,7 @@ impl DuplicateWording<'_> {
         };
         self.titled(self.also_managed())
             .with_notes(next_apply)
-            .with_note(self.texts.consequence)
+            .with_detail(self.texts.consequence)
             .with_help(self.texts.help)
     }
 
@@ -131,7 +134,7 @@ impl DuplicateWording<'_> {
                 .with_help(self.texts.help),
             None => self
                 .titled(format!("{} until the next apply", self.also_managed()))
-                .with_note("the next apply resolves this"),
+                .with_detail("the next apply resolves this"),
         }
     }
 
@@ -161,7 +164,13 @@ impl DuplicateWording<'_> {
     }
 
     fn titled(&self, title: String) -> Finding {
-        self.check.finding(self.location.clone(), title)
+        // The cause of a loss is a change, and not the id.
+        let id = (!self.conflict.harm.is_some_and(Harm::is_loss))
+            .then(|| format!("the shared id is {}", self.group.key.id));
+        self.check
+            .finding(self.location.clone(), title)
+            .with_detail(&self.facts)
+            .with_notes_for(Audience::Editors, id)
     }
 
     fn noun(&self) -> &str {

@@ -68,7 +68,7 @@ fn units_that_include_one_dependency_share_a_finding() {
         panic!("{found:?}")
     };
     assert_eq!(finding.title, "a depends on ecr, which is not a unit");
-    assert_eq!(finding.notes, ["this also affects b"]);
+    assert_eq!(Vec::from_iter(finding.notes()), ["this also affects b"]);
 }
 
 fn backend(directory: &str, key: &str) -> String {

@@ -532,7 +532,10 @@ fn stacks_that_share_a_module_get_one_finding() {
         );
     }
     let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
-    let mut notes: Vec<_> = findings.iter().map(|it| (it.code, &*it.notes[0])).collect();
+    let mut notes: Vec<_> = findings
+        .iter()
+        .map(|it| (it.code, &*it.notes[0].text))
+        .collect();
     notes.sort_unstable();
     assert_eq!(
         notes,

@@ -33,7 +33,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .finding(locate_address(stack)?, title)
         .with_label(format!("{id} and {other} write this state"))
         .with_note(note)
-        .with_notes(describe_backend_files(snapshot, stack))
+        .with_details(describe_backend_files(snapshot, stack))
         .with_notes(old_name)
         .with_help(describe_remedy(stack, false));
     Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))

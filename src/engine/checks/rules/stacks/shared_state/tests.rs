@@ -79,7 +79,7 @@ fn the_message_counts_the_resources_that_the_other_stack_keeps() {
     let found = findings(&[&stack("a", S3, &blocks), &stack("b", S3, LOGS), STATE, rows].concat());
     assert_eq!(found[1].title, "The next apply destroys 3 resources of a");
     assert_eq!(
-        found[1].notes,
+        Vec::from_iter(found[1].notes()),
         ["b destroys aws_s3_bucket.audit and 2 more"]
     );
 }

@@ -133,7 +133,7 @@ fn an_unknown_argument_is_named() {
     ] {
         let found = findings(&stacks((SUBNET, ""), (&row, &b)));
         assert_eq!(titles(&found), USES);
-        let notes = found[0].notes.join("\n");
+        let notes = Vec::from_iter(found[0].notes()).join("\n");
         assert!(
             notes.contains(expected) && notes.contains("`subnet_id`"),
             "{notes}"
@@ -266,7 +266,8 @@ fn a_permission_gets_no_note_beside_a_real_use() {
     for (log, has_note) in [("none", true), (arn, false)] {
         let state = format!("{policy}\naws_flow_log.f .log_destination={log}");
         let notes = findings(&stacks((&bucket, ""), (&state, b)))[0]
-            .notes
+            .notes()
+            .collect::<Vec<_>>()
             .join("\n");
         assert_eq!(notes.contains("only grants access"), has_note, "{notes}");
     }
@@ -424,7 +425,7 @@ fn one_finding_names_readers_and_users() {
         "error: The next apply destroys a topic that c and b read"
     );
     let note = "aws_cloudwatch_metric_alarm.a of b has its id in `alarm_actions`";
-    assert!(found[0].notes.iter().any(|it| it == note), "{found:?}");
+    assert!(found[0].notes().any(|it| it == note), "{found:?}");
 }
 
 #[test]
