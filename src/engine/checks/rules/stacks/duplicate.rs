@@ -6,12 +6,14 @@ mod server_tests;
 mod tests;
 mod wording;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::text::join_briefly;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::fixes::keep_fix::keep_fix;
 use crate::engine::checks::fixes::restore_fix::restore_fix;
+use crate::engine::checks::rules::tags::declaration_does_not_reach::find_unreached_tag;
+use crate::engine::checks::rules::tags::emulator_without_realm::uses_emulator;
 use crate::engine::checks::{Check, Finding, Fix, RelatedLocation, limit_related};
 use crate::engine::claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
 use crate::engine::plan::{Action, ResolvedRow};
@@ -58,6 +60,7 @@ pub(crate) fn findings(
         .map(|it| Claim::new(snapshot, group, *it))
         .collect();
     let uninstalled = describe_uninstalled_module(snapshot, &here);
+    let unreached_realm = describe_unreached_realm(snapshot, &here);
     let to_finding = |(location, own): (&Location, Vec<&Claim>)| {
         let claim = own[0];
         let others = || claims.iter().filter(|other| other.row != claim.row);
@@ -87,6 +90,7 @@ pub(crate) fn findings(
             row: claim.row,
             location,
             facts,
+            unreached_realm: unreached_realm.as_deref(),
         };
         let mut finding = wording
             .finding()
@@ -263,6 +267,23 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<S
     let note = "the module is not installed, so ignore comments in it were not read; run \
                 `gantrycd-ls refresh --modules`";
     is_in_uninstalled.then(|| note.to_owned())
+}
+
+/// The cause if the tags of an emulator would keep all rows apart, but do not reach their type.
+fn describe_unreached_realm(snapshot: &Snapshot, rows: &[RowRef]) -> Option<String> {
+    let declaration = |row: &RowRef| Some(find_unreached_tag(snapshot, *row)?.declaration);
+    let mut emulated = rows
+        .iter()
+        .filter(|row| uses_emulator(snapshot.stack(**row)));
+    let (row, declared) = emulated.find_map(|row| Some((row, declaration(row)?)))?;
+    let are_distinct = BTreeSet::from_iter(rows.iter().map(declaration)).len() == rows.len();
+    let resource_type = &snapshot.address(*row).resource_type;
+    are_distinct.then(|| {
+        format!(
+            "{} uses an emulator, but its {declared} does not reach {resource_type}",
+            row.stack
+        )
+    })
 }
 
 /// A note with the settings of the object that are duplicates too.

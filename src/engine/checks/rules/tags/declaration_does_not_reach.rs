@@ -132,7 +132,10 @@ pub(crate) fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<Unreache
 }
 
 /// Like [`unreached_tag`], but also for a shared map that has no effect anywhere.
-fn find_unreached_tag(snapshot: &Snapshot, row_ref: RowRef) -> Option<UnreachedTag> {
+pub(in crate::engine::checks) fn find_unreached_tag(
+    snapshot: &Snapshot,
+    row_ref: RowRef,
+) -> Option<UnreachedTag> {
     let row = snapshot.row(row_ref);
     let identity = row.recorded_claim()?;
     if identity.origin != IdOrigin::Discovered || identity.realm.is_some() {

@@ -173,3 +173,31 @@ fn an_edit_of_an_endpoint_changes_the_finding() {
             .contains("s3.one.example.com and s3.two.example.com")
     );
 }
+
+#[test]
+fn an_ignore_comment_is_advised_only_for_emulators_with_different_realms() {
+    let (emulator, cloud) = ("000000000000", "111122223333");
+    for (account, realm, advice) in [
+        (emulator, "two", "add an ignore comment"),
+        (emulator, "one", "`removed` block"),
+        (cloud, "two", "`removed` block"),
+    ] {
+        let stack = |name: &str, realm: &str| {
+            format!(
+                r#"#- {name}/main.tf
+provider "aws" {{
+  default_tags {{
+    tags = {{ "gantrycd:resource-identity-realm" = "{realm}" }}
+  }}
+}}
+resource "aws_kms_alias" "app" {{}}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {advice}
+#- {name}/terraform.tfstate
+aws_kms_alias.app arn=arn:aws:kms:eu-west-1:{account}:alias/app untaggable
+"#
+            )
+        };
+        crate::fixture::check(&(stack("a", "one") + &stack("b", realm)));
+    }
+}

@@ -26,6 +26,8 @@ pub(super) struct DuplicateWording<'a> {
     pub(super) location: &'a Location,
     /// The addresses of the claims, and their identity.
     pub(super) facts: String,
+    /// The reason why the objects of emulators may only look the same.
+    pub(super) unreached_realm: Option<&'a str>,
 }
 
 impl DuplicateWording<'_> {
@@ -113,10 +115,15 @@ impl DuplicateWording<'_> {
             }
             Timing::AfterApply | Timing::Always => None,
         };
-        self.titled(self.also_managed())
-            .with_notes(next_apply)
-            .with_detail(self.texts.consequence)
-            .with_help(self.texts.help)
+        let finding = self.titled(self.also_managed()).with_notes(next_apply);
+        match self.unreached_realm {
+            Some(cause) => finding
+                .with_note(cause)
+                .with_help("if each emulator has its own object, add an ignore comment"),
+            None => finding
+                .with_detail(self.texts.consequence)
+                .with_help(self.texts.help),
+        }
     }
 
     /// The configuration ends the duplicate, and no stack loses the object.
@@ -164,9 +171,9 @@ impl DuplicateWording<'_> {
     }
 
     fn titled(&self, title: String) -> Finding {
-        // The cause of a loss is a change, and not the id.
-        let id = (!self.conflict.harm.is_some_and(Harm::is_loss))
-            .then(|| format!("the shared id is {}", self.group.key.id));
+        let has_other_cause = self.conflict.harm.is_some_and(Harm::is_loss)
+            || self.conflict.harm == Some(Harm::Overwrites) && self.unreached_realm.is_some();
+        let id = (!has_other_cause).then(|| format!("the shared id is {}", self.group.key.id));
         self.check
             .finding(self.location.clone(), title)
             .with_detail(&self.facts)
