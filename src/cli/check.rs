@@ -262,7 +262,7 @@ impl CheckArgs {
         let selection = PathSelection::new(snapshot, paths);
         let outside = Vec::from_iter(findings.extract_if(.., |it| !selection.contains(it)));
         let result = SelectionResult {
-            outside_paths: ProblemCounts::without_reported(outside, &findings),
+            outside_paths: ProblemCounts::without_reported(snapshot, outside, &findings),
             may_hide_victims,
         };
         (findings, result)

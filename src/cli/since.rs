@@ -107,12 +107,13 @@ impl ChangeSince {
                 && !is_harm_of_plan(&snapshot, finding)
         };
         let old = Vec::from_iter(findings.extract_if(.., is_old));
+        let older = ProblemCounts::without_reported(&snapshot, old, &findings);
         loaded.review = Some(Review {
             snapshot,
             summary: SinceSummary {
                 revision: self.name,
                 commit: self.git.commit,
-                older: ProblemCounts::without_reported(old, &findings),
+                older,
             },
         });
         findings

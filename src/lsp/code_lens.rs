@@ -43,10 +43,10 @@ pub(super) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
         })),
     };
     let spans = ide::lens_spans(file.snapshot, &file.path).into_iter();
-    let findings = file.workspace.findings.in_file(&file.path);
+    let findings = file.workspace.shown_findings(&file.path);
     let harm = findings
         .filter(|_| !file.session.capabilities().shows_headlines)
-        .filter_map(|finding| harm_lens(file, finding));
+        .filter_map(|finding| harm_lens(file, &finding));
     Some(harm.chain(spans.map(to_lens)).collect())
 }
 

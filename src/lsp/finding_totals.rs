@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::engine::checks::{Finding, Severity};
+use crate::engine::checks::Severity;
 use crate::engine::claims::Harm;
 use crate::views::report::{harmful_findings, summarise_harms};
 
@@ -63,14 +63,14 @@ impl FindingTotals {
     fn update_file(&mut self, view: &AnalysisView, path: &Arc<Path>) {
         let (mut new, mut messages) = (FindingCounts::default(), Vec::new());
         for workspace in &view.workspaces {
-            let findings = workspace.findings.in_file(path);
+            let findings = workspace.shown_findings(path);
             if workspace.snapshot.source(path).is_some() {
-                for severity in findings.map(Finding::severity_in_editor) {
+                for severity in findings.map(|it| it.severity_in_editor()) {
                     new.errors += usize::from(severity == Severity::Error);
                     new.warnings += usize::from(severity == Severity::Warning);
                 }
             } else if !workspace.snapshot.unread_paths.contains_key(path) {
-                messages.extend(findings.map(Finding::message));
+                messages.extend(findings.map(|it| it.message()));
             }
         }
         let findings = view

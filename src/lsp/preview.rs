@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use tower_lsp::ls_types::Diagnostic;
 
-use crate::engine::checks::preview_findings;
+use crate::engine::checks::{join_findings, preview_findings};
 
 use super::convert;
 use super::document::Document;
@@ -38,7 +38,7 @@ pub(super) async fn diagnostics(
     };
     let task = tokio::task::spawn_blocking(|| POOL.as_ref()?.install(check));
     let (snapshot, findings) = task.await.ok()??;
-    let findings = findings.iter();
-    let diagnostics = findings.filter_map(|it| convert::diagnostic(session, &snapshot, it));
+    let findings = join_findings(&snapshot, &findings);
+    let diagnostics = findings.filter_map(|it| convert::diagnostic(session, &snapshot, &it));
     Some(diagnostics.collect())
 }

@@ -1,5 +1,6 @@
 //! The result of the latest analysis, from which requests are answered.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -8,7 +9,7 @@ use tower_lsp::ls_types::{self as lsp, Uri};
 
 use crate::base::text::{Position, Source, Span};
 use crate::engine::analysis::Snapshot;
-use crate::engine::checks::{Check, Finding, Findings, FindingsByFile};
+use crate::engine::checks::{Check, Finding, Findings, FindingsByFile, join_findings};
 use crate::inputs::settings::Settings;
 use crate::language::eval::Location;
 
@@ -42,6 +43,14 @@ impl WorkspaceView {
         }
     }
 
+    /// The findings of a file, with one for each edit.
+    pub(super) fn shown_findings<'a>(
+        &'a self,
+        path: &'a Path,
+    ) -> impl Iterator<Item = Cow<'a, Finding>> {
+        join_findings(&self.snapshot, self.findings.in_file(path))
+    }
+
     /// The view while some states are not loaded. Leaves out the findings that those states could
     /// change.
     pub(super) fn partial(snapshot: &Snapshot, findings: &Findings) -> Self {
@@ -65,9 +74,9 @@ impl AnalysisView {
     pub(super) fn diagnostics(&self, session: &Session, path: &Path) -> Vec<lsp::Diagnostic> {
         let mut diagnostics = Vec::new();
         for workspace in &self.workspaces {
-            let findings = workspace.findings.in_file(path);
+            let findings = workspace.shown_findings(path);
             diagnostics.extend(
-                findings.filter_map(|it| convert::diagnostic(session, &workspace.snapshot, it)),
+                findings.filter_map(|it| convert::diagnostic(session, &workspace.snapshot, &it)),
             );
         }
         diagnostics

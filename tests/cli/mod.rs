@@ -50,9 +50,9 @@ use serde_json::{Value, json};
 
 /// The result of a run.
 #[derive(Debug)]
-struct Run {
+pub(crate) struct Run {
     code: Option<i32>,
-    out: String,
+    pub(crate) out: String,
     err: String,
 }
 
@@ -64,7 +64,7 @@ fn binary(directory: &Path, arguments: &[&str]) -> Command {
     command
 }
 
-fn run(directory: &Path, arguments: &[&str]) -> Run {
+pub(crate) fn run(directory: &Path, arguments: &[&str]) -> Run {
     let Output {
         status,
         stdout,
@@ -82,7 +82,7 @@ fn run(directory: &Path, arguments: &[&str]) -> Run {
     run
 }
 
-fn json(run: &Run) -> Value {
+pub(crate) fn json(run: &Run) -> Value {
     serde_json::from_str(&run.out).unwrap_or_else(|why| panic!("{why}: {run:?}"))
 }
 

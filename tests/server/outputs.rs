@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::cli;
 use crate::support::client::{Client, range, uri};
 use crate::support::example::Example;
 
@@ -151,4 +152,97 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
         wait_for_diagnostics(&mut client, READER, 0);
         assert!(client.code_actions(OUTPUTS, [1, 0, 1, 15], None).is_empty());
     }
+}
+
+/// The units `dev/net` and `prod/net` share the module `net`. Each has a reader of `output`.
+fn units_with_one_module(output: &str) -> Example {
+    let example = Example::empty();
+    example.write(OUTPUTS, "output \"vpc\" { value = 1 }\n");
+    for stage in ["dev", "prod"] {
+        example.write(
+            &format!("{stage}/net/terragrunt.hcl"),
+            "terraform { source = \"../../net\" }\n",
+        );
+        example.write(&format!("{stage}/app/main.tf"), "variable \"a\" {}\n");
+        let reader = format!(
+            "dependency \"net\" {{ config_path = \"../net\" }}\n\
+             inputs = {{ a = dependency.net.outputs.{output} }}\n"
+        );
+        example.write(&format!("{stage}/app/terragrunt.hcl"), reader);
+    }
+    example
+}
+
+#[test]
+fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
+    let example = units_with_one_module("vpc");
+    let mut client = Client::start(example.root(), json!({}));
+    client.open(OUTPUTS);
+    client.hover(OUTPUTS, 0, 0);
+    client.edit(OUTPUTS, 2, &[([0, 8, 0, 11], "network")]);
+    let found = &wait_for_diagnostics(&mut client, OUTPUTS, 1)[0];
+    let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
+    let title = "This edit breaks dev/app: it removes the output vpc (likewise in 1 more stack)";
+    assert_eq!((lines[0], lines.len()), (title, 3));
+
+    let mut fixes = client.code_actions(OUTPUTS, [0, 9, 0, 9], None);
+    fixes.retain(|fix| !fix["title"].as_str().unwrap().starts_with("Allow"));
+    assert_eq!(fixes.len(), 1);
+    assert_eq!(
+        fixes[0]["title"],
+        "Update the readers of vpc to network (apply dev/net and prod/net first)"
+    );
+    assert_eq!(fixes[0]["edit"]["changes"].as_object().unwrap().len(), 2);
+}
+
+#[test]
+fn check_reports_the_output_of_a_shared_module_once_and_json_keeps_each_finding() {
+    let example = units_with_one_module("subnet");
+    let text = cli::run(example.root(), &["check"]).out;
+    assert_eq!(text.matches("[missing-output]").count(), 1, "{text}");
+    assert!(text.contains("with the same module: prod/net"), "{text}");
+    assert!(text.contains("prod/app/terragrunt.hcl:2"), "{text}");
+    let report = cli::json(&cli::run(example.root(), &["check", "--format", "json"]));
+    assert_eq!(report["findings"].as_array().unwrap().len(), 2);
+}
+
+#[test]
+fn a_file_has_one_diagnostic_and_one_fix_for_each_missing_output() {
+    let example = workspace();
+    example.write(
+        READER,
+        "locals {\na = local.net.unred\nb = local.net.unred\nc = local.net.zone\n}\n",
+    );
+    let diagnostics = json!({ "publishDiagnostics": { "relatedInformation": true } });
+    let mut client = Client::start(example.root(), json!({ "textDocument": diagnostics }));
+    client.open(READER);
+    let found = wait_for_diagnostics(&mut client, READER, 2);
+    let further = &found[0]["relatedInformation"][0]["location"];
+    assert_eq!(further["range"], range([2, 14, 2, 19]));
+    assert_eq!(found[1]["range"], range([3, 14, 3, 18]));
+    let fix = &client.code_actions(READER, [1, 15, 1, 15], None)[0];
+    let edits = json!([
+        { "range": range([1, 14, 1, 19]), "newText": "unread" },
+        { "range": range([2, 14, 2, 19]), "newText": "unread" },
+    ]);
+    assert_eq!(
+        fix["edit"]["changes"],
+        json!({ uri(&example.path(READER)): edits })
+    );
+}
+
+#[test]
+fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
+    let example = workspace();
+    let state = json!({ "version": 4, "lineage": "l", "outputs": { "old": {} }, "resources": [] });
+    example.write("net/terraform.tfstate", state.to_string());
+    example.write(
+        READER,
+        "variable \"on\" {}\nlocals { a = var.on ? local.net.old : 1 }\n",
+    );
+    let mut client = Client::start(example.root(), json!({}));
+    let found = &wait_for_diagnostics(&mut client, "net/main.tf", 1)[0];
+    let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
+    let cause = "net no longer declares old; it is unknown whether app still needs it: ";
+    assert!(lines.len() == 3 && lines[1].starts_with(cause), "{lines:?}");
 }

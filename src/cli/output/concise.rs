@@ -24,5 +24,6 @@ pub(super) fn render(report: &CheckReport) -> String {
         );
         escape_control_characters(&line) + "\n"
     });
-    String::from_iter(lines) + &summary::render(report, &group_for_reading(report.findings))
+    String::from_iter(lines)
+        + &summary::render(report, &group_for_reading(report.snapshot, report.findings))
 }

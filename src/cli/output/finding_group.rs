@@ -1,14 +1,15 @@
 //! Joins the findings about one object, so that the output reports and counts the object once.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashSet};
 use std::fmt;
 use std::hash::Hash;
 
 use serde::Serialize;
 
-use crate::base::text::count_noun;
+use crate::base::text::{count_noun, join_names};
 
-use crate::engine::checks::{Finding, Severity};
+use crate::engine::analysis::Snapshot;
+use crate::engine::checks::{Finding, OutputBlockKey, Severity, group_by_key};
 use crate::engine::claims::{ConflictSubject, ObjectKey};
 use crate::inputs::project::StackId;
 
@@ -22,6 +23,17 @@ pub(super) struct FindingGroup<'a> {
 }
 
 impl FindingGroup<'_> {
+    /// A note with the further stacks that have the module of a missing output.
+    pub(super) fn describe_further_owners(&self) -> Option<String> {
+        let owner = |finding: &Finding| Some(finding.conflict.as_ref()?.missing_output()?.owner);
+        let first = owner(self.main)?;
+        let mut owners = BTreeSet::from_iter(self.others.iter().copied().filter_map(owner));
+        owners.remove(&first);
+        let names = join_names(owners.iter(), ", ");
+        (!owners.is_empty())
+            .then(|| format!("likewise in the stacks with the same module: {names}"))
+    }
+
     /// The findings about a missing output whose locations the main finding does not list.
     pub(super) fn further_reads(&self) -> impl Iterator<Item = &Finding> {
         self.others.iter().copied().filter(|finding| {
@@ -38,8 +50,7 @@ enum ProblemKey<'a> {
     Object((&'a ObjectKey, bool)),
     /// The first stack and the severity. A cycle that the next apply resolves stays apart.
     Cycle(StackId, &'static str),
-    /// The owner and the name.
-    Output(StackId, &'a str),
+    Output(OutputBlockKey<'a>),
     /// The first of the stacks that write the state.
     State(StackId),
 }
@@ -66,7 +77,10 @@ pub(super) fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
 }
 
 /// Groups findings by object, by cycle, by shared state and by missing output.
-pub(super) fn group_for_reading(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
+pub(super) fn group_for_reading<'a>(
+    snapshot: &'a Snapshot,
+    findings: &'a [Finding],
+) -> Vec<FindingGroup<'a>> {
     group_by(findings, |finding| {
         if let Some(cycle) = &finding.cycle {
             return Some(ProblemKey::Cycle(cycle[0], finding.severity.as_str()));
@@ -74,8 +88,8 @@ pub(super) fn group_for_reading(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
         if let Some(stack) = state_key(finding) {
             return Some(ProblemKey::State(stack));
         }
-        match finding.conflict.as_ref()?.missing_output() {
-            Some(output) => Some(ProblemKey::Output(output.owner, &output.name)),
+        match finding.output_block(snapshot) {
+            Some(output) => Some(ProblemKey::Output(output)),
             None => object_key(finding).map(ProblemKey::Object),
         }
     })
@@ -86,26 +100,17 @@ fn group_by<'a, Key: Eq + Hash>(
     findings: &'a [Finding],
     key: impl Fn(&'a Finding) -> Option<Key>,
 ) -> Vec<FindingGroup<'a>> {
-    let mut problems: Vec<FindingGroup> = Vec::new();
-    let mut positions = HashMap::new();
-    for mut finding in findings {
-        let position = match key(finding) {
-            Some(key) => *positions.entry(key).or_insert(problems.len()),
-            None => problems.len(),
-        };
-        let Some(problem) = problems.get_mut(position) else {
-            problems.push(FindingGroup {
-                main: finding,
-                others: Vec::new(),
-            });
-            continue;
-        };
-        if rank(finding) > rank(problem.main) {
-            std::mem::swap(&mut problem.main, &mut finding);
-        }
-        problem.others.push(finding);
-    }
-    problems
+    let problems = group_by_key(findings, key)
+        .into_iter()
+        .map(|(mut main, mut others)| {
+            for other in &mut others {
+                if rank(other) > rank(main) {
+                    std::mem::swap(&mut main, other);
+                }
+            }
+            FindingGroup { main, others }
+        });
+    problems.collect()
 }
 
 /// The number of problems of each severity.
@@ -123,6 +128,7 @@ impl ProblemCounts {
 
     /// Leaves out the duplicates that `reported` has a finding for.
     pub(in crate::cli) fn without_reported(
+        snapshot: &Snapshot,
         mut findings: Vec<Finding>,
         reported: &[Finding],
     ) -> Self {
@@ -131,7 +137,7 @@ impl ProblemCounts {
         }
         let objects: HashSet<_> = reported.iter().filter_map(object_key).collect();
         findings.retain(|it| object_key(it).is_none_or(|key| !objects.contains(&key)));
-        Self::from_groups(&group_for_reading(&findings))
+        Self::from_groups(&group_for_reading(snapshot, &findings))
     }
 
     pub(super) fn from_groups(problems: &[FindingGroup]) -> Self {

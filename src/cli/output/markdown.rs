@@ -33,7 +33,7 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
         redaction,
         paths: RepositoryPaths::new(report.snapshot),
     };
-    let mut problems = group_for_reading(report.findings);
+    let mut problems = group_for_reading(report.snapshot, report.findings);
     problems.sort_by_key(|problem| Reverse((problem.main.harm(), problem.main.severity)));
     let harms = find_harms(report.findings);
     let start = format!(
@@ -188,7 +188,8 @@ impl SummaryPage<'_> {
                 );
             }
         }
-        for note in finding.notes() {
+        let owners = problem.describe_further_owners();
+        for note in finding.notes().chain(owners.as_deref()) {
             add_detail("note", Some(note));
         }
         if let Some(help) = &finding.help {

@@ -27,7 +27,7 @@ pub(super) fn render(checked: &CheckReport, coloured: bool) -> String {
     } else {
         Renderer::plain()
     };
-    let problems = group_for_reading(checked.findings);
+    let problems = group_for_reading(checked.snapshot, checked.findings);
     let rendered = problems
         .par_iter()
         .map(|problem| renderer.render(&snippet_groups(checked.snapshot, problem)) + "\n\n");
@@ -39,7 +39,10 @@ pub(super) fn render_summary(checked: &CheckReport) -> String {
     if checked.findings.is_empty() {
         return String::new();
     }
-    summary::summary_line(checked, &group_for_reading(checked.findings))
+    summary::summary_line(
+        checked,
+        &group_for_reading(checked.snapshot, checked.findings),
+    )
 }
 
 fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec<Group<'a>> {
@@ -74,10 +77,12 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &FindingGroup<'a>) -> Vec
         last = last.element(Level::NOTE.no_name().message(omitted));
     }
     let notes = finding.notes().map(|note| footer(Level::NOTE, note));
+    let owners = problem.describe_further_owners();
     let help = finding.help.iter().map(|help| footer(Level::HELP, help));
     groups.push(
         last.elements(cycle_note(problem))
             .elements(notes)
+            .elements(owners.map(|note| footer(Level::NOTE, &note)))
             .elements(help),
     );
     groups

@@ -17,7 +17,7 @@ use crate::inputs::published::IndexRow;
 use super::{Finding, RelatedLocation, Severity, format_age, limit_related};
 
 /// The maximum number of doubts, or of resources in other repositories, that get their own note.
-const MAX_NOTES: usize = 3;
+pub(super) const MAX_NOTES: usize = 3;
 
 impl Finding {
     /// Completes the finding of a conflict. `parties` have their code at the location of the finding,

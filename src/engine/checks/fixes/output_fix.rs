@@ -1,13 +1,16 @@
 //! Changes the name of an output in the stacks that read it.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 
+use crate::base::text::join_briefly;
 use crate::base::text::nearest::nearest;
 use crate::engine::analysis::Snapshot;
 use crate::engine::checks::Finding;
 use crate::engine::claims::MissingOutput;
-use crate::engine::plan::{Action, OutputRead};
+use crate::engine::plan::{Action, Stack};
+use crate::inputs::project::{NodeId, StackId, StateAddress};
 use crate::language::eval::Location;
 
 use super::{Edit, Fix, conflict_fixes};
@@ -93,24 +96,60 @@ fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let output = finding.conflict.as_ref()?.missing_output();
     let output = output.filter(|output| output.shape_change.is_none())?;
     let stack = snapshot.stacks.get(finding.stack()?)?;
-    let read = stack.reads_at(&finding.location).first();
-    rename_fix(snapshot, output).or_else(|| spelling_fix(snapshot, output, read?))
+    let is_read = !stack.reads_at(&finding.location).is_empty();
+    rename_fix(snapshot, output).or_else(|| {
+        is_read.then(|| spelling_fix(snapshot, output, stack, &finding.location.path))?
+    })
 }
 
-fn spelling_fix(snapshot: &Snapshot, output: &MissingOutput, read: &OutputRead) -> Option<Fix> {
+/// Changes all references in one file, because an editor shows one finding for them.
+fn spelling_fix(
+    snapshot: &Snapshot,
+    output: &MissingOutput,
+    reader: &Stack,
+    path: &Path,
+) -> Option<Fix> {
     let name = suggest_name(snapshot, output)?;
-    can_rename(snapshot, &read.location, name)
-        .then(|| Fix::replacing(format!("Change to {name}"), read.location.clone(), name))
+    let reads = reader.reads_of_output(&output.state, &output.name);
+    let mut locations = BTreeSet::from_iter(reads.map(|read| &read.location));
+    locations.retain(|location| *location.path == *path && can_rename(snapshot, location, name));
+    let edits = Vec::from_iter(locations.into_iter().map(|it| Edit::new(it.clone(), name)));
+    (!edits.is_empty()).then(|| Fix::new(format!("Change to {name}"), edits))
+}
+
+/// The states that lose an output through the user's edit, each with its owner. Several stacks can
+/// have the edited module as their root.
+fn edited_states<'a>(
+    snapshot: &'a Snapshot,
+    output: &'a MissingOutput,
+) -> BTreeSet<(StackId, &'a StateAddress)> {
+    let file = deletion_location(snapshot, output).and_then(|line| snapshot.file(&line.path));
+    let nodes = file
+        .into_iter()
+        .flat_map(|file| snapshot.nodes_of_file(file));
+    let mut states = BTreeSet::from([(output.owner, &*output.state)]);
+    for root in nodes.filter(|node| node.node == NodeId::ROOT) {
+        let facts = snapshot.claims.facts(root.stack);
+        if facts.outputs.seems_to_lack(&output.name) {
+            states.extend(facts.state.addresses().map(|state| (root.stack, state)));
+        }
+    }
+    states
 }
 
 fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
     let name = find_new_name(snapshot, output)?;
-    let readers = snapshot.claims.states.readers(&output.state).iter();
-    let reads = readers
-        .map(|reader| &snapshot.stacks[*reader])
-        .filter(|reader| reader.state_address.as_ref() != Some(&*output.state))
-        .flat_map(|reader| reader.reads_of_output(&output.state, &output.name));
-    let locations: BTreeSet<_> = reads.map(|read| &read.location).collect();
+    let reads = edited_states(snapshot, output)
+        .into_iter()
+        .flat_map(|(owner, state)| {
+            let readers = snapshot.claims.states.readers(state).iter();
+            readers
+                .map(|reader| &snapshot.stacks[*reader])
+                .filter(move |reader| reader.state_address.as_ref() != Some(state))
+                .flat_map(move |reader| reader.reads_of_output(state, &output.name))
+                .map(move |read| (owner, &read.location))
+        });
+    let (owners, locations): (BTreeSet<_>, BTreeSet<_>) = reads.unzip();
     // Several readers may link to one file.
     let edited: BTreeSet<_> = locations
         .into_iter()
@@ -122,8 +161,8 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
             )
         })
         .collect();
-    let (old, owner) = (&output.name, output.owner);
-    let title = format!("Update the readers of {old} to {name} (apply {owner} first)");
+    let (old, owners) = (&output.name, join_briefly(owners.len(), owners));
+    let title = format!("Update the readers of {old} to {name} (apply {owners} first)");
     let edits = Vec::from_iter(edited.into_iter().map(|location| Edit::new(location, name)));
     (!edits.is_empty()).then(|| Fix::new(title, edits))
 }
