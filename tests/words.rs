@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
+use std::sync::LazyLock;
 
 use regex::Regex;
 
@@ -198,4 +199,61 @@ fn words_are_plain_and_type_names_exist_once() {
         counts, exceptions,
         "there are fewer exceptions than in {EXCEPTIONS}: run the test with GANTRYCD_REGENERATE=1"
     );
+}
+
+/// The texts of a file that users may read: the prose of a page, or the literals of a program.
+fn texts_for_users(file: &str, text: &str) -> Vec<String> {
+    static CODE: LazyLock<Regex> = LazyLock::new(|| Regex::new("(?s)```.*?```|`[^`]*`").unwrap());
+    static PLACEHOLDER: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\{[^{}']*\}|\.\w+").unwrap());
+    // Comments and characters match too, so that their quotes start no literal.
+    static RUST: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"//.*|'\\?"'|("(?:[^"\\]|\\(?s:.))*")"#).unwrap());
+    static SCRIPT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?://|--|/\*).*|('[^'\n]*'|`[^`]*`)").unwrap());
+    let literal = match file.rsplit('.').next() {
+        Some("md" | "txt" | "html") => return vec![CODE.replace_all(text, "").into_owned()],
+        Some("rs") => &RUST,
+        Some("js" | "ts" | "lua") => &SCRIPT,
+        _ => return Vec::new(),
+    };
+    let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+    let literals = literal.captures_iter(code).filter_map(|found| found.get(1));
+    literals
+        .map(|it| PLACEHOLDER.replace_all(it.as_str(), "").into_owned())
+        .collect()
+}
+
+/// The help of a command and of all its subcommands.
+fn help_texts(command: &[&str]) -> Vec<String> {
+    let help = crate::cli::run(&in_repository(""), &[command, &["--help"]].concat()).out;
+    let subcommand = Regex::new("(?m)^  ([a-z-]+)  ").unwrap();
+    let names = subcommand
+        .captures_iter(&help)
+        .map(|found| found.extract::<1>().1[0]);
+    let names = names.filter(|name| *name != "help" && command.len() < 2);
+    let mut texts = Vec::from_iter(names.flat_map(|name| help_texts(&[command, &[name]].concat())));
+    texts.push(help);
+    texts
+}
+
+#[test]
+fn no_text_for_users_says_claim_or_row() {
+    const NAMES_IN_JSON: [&str; 3] = [r#""claims""#, r#""rows""#, r#""will-claim""#];
+    const NOT_FOR_USERS: [&str; 4] = ["test", "fixture", "architecture.md", "CHANGELOG"];
+    let word = Regex::new(r"(?i)\b(claim(s|ed|ing|ants?)?|rows?)\b").unwrap();
+    let mut files = texts();
+    files.retain(|file, _| !NOT_FOR_USERS.iter().any(|part| file.contains(part)));
+    let mut all = help_texts(&[]);
+    assert!(all.iter().any(|help| help.contains("--require-index")));
+    all.extend(
+        files
+            .iter()
+            .flat_map(|(file, text)| texts_for_users(file, text)),
+    );
+    let lines = all.iter().flat_map(|text| text.lines());
+    let found = lines.filter(|line| {
+        !NAMES_IN_JSON.contains(line) && word.is_match(&line.replace("in a row", ""))
+    });
+    assert_eq!(Vec::from_iter(found), [""; 0]);
 }

@@ -74,7 +74,7 @@ pub(super) struct CheckArgs {
     #[arg(long)]
     require_states: bool,
     /// Exit with 2 if the organization index is not configured or does not answer, or if no stack
-    /// has a state or published rows
+    /// has a state or published resources
     #[arg(long)]
     require_index: bool,
     /// When to print colours: `auto` means on a terminal, unless NO_COLOR is set

@@ -26,7 +26,7 @@ impl Stats {
                 ("blocks", workspace.block_count() as u64),
                 ("states", workspace.state_count() as u64),
                 ("bytes of states", state_bytes),
-                ("rows", rows.sum::<usize>() as u64),
+                ("resources", rows.sum::<usize>() as u64),
             ],
             phases: vec![
                 ("listing", phase(Phase::Listing)),

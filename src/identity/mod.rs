@@ -240,7 +240,7 @@ impl std::fmt::Display for NoIdentity {
             NoIdentity::MalformedRealm(_) => "the realm is malformed",
             NoIdentity::ForeignArn(_) => "the arn of this resource type belongs to another object",
             NoIdentity::OtherCatalog(_) => "the object is in another catalog",
-            NoIdentity::DataSource => "a data source reads an object, but does not claim it",
+            NoIdentity::DataSource => "a data source reads an object, but does not manage it",
             NoIdentity::NoArn => "the state records no arn",
             NoIdentity::UnanchoredArn(_) => "the arn does not identify one object",
             NoIdentity::NoRecordedIdentity => {

@@ -335,7 +335,7 @@ fn statistics_are_printed_to_standard_error() {
     assert!(value("blocks parsed") > 0.0 && value("blocks  ") > 0.0);
     let report = json(&run(example.root(), &["check", "--format", "json"]));
     assert_eq!(report["summary"]["files"].as_f64(), Some(value("files")));
-    assert!(value("bytes of states") > value("rows"));
+    assert!(value("bytes of states") > value("resources"));
     #[cfg(target_os = "linux")]
     assert!(value("peak memory") > 1.0);
 }

@@ -36,7 +36,7 @@ fn check_harm_on_screen(neovim: &Path) {
         ],
     );
     editor.set_columns(100);
-    editor.wait_for("also claimed by 1 stack");
+    editor.wait_for("also managed by live/account");
     editor.press(&[":echo 'columns:' &columns", "Enter"]);
     editor.wait_for("columns: 100");
 
@@ -48,12 +48,12 @@ fn check_harm_on_screen(neovim: &Path) {
     editor.wait_until("the harm is undone", |screen| !screen.contains(destroys));
 
     editor.press(&[":edit live/account/outputs.tf", "Enter"]);
-    editor.wait_for("read by 1 stack");
+    editor.wait_for("read by live/web");
     editor.press(&[":6,10delete", "Enter"]);
     editor.wait_for("The next apply breaks live/web: it removes the output deploy_role_arn");
 
     editor.press(&[":edit live/account/subnets.tf", "Enter"]);
-    editor.wait_for("used by 1 stack");
+    editor.wait_for("used by live/web");
     find_the_user(&editor);
     editor.press(&[":1,3delete", "Enter"]);
     editor.wait_for("The next apply destroys a subnet that live/web uses");
@@ -67,7 +67,7 @@ fn check_harm_on_screen(neovim: &Path) {
     ]);
     editor.wait_for("The next apply destroys a bucket of live/legacy");
     editor.press(&["2GK"]);
-    editor.wait_for("Also claimed by");
+    editor.wait_for("Also managed by");
     editor.wait_until("the hover does not repeat the harm", |screen| {
         screen.matches("destroys a bucket of live/legacy").count() == 1
     });

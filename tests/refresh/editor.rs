@@ -82,7 +82,7 @@ fn refreshed_states_are_used_immediately() {
     let (before, _) = client.hover("a/main.tf", 3, 12).unwrap();
     assert_eq!(
         before,
-        "No identity yet: stack `a` has no cached state: run `gantrycd-ls import-state a FILE`."
+        "No identity yet: stack `a` has no known state: run `gantrycd-ls import-state a FILE`."
     );
 
     let id = client.send_request(REFRESH, refresh_command(&json!({ "stacks": "all" })));
@@ -121,7 +121,7 @@ fn refreshed_states_are_used_immediately() {
     let (hover, _) = client.hover("a/main.tf", 3, 12).unwrap();
     assert!(hover.contains("Identity `arn:aws:s3:::shared`"), "{hover}");
     assert!(
-        hover.contains("Also claimed by [`aws_s3_bucket.b` of `b`]"),
+        hover.contains("Also managed by [`aws_s3_bucket.b` of `b`]"),
         "{hover}"
     );
     let recorded = "Recorded in the state of stack `a`, serial 5, cached less than a minute ago";

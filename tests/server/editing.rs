@@ -637,7 +637,7 @@ fn hover_explains_why_a_realm_does_not_reach_a_resource() {
              discovered from its `arn`, no realm  \n\
              The [realm localstack-alice of default_tags]({realm}#L22) does not reach it: \
              `aws_kms_alias` takes no tags (according to hashicorp/aws 6.61.0 of 2026-11-29)  \n\
-             Also claimed by [`aws_kms_alias.app` of `emulators/bob`]({other}#L6)  \n\
+             Also managed by [`aws_kms_alias.app` of `emulators/bob`]({other}#L6)  \n\
              Recorded in the state of stack `emulators/alice`, serial 9"
         )
     );
@@ -681,7 +681,7 @@ fn hover_on_an_ignore_comment_shows_what_it_does() {
     assert_eq!(
         text,
         "gantrycd gives `aws_cloudwatch_log_group.audit` no identity, for duplicates and for \
-         dependencies. It covers 1 instance in the cached states."
+         dependencies. It covers 1 instance in the known states."
     );
     assert_eq!(at, "20:2-20:41");
     let (text, _) = hover(&mut client, "live/legacy/main.tf", 21, 20);
@@ -1440,7 +1440,7 @@ fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
         );
         let (text, _) = hover(&mut client, "live/legacy/main.tf", 3, 0);
         assert!(text.starts_with(&format!("Identity `{UPLOADS}`")), "{text}");
-        assert!(text.contains("Also claimed by"), "{text}");
+        assert!(text.contains("Also managed by"), "{text}");
 
         replace(&mut client, &example, LEGACY, &state, client_watches);
         assert_eq!(

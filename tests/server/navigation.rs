@@ -275,9 +275,9 @@ fn lenses_show_readers_duplicates_and_owners() {
     assert_eq!(
         lenses(&mut client, &example, OWNER),
         [
-            "0:0-0:36: read by 1 stack -> live/web/data.tf 7:0-7:32",
-            "6:0-6:41: read by 1 stack -> live/web/data.tf 1:0-1:37",
-            "6:0-6:41: used by 1 stack -> live/web/loadbalancer.tf 23:0-23:34",
+            "0:0-0:36: read by live/web -> live/web/data.tf 7:0-7:32",
+            "6:0-6:41: read by live/web -> live/web/data.tf 1:0-1:37",
+            "6:0-6:41: used by live/web -> live/web/loadbalancer.tf 23:0-23:34",
         ]
     );
     assert_eq!(
@@ -292,7 +292,7 @@ fn lenses_show_readers_duplicates_and_owners() {
     let storage = lenses(&mut client, &example, "live/account/storage.tf");
     assert_eq!(
         storage,
-        ["1:0-1:34: also claimed by 1 stack -> live/legacy/main.tf 3:0-3:43"]
+        ["1:0-1:34: also managed by live/legacy -> live/legacy/main.tf 3:0-3:43"]
     );
     client.finish();
 }

@@ -17,7 +17,7 @@ export interface Status {
   };
   /** Objects that several resources claim. */
   duplicates: number;
-  /** When the oldest cached state was written, in seconds since 1970. */
+  /** When the oldest state was written, in seconds since 1970. */
   oldestState: number | null;
   /** States that could not be read. */
   unreadable: number;

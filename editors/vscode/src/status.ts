@@ -121,7 +121,7 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
       lines.push(count(status.unreadable, 'unreadable state'));
     }
     if (status.oldestState !== null) {
-      lines.push(`oldest cached state: ${formatAge(status.oldestState, now)}`);
+      lines.push(`oldest state: ${formatAge(status.oldestState, now)}`);
     }
     if (status.index !== undefined && status.index.state !== 'off') {
       lines.push(formatIndex(status.index, now));

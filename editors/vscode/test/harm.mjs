@@ -47,13 +47,13 @@ await runScenario(async () => {
     query: [['openFile', path.join(WORKSPACE, 'live/account/outputs.tf')]],
     settings: { 'editor.fontFamily': 'DejaVu Sans Mono' },
   }, async page => {
-    await lens(page, 'read by 1 stack').waitFor();
+    await lens(page, 'read by live/web').waitFor();
     await deleteLines(page, 6, 10);
     await expectReadable(page, 'The next apply breaks live/web: it removes the output deploy_role_arn');
     await screenshot(page, 'deleted-output');
 
     await openSubnets(page);
-    await lens(page, 'used by 1 stack').waitFor();
+    await lens(page, 'used by live/web').waitFor();
     await findTheUser(page);
     await openSubnets(page);
     await deleteLines(page, 1, 3);
@@ -63,7 +63,7 @@ await runScenario(async () => {
 
     await page.locator('.explorer-item', { hasText: 'legacy' }).click();
     await page.locator('.explorer-item', { hasText: 'main.tf' }).click();
-    await lens(page, 'also claimed by 1 stack').waitFor();
+    await lens(page, 'also managed by live/account').waitFor();
     await deleteLines(page, 4, 19);
     const destroys = 'The next apply destroys a bucket of live/account';
     await expectReadable(page, destroys);

@@ -57,7 +57,7 @@ await runScenario(async () => {
     await page.locator('.statusbar-item', { hasText: 'Ln 4, Col 1' }).waitFor();
     const badge = page.locator('.activitybar .action-item', { has: page.locator('[aria-label^="gantrycd"]') });
     await badge.locator('.badge-content', { hasText: /^2$/ }).waitFor();
-    await showHover(page, page.locator('.monaco-editor .squiggly-error').last(), 'Also claimed by');
+    await showHover(page, page.locator('.monaco-editor .squiggly-error').last(), 'Also managed by');
     await screenshot(page, 'stacks');
     await page.keyboard.press('Escape');
 
@@ -67,7 +67,7 @@ await runScenario(async () => {
     await problems.filter({ hasText: 'duplicate-identity' }).first().waitFor();
     await page.locator('.panel .action-item', { hasText: 'Problems' }).locator('.badge-content', { hasText: '7' }).waitFor();
     await screenshot(page, 'problems');
-    await showHover(page, statusBar, 'oldest cached state');
+    await showHover(page, statusBar, 'oldest state');
     await screenshot(page, 'status');
     await page.keyboard.press('Escape');
 

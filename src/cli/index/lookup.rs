@@ -121,7 +121,7 @@ impl IndexLookup {
         if checkout.repository(&loaded.snapshot).is_none() && own.any(|it| it.state.is_none()) {
             print_message(
                 "note: `git` names no remote `origin`, so stacks without a state find their published \
-                 rows only by their backend. Set `index.repository` in gantrycd.hcl",
+                 resources only by their backend. Set `index.repository` in gantrycd.hcl",
             );
         }
         let (mut answers, mut applied) = (self.ask(IndexQuery::default())?, IndexFacts::default());

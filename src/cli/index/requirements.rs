@@ -93,7 +93,7 @@ pub(in crate::cli) fn require_known_stack(snapshot: &Snapshot) -> Result<(), Str
     if has_any_state(snapshot) {
         return Ok(());
     }
-    let message = "--require-index found no stack with a state or with published rows, so no \
+    let message = "--require-index found no stack with a state or with published resources, so no \
                    deletion was checked. Run `gantrycd-ls publish` after an apply, set \
                    `index.repository` to the published name, or run `gantrycd-ls refresh --all`";
     Err(message.to_owned())

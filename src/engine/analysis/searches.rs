@@ -40,7 +40,7 @@ impl Snapshot {
     /// Plans a cached stack only if the cache lacks the result.
     fn find_rows_leaving_searches(&self, stack: StackId) -> Arc<[RowId]> {
         let stack = self.stacks.lazy(stack);
-        let entry = self.cache_entry("searched rows", stack);
+        let entry = self.cache_entry("searched resources", stack);
         if let Some(rows) = entry.and_then(|(cache, key)| cache.get(key)) {
             return rows;
         }

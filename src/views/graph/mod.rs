@@ -282,7 +282,7 @@ impl<'a> Graph<'a> {
 
     /// The harm that a stack does, then the number of its claims.
     fn caption(&self, at: usize) -> String {
-        let claims = count_noun(self.stacks[at].claims, "claim");
+        let claims = count_noun(self.stacks[at].claims, "known object");
         match report::summarise_harms(self.harms_by(at).filter_map(Finding::harm)) {
             Some(harm) => format!("next apply: {harm}; {claims}"),
             None => claims,

@@ -326,10 +326,10 @@ fn dot_output() {
   rankdir=RL
   node [shape=box, style=rounded, fontname="sans-serif"]
   edge [fontname="sans-serif", fontsize=10]
-  "live/a" [label="live/a\n1 claim"]
-  "live/b" [label="live/b\n1 claim"]
-  "x" [label="x\n1 claim"]
-  "y" [label="y\n1 claim"]
+  "live/a" [label="live/a\n1 known object"]
+  "live/b" [label="live/b\n1 known object"]
+  "x" [label="x\n1 known object"]
+  "y" [label="y\n1 known object"]
   "live/b" -> "live/a" [label="1", edgetooltip="arn:aws:sqs:eu-west-1:111122223333:live/a in realm one"]
   "x" -> "y" [label="1 duplicate", edgetooltip="arn:aws:s3:::logs, now", dir=none, style=dashed, color="#be123c", fontcolor="#be123c", constraint=false]
 }
@@ -347,9 +347,9 @@ fn mermaid_output() {
     let text = chain() + &stack_with_bucket("m", "logs") + &stack_with_bucket("n", "logs");
     assert_eq!(
         render(&text, GraphFormat::Mermaid),
-        "flowchart RL\n  n0[\"a<br>1 claim\"]\n  n1[\"b<br>1 claim\"]\n  n2[\"c<br>1 claim\"]\n  \
-         n3[\"d<br>1 claim\"]\n  n4[\"m<br>1 claim\"]\n  n5[\"n<br>1 claim\"]\n  \
-         n6[\"x<br>1 claim\"]:::cycle\n  n7[\"y<br>1 claim\"]:::cycle\n  n8[\"z<br>1 claim\"]\n  \
+        "flowchart RL\n  n0[\"a<br>1 known object\"]\n  n1[\"b<br>1 known object\"]\n  n2[\"c<br>1 known object\"]\n  \
+         n3[\"d<br>1 known object\"]\n  n4[\"m<br>1 known object\"]\n  n5[\"n<br>1 known object\"]\n  \
+         n6[\"x<br>1 known object\"]:::cycle\n  n7[\"y<br>1 known object\"]:::cycle\n  n8[\"z<br>1 known object\"]\n  \
          n1 -->|1| n0\n  n2 -->|1| n1\n  n3 -->|1| n0\n  n3 -->|1| n2\n  n6 -->|1| n7\n  \
          n7 -->|1| n6\n  n4 -.-|1 duplicate| n5\n  \
          classDef cycle stroke:#c2410c,stroke-width:3px\n  \
@@ -357,7 +357,10 @@ fn mermaid_output() {
     );
     let odd = render(&odd_workspace(), GraphFormat::Mermaid);
     let name = "a#34;b#92;c#60;d#62;#38;e#96;f#35;g#59;#39;h#60;∕script#62;#60;#33;--";
-    assert!(odd.contains(&format!("[\"{name}<br>1 claim\"]")), "{odd}");
+    assert!(
+        odd.contains(&format!("[\"{name}<br>1 known object\"]")),
+        "{odd}"
+    );
 }
 
 #[test]

@@ -191,9 +191,9 @@ impl HoverPrinter<'_> {
         }
         let rows = self.snapshot.rows_of(file, block.id).len();
         let instances = match rows {
-            0 => "No cached state has an instance of it.".to_owned(),
+            0 => "No known state has an instance of it.".to_owned(),
             n => format!(
-                "It covers {} in the cached states.",
+                "It covers {} in the known states.",
                 count_noun(n, "instance")
             ),
         };
@@ -239,7 +239,7 @@ impl HoverPrinter<'_> {
         let stack = &self.snapshot.stacks[at.stack];
         let name = code(&stack.name);
         Some(if stack.state.is_some() {
-            format!("No identity yet: the cached state of stack {name} does not have it.")
+            format!("No identity yet: the state of stack {name} does not have it.")
         } else {
             format!(
                 "No identity yet: stack {name} {}.",
@@ -252,9 +252,9 @@ impl HoverPrinter<'_> {
     fn describe_missing_state(&self, stack: StackId) -> String {
         let stack = self.snapshot.stacks.lazy(stack);
         match Advisor::quick(self.snapshot, self.states.clone()).next_step(stack) {
-            Some(step) => format!("has no cached state: run {}", code(step.command(stack))),
+            Some(step) => format!("has no known state: run {}", code(step.command(stack))),
             None if stack.is_never_applied() => "was never applied".to_owned(),
-            None => "has no cached state".to_owned(),
+            None => "has no known state".to_owned(),
         }
     }
 
@@ -465,7 +465,7 @@ locals {}
             "| stack | address | identity | after the next apply |\n|---|---|---|---|\n\
              | `account` | `aws_s3_bucket.b[\"x\"]` | `arn:aws:s3:::x` | `arn:aws:s3:::x` in realm `live` |\n\
              | `account` | `aws_s3_bucket.b[\"y\"]` | `arn:aws:s3:::y` | `arn:aws:s3:::y` in realm `live` |\n\n\
-             `aws_s3_bucket.b[\"x\"]`: Until the next apply: also claimed by [`aws_s3_bucket.b` of \
+             `aws_s3_bucket.b[\"x\"]`: Until the next apply: also managed by [`aws_s3_bucket.b` of \
              `web`](web/main.tf:3)  "
         );
     }
@@ -484,7 +484,7 @@ locals {}
         );
         assert_eq!(
             hover_at("resource \"aws_sqs_queue\" \"newer\""),
-            "No identity yet: the cached state of stack `web` does not have it."
+            "No identity yet: the state of stack `web` does not have it."
         );
     }
 
@@ -497,7 +497,7 @@ locals {}
         assert_eq!(
             hover_at("gantrycd:resource-identity: ignore=true"),
             "gantrycd gives `aws_sqs_queue.new` no identity, for duplicates and for dependencies. \
-             No cached state has an instance of it."
+             No known state has an instance of it."
         );
         let realm = "Realm `live` of every resource of this provider that has tags  \n\
                      Part of `account`";
@@ -540,16 +540,16 @@ locals {}
         let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
         assert_eq!(
             hover_of_reader("", [OWNERS, data, ""]),
-            "Stack `web` has no cached state: run `gantrycd-ls import-state web FILE`  \n\
+            "Stack `web` has no known state: run `gantrycd-ls import-state web FILE`  \n\
              After the next apply: reads `LB`  \n\
              After the next apply: owned by [`aws_lb.web` of `net`](net/main.tf:1)"
         );
         assert_eq!(
             hover_of_reader("realm=live", ["", data, ""]),
-            "Stack `web` has no cached state: run `gantrycd-ls import-state web FILE`  \n\
+            "Stack `web` has no known state: run `gantrycd-ls import-state web FILE`  \n\
              After the next apply: reads `LB`  \n\
              No stack of this workspace owns it  \n\
-             Another realm: `aws_lb.web` of `net` claims it in realm live"
+             Another realm: `aws_lb.web` of `net` manages it in realm live"
         );
         let edited = data.replace("LB", "LB-other");
         assert_eq!(
@@ -575,7 +575,7 @@ locals {}
         assert_eq!(owner_lines("", ""), "Owned by `aws_lb.web` of `net`");
         let in_other_realm = |realm: &str| {
             format!(
-                "No stack of this workspace owns it; Another realm: `aws_lb.web` of `net` claims it \
+                "No stack of this workspace owns it; Another realm: `aws_lb.web` of `net` manages it \
                  {realm}"
             )
         };

@@ -148,6 +148,14 @@ fn rows_by_relation(snapshot: &Snapshot, own: &[RowRef]) -> Vec<(RowRelation, Ve
     relations.filter(|it| !it.1.is_empty()).collect()
 }
 
+/// The name of the only stack, or else `3 stacks`.
+pub(super) fn name_or_count(stacks: &BTreeSet<StackId>) -> String {
+    match stacks.first() {
+        Some(only) if stacks.len() == 1 => only.to_string(),
+        _ => count_noun(stacks.len(), "stack"),
+    }
+}
+
 fn title(
     snapshot: &Snapshot,
     own: &[RowRef],
@@ -164,18 +172,18 @@ fn title(
         ""
     };
     let phrase = match relation {
-        RowRelation::Claimant if related.iter().any(|it| own.contains(&it.row)) => "claimed by",
+        RowRelation::Claimant if related.iter().any(|it| own.contains(&it.row)) => "managed by",
         _ => relation.phrase(),
     };
     let own_stacks: BTreeSet<StackId> = own.iter().map(|it| it.stack).collect();
     let stacks: BTreeSet<StackId> = related.iter().map(|it| it.row.stack).collect();
-    let other_stacks = stacks.difference(&own_stacks).count();
+    let other_stacks = &stacks - &own_stacks;
     let who = match related {
         [owner] if relation == RowRelation::Owner => {
             let stack = &snapshot.stack(owner.row).name;
             format!("{stack} → {}", snapshot.address(owner.row))
         }
-        _ if other_stacks > 0 => count_noun(other_stacks, "stack"),
+        _ if !other_stacks.is_empty() => name_or_count(&other_stacks),
         _ if stacks.len() > 1 => count_noun(stacks.len(), "stack"),
         _ => count_noun(related.len(), "resource"),
     };
@@ -235,7 +243,7 @@ mod tests {
         let text = workspace(&reader("a"));
         assert_eq!(
             lenses_of(&text, "own/main.tf"),
-            ["1: read by 1 stack -> a/main.tf:1"]
+            ["1: read by a -> a/main.tf:1"]
         );
         let text = workspace(&[reader("a"), reader("b")].concat());
         let text = text.replace(
@@ -251,19 +259,19 @@ mod tests {
         let more = "data \"aws_iam_role\" \"s\" {}\n#- a/terraform.tfstate\n";
         let text = workspace(&reader("a")).replace("#- a/terraform.tfstate\n", more);
         let text = format!("{text}data.aws_iam_role.s arn={ROLE}\n");
-        let expected = ["1: read by 1 stack -> a/main.tf:1 a/main.tf:2"];
+        let expected = ["1: read by a -> a/main.tf:1 a/main.tf:2"];
         assert_eq!(lenses_of(&text, "own/main.tf"), expected);
     }
 
     #[test]
     fn how_many_stacks_claim_the_same() {
         let text = workspace(&claimant("a"));
-        let expected = ["1: also claimed by 1 stack -> a/only.tfstate"];
+        let expected = ["1: also managed by a/only -> a/only.tfstate"];
         assert_eq!(lenses_of(&text, "own/main.tf"), expected);
         let text = workspace(&[claimant("a"), claimant("b"), reader("c")].concat());
         let expected = [
-            "1: read by 1 stack -> c/main.tf:1",
-            "1: also claimed by 2 stacks -> a/only.tfstate b/only.tfstate",
+            "1: read by c -> c/main.tf:1",
+            "1: also managed by 2 stacks -> a/only.tfstate b/only.tfstate",
         ];
         assert_eq!(lenses_of(&text, "own/main.tf"), expected);
     }
@@ -273,11 +281,11 @@ mod tests {
         let text = workspace(&claimant("a"));
         let out = "{ tags = { \"gantrycd:resource-identity\" = \"other\" } }";
         let ended = text.replacen("{}", out, 1);
-        let expected = ["1: until the next apply: also claimed by 1 stack -> a/only.tfstate"];
+        let expected = ["1: until the next apply: also managed by a/only -> a/only.tfstate"];
         assert_eq!(lenses_of(&ended, "own/main.tf"), expected);
         let begun = text.replace(&format!("mine arn={ROLE}"), "mine id=other");
         let begun = begun.replacen("{}", out, 1);
-        let expected = ["1: after the next apply: also claimed by 1 stack -> a/only.tfstate"];
+        let expected = ["1: after the next apply: also managed by a/only -> a/only.tfstate"];
         assert_eq!(lenses_of(&begun, "own/main.tf"), expected);
     }
 
@@ -288,7 +296,7 @@ mod tests {
              #- c/terraform.tfstate\naws_vpc.v\n"
         );
         let text = workspace(&reader);
-        let expected = ["1: after the next apply: read by 1 stack -> c/main.tf:1"];
+        let expected = ["1: after the next apply: read by c -> c/main.tf:1"];
         assert_eq!(lenses_of(&text, "own/main.tf"), expected);
         let expected = ["1: after the next apply: owned by own → aws_iam_role.r -> own/main.tf:1"];
         assert_eq!(lenses_of(&text, "c/main.tf"), expected);
@@ -302,14 +310,14 @@ mod tests {
         );
         let text = text.replace("locals {}", "resource \"aws_iam_role\" \"s\" {}");
         let expected = [
-            "1: also claimed by 1 resource -> own/main.tf:2",
-            "2: also claimed by 1 resource -> own/main.tf:1",
+            "1: also managed by 1 resource -> own/main.tf:2",
+            "2: also managed by 1 resource -> own/main.tf:1",
         ];
         assert_eq!(lenses_of(&text, "own/main.tf"), expected);
         let text = "#- own/main.tf\nresource \"aws_iam_role\" \"r\" {\n  count = 2\n  tags \
                     = { \"gantrycd:resource-identity\" = \"x\" }\n}\n\
                     #- own/terraform.tfstate\naws_iam_role.r[0] id=x\naws_iam_role.r[1] id=x\n";
-        let expected = ["1: claimed by 2 resources -> own/main.tf:1"];
+        let expected = ["1: managed by 2 resources -> own/main.tf:1"];
         assert_eq!(lenses_of(text, "own/main.tf"), expected);
     }
 
@@ -320,9 +328,9 @@ mod tests {
              #- a/terraform.tfstate\nmodule.m.aws_iam_role.r arn={ROLE}\n\
              #- b/terraform.tfstate\nmodule.m.aws_iam_role.r arn={ROLE}\n"
         );
-        let expected = ["1: claimed by 2 stacks -> m/main.tf:1"];
+        let expected = ["1: managed by 2 stacks -> m/main.tf:1"];
         assert_eq!(lenses_of(&text, "m/main.tf"), expected);
-        let expected = ["1: also claimed by 1 stack -> c/only.tfstate"];
+        let expected = ["1: also managed by c/only -> c/only.tfstate"];
         assert_eq!(
             lenses_of(&[&*text, &claimant("c")].concat(), "m/main.tf"),
             expected
@@ -344,7 +352,7 @@ mod tests {
              #- own/only.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::x\n\
              aws_s3_bucket.y arn=arn:aws:s3:::y\n"
         );
-        let expected = ["1: owned by 1 stack -> own/only.tfstate"];
+        let expected = ["1: owned by own/only -> own/only.tfstate"];
         assert_eq!(lenses_of(&text, "m/main.tf"), expected);
     }
 

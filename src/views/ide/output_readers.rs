@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::text::{Span, count_noun};
+use crate::base::text::Span;
 use crate::engine::analysis::Snapshot;
 use crate::inputs::config::{BlockHeader, ConfigFile};
 use crate::inputs::project::{NodeId, StackId, StateAddress};
 use crate::language::eval::Location;
 
+use super::lens::name_or_count;
 use super::remote_output::output_definition;
 use super::target::NavigationTarget;
 
@@ -43,7 +44,7 @@ pub(super) fn lens(
 ) -> Option<(String, Vec<NavigationTarget>)> {
     let reads = find_reads(snapshot, file, block.label()?).into_iter();
     let (stacks, targets): (BTreeSet<_>, BTreeSet<_>) = reads.unzip();
-    let title = format!("read by {}", count_noun(stacks.len(), "stack"));
+    let title = format!("read by {}", name_or_count(&stacks));
     (!stacks.is_empty()).then(|| (title, Vec::from_iter(targets)))
 }
 

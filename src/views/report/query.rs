@@ -56,8 +56,8 @@ impl Relation {
     /// The relation in words, to follow the name of the resource.
     pub(super) fn phrase(self) -> &'static str {
         match self {
-            Relation::Claims => "claims it",
-            Relation::WillClaim => "will claim it after the next apply",
+            Relation::Claims => "manages it",
+            Relation::WillClaim => "will manage it after the next apply",
             Relation::Reads => "reads it",
             Relation::WillRead => "will read it after the next apply",
             Relation::RecordsArn => "has this arn in its state",

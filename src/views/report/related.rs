@@ -74,7 +74,7 @@ impl RowRelation {
     /// The words before the related rows, such as `read by`.
     pub(crate) fn phrase(self) -> &'static str {
         match self {
-            RowRelation::Claimant => "also claimed by",
+            RowRelation::Claimant => "also managed by",
             RowRelation::Reader => "read by",
             RowRelation::Owner => "owned by",
             RowRelation::Overlapping => "overlaps with",
@@ -259,7 +259,7 @@ pub(crate) struct OtherRealmRow<'a> {
 }
 
 impl OtherRealmRow<'_> {
-    /// `claims it in realm R`.
+    /// `manages it in realm R`.
     pub fn describe(&self) -> String {
         let realm = match &self.identity.realm {
             Some(realm) => format!("in realm {realm}"),

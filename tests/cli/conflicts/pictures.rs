@@ -45,7 +45,9 @@ fn only_an_apply_that_keeps_the_object_resolves_a_duplicate() {
         assert!(picture.contains("aria-label=\"Next apply: 1 destruction. 2 stacks"));
         assert!(!picture.contains("class=\"duplicate until-applied\""));
         for format in ["dot", "mermaid"] {
-            assert!(graph(&workspace, format).contains("next apply: 1 destruction; 1 claim"));
+            assert!(
+                graph(&workspace, format).contains("next apply: 1 destruction; 1 known object")
+            );
         }
     }
     let drawn = graph_json(&duplicate(FORGET));

@@ -82,10 +82,10 @@ await scenario(async (page) => {
   await resized(1280, 800);
 
   const label = (name) => stack(page, name).getAttribute('aria-label');
-  assert.equal(await label('shop/web'), 'shop/web, 1 claim, reads from 1 stack, read by 1 stack');
+  assert.equal(await label('shop/web'), 'shop/web, 1 known object, reads from 1 stack, read by 1 stack');
   assert.equal(
     await label('shared/a'),
-    'shared/a, 1 claim, reads from 0 stacks, read by 0 stacks, manages 1 object that others manage',
+    'shared/a, 1 known object, reads from 0 stacks, read by 0 stacks, manages 1 object that others manage',
   );
   assert.match(await label('ring/a'), /, on a cycle$/);
   const roles = await page.$$eval('.stack', (all) => new Set(all.map((it) => it.getAttribute('role'))).size);

@@ -13,7 +13,7 @@ await scenario(async (page) => {
   const text = await panelText(page);
   for (const part of [
     'shop/web\n',
-    '1 claim in 3 rows',
+    '3 resources, 1 known object',
     'Reads from 1 stack',
     'network 2 objects',
     'arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1 aws_vpc',

@@ -27,7 +27,7 @@ editor.run(function()
     'arn:aws:kms:eu-west-1:000000000000:alias/app',
     'realm localstack-alice of default_tags',
     'does not reach it: `aws_kms_alias` takes no tags',
-    'Also claimed by [`aws_kms_alias.app` of `emulators/bob`]',
+    'Also managed by [`aws_kms_alias.app` of `emulators/bob`]',
   })
 
   client = editor.open('emulators/bob/providers.tf')

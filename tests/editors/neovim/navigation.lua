@@ -43,7 +43,7 @@ editor.run(function()
   editor.equal(references, { DATA .. ' 1:0', 'live/web/loadbalancer.tf 23:0' }, 'the references')
 
   -- a code lens opens the reader
-  editor.becomes(lenses, { '0 read by 1 stack', '6 read by 1 stack', '6 used by 1 stack' }, 'the lenses of the owner')
+  editor.becomes(lenses, { '0 read by live/web', '6 read by live/web', '6 used by live/web' }, 'the lenses of the owner')
   editor.go(0, 0)
   vim.lsp.codelens.run()
   editor.becomes(here, DATA .. ' 7:0', 'the location of the reader')

@@ -6,7 +6,7 @@ editor.run(function()
   editor.becomes(editor.diagnostics, editor.example, 'diagnostics')
   editor.go(8, 12)
   local hover = editor.hover(client)
-  local advice = 'No identity yet: stack `remote/a` has no cached state: run `gantrycd-ls refresh remote/a`.'
+  local advice = 'No identity yet: stack `remote/a` has no known state: run `gantrycd-ls refresh remote/a`.'
   editor.equal(hover, advice, 'the hover before')
 
   local answer
@@ -25,7 +25,7 @@ editor.run(function()
   hover = editor.hover(client)
   for _, part in ipairs({
     'Identity `arn:aws:s3:::shared`',
-    'Also claimed by [`aws_s3_bucket.b` of `remote/b`]',
+    'Also managed by [`aws_s3_bucket.b` of `remote/b`]',
     'Recorded in the state of stack `remote/a`, serial 1, cached less than a minute ago',
   }) do
     if not hover:find(part, 1, true) then

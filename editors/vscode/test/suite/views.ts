@@ -122,7 +122,7 @@ export const views: Test[] = [
       assert.equal(
         await formatTree(3, await findNode('Stacks', 'live/orders')),
         [
-          'Claims 6',
+          'With identity 6',
           '  aws_db_instance.orders arn:aws:rds:eu-west-1:111122223333:db:orders',
           '  aws_db_subnet_group.orders arn:aws:rds:eu-west-1:111122223333:subgrp:orders',
           '  aws_security_group.database arn:aws:ec2:eu-west-1:111122223333:security-group/sg-094496345180045fc',

@@ -190,7 +190,7 @@ fn render_section(
         });
         let (language, suffix) = match path.rsplit_once('.') {
             Some((_, "tfstate" | "json")) if text.starts_with('{') => ("json", ""),
-            Some((_, "tfstate")) => ("text", ", its rows"),
+            Some((_, "tfstate")) => ("text", ", its resources"),
             _ => ("hcl", ""),
         };
         parts.push(format!("### `{path}`{suffix}"));

@@ -34,7 +34,7 @@ nodes.forEach((node, stack) => {
   const [used, users] = [owners, readers].map((all) => all.filter(hasOnlyUses).length);
   const label = [
     it.name,
-    it.elsewhere ? 'in another repository' : counted(it.claims, 'claim'),
+    it.elsewhere ? 'in another repository' : counted(it.claims, 'known object'),
     `reads from ${counted(owners.length - used, 'stack')}`,
     `read by ${counted(readers.length - users, 'stack')}`,
   ];

@@ -104,12 +104,16 @@ const action = (it) => (it.kind === 'uses'
   : [' reads ', rowLink(it.owner, it.kind === 'inferred' ? 'a resource' : 'the state')]);
 const dependency = (at, name) => {
   const { objects } = graph.dependencies[at];
+  // a state is no object
+  const count = objects.filter((it) => ['inferred', 'uses'].includes(it.kind)).length;
   return [
-    element('div', {}, other(graph.dependencies[at][name]), element('span', { class: 'faint' }, ` ${counted(objects.length, 'object')}`)),
+    element('div', {}, other(graph.dependencies[at][name]), element('span', { class: 'faint' }, count ? ` ${counted(count, 'object')}` : '')),
     list(objects, (it) => [
       ...(it.kind === 'inferred' ? [identity(it)] : []),
       ...(WHEN[it.when] ? [element('div', { class: 'shared' }, WHEN[it.when])] : []),
-      element('div', {}, rowLink(it.reader, it.kind === 'declared' ? 'a declared dependency' : 'a resource'), ...action(it)),
+      it.kind === 'declared'
+        ? element('div', {}, 'declared in ', rowLink(it.reader, it.reader.source?.path ?? 'its configuration'))
+        : element('div', {}, rowLink(it.reader, 'a resource'), ...action(it)),
     ]),
   ];
 };
@@ -130,9 +134,10 @@ const facts = (it) => {
     const { repository, url } = it.elsewhere;
     return [element('p', { class: 'faint' }, 'In another repository', ...(repository ? [': ', webLink(repository, url)] : []))];
   }
-  const parts = [element('p', {}, `${counted(it.claims, 'claim')} in ${counted(it.rows, 'row')}`)];
-  if (!it.state) parts.push(element('p', { class: 'faint' }, 'No state was read.'));
-  else if (it.state.modified !== null) {
+  const parts = [it.state
+    ? element('p', {}, `${counted(it.rows, 'resource')}, ${counted(it.claims, 'known object')}`)
+    : element('p', { class: 'faint' }, 'No state was read.')];
+  if (it.state && it.state.modified !== null) {
     const written = new Date(it.state.modified * 1000).toLocaleString();
     parts.push(element('p', { class: 'faint', title: written }, `State written ${ago(it.state.modified)} ago`));
   }

@@ -81,7 +81,7 @@ pub(super) fn line_of_list(node: TreeNode, kind: TreeLineKind, count: usize) -> 
     let (label, description) = match kind {
         TreeLineKind::ReadsFrom => ("Reads from", count_noun(count, "stack")),
         TreeLineKind::ReadBy => ("Read by", count_noun(count, "stack")),
-        TreeLineKind::Claims => ("Claims", count.to_string()),
+        TreeLineKind::Claims => ("With identity", count.to_string()),
         TreeLineKind::Others => ("Without identity", count.to_string()),
         _ => ("Duplicates", count.to_string()),
     };

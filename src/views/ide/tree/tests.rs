@@ -76,13 +76,13 @@ Duplicates Duplicates: 1
 Stacks Stacks: 3
   Stack base: 3 resources
     Duplicates Duplicates: 1
-    Claims Claims: 2
+    Claims With identity: 2
     Others Without identity: 1
     ReadBy Read by: 1 stack
   Stack new: no state
   Stack shop: 2 resources
     Duplicates Duplicates: 1
-    Claims Claims: 1
+    Claims With identity: 1
     ReadsFrom Reads from: 1 stack
 "
     );
@@ -98,7 +98,7 @@ Duplicates Duplicates: 1
   Duplicate aws_s3_bucket: arn:aws:s3:::logs in realm live
     DuplicateResource aws_s3_bucket.logs: live/base
     DuplicateResource aws_s3_bucket.b: live/shop
-Claims Claims: 2
+Claims With identity: 2
   Resource aws_vpc.main: arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
   DuplicateResource aws_s3_bucket.logs: arn:aws:s3:::logs in realm live
 Others Without identity: 1

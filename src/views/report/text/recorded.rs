@@ -20,7 +20,7 @@ impl ReportPrinter<'_> {
             if stack.is_never_applied() {
                 self.write_field("state", "this stack was never applied");
             } else if stack.unreadable.is_empty() {
-                self.write_field("state", "this stack has no cached state");
+                self.write_field("state", "this stack has no known state");
             }
             return;
         };
@@ -107,7 +107,7 @@ impl ReportPrinter<'_> {
                 };
                 let verb = match explanation.address.mode {
                     Mode::Data => "it reads",
-                    Mode::Managed => "it claims",
+                    Mode::Managed => "it is identified by",
                 };
                 match &identity.realm {
                     Some(realm) => format!("{verb} {id}, in realm {realm}"),
