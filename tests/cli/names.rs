@@ -288,7 +288,13 @@ fn assert_plain_markdown(markdown: &str) -> Vec<String> {
                 );
             }
             Event::Start(
-                Tag::Paragraph | Tag::Table(_) | Tag::TableHead | Tag::TableRow | Tag::TableCell,
+                Tag::Paragraph
+                | Tag::List(None)
+                | Tag::Item
+                | Tag::Table(_)
+                | Tag::TableHead
+                | Tag::TableRow
+                | Tag::TableCell,
             )
             | Event::End(_)
             | Event::SoftBreak
@@ -351,8 +357,8 @@ fn names_stay_text_in_the_editor() {
     labels.extend(members(&symbols, "/name"));
 
     for kind in [
-        "destroy",
-        "| stack |",
+        "Also managed",
+        "\n- ",
         "reads the state",
         "malformed",
         "no effect",

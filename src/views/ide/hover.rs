@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::base::text::{Span, capitalize, count_noun, join_names};
+use crate::base::text::{MAX_NAMES, Span, capitalize, count_noun, join_names};
 use crate::engine::analysis::{ModuleNodeRef, Snapshot};
 use crate::engine::claims::{RowOrStack, RowRef};
 use crate::engine::plan::{OutputSource, ProviderConfig, Tag};
@@ -217,7 +217,7 @@ impl HoverPrinter<'_> {
         match &rows[..] {
             [] => self.resource_without_row(file, block),
             [row] => Some(self.row(*row)),
-            rows => Some(self.table(rows)),
+            rows => Some(self.list(rows)),
         }
     }
 
@@ -258,9 +258,22 @@ impl HoverPrinter<'_> {
         }
     }
 
+    /// `a, b of x, c of y`: only the last row of a stack names it.
     fn row_links(&self, rows: &[&RelatedRow]) -> String {
-        let link = |it: &&RelatedRow| self.row_link(it.row) + &it.attribute_suffix(|it| code(it));
-        join_names(rows.iter().map(link), ", ")
+        let links = rows.iter().enumerate().map(|(position, related)| {
+            let row = related.row;
+            let next = rows.iter().take(MAX_NAMES).nth(position + 1);
+            let link = if next.is_some_and(|next| next.row.stack == row.stack) {
+                self.markdown_link(
+                    code(self.snapshot.address(row)),
+                    self.snapshot.location(row),
+                )
+            } else {
+                self.row_link(row)
+            };
+            link + &related.attribute_suffix(|it| code(it))
+        });
+        join_names(links, ", ")
     }
 
     fn row_link(&self, row: RowRef) -> String {
@@ -459,14 +472,14 @@ locals {}
     }
 
     #[test]
-    fn a_table_for_many_instances() {
+    fn a_list_for_many_instances() {
         assert_eq!(
             hover_at("resource \"aws_s3_bucket\" \"b\" {\n  for_each"),
-            "| stack | address | identity | after the next apply |\n|---|---|---|---|\n\
-             | `account` | `aws_s3_bucket.b[\"x\"]` | `arn:aws:s3:::x` | `arn:aws:s3:::x` in realm `live` |\n\
-             | `account` | `aws_s3_bucket.b[\"y\"]` | `arn:aws:s3:::y` | `arn:aws:s3:::y` in realm `live` |\n\n\
-             `aws_s3_bucket.b[\"x\"]`: Until the next apply: also managed by [`aws_s3_bucket.b` of \
-             `web`](web/main.tf:3)  "
+            "- `aws_s3_bucket.b[\"x\"]`  \n  `arn:aws:s3:::x`  \n  \
+             after the next apply: `arn:aws:s3:::x` in realm `live`\n\
+             - `aws_s3_bucket.b[\"y\"]`  \n  `arn:aws:s3:::y`  \n  \
+             after the next apply: `arn:aws:s3:::y` in realm `live`\n\n\
+             Until the next apply: also managed by [`aws_s3_bucket.b` of `web`](web/main.tf:3)"
         );
     }
 
@@ -606,23 +619,19 @@ locals {}
     }
 
     #[test]
-    fn the_table_has_a_column_for_the_next_apply_only_if_a_row_changes() {
-        let table = |count: usize| {
-            crate::fixture::hover(&format!(
-                "#- main.tf\nresource \"aws_s3_bucket\" $0\"b\" {{\n  count = {count}\n}}\n#- terraform.tfstate\naws_s3_bucket.b[0] arn=arn:aws:s3:::x\naws_s3_bucket.b[1] arn=arn:aws:s3:::y\n"
-            ))
-        };
-        assert_eq!(
-            table(1).unwrap(),
-            "| stack | address | identity | after the next apply |\n|---|---|---|---|\n\
-             | `.` | `aws_s3_bucket.b[0]` | `arn:aws:s3:::x` | the same |\n\
-             | `.` | `aws_s3_bucket.b[1]` | `arn:aws:s3:::y` | not in the state |\n"
+    fn the_list_has_the_next_apply_only_for_a_change_and_names_another_stack_once() {
+        let state =
+            "aws_s3_bucket.b[0] arn=arn:aws:s3:::x\naws_s3_bucket.b[1] arn=arn:aws:s3:::y\n";
+        let block = "resource \"aws_s3_bucket\" $0\"b\" {\n  count = 1\n}";
+        let text = format!(
+            "#- a/main.tf\n{block}\n#- a/terraform.tfstate\n{state}#- b/terraform.tfstate\n{state}"
         );
         assert_eq!(
-            table(2).unwrap(),
-            "| stack | address | identity |\n|---|---|---|\n\
-             | `.` | `aws_s3_bucket.b[0]` | `arn:aws:s3:::x` |\n\
-             | `.` | `aws_s3_bucket.b[1]` | `arn:aws:s3:::y` |\n"
+            crate::fixture::hover(&text).unwrap(),
+            "- `aws_s3_bucket.b[0]`  \n  `arn:aws:s3:::x`\n\
+             - `aws_s3_bucket.b[1]`  \n  `arn:aws:s3:::y`  \n  \
+             after the next apply: not in the state\n\n\
+             Also managed by `aws_s3_bucket.b[0]`, `aws_s3_bucket.b[1]` of `b`"
         );
     }
 }

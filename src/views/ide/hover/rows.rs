@@ -1,11 +1,11 @@
 //! The hover text of resources with rows.
 
-use crate::base::text::{MAX_NAMES, capitalize};
+use crate::base::text::{MAX_NAMES, capitalize, join_names};
 use crate::engine::checks::unreached_tag;
 use crate::engine::claims::RowRef;
 use crate::identity::{Declaration, IdOrigin, IdSource, Identity, Realm, Section, TagScheme};
 use crate::language::eval::Location;
-use crate::views::report::markdown::{code, prose, table_cell};
+use crate::views::report::markdown::{code, prose};
 use crate::views::report::{
     IdentityStatus, Markup, ResourceReport, describe_state, group_by_phrase, related_and_used_rows,
 };
@@ -43,7 +43,8 @@ impl HoverPrinter<'_> {
         }
         let planned = report.describe_planned(Markup::Markdown);
         lines.extend(planned.map(|it| capitalize(&it)));
-        lines.extend(self.related_lines(&report));
+        lines.extend(self.related_lines(&[at]));
+        lines.extend(self.missing_owner_lines(&report));
         if record.is_some() {
             let state = describe_state(stack, Some(&self.states));
             lines.push(format!("Recorded in the state of stack {name}{state}"));
@@ -108,15 +109,23 @@ impl HoverPrinter<'_> {
         ))
     }
 
-    /// The rows that are related to the resource, in one line for each relation.
-    fn related_lines(&self, report: &ResourceReport) -> Vec<String> {
-        let related = related_and_used_rows(self.snapshot, &[report.row]);
-        let mut lines: Vec<_> = group_by_phrase(&related)
+    /// The rows that are related to `rows`, in one line for each relation.
+    fn related_lines(&self, rows: &[RowRef]) -> Vec<String> {
+        let mut related = related_and_used_rows(self.snapshot, rows);
+        related.sort_by_key(|related| related.row.stack);
+        group_by_phrase(&related)
             .iter()
             .map(|(phrase, rows)| format!("{} {}", capitalize(phrase), self.row_links(rows)))
-            .collect();
+            .collect()
+    }
+
+    /// Empty unless a data source reads an object that no stack owns.
+    fn missing_owner_lines(&self, report: &ResourceReport) -> Vec<String> {
+        let mut lines = Vec::new();
         let status = report.planned.unwrap_or(report.recorded);
-        if related.is_empty() && matches!(status, IdentityStatus::Reads(_)) {
+        if matches!(status, IdentityStatus::Reads(_))
+            && related_and_used_rows(self.snapshot, &[report.row]).is_empty()
+        {
             lines.push("No stack of this workspace owns it".to_owned());
             for other in report.other_realms().iter().take(MAX_NAMES) {
                 let (name, relation) = (self.row_link(other.row), prose(&other.describe()));
@@ -126,41 +135,24 @@ impl HoverPrinter<'_> {
         lines
     }
 
-    pub(super) fn table(&self, rows: &[RowRef]) -> String {
-        let all_reports = rows
-            .iter()
-            .map(|it| ResourceReport::new(self.snapshot, *it));
-        let has_changes = all_reports.clone().any(|report| report.planned.is_some());
-        let mut out = String::from(if has_changes {
-            "| stack | address | identity | after the next apply |\n|---|---|---|---|\n"
-        } else {
-            "| stack | address | identity |\n|---|---|---|\n"
+    /// Several rows, and then the rows that are related to any of them. Neovim cannot draw a table.
+    pub(super) fn list(&self, rows: &[RowRef]) -> String {
+        let has_one_stack = rows.iter().all(|row| row.stack == rows[0].stack);
+        let items = rows.iter().map(|row| {
+            let report = ResourceReport::new(self.snapshot, *row);
+            let mut name = code(self.snapshot.address(*row));
+            if !has_one_stack {
+                name += &format!(" of {}", code(row.stack.name()));
+            }
+            let mut lines = vec![name, report.recorded.describe(Markup::Markdown)];
+            lines.extend(report.describe_planned(Markup::Markdown));
+            lines.extend(self.missing_owner_lines(&report));
+            lines.join("  \n  ")
         });
-        let reports: Vec<_> = all_reports.take(MAX_NAMES).collect();
-        for report in &reports {
-            let mut cells = vec![
-                code(&self.snapshot.stack(report.row).name),
-                code(self.snapshot.address(report.row)),
-                report.recorded.describe(Markup::Markdown),
-            ];
-            if has_changes {
-                let planned = report.planned.map(|it| it.describe(Markup::Markdown));
-                cells.push(planned.unwrap_or_else(|| "the same".to_owned()));
-            }
-            for cell in cells {
-                out += &format!("| {} ", table_cell(&cell));
-            }
-            out += "|\n";
+        let list = format!("- {}", join_names(items, "\n- "));
+        match &self.related_lines(&rows[..rows.len().min(MAX_NAMES)])[..] {
+            [] => list,
+            related => format!("{list}\n\n{}", related.join("  \n")),
         }
-        if rows.len() > MAX_NAMES {
-            out += &format!("\nand {} more\n", rows.len() - MAX_NAMES);
-        }
-        for report in &reports {
-            for line in self.related_lines(report) {
-                let address = code(self.snapshot.address(report.row));
-                out += &format!("\n{address}: {line}  ");
-            }
-        }
-        out
     }
 }

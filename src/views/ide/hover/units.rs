@@ -19,7 +19,7 @@ impl HoverPrinter<'_> {
         let rows = Vec::from_iter(stacks.iter().flat_map(|stack| claiming_rows(stack)));
         let mut markdown = join_names(stacks.iter().map(|it| describe_unit(it)), "  \n");
         if !rows.is_empty() {
-            markdown += &format!("\n\n{}", self.table(&rows));
+            markdown += &format!("\n\n{}", self.list(&rows));
         }
         let span = block.header;
         (!stacks.is_empty()).then_some(Hover { markdown, span })
