@@ -44,6 +44,16 @@ editor.run(function()
   editor.becomes(harm, 'next apply: 1 destruction', 'the harm')
   vim.cmd.edit({ bang = true })
   editor.becomes(harm, '8 stacks', 'the status without harm')
+
+  -- a lens follows the state of another stack, without a key
+  local function first_lens() return lenses()[1] end
+  local state = editor.root .. '/live/account/terraform.tfstate'
+  local recorded = vim.fn.readfile(state)
+  editor.becomes(first_lens, 'also managed by live/account', 'the lens')
+  vim.fn.writefile({ '{"version": 4, "lineage": "new", "resources": []}' }, state)
+  editor.becomes(first_lens, 'after the next apply: also managed by live/account', 'the lens for an empty state')
+  vim.fn.writefile(recorded, state)
+  editor.becomes(first_lens, 'also managed by live/account', 'the lens for the old state')
   editor.open(DATA)
 
   -- code lenses appear, and open the owner

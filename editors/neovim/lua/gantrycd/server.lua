@@ -91,11 +91,24 @@ local function show_lenses(client, buffer)
   refresh()
 end
 
+--- Requests the lenses of all buffers again, for example after the server has fetched states.
+---@param context { client_id: integer }
+local function reload_lenses(_, _, context)
+  local client = vim.lsp.get_client_by_id(context.client_id)
+  for buffer in pairs(client and client.attached_buffers or {}) do
+    -- `vim.lsp.codelens.refresh` does nothing while an older request is open
+    local params = { textDocument = vim.lsp.util.make_text_document_params(buffer) }
+    M.call(client, 'request', 'textDocument/codeLens', params, vim.lsp.codelens.on_codelens, buffer)
+  end
+  return vim.NIL
+end
+
 --- The configuration for `vim.lsp`.
 function M.config()
   vim.lsp.commands['gantrycd.showReferences'] = show_references
   local capabilities = vim.lsp.protocol.make_client_capabilities()
   capabilities.experimental = { gantrycd = { status = true, headlines = M.option('harm_lines') ~= false } }
+  capabilities.workspace.codeLens = { refreshSupport = M.option('code_lens') ~= false }
   return {
     name = M.NAME,
     cmd = M.command(),
@@ -109,6 +122,7 @@ function M.config()
     settings = { gantrycd = M.option('settings') or vim.empty_dict() },
     capabilities = capabilities,
     handlers = {
+      ['workspace/codeLens/refresh'] = vim.lsp.handlers['workspace/codeLens/refresh'] or reload_lenses,
       ['gantrycd/status'] = function(_, status)
         M.status = status
         vim.api.nvim_exec_autocmds('User', { pattern = 'GantrycdStatus', modeline = false })
