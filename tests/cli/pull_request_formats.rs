@@ -1,6 +1,7 @@
 //! The formats `markdown`, `gitlab` and `concise`, and `--report`.
 
 use std::collections::BTreeSet;
+use std::process::Command;
 
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use serde_json::Value;
@@ -217,4 +218,31 @@ fn a_report_that_cannot_be_written_is_an_error() {
         assert_eq!(checked.code, Some(2), "{checked:?}");
         assert!(checked.err.contains(message), "{checked:?}");
     }
+}
+
+#[test]
+fn markdown_links_to_tracked_files_on_a_known_host() {
+    let workspace = workspace();
+    let git = |arguments: &str| {
+        let mut git = Command::new("git");
+        git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
+        let done = git
+            .args(arguments.split(' '))
+            .current_dir(workspace.root())
+            .output()
+            .unwrap();
+        assert!(done.status.success(), "{done:?}");
+        String::from_utf8(done.stdout).unwrap().trim().to_owned()
+    };
+    git("init");
+    git("add legacy");
+    git("commit --no-gpg-sign --message first");
+    git("remote add origin git@forge.example:acme/shop.git");
+    assert!(!check(&workspace, "markdown").contains("]("));
+
+    git("remote set-url origin git@github.com:acme/shop.git");
+    let (markdown, commit) = (check(&workspace, "markdown"), git("rev-parse HEAD"));
+    let link = format!("`](https://github.com/acme/shop/blob/{commit}/legacy/main.tf#L");
+    assert!(markdown.contains(&link), "{markdown}");
+    assert!(markdown.contains("  - `account/"), "{markdown}");
 }

@@ -16,6 +16,7 @@ use crate::views::report::{ApplyOrder, OutputSyntax, escape_output, markdown};
 use super::finding_group::{FindingGroup, group_for_reading};
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
+use super::source_links::SourceLinks;
 use super::summary::{describe_omitted, summary_line};
 
 /// GitHub refuses a comment of more than 65,536 characters. The rest is for the text of a bot.
@@ -31,6 +32,7 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
     let page = SummaryPage {
         report,
         redaction,
+        links: SourceLinks::find(report.snapshot),
         paths: RepositoryPaths::new(report.snapshot),
     };
     let mut problems = group_for_reading(report.snapshot, report.findings);
@@ -119,6 +121,7 @@ fn section(
 struct SummaryPage<'a> {
     report: &'a CheckReport<'a>,
     redaction: &'a Redaction,
+    links: Option<SourceLinks>,
     paths: RepositoryPaths<'a>,
 }
 
@@ -213,7 +216,16 @@ impl SummaryPage<'_> {
 
     fn location(&self, location: &Location) -> String {
         let line = self.paths.region(location).start_line;
-        self.code(&format!("{}:{line}", self.paths.path(location)))
+        let position = format!("{}:{line}", self.paths.path(location));
+        // A link must not show a part of the path that the label hides.
+        let links = self
+            .links
+            .as_ref()
+            .filter(|_| self.printable(&position) == position);
+        match links.and_then(|links| links.url(&location.path, line)) {
+            Some(url) => markdown::link(&self.code(&position), &url),
+            None => self.code(&position),
+        }
     }
 
     fn code(&self, name: &str) -> String {
@@ -221,7 +233,7 @@ impl SummaryPage<'_> {
     }
 
     fn prose(&self, sentence: &str) -> String {
-        markdown::prose(&self.printable(sentence))
+        markdown::prose_with_names(&self.printable(sentence))
     }
 
     /// Hides sensitive ids first, because markup or a cut within an id would make it unrecognisable.

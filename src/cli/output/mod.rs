@@ -12,6 +12,7 @@ mod report;
 mod report_file;
 mod repository_paths;
 mod sarif;
+mod source_links;
 mod summary;
 mod text;
 

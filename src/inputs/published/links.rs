@@ -1,4 +1,4 @@
-//! Builds the link to a line in another repository.
+//! Builds the link to a line in a repository.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -9,7 +9,7 @@ const ENCODED_IN_PATH: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_');
 
 /// The template for a repository on a well-known host.
-pub(super) fn default_template(repository: &str) -> Option<String> {
+pub(crate) fn default_template(repository: &str) -> Option<String> {
     let (files, line) = match repository.split_once('/')?.0 {
         "github.com" => ("blob", "L"),
         "gitlab.com" => ("-/blob", "L"),
@@ -23,7 +23,7 @@ pub(super) fn default_template(repository: &str) -> Option<String> {
 }
 
 /// `None` unless the result is a link to a web page.
-pub(super) fn fill(template: &str, commit: &str, path: &str, line: u32) -> Option<String> {
+pub(crate) fn fill(template: &str, commit: &str, path: &str, line: u32) -> Option<String> {
     let encode = |text| utf8_percent_encode(text, ENCODED_IN_PATH).to_string();
     let link = template
         .replace("{commit}", &encode(commit))

@@ -1,7 +1,7 @@
 //! The rows that repositories publish to the organization index, and their keys.
 
 mod key;
-mod links;
+pub(crate) mod links;
 mod row;
 mod usage;
 

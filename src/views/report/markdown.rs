@@ -27,6 +27,18 @@ pub fn code(name: impl Display) -> String {
 /// A sentence that may contain names, such as the title of a finding. Its inline code stays, and
 /// each word that could be markup becomes inline code.
 pub(crate) fn prose(sentence: &str) -> String {
+    protect_words(sentence, str::to_owned)
+}
+
+/// Like [`prose`], but paths and addresses become inline code too.
+pub(crate) fn prose_with_names(sentence: &str) -> String {
+    static NAME: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\w[\w.:/-]*[/_][\w.:/-]*\w").unwrap());
+    protect_words(sentence, |word| NAME.replace_all(word, "`$0`").into_owned())
+}
+
+/// `write_plain` writes a word that has no markup.
+fn protect_words(sentence: &str, write_plain: impl Fn(&str) -> String) -> String {
     static WORD: LazyLock<Regex> = LazyLock::new(|| {
         let word = r"(?:(?<open>\(?)`(?<code>[^`]+)`(?<close>\)?)|(?<word>[^ ]+?))";
         Regex::new(&format!("{word}(?<end>[,.:;]?(?: |$))")).unwrap()
@@ -36,7 +48,7 @@ pub(crate) fn prose(sentence: &str) -> String {
         let is_first = found.get(0).is_some_and(|it| it.start() == 0);
         let word = match found.name("word").map(|it| it.as_str()) {
             Some(word) if is_first && may_start_list(word, &found["end"]) => code(word),
-            Some(word) if is_plain(word) => word.to_owned(),
+            Some(word) if is_plain(word) => write_plain(word),
             Some(word) => code(word),
             None => [&found["open"], &code(&found["code"]), &found["close"]].concat(),
         };
@@ -56,7 +68,7 @@ fn is_plain(word: &str) -> bool {
     static PLAIN: LazyLock<Regex> = LazyLock::new(|| {
         let letters = r"[\p{L}\p{N}]+(?:_[\p{L}\p{N}]+)*";
         Regex::new(&format!(
-            r#"^[("'./]*(?:{letters}|[)"'./])(?:[-=,.:;?!()"'/]+(?:{letters})?)*$"#
+            r#"^[("'./]*(?:{letters}|[)"'./→×])(?:[-=,.:;?!()"'/]+(?:{letters})?)*$"#
         ))
         .unwrap()
     });
@@ -119,6 +131,14 @@ mod tests {
     fn ordinary_prose_is_unchanged() {
         let sentence = "Apply destroys aws_vpc.a of live/a (\"prod\"): set `a = 1`, or (`b`) é-2.";
         assert_eq!(prose(sentence), sentence);
+    }
+
+    #[test]
+    fn names_become_code_and_arrows_do_not() {
+        assert_eq!(
+            prose_with_names("aws_vpc.a reads it (live/a → live/b)."),
+            "`aws_vpc.a` reads it (`live/a` → `live/b`)."
+        );
     }
 
     #[test]
