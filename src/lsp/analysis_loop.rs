@@ -62,9 +62,13 @@ pub(super) async fn run(session: Arc<Session>) {
         };
         if let Some((directories, folders)) = result.watch_targets.take() {
             // before the client receives findings, because the user may then edit these files
-            watcher.watch(directories, &folders);
+            watcher.watch_workspaces(directories, folders);
         }
         publisher.publish(&session, &result).await;
+        if !result.view.is_partial && result.deferred_since.is_none() {
+            // not for each key, because it visits all stacks
+            watcher.watch_read_paths(&result.view);
+        }
         session.loading.set_active(result.view.is_partial);
         init_notice.show_if_helpful(&session, &result.view);
     }

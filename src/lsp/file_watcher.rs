@@ -5,17 +5,21 @@
 //! moment, so that a branch switch is read once.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use notify::{EventKind, RecommendedWatcher, RecursiveMode, Watcher as _};
 use parking_lot::Mutex;
+use rustc_hash::FxHashSet;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
-use tower_lsp::ls_types::{self as lsp, MessageType, WatchKind};
+use tower_lsp::ls_types::{self as lsp, MessageType};
+
+use crate::inputs::project::normalize;
 
 use super::session::Session;
+use super::view::AnalysisView;
 
 /// How long no change must arrive before the collected changes are delivered.
 const QUIET_PERIOD: Duration = Duration::from_millis(60);
@@ -128,20 +132,12 @@ pub(super) fn register(session: &Session) {
     if !session.capabilities().watches_files {
         return;
     }
-    let watcher = |glob: &str, kind| lsp::FileSystemWatcher {
-        glob_pattern: lsp::GlobPattern::String(glob.into()),
-        kind,
-    };
-    let options = lsp::DidChangeWatchedFilesRegistrationOptions {
-        watchers: vec![
-            watcher(
-                "**/*.{tf,tofu,tfvars,tfbackend,backend,conf,config,tfstate,json,hcl,yml,yaml,sh}",
-                None,
-            ),
-            // if a directory is created or removed, clients do not report the files in it
-            watcher("**/*", Some(WatchKind::Create | WatchKind::Delete)),
-        ],
-    };
+    // Templates and variable files can have any name.
+    let watchers = vec![lsp::FileSystemWatcher {
+        glob_pattern: lsp::GlobPattern::String("**/*".into()),
+        kind: None,
+    }];
+    let options = lsp::DidChangeWatchedFilesRegistrationOptions { watchers };
     let options = serde_json::to_value(options).ok();
     session.register("gantrycd-files", "workspace/didChangeWatchedFiles", options);
 }
@@ -151,6 +147,12 @@ pub(super) struct DirectoryWatcher {
     session: Arc<Session>,
     /// `None` until there is a directory to watch, or if the system does not support it.
     watcher: Option<RecommendedWatcher>,
+    /// The folders of the client.
+    folders: BTreeSet<PathBuf>,
+    /// The directories of the workspaces.
+    listed: FxHashSet<PathBuf>,
+    /// The further directories in which expressions have read files.
+    read: BTreeSet<PathBuf>,
     watched: BTreeSet<PathBuf>,
     /// Watched directories that were moved or removed. The system stops watching them, even if
     /// another directory gets the same name.
@@ -163,21 +165,50 @@ impl DirectoryWatcher {
         Self {
             session: session.clone(),
             watcher: None,
+            folders: BTreeSet::new(),
+            listed: FxHashSet::default(),
+            read: BTreeSet::new(),
             watched: BTreeSet::new(),
             removed: Arc::default(),
             is_failure_logged: false,
         }
     }
 
-    /// Watches exactly these directories, without their subdirectories, except for those below
-    /// `folders` if the client watches them.
-    pub(super) fn watch(
+    pub(super) fn watch_workspaces(
         &mut self,
-        mut directories: BTreeSet<PathBuf>,
-        folders: &BTreeSet<PathBuf>,
+        directories: BTreeSet<PathBuf>,
+        folders: BTreeSet<PathBuf>,
     ) {
+        (self.listed, self.folders) = (FxHashSet::from_iter(directories), folders);
+        self.update();
+    }
+
+    /// Expressions also read files in hidden directories, and outside of the workspace.
+    pub(super) fn watch_read_paths(&mut self, view: &AnalysisView) {
+        let stacks = view.snapshots().flat_map(|it| it.stacks.iter_lazy());
+        let paths = FxHashSet::from_iter(stacks.flat_map(|stack| stack.read_paths()));
+        let is_listed = |path: &Path| path.ancestors().take(2).any(|it| self.listed.contains(it));
+        let unlisted = paths
+            .into_iter()
+            .map(normalize)
+            .filter(|path| !is_listed(path));
+        // The system has only one watch for all names of a directory.
+        let directories = unlisted.filter_map(|path| {
+            let directory = path.ancestors().take(2).find(|it| it.is_dir())?;
+            directory.canonicalize().ok()
+        });
+        let read = BTreeSet::from_iter(directories);
+        if read != self.read {
+            self.read = read;
+            self.update();
+        }
+    }
+
+    /// Watches each directory without its subdirectories, unless the client watches it.
+    fn update(&mut self) {
+        let mut directories = BTreeSet::from_iter(self.listed.iter().chain(&self.read).cloned());
         if self.session.capabilities().watches_files {
-            directories.retain(|path| !path.ancestors().any(|above| folders.contains(above)));
+            directories.retain(|path| !path.ancestors().any(|above| self.folders.contains(above)));
         }
         if self.watcher.is_none() && !directories.is_empty() {
             self.watcher = self.create_watcher();

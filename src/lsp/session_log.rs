@@ -19,6 +19,7 @@ use crate::network::organization_index::hide_server_urls;
 
 use super::codec::InvalidMessage;
 use super::redact;
+use super::uri::path_of;
 
 /// The files to write during a session.
 #[derive(Default)]
@@ -52,6 +53,8 @@ pub(super) struct SessionLog {
     start: Instant,
     log: Option<Mutex<File>>,
     recording: Option<Mutex<File>>,
+    /// The real paths of both files.
+    paths: Vec<PathBuf>,
     redact: bool,
 }
 
@@ -64,12 +67,32 @@ impl SessionLog {
             start: Instant::now(),
             log: create(&options.log)?,
             recording: create(&options.record)?,
+            paths: options
+                .log
+                .iter()
+                .chain(&options.record)
+                .filter_map(|path| path.canonicalize().ok())
+                .collect(),
             redact: options.redact,
         };
         let (name, version) = (env!("CARGO_PKG_NAME"), env!("CARGO_PKG_VERSION"));
         let process = std::process::id();
         log.write_log(format_args!("started {name} {version}, process {process}"));
         Ok(log)
+    }
+
+    /// Whether the client only reports that these files have changed. Logging that would never end.
+    pub(super) fn is_echo(&self, message: &Value) -> bool {
+        let real_path = |change: &Value| {
+            path_of(&change["uri"].as_str()?.parse().ok()?)?
+                .canonicalize()
+                .ok()
+        };
+        let is_own = |change| real_path(change).is_some_and(|path| self.paths.contains(&path));
+        let changes = message["params"]["changes"].as_array();
+        !self.paths.is_empty()
+            && message["method"] == "workspace/didChangeWatchedFiles"
+            && changes.is_some_and(|changes| changes.iter().all(is_own))
     }
 
     fn write_log(&self, message: fmt::Arguments) {

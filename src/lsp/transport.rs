@@ -122,6 +122,9 @@ impl Transport {
     async fn read(mut self, input: BufReader<impl AsyncRead + Unpin>) {
         let mut reader = codec::MessageReader::new(input);
         while let Ok(message) = reader.read_message().await {
+            if message.as_ref().is_ok_and(|it| self.log.is_echo(it)) {
+                continue;
+            }
             self.log.record_received(&message);
             let message = message.and_then(|mut message| {
                 self.uri_normalizer.normalize_uris(&mut message);

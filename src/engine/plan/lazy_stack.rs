@@ -1,6 +1,7 @@
 //! A stack that is planned when it is first needed.
 
 use std::ops::Deref;
+use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use crate::base::cache::Digest;
@@ -119,6 +120,17 @@ impl LazyStack {
     /// Whether planning with these inputs would give the same result.
     pub(crate) fn has_same_inputs(&self, other: &StackInput) -> bool {
         self.input == *other && self.file_dependencies_unchanged()
+    }
+
+    /// The files and directories that its expressions, and those of its unit, have read so far.
+    pub(crate) fn read_paths(&self) -> impl Iterator<Item = &Path> {
+        let planned = self.if_planned().into_iter().flat_map(|it| it.read_files());
+        let stamps = planned.chain(self.output_changes.get().map(|changes| &changes.files));
+        let of_unit = self.unit.iter().flat_map(|unit| unit.read_files());
+        stamps
+            .flatten()
+            .map(|(path, _)| &**path)
+            .chain(of_unit.map(|path| &**path))
     }
 
     pub(crate) fn file_dependencies_unchanged(&self) -> bool {

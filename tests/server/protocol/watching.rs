@@ -1,11 +1,12 @@
 //! Changes on disk, noticed by the server or reported by the client.
 
 use std::fs;
+use std::path::Path;
 
 use serde_json::json;
 
 use super::{DIAGNOSTIC, TEXT, modern_capabilities, watching_capabilities, workspace_with_finding};
-use crate::support::client::{Client, uri};
+use crate::support::client::{Client, server, uri};
 use crate::support::example::Example;
 
 /// A text that the server cannot read.
@@ -15,12 +16,16 @@ const UTF_16: &[u8] = b"\xff\xfea\0";
 const EITHER: [bool; 2] = [true, false];
 
 fn start(example: &Example, client_watches: bool) -> Client {
+    start_in(example.root(), client_watches)
+}
+
+fn start_in(root: &Path, client_watches: bool) -> Client {
     let capabilities = if client_watches {
         watching_capabilities()
     } else {
         modern_capabilities()
     };
-    let mut client = Client::start(example.root(), capabilities);
+    let mut client = Client::start(root, capabilities);
     if client_watches {
         client.answer_request("client/registerCapability");
     }
@@ -44,9 +49,7 @@ fn the_client_watches_files_and_directories() {
     let mut client = Client::start(example.root(), watching_capabilities());
     let asked = client.answer_request("client/registerCapability");
     let watchers = &asked["registrations"][0]["registerOptions"]["watchers"];
-    let files = "**/*.{tf,tofu,tfvars,tfbackend,backend,conf,config,tfstate,json,hcl,yml,yaml,sh}";
-    let expected = json!([{ "globPattern": files }, { "globPattern": "**/*", "kind": 5 }]);
-    assert_eq!(*watchers, expected);
+    assert_eq!(*watchers, json!([{ "globPattern": "**/*" }]));
     client.finish();
 }
 
@@ -298,4 +301,61 @@ fn the_new_target_of_a_link_is_watched_outside_of_the_workspace() {
         DIAGNOSTIC
     );
     client.finish();
+}
+
+#[test]
+fn each_file_that_the_analysis_reads_is_watched() {
+    let cases = [
+        ("repo/a/n.tftpl", r#"templatefile("n.tftpl", {})"#, "REALM"),
+        ("repo/.hidden/n.txt", r#"file("../.hidden/n.txt")"#, "REALM"),
+        ("outside/n", r#"file("../../outside/n")"#, "REALM"),
+        ("repo/a/n.vars", "var.realm", "realm = \"REALM\"\n"),
+    ];
+    for (file, value, content) in cases {
+        for client_watches in EITHER {
+            let example = Example::empty();
+            example.write(
+                "repo/gantrycd.hcl",
+                "stack \"a\" {\n  var_files = [\"n.vars\"]\n}\n",
+            );
+            example.write("repo/a/n.vars", "");
+            let configuration = format!(
+                r#"provider "aws" {{}}
+variable "realm" {{}}
+resource "aws_sqs_queue" "q" {{
+  tags = {{ "gantrycd:resource-identity-realm" = "x-${{{value}}}" }}
+}}
+"#
+            );
+            example.write("repo/a/main.tf", configuration);
+            example.write(file, content.replace("REALM", "first/realm"));
+            let mut client = start_in(&example.path("repo"), client_watches);
+            // The server reads a directory again when it starts to watch it, so one change proves little.
+            for realm in ["first/realm", "second/realm", "third/realm"] {
+                example.write(file, content.replace("REALM", realm));
+                let is_reported = client_watches && file.starts_with("repo");
+                report_changes(&mut client, &example, is_reported, &[file]);
+                client.receive(file, |message| message.to_string().contains(realm));
+            }
+        }
+    }
+}
+
+#[test]
+fn a_change_of_the_log_is_not_logged() {
+    let example = Example::empty();
+    let mut client = Client::run(
+        server().arg("--log").arg(example.path("log")),
+        example.root(),
+    );
+    client.initialize(watching_capabilities());
+    report_changes(&mut client, &example, true, &["log"]);
+    report_changes(&mut client, &example, true, &["log", "main.tf"]);
+    client.finish();
+    let log = example.read("log");
+    assert_eq!(
+        log.matches("received workspace/didChange").count(),
+        1,
+        "{log}"
+    );
 }
