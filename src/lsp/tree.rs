@@ -80,7 +80,7 @@ fn child_items(session: &Session, view: &WorkspaceView, node: Option<&TreeNode>)
         .into_iter()
         .map(|line| {
             let shown_at = line.location;
-            json!({
+            let mut item = json!({
                 "location": shown_at.and_then(|it| location(session, snapshot, &it)),
                 "hasChildren": line.node.is_some(),
                 "id": line.node.and_then(|node| node_id(snapshot, Some(node))),
@@ -89,7 +89,11 @@ fn child_items(session: &Session, view: &WorkspaceView, node: Option<&TreeNode>)
                 "tooltip": line.tooltip,
                 "kind": line.kind,
                 "isOpen": line.is_open,
-            })
+            });
+            if let Some(scope) = line.refresh {
+                item["refresh"] = scope.editor_argument();
+            }
+            item
         });
     items.collect()
 }

@@ -108,6 +108,8 @@ fn workspace() -> Example {
     write_stack(&workspace, "loss/b", &[("aws_s3_bucket.x", DATA)], &[]);
     workspace.write("loss/a/main.tf", "provider \"aws\" {}\n");
     write_stack(&workspace, "Alone", &[], &[]);
+    let backend = "terraform {\nbackend \"s3\" {\nbucket = \"states\"\nkey = \"a\"\n}\n}\n";
+    workspace.write("unfetched/main.tf", backend);
     let odd = "odd \"<img src=x onerror=alert(1)>&amp; {{script}}";
     write_stack(&workspace, odd, &[], &[]);
     workspace

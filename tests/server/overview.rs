@@ -321,3 +321,22 @@ fn unknown_commands_and_invalid_arguments_are_refused() {
     }
     client.finish();
 }
+
+#[test]
+fn a_gap_in_the_tree_has_the_fetch_that_closes_it() {
+    let complete = "bucket = \"states\"\nkey = \"a\"";
+    for (arguments, refresh) in [(complete, json!({ "stacks": "all" })), ("", Value::Null)] {
+        let example = Example::empty();
+        example.write(
+            "a/main.tf",
+            format!("terraform {{\nbackend \"s3\" {{\n{arguments}\n}}\n}}\n"),
+        );
+        let mut client = Client::start(example.root(), status_capabilities());
+        wait_for_status(&mut client, |status| status["stacks"] == 1);
+        let gaps = find_node(&mut client, None, "Compared");
+        assert_eq!(
+            request_tree(&mut client, Some(&gaps["id"]))[0]["refresh"],
+            refresh
+        );
+    }
+}

@@ -9,9 +9,16 @@ import type { Graph } from './protocol';
 
 /** The message that the page sends to open a file. Line and character are counted from 0. */
 interface OpenMessage {
+  type: 'open';
   path: string;
   line: number;
   character: number;
+}
+
+/** The message that the page sends to close a gap in the coverage. */
+interface RefreshMessage {
+  type: 'refresh';
+  argument: object;
 }
 
 export class GraphPanel implements vscode.Disposable {
@@ -33,7 +40,9 @@ export class GraphPanel implements vscode.Disposable {
       localResourceRoots: [],
     });
     panel.iconPath = this.icon;
-    panel.webview.onDidReceiveMessage(openSource);
+    panel.webview.onDidReceiveMessage((message: OpenMessage | RefreshMessage) =>
+      message.type === 'refresh' ? refreshAndRedraw(message) : openSource(message),
+    );
     panel.onDidDispose(() => (this.panel = undefined));
     return panel;
   }
@@ -54,6 +63,11 @@ export function restrictPage(page: string, nonce: string): string {
     .replace(POLICY, '')
     .replaceAll('<script>', `<script nonce="${nonce}">`)
     .replace('<head>', `<head>${meta}`);
+}
+
+async function refreshAndRedraw({ argument }: RefreshMessage): Promise<void> {
+  await vscode.commands.executeCommand('gantrycd.refresh', argument);
+  await vscode.commands.executeCommand('gantrycd.openGraph');
 }
 
 async function openSource({ path: file, line, character }: OpenMessage): Promise<void> {

@@ -46,6 +46,8 @@ export interface Item {
   tooltip: string;
   kind: string;
   location: Location | null;
+  /** The argument of `gantrycd.refresh` that closes this gap in the coverage. */
+  refresh?: object;
   hasChildren: boolean;
   /** Whether the item is expanded at first. */
   isOpen: boolean;

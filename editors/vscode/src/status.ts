@@ -50,14 +50,14 @@ export class StatusBar implements vscode.Disposable {
   }
 }
 
-/** A click fetches missing states, unless some states are known and there are findings to show. */
+/** A click fetches missing states, unless there is harm, or some states are known and there are findings to show. */
 export function chooseCommand(state: ServerState, status: Status | undefined): string {
   if (state.is === 'stopped') {
     return 'gantrycd.showLog';
   }
-  const lacksStates = status !== undefined && countWithoutState(status) > 0;
-  const hasNoState = lacksStates && status.oldestState === null;
-  return hasNoState || (lacksStates && status.errors + status.warnings === 0)
+  const mayFetch = status !== undefined && status.harm === undefined && countWithoutState(status) > 0;
+  const hasNoState = mayFetch && status.oldestState === null;
+  return hasNoState || (mayFetch && status.errors + status.warnings === 0)
     ? 'gantrycd.refreshState'
     : 'gantrycd.showFindings';
 }

@@ -102,6 +102,10 @@ export class StackTree implements vscode.TreeDataProvider<Node>, vscode.Disposab
     line.contextValue = item.location === null ? item.kind : `${item.kind} located`;
     if (item.location !== null && !item.hasChildren) {
       line.command = { command: 'gantrycd.tree.open', title: 'Go to Source', arguments: [node] };
+    } else if (item.refresh !== undefined) {
+      line.command = { command: 'gantrycd.refresh', title: 'Fetch', arguments: [item.refresh] };
+      line.iconPath = new vscode.ThemeIcon('cloud-download');
+      line.tooltip = `${item.tooltip}\nClick to fetch.`;
     }
     return line;
   }

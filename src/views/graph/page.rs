@@ -2,7 +2,8 @@
 //!
 //! The page loads nothing: its content security policy only allows its own script and style sheet,
 //! by their hashes. In a webview of VS Code, where the function `acquireVsCodeApi` exists, a click
-//! on a source sends `{type: 'open', path, line, character}` to the extension.
+//! on a source sends `{type: 'open', path, line, character}` to the extension. A click on a
+//! remedy sends `{type: 'refresh', argument}`.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -10,6 +11,7 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 use crate::views::report::{OutputSyntax, escape_output};
+use crate::views::setup::RefreshScope;
 
 use super::Graph;
 use super::json::graph_json;
@@ -24,6 +26,7 @@ const SCRIPT: &str = concat!(
     include_str!("page/panel.js"),
     include_str!("page/choosing.js"),
     include_str!("page/finding.js"),
+    include_str!("page/overview.js"),
     include_str!("page/keys.js"),
     "}\n"
 );
@@ -41,10 +44,15 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
     let layout = Layout::new(graph);
     let needs_root = links.contains("{path}");
     let root = needs_root.then(|| graph.snapshot.root.to_string_lossy().into_owned());
+    let gaps = graph.coverage.gaps.iter().map(|gap| {
+        let refresh = gap.refresh.map(RefreshScope::editor_argument);
+        json!({ "message": gap.message, "refresh": refresh })
+    });
     let data = json!({
         "graph": graph_json(graph),
         "root": root.unwrap_or_default(),
         "links": links,
+        "gaps": Vec::from_iter(gaps),
     });
     let policy = format!(
         "default-src 'none'; script-src '{}'; style-src '{}'; base-uri 'none'; form-action 'none'",
@@ -56,7 +64,6 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
         policy = policy,
         style = STYLE,
         summary = summary(graph),
-        gaps = super::svg::escape(&graph.coverage.summary_lines().join(". ")),
         width = layout.size.x,
         height = layout.size.y,
         drawing = drawing(graph, &layout, false),

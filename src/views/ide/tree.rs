@@ -20,7 +20,7 @@ use crate::identity::{Mode, Realm};
 use crate::inputs::project::StackId;
 use crate::language::eval::Location;
 use crate::views::report::harmful_findings;
-use crate::views::setup::{Advisor, CoverageReport};
+use crate::views::setup::{Advisor, CoverageReport, RefreshScope};
 
 use item::{
     line_of_claimant, line_of_dependency, line_of_directory, line_of_duplicate, line_of_duplicates,
@@ -92,6 +92,8 @@ pub struct TreeLine {
     pub kind: TreeLineKind,
     /// The location that a click opens.
     pub location: Option<Location>,
+    /// The fetch that a click starts.
+    pub(crate) refresh: Option<RefreshScope>,
     /// Whether it is open at first.
     pub(crate) is_open: bool,
 }

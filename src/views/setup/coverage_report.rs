@@ -3,6 +3,7 @@
 use std::time::SystemTime;
 
 use serde::Serialize;
+use serde_json::{Value, json};
 
 use crate::base::text::{count_noun, join_briefly, join_first};
 use crate::engine::analysis::{Coverage, Gap};
@@ -37,6 +38,9 @@ pub(crate) struct GapReport {
     pub stack_names: Vec<&'static str>,
     /// `None` if no command closes the gap.
     pub command: Option<String>,
+    /// `Some` if an editor can run the command.
+    #[serde(skip)]
+    pub refresh: Option<RefreshScope>,
     /// The size, the cause and the remedy, as a sentence without its full stop.
     pub message: String,
 }
@@ -50,9 +54,46 @@ pub(super) struct Remedy {
     /// A clause in the imperative.
     pub text: String,
     pub command: Option<String>,
+    refresh: Option<RefreshScope>,
+}
+
+/// The states or modules that close a gap when they are fetched.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum RefreshScope {
+    All,
+    AllWorkspaces,
+    Changed,
+    Modules,
+}
+
+impl RefreshScope {
+    fn flags(self) -> &'static str {
+        match self {
+            Self::All => "--all",
+            Self::AllWorkspaces => "--all --all-workspaces",
+            Self::Changed => "--changed",
+            Self::Modules => "--modules",
+        }
+    }
+
+    /// The argument of the editor's command `gantrycd.refresh`, which always fetches modules.
+    pub(crate) fn editor_argument(self) -> Value {
+        match self {
+            Self::All => json!({ "stacks": "all" }),
+            Self::AllWorkspaces => json!({ "stacks": "all", "workspaces": "all" }),
+            Self::Changed | Self::Modules => json!({ "stacks": "changed" }),
+        }
+    }
 }
 
 impl Remedy {
+    pub(super) fn refresh(scope: RefreshScope) -> Self {
+        Self {
+            refresh: Some(scope),
+            ..Self::run(&format!("gantrycd-ls refresh {}", scope.flags()))
+        }
+    }
+
     pub(super) fn run(command: &str) -> Self {
         Self::advise(format!("run `{command}`")).with_command(command)
     }
@@ -61,6 +102,7 @@ impl Remedy {
         Self {
             text: text.into(),
             command: None,
+            refresh: None,
         }
     }
 
@@ -86,6 +128,7 @@ impl CoverageReport {
                 stacks: 0,
                 stack_names: Vec::new(),
                 command: proposal.remedy().command,
+                refresh: None,
                 message: format!("Stacks are missing: {}", proposal.remedy().text),
             });
         }
@@ -165,6 +208,7 @@ impl GapReport {
             resources: gap.extent.resources,
             stacks: stack_names.len(),
             stack_names,
+            refresh: remedy.as_ref().and_then(|remedy| remedy.refresh),
             command: remedy.and_then(|remedy| remedy.command),
             message,
         }
@@ -221,9 +265,9 @@ fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<Remedy> {
     };
     Some(match gap.reason {
         GapReason::NoState | GapReason::OldState => advisor.state_remedy(&gap.stacks),
-        GapReason::UnknownUses => Remedy::run("gantrycd-ls refresh --changed"),
+        GapReason::UnknownUses => Remedy::refresh(RefreshScope::Changed),
         GapReason::NoConfiguration => Remedy::run("gantrycd-ls status"),
-        GapReason::ModuleNotInstalled => Remedy::run("gantrycd-ls refresh --modules"),
+        GapReason::ModuleNotInstalled => Remedy::refresh(RefreshScope::Modules),
         GapReason::ModuleNotFound => or_plan("check the `source` of the call"),
         GapReason::UnreadableFile => Remedy::run("gantrycd-ls check --only syntax,unreadable-file"),
         GapReason::EncryptedFile => Remedy::run("git-crypt unlock"),

@@ -28,7 +28,7 @@ use crate::base::text::{count_noun, join_names};
 use crate::engine::analysis::Snapshot;
 use crate::inputs::settings::Tool;
 
-pub(crate) use coverage_report::{CoverageReport, GapReport};
+pub(crate) use coverage_report::{CoverageReport, GapReport, RefreshScope};
 pub(crate) use next_step::{Advisor, NextStep, environment_advice};
 pub(crate) use outside_files::OutsideFile;
 pub(crate) use settings_edit::SettingsEdit;

@@ -14,6 +14,7 @@ use crate::inputs::settings::{Settings, StateSettings};
 use crate::inputs::terragrunt::UnitGap;
 use crate::views::report::describe_gap;
 
+use super::coverage_report::RefreshScope;
 use super::generators::GeneratorSearch;
 use super::{Proposal, Remedy};
 
@@ -126,9 +127,9 @@ impl<'a> Advisor<'a> {
             _ => None,
         });
         if steps.contains(&NextStep::RefreshWorkspaces) {
-            Remedy::run("gantrycd-ls refresh --all --all-workspaces")
+            Remedy::refresh(RefreshScope::AllWorkspaces)
         } else if steps.contains(&NextStep::Refresh) {
-            Remedy::run("gantrycd-ls refresh --all")
+            Remedy::refresh(RefreshScope::All)
         } else if let Some(name) = generator {
             Remedy::advise(format!(
                 "the files of {name} are not read, so {IMPORT_ADVICE}"

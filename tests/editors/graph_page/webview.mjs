@@ -16,6 +16,16 @@ await scenario(async (page) => {
     line: source.range.start.line,
     character: source.range.start.character,
   }]);
+
+  // the harm comes first and leads to its stack; a gap has its remedy
+  const [harm, gaps] = await page.locator('#overview details').all();
+  await harm.locator('summary').click();
+  await harm.locator('button').click();
+  assert.equal(await page.locator('#chosen').innerText(), 'loss/a');
+  await gaps.locator('summary').click();
+  await gaps.locator('button').click();
+  const last = await page.evaluate(() => globalThis.messages.at(-1));
+  assert.deepEqual(last, { type: 'refresh', argument: { stacks: 'all' } });
 }, {
   before: () => {
     globalThis.messages = [];

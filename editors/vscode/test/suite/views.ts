@@ -94,6 +94,16 @@ export const views: Test[] = [
         clicks.map(change => chooseCommand(running, { ...status, ...change })),
         ['gantrycd.refreshState', 'gantrycd.refreshState', 'gantrycd.showFindings', 'gantrycd.showFindings'],
       );
+      assert.equal(chooseCommand(running, { ...status, harm: '1 failure' }), 'gantrycd.showFindings');
+
+      // So does a click on a gap in the tree.
+      const { tree } = extension();
+      const [gap] = await tree.getChildren(await findNode('Compared'));
+      assert.ok(gap);
+      assert.equal(tree.getTreeItem(gap).command, undefined);
+      const { command } = tree.getTreeItem({ ...gap, item: { ...gap.item, refresh: { stacks: 'all' } } });
+      assert.deepEqual(command?.arguments, [{ stacks: 'all' }]);
+      assert.ok((await vscode.commands.getCommands()).includes(command.command));
     },
   ],
   [

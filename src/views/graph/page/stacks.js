@@ -1,7 +1,7 @@
 // The elements of the drawing, and the lines of each stack. The scripts load nothing, and never parse
 // texts as HTML.
 
-const { graph, root, links } = JSON.parse(document.getElementById('graph').textContent);
+const { graph, root, links, gaps } = JSON.parse(document.getElementById('graph').textContent);
 // in a webview of VS Code, the editor opens sources
 const editor = typeof acquireVsCodeApi === 'function' ? acquireVsCodeApi() : null;
 

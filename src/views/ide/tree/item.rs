@@ -47,6 +47,7 @@ pub(super) fn line_of_gaps(coverage: &CoverageReport) -> Option<TreeLine> {
 pub(super) fn line_of_gap(gap: &GapReport) -> TreeLine {
     TreeLine {
         tooltip: gap.message.clone(),
+        refresh: gap.refresh,
         ..TreeLine::new(TreeLineKind::Gap, &gap.message, None)
     }
 }
@@ -263,6 +264,7 @@ impl TreeLine {
             tooltip: String::new(),
             kind,
             location: None,
+            refresh: None,
             is_open: false,
         }
     }
